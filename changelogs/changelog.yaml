@@ -25,6 +25,7 @@ releases:
         - container_runtime - new clusters get containerd 2.3, from the bundle or from Docker's repository. Live clusters
           keep their version. To use what the nodes have, set ``container_runtime_source=preinstalled``.
         - windows_workers - Windows Server machines join as workers, with the same inventory and playbooks.
+        - kubeops_hardening - safer settings for new clusters, and a profile for the CIS benchmark.
         - kubeops_report - one HTML page that says whether a cluster needs a hand.
         - issue_kubeconfig - access for people, with rights and an end.
       release_summary: |

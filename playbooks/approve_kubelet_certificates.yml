@@ -15,12 +15,8 @@
   gather_facts: false
   pre_tasks:
     - name: Refuse where kubelets sign their certificates themselves
-      ansible.builtin.assert:
-        that: kubelet_serving_enabled | default(kubeops_kubelet_serving_certificates | default(false)) | bool
-        fail_msg: >-
-          There is nothing to approve. Seen: kubeops_kubelet_serving_certificates is not set.
-          Fix: set it to true and run create_cluster, or leave this playbook out.
-        quiet: true
+      kubeops.cluster.role_plan:
+        role: approve_kubelet_certificates
       run_once: true
   roles:
     - kubeops.cluster.kubelet_serving

@@ -28,7 +28,7 @@ MANUAL = live_settings.MANUAL
 REFUSE = "refuse"
 PREFIXES = ("kubeops_", "control_plane_")
 # What roles ask of a live cluster that no variable is for.
-TOLD = ("pod_subnets", "idle_windows", "runtime_version", "runtime_repository")
+TOLD = ("pod_subnets", "idle_windows", "runtime_version", "runtime_repository", "hardening")
 
 display = Display()
 

@@ -15,6 +15,7 @@ author: kubeops.cluster contributors (@kubeops)
 description:
   - Runs C(kubeadm config validate) if the node has kubeadm in the wanted version, and fails with what it refuses.
     Otherwise it does nothing.
+  - On a live control plane, it also refuses encryption at rest where the key file is missing.
 extends_documentation_fragment:
   - kubeops.cluster.attributes.reads
   - kubeops.cluster.kubeadm.cluster
@@ -50,7 +51,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, command, config
+from ..module_utils._kubeadm import argspec, command, config, encryption, journal, reconfigure
 
 
 def main() -> None:
@@ -69,6 +70,8 @@ def judged(module: AnsibleModule) -> dict[str, Any]:
     """Ask kubeadm; another version knows other fields."""
     runner = Runner(module)
     cluster, node = argspec.cluster(module.params["cluster"]), argspec.node(module.params["node"])
+    if cluster.encryption_file and reconfigure.own_version() and not journal.unfinished():
+        encryption.require(cluster.encryption_file)
     if not runner.which("kubeadm"):
         return {"changed": False, "asked": False}
     installed = runner.run(["kubeadm", "version", "-o", "short"], check=False, timeout=30).stdout.strip()

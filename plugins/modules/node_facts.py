@@ -215,6 +215,7 @@ ansible_facts:
             - How far Kubernetes is on this node. C(state) is V(absent), V(partial) or V(complete), from several
               markers; C(evidence) says what led to it.
             - C(made_with) is what a control plane's cluster keeps from its making.
+            - C(hardening) is the profile that the node has, as C(kubeops_hardening) names it.
             - C(duplicate_manifests) lists static pods with several manifests, of which the kubelet runs one.
             - C(etcd_settled) says that the etcd of kubeadm's static pod does not start without its data. A member of
               several that is not settled would begin a cluster of its own.

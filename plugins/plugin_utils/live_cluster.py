@@ -31,6 +31,7 @@ def read(answer: Mapping[str, Any], groups: Mapping[str, Any], known: Collection
         vxlan=_vxlan(answer, groups),
         other_balancer=len(groups.get(GROUP, [])) > 1 and not own_balancer,
         etcd_hosts=bool(groups.get("etcd")),
+        hardening=answer.get("hardening", ""),
     )
 
 

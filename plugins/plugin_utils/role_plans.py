@@ -44,6 +44,7 @@ SHOWN, WRITTEN = "shown", "written"
 PLANS: dict[str, Callable[[Host], Mapping[str, Any] | None]] = {
     "add_nodes": add_nodes.chosen,
     "addons": addons.workloads,
+    "approve_kubelet_certificates": cluster.refuse_self_signed,
     "change_address": control_plane.balanced,
     "cluster_verify": cluster.verification_plan,
     "container_runtime": container_runtime_program.plan,

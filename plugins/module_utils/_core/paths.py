@@ -28,6 +28,7 @@ KUBELET_CLIENT = f"{KUBELET}/pki/kubelet-client-current.pem"
 # Ours. kubeadm reset leaves this directory alone.
 KUBEOPS = f"{KUBERNETES}/kubeops"
 UNFINISHED = f"{KUBEOPS}/unfinished.json"
+HARDENING = f"{KUBEOPS}/hardening"
 RUN = "/run/kubeops"
 LOCK = f"{RUN}/kubeadm.lock"
 # What the API server reads of ours; mounted into its pod.

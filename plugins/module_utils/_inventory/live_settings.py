@@ -14,6 +14,7 @@ from ipaddress import ip_network
 from typing import Any
 
 from .._core import paths
+from .._hardening import profiles
 from .._kubeadm.by_hand import Settings
 from .._kubeadm.config import ADDONS, API_SERVER_VOLUME, Document, merge
 from .schema import BY_NAME
@@ -71,6 +72,7 @@ class LiveCluster:
         vxlan: the value of kubeops_flannel_vxlan that leaves the pod network as it is, empty where none has to.
         other_balancer: an endpoint in front of the API servers that is not from this collection.
         etcd_hosts: the inventory has hosts for etcd.
+        hardening: name of its profile, whose settings belong to no other variable.
     """
 
     cluster: Document
@@ -84,6 +86,7 @@ class LiveCluster:
     vxlan: str = ""
     other_balancer: bool = False
     etcd_hosts: bool = False
+    hardening: str = ""
 
 
 def kept(live: LiveCluster, given: Given) -> dict[str, Any]:
@@ -92,13 +95,28 @@ def kept(live: LiveCluster, given: Given) -> dict[str, Any]:
     given: the host's variables. One that is a mapping is the whole truth about what it is for, and comes back with what
     belongs to variables that are not given.
     """
-    given = _with_sections(given)
+    live, given = _without_hardening(live), _with_sections(given)
     found = {**_scalars(live), **_flags(live, given), **_volumes(live, given), **_overlays(live, given)}
     return {
         name: value
         for name, value in found.items()
         if value != (given[name] if name in given else _default(name)) and (name not in given or is_shared(name))
     }
+
+
+def _without_hardening(live: LiveCluster) -> LiveCluster:
+    """The roles add what the profile sets, and leave it out when the inventory names a weaker one."""
+    profile, cluster = profiles.named(live.hardening), dict(live.cluster)
+    parts = {
+        "apiServer": profile.api_server,
+        "controllerManager": profile.controller_manager,
+        "scheduler": profile.scheduler,
+    }
+    for part, own in parts.items():
+        if own and cluster.get(part):
+            flags = profiles.without_plugins(profiles.without(arguments(cluster[part]), own), profile.plugins)
+            cluster[part] = {**cluster[part], "extraArgs": flags}
+    return replace(live, cluster=cluster, kubelet=profiles.without(live.kubelet, profile.kubelet))
 
 
 @dataclass(frozen=True)

@@ -267,6 +267,15 @@ VARIABLES: tuple[Variable, ...] = (
     Variable("kubeops_kubelet_config", "dict", {}, "Fields of KubeletConfiguration.", control_plane_same=True),
     Variable("kubeops_kube_proxy_config", "dict", {}, "Fields of KubeProxyConfiguration.", control_plane_same=True),
     Variable(
+        "kubeops_hardening",
+        "str",
+        "",
+        "Hardening profile. Empty means C(baseline) for a new cluster, and no change for a live one. C(cis) also turns "
+        "on the audit log, encryption at rest and serving certificates, unless their variables are set.",
+        choices=("", "none", "baseline", "cis"),
+        same=True,
+    ),
+    Variable(
         "kubeops_encryption_at_rest",
         "bool",
         False,

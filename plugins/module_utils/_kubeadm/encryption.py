@@ -65,6 +65,7 @@ def require(path: str) -> None:
             "kubeops_encryption_at_rest was turned on after the cluster was made, and this node has no key file",
             seen=f"{path} is missing",
             fix="put the same EncryptionConfiguration there (0600) on every control plane, then run again: "
-            "https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/",
+            "https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/ "
+            "For kubeops_hardening: cis without encryption, set kubeops_encryption_at_rest to false",
             rule="encryption_file_missing",
         )

@@ -14,6 +14,7 @@ from .._core import files, paths, simple_yaml
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._files.model import MARKER
+from .._hardening import probe as hardening
 from .._packages.repositories import of_apt
 from .._static_pods import static_pod
 from . import by_hand, credentials, generate, journal
@@ -60,6 +61,7 @@ def probe(runner: Runner) -> dict[str, Any]:
         "network": network(daemon_sets, node["ready"]),
         "vxlan": vxlan.of_network(flannel.get("net-conf.json", "")),
         "idle_windows": windows_manifest.idle(daemon_sets, items),
+        "hardening": hardening.recorded(),
         "balanced": MARKER in (files.read_text(HAPROXY_CONFIG) or ""),
         "nodes": {
             found["name"]: [entry["address"] for entry in found["addresses"] if entry["type"] == "InternalIP"]

@@ -16,6 +16,7 @@ from .._core import clock, files, http, paths
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import initial_flags
+from .._hardening import probe as hardening
 from .._static_pods import duplicate_manifests, static_pod
 from . import ca_hash, journal, kubeconfig, made_with, state
 
@@ -37,7 +38,7 @@ def probe_kubernetes(runner: Runner) -> dict[str, Any]:
     made_with (what the cluster keeps from its making, empty on workers),
     etcd_member (bool, None where there is no local etcd or no member answers),
     etcd_settled (bool: on an empty disk etcd would end, and not begin a cluster; None where there is none),
-    duplicate_manifests (static pods with several manifests).
+    hardening (name of the profile), duplicate_manifests (static pods with several manifests).
     """
     del runner  # everything is read from files and sockets; the signature is the probes' own
     manifests = _manifests()
@@ -69,6 +70,7 @@ def probe_kubernetes(runner: Runner) -> dict[str, Any]:
         ).as_dict(),
         "etcd_member": markers.etcd_member,
         "etcd_settled": not initial_flags.begins_a_cluster(etcd) if etcd else None,
+        "hardening": hardening.recorded(),
         "duplicate_manifests": [found.as_dict() for found in duplicate_manifests.find()],
     }
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
+from pathlib import Path
 
 from .._core import clock, files, paths
 from .._core.errors import KubeopsError
@@ -35,7 +36,7 @@ class Reader:
 
     Attributes:
         name: a component, or kubelet.
-        mode: of its files.
+        mode: of its files, unless fewer may read them already.
         restart: makes it read them; the kubelet itself watches the manifests of static pods.
         attempt: name of its newest process, another one with every start; empty where there is none.
         healthy: whether it runs and serves.
@@ -141,7 +142,8 @@ def _run_with(reader: Reader, texts: Mapping[str, str | None], stale: Collection
             if text is None:
                 files.remove(path, backup=True)
             else:
-                files.write_atomic(path, text, mode=reader.mode, backup=True)
+                mode = reader.mode & Path(path).stat().st_mode if Path(path).exists() else reader.mode
+                files.write_atomic(path, text, mode=mode, backup=True)
         reader.restart()
         return _wait(reader, stale, timeout)
     except KubeopsError as error:

@@ -12,6 +12,7 @@ from typing import Any
 
 from .._core.finding import ERROR, WARNING, Finding, shown
 from .._etcd import access
+from .._hardening import profiles
 from .._inventory.model import Inventory, as_address, as_int, networks_or_none, overlap, parse_endpoint
 from .._inventory.rules_version import bundle_architectures, line, wanted
 from .._kubeadm import made_with
@@ -580,7 +581,9 @@ def _wanted(inventory: Inventory) -> made_with.MadeWith:
         or "apiServer" in cluster
         or inventory.value("kubeops_patches")
     )
-    encrypted = str(inventory.value(made_with.ENCRYPTION)).lower() in TRUE
+    encrypted = made_with.ENCRYPTION in profiles.named(inventory.value(profiles.VARIABLE)).variables
+    if inventory.is_given(made_with.ENCRYPTION):
+        encrypted = str(inventory.value(made_with.ENCRYPTION)).lower() in TRUE
     return made_with.MadeWith(
         etcd="" if "etcd" in cluster else made_with.EXTERNAL if inventory.external_etcd else made_with.STACKED,
         service_subnet=str(networking.get("serviceSubnet", inventory.value("kubeops_service_subnet"))),

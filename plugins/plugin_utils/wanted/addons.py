@@ -15,6 +15,7 @@ from ...module_utils._apply.objects import as_list
 from ...module_utils._core.errors import KubeopsError, Refusal
 from ..host import ROLES, Host
 from ..pod_network_manifest import load, parse
+from . import hardening
 
 FILES = ROLES / "addons" / "files"
 # Images by the name that our manifests give them: path in the registry, tag, and digest of the image for all platforms.
@@ -99,7 +100,7 @@ def pinned(host: Host, found: Iterable[dict[str, Any]]) -> Iterator[dict[str, An
             for container in one["spec"]["template"]["spec"]["containers"]:
                 name = container["image"]
                 container["image"] = image(host, name)
-                if name == "metrics-server" and not _signed(host):
+                if name == "metrics-server" and not hardening.serving_certificates(host):
                     container["args"].append(UNVERIFIED)
         yield one
 
@@ -109,8 +110,3 @@ def image(host: Host, name: str) -> str:
     path, digest = IMAGES[name]
     reference = f"{host['addons_image_repository']}/{path}"
     return f"{reference}@{digest}" if host.yes("addons_image_digests") else reference
-
-
-def _signed(host: Host) -> bool:
-    """Whether the cluster's CA has signed the certificates of kubelets."""
-    return "kubeops_kubelet_serving_certificates" in host.variables and host.yes("kubeops_kubelet_serving_certificates")

@@ -12,9 +12,10 @@ from ansible_collections.kubeops.cluster.plugins.filter.cluster_nodes import clu
 from ansible_collections.kubeops.cluster.plugins.filter.node_metadata import node_metadata
 
 from ...module_utils._cni import vxlan
+from ...module_utils._core.errors import Refusal
 from ..host import WINDOWS, Host, unique
 from ..pod_network_manifest import fitted, only_for_windows
-from . import windows_worker
+from . import hardening, windows_worker
 
 # Their nodes get pods of one range each.
 BY_RANGE = ("bridge", "flannel")
@@ -57,9 +58,28 @@ def metadata(host: Host) -> dict[str, Any]:
     return {"nodes": {**node_metadata(in_run(host), host.hostvars), **windows_worker.metadata(host, in_run(host))}}
 
 
+def _approves(host: Host) -> bool:
+    """An inventory may leave the approval to others."""
+    own = "kubelet_serving_enabled"
+    if own not in host.variables:  # outside of the role
+        return hardening.serving_certificates(host)
+    return host.yes(own) if host.says(own) else hardening.serving_certificates(host, own)
+
+
+def refuse_self_signed(host: Host) -> None:
+    """Raise a Refusal where kubelets ask for no certificates."""
+    if not _approves(host):
+        raise Refusal(
+            "There is nothing to approve",
+            f"{hardening.SERVING} is not set",
+            "set it to true and run create_cluster, or leave this playbook out",
+            rule="kubelet_serving.off",
+        )
+
+
 def kubelet_requests(host: Host) -> dict[str, Any] | None:
     """Requests of kubelets for serving certificates; None where they sign their own."""
-    if not host.yes("kubelet_serving_enabled"):
+    if not _approves(host):
         return None
     return {
         "nodes": cluster_nodes(in_run(host), host.hostvars),

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import hashlib
+import json
 from collections.abc import Mapping
 from pathlib import Path, PurePosixPath
 from typing import Any
@@ -21,10 +22,11 @@ from ansible_collections.kubeops.cluster.plugins.filter.pod_security_admission i
 from ...module_utils._core.errors import KubeopsError
 from ...module_utils._core.paths import ETCD_ROLE_PKI
 from ...module_utils._endpoint.plan import with_hosts
+from ...module_utils._hardening import profiles
 from ...module_utils._runtime.model import merge
 from .. import observed
 from ..host import ROLES, Host, unique
-from . import endpoint
+from . import endpoint, hardening
 
 # The names of files hold a hash of their content: a new content is a new flag, and kubeadm's own comparison then
 # restarts what reads it.
@@ -110,7 +112,7 @@ def etcd_client(host: Host) -> dict[str, Any] | None:
 
 def audit(host: Host) -> dict[str, Any]:
     """The policy of the API servers and its files, as the filter audit_policies returns them."""
-    policy = str(host["control_plane_audit_policy"] or "")
+    policy = str(host["control_plane_audit_policy"] or hardening.implied(host, "kubeops_audit_policy") or "")
     shipped = ROLES / "control_plane" / "files"
     sources = [str(shipped / name) for name in POLICIES[policy]] if policy in POLICIES else [policy]
     texts = [host.read(source) for source in sources]
@@ -118,13 +120,18 @@ def audit(host: Host) -> dict[str, Any]:
 
 
 def admission(host: Host) -> tuple[str, str]:
-    """Path and content of the admission configuration; both empty without Pod Security defaults."""
-    settings = host["control_plane_pod_security"]
-    if not settings:
+    """Path and content of the admission configuration; both empty where no plugin needs one."""
+    settings, limited = host["control_plane_pod_security"], profiles.EVENT_LIMIT in hardening.profile(host).plugins
+    if not settings and not limited:
         return "", ""
-    content = pod_security_admission(settings)
+    stem, content = f"{API_SERVER_FILES}/admission", pod_security_admission(settings or {})
+    if limited:
+        document = json.loads(content)
+        limit = {"name": profiles.EVENT_LIMIT, "configuration": profiles.EVENT_LIMIT_CONFIGURATION}
+        document["plugins"] = [*(document["plugins"] if settings else ()), limit]
+        stem, content = hardening.LIMITED_ADMISSION, json.dumps(document, indent=2, sort_keys=True) + "\n"
     digest = hashlib.sha256(content.encode()).hexdigest()[:HASH_LENGTH]
-    return f"{API_SERVER_FILES}/admission-{digest}.json", content
+    return f"{stem}-{digest}.json", content
 
 
 def files(host: Host) -> dict[str, Any] | None:
@@ -145,7 +152,8 @@ def kubelet(host: Host) -> dict[str, Any]:
     base = {
         "cgroupDriver": host["control_plane_cgroup_driver"],
         "failSwapOn": host["control_plane_swap"] != "tolerate",
-        "serverTLSBootstrap": host.yes("control_plane_kubelet_serving_certificates"),
+        "serverTLSBootstrap": hardening.serving_certificates(host, "control_plane_kubelet_serving_certificates"),
+        **hardening.profile(host).kubelet,
     }
     return merge(base, host["control_plane_kubelet_config"])
 
@@ -154,7 +162,7 @@ def api_server(host: Host) -> dict[str, Any]:
     """What the inventory says counts before what new clusters get."""
     defaults = api_server_defaults(host.group("control_plane"), host.hostvars)
     return {
-        "extra_args": {**defaults, **host["control_plane_api_server_extra_args"]},
+        "extra_args": {**defaults, **hardening.api_server_flags(host)},
         "extra_volumes": host["control_plane_api_server_extra_volumes"],
     }
 
@@ -164,7 +172,11 @@ def controller_manager(host: Host) -> dict[str, Any]:
     duration = host["control_plane_cluster_signing_duration"]
     own = {"cluster-signing-duration": duration} if duration else {}
     return {
-        "extra_args": {**own, **host["control_plane_controller_manager_extra_args"]},
+        "extra_args": {
+            **hardening.profile(host).controller_manager,
+            **own,
+            **host["control_plane_controller_manager_extra_args"],
+        },
         "extra_volumes": host["control_plane_controller_manager_extra_volumes"],
     }
 
@@ -172,14 +184,15 @@ def controller_manager(host: Host) -> dict[str, Any]:
 def scheduler(host: Host) -> dict[str, Any]:
     """Flags and volumes."""
     return {
-        "extra_args": host["control_plane_scheduler_extra_args"],
+        "extra_args": {**hardening.profile(host).scheduler, **host["control_plane_scheduler_extra_args"]},
         "extra_volumes": host["control_plane_scheduler_extra_volumes"],
     }
 
 
 def encryption_file(host: Host) -> str:
     """Keys of the encryption at rest; empty without it."""
-    return f"{API_SERVER_FILES}/encryption.json" if host.yes("control_plane_encryption_at_rest") else ""
+    wanted = host.yes("control_plane_encryption_at_rest") or hardening.implied(host, "kubeops_encryption_at_rest")
+    return f"{API_SERVER_FILES}/encryption.json" if wanted else ""
 
 
 def cluster(host: Host) -> dict[str, Any]:

@@ -7,9 +7,11 @@ from __future__ import annotations
 
 from typing import Any
 
+from ...module_utils._hardening.profiles import NONE
 from ...module_utils._kubelet import unit
 from ...module_utils._runtime.model import RUNTIMES
 from ..host import Host
+from . import hardening
 from .repositories import HELD, KUBERNETES, access, keyring
 
 ADVICE = (
@@ -89,7 +91,8 @@ def kubelet_unit(host: Host) -> dict[str, Any] | None:
         return None
     own = host["kubernetes_packages_source"] == "bundle"
     texts = unit.files(host["kubernetes_packages_bin_dir"]) if own else {}
+    mode = "0644" if hardening.name(host) == NONE else "0600"
     return {
-        "files": [{"path": path, "content": text} for path, text in texts.items()],
+        "files": [{"path": path, "content": text, "mode": mode} for path, text in texts.items()],
         "services": [KUBELET_SERVICE],
     }

@@ -45,6 +45,12 @@
     - control_plane_package_source == 'repository'
     - ansible_facts.kubeops_node.kubernetes.state == 'absent'
 
+# An interrupted run finds a cluster that is no longer new.
+- name: Record the hardening profile of a new cluster
+  kubeops.cluster.node_step:
+    name: control_plane_hardening
+  when: inventory_hostname == __control_plane.init_host
+
 - name: Initialise the cluster
   kubeops.cluster.node_step:
     name: kubeadm_init
@@ -71,6 +77,10 @@
   loop: "{{ __control_plane.unsettled }}"
   loop_control:
     loop_var: __control_plane_turn
+
+- name: Harden the files of the node
+  kubeops.cluster.node_step:
+    name: control_plane_hardening
 
 - name: Labels and taints
   kubeops.cluster.node_step:

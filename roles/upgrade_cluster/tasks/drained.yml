@@ -24,6 +24,9 @@
       environment: "{{ __upgrade_cluster_environment }}"
   when: upgrade_cluster_os_packages | bool
 
+- name: Harden the files that were replaced
+  kubeops.cluster.node_hardening:
+
 - name: While the node is drained
   ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.drained_node }}"
   when: upgrade_cluster_hooks.drained_node is defined

@@ -18,6 +18,10 @@
     name: worker_settings
   when: ansible_facts.kubeops_node.kubernetes.state == 'complete'
 
+- name: Harden the files of the node
+  kubeops.cluster.node_step:
+    name: worker_hardening
+
 - name: Labels and taints
   kubeops.cluster.node_step:
     name: metadata

@@ -1,0 +1,36 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the module node_hardening does with its options."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+from typing import Any
+
+from .._core import files
+from .._core.edge import Call
+from .._core.runner import Runner
+from .._hardening import plan, probe
+from .._hardening.profiles import PROFILES
+
+OPTIONS: dict[str, Any] = {"profile": {"type": "str", "choices": list(PROFILES)}}
+
+
+def run(module: Call) -> dict[str, Any]:
+    """Observe, plan, act."""
+    seen = probe.observe()
+    profile = module.params["profile"] or seen.profile
+    decided = plan.make(profile, seen)
+    for step in () if module.check_mode else decided.steps:
+        if step.action == plan.MODE:
+            Path(step.target).chmod(plan.PRIVATE)
+        elif step.action == plan.OWNER:
+            # It leaves a user or group alone that exists. Nobody can log in as one that it makes.
+            Runner(module).run(["systemd-sysusers", "--inline", f"u {plan.ETCD_USER} -"], timeout=60)
+            shutil.chown(step.target, plan.ETCD_USER, plan.ETCD_USER)
+        else:
+            Path(step.target).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
+            files.write_atomic(step.target, f"{profile}\n")
+    return decided.as_result()

@@ -1,0 +1,58 @@
+#!/usr/bin/python
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Edge of node_hardening: options in, one plan, result out."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: node_hardening
+short_description: Give the files of a node the modes and owners of a hardening profile
+version_added: 1.0.0
+author: kubeops.cluster contributors (@kubeops)
+description:
+  - With V(baseline), only root can read the kubelet's configuration and its systemd unit.
+  - With V(cis), the data directory of etcd's static pod also belongs to the user C(etcd), which is added if necessary.
+  - The profile is recorded in C(/etc/kubernetes/kubeops/hardening). Runs without C(kubeops_hardening) keep it.
+  - Nothing is restarted. The role C(control_plane) sets the flags that belong to a profile.
+extends_documentation_fragment:
+  - kubeops.cluster.attributes.changes
+options:
+  profile:
+    description: The profile. Without it, the one that the node has recorded.
+    type: str
+    choices: [none, baseline, cis]
+"""
+
+EXAMPLES = r"""
+- name: Close files again that a new package has replaced
+  kubeops.cluster.node_hardening:
+"""
+
+RETURN = r"""
+plan:
+  description: One step for each file.
+  returned: success
+  type: list
+  elements: dict
+  sample:
+    - action: set mode
+      target: /var/lib/kubelet/config.yaml
+      reason: is 0644, wanted 0600
+"""
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils._core.edge import run_module
+from ..module_utils._modules import node_hardening
+
+
+def main() -> None:
+    """Entry point."""
+    run_module(AnsibleModule(node_hardening.OPTIONS, supports_check_mode=True), node_hardening.run)
+
+
+if __name__ == "__main__":
+    main()
