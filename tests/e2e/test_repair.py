@@ -87,6 +87,30 @@ def test_a_control_plane_loses_its_etcd_data(whole: Cluster, node: str) -> None:
     assert probe.failures == []
 
 
+def test_an_api_server_of_another_cluster_gets_no_clients(whole: Cluster) -> None:
+    """Its etcd has the flags that plain kubeadm gives the first one, and an empty disk."""
+    manifests, own = "/etc/kubernetes/manifests", f"cp1=https://{whole.address('cp1')}:2380"
+    alone = (
+        f"s/--initial-cluster-state=.*/--initial-cluster-state=new/; s|--initial-cluster=.*|--initial-cluster={own}|"
+    )
+    whole.sh("cp1", f"mv {manifests}/{{etcd,kube-apiserver}}.yaml /root")
+    whole.sh("cp1", "timeout 120 sh -c 'while pidof etcd kube-apiserver; do sleep 1; done' && rm -rf /var/lib/etcd/*")
+    with endpoint(whole).running() as probe:
+        whole.sh("cp1", f"sed '{alone}' /root/etcd.yaml > {manifests}/etcd.yaml")
+        whole.sh(
+            "cp1", f"sed 's|,https://127.0.0.1:2378||' /root/kube-apiserver.yaml > {manifests}/kube-apiserver.yaml"
+        )
+        time.sleep(2 * NOTICED_SECONDS)
+    assert whole.kubectl("cp1", f"--server https://{whole.address('cp1')}:6443 get --raw /readyz") == "ok"
+    assert "HTTP 403" in str(Probe(whole.address("cp1"), 6443, of=whole).once()), "it knows no administrator"
+    print(f"beside an API server of another cluster: {len(probe.failures)} of {probe.requests} requests failed")
+    run = whole.run(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes", "member": "cp1"})
+    assert run.rc == 0, run.tail()
+    assert Probe(whole.address("cp1"), 6443, of=whole).once() is None
+    whole.created().assert_healthy(ALL)
+    assert probe.failures == []
+
+
 def test_what_somebody_deleted_is_made_anew_and_nothing_is_reset(whole: Cluster) -> None:
     before = etcd_members(whole)
     whole.kubectl("cp1", "delete node cp3")

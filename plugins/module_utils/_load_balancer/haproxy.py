@@ -9,7 +9,7 @@ Keywords: https://docs.haproxy.org/2.6/configuration.html
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from .model import ADMIN_SOCKET, BACKEND, FIRST_STATES, MANAGED, Backend, Haproxy
@@ -81,6 +81,16 @@ backend {backend}
     default-server check check-ssl verify none on-marked-down shutdown-sessions
     default-server inter {interval}ms fastinter {again}ms downinter {again}ms fall 3 rise 2
 {servers}
+    # While a healthy API server lacks the cluster's data, clients go to those that have it.
+{with_data}
+
+# Gets no clients. An API server on an empty etcd is healthy, but lacks what kubeadm has published for joining nodes.
+backend {backend}-data
+    option httpchk
+    http-check send meth GET uri /api/v1/namespaces/kube-public/configmaps/cluster-info
+    http-check expect status 200
+    default-server check check-ssl verify none inter {interval}ms fastinter {again}ms fall 3 rise 1
+{servers}
 
 # On busy machines, etcd may be slow for all API servers at the same time. Then a late answer is better than none.
 backend {backend}-slow
@@ -122,6 +132,7 @@ def render(settings: Haproxy) -> str:
         interval=settings.check_interval,
         again=max(1, settings.check_interval // 4),
         servers=_lines(settings.backends),
+        with_data="\n".join(f"    {rule}" for rule in _with_data(settings.backends)),
     )
     if settings.members:
         text += _ETCD.format(bind=settings.etcd_bind, members=_lines(settings.members))
@@ -155,6 +166,21 @@ def fingerprint(config: str) -> str:
 def bracket(address: str) -> str:
     """IPv6 addresses stand in brackets where a port follows."""
     return f"[{address}]" if ":" in address else address
+
+
+def _with_data(servers: Sequence[Backend]) -> Iterator[str]:
+    """Rules that choose one of them at random, else the first.
+
+    They end no connection, and choose nobody where no server shows the data: during kubeadm init, under overload, or
+    in a cluster that hides it. A drained server has no weight.
+    """
+    usable = []
+    for server in servers:
+        own, data = f"{BACKEND}/{server.name}", f"{{ srv_is_up({BACKEND}-data/{server.name}) }}"
+        yield f"tcp-request content set-var(sess.split) bool(1) if {{ srv_is_up({own}) }} !{data}"
+        usable.append(f"use-server {server.name} if {{ var(sess.split) -m bool }} {data} {{ srv_weight({own}) gt 0 }}")
+    yield from (f"{rule} {{ rand({len(usable) - place}) eq 0 }}" for place, rule in enumerate(usable))
+    yield from usable
 
 
 def _lines(servers: Iterable[Backend]) -> str:
