@@ -3,6 +3,11 @@
 - name: Contact the hosts
   ansible.builtin.ping:
 
+- name: Show which cluster this is
+  kubeops.cluster.cluster_identity:
+    name: "{{ kubeops_cluster_name | default('kubernetes') }}"
+  run_once: true
+
 - name: Choose the node, and a control plane that stays
   kubeops.cluster.role_plan: {role: drill_node_failure}
   register: __drill_node_failure
