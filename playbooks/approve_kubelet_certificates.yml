@@ -7,13 +7,16 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
-    playbook_needs: [control_plane, workers]
+    playbook_needs: [control_plane, workers, windows_workers]
     playbook_requires: [control_plane]
 
 - name: Kubelets - serving certificates that match the inventory
-  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.group_pattern(groups) }}"
+  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.group_pattern(groups) }}"
   gather_facts: false
   pre_tasks:
+    - name: Read settings that the inventory does not have
+      ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: live_settings}
+
     - name: Refuse where kubelets sign their certificates themselves
       kubeops.cluster.role_plan:
         role: approve_kubelet_certificates

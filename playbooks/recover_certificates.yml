@@ -46,6 +46,9 @@
 - name: Kubelets - serving certificates that match the inventory
   hosts: control_plane:workers
   gather_facts: false
+  pre_tasks:
+    - name: Read settings that the inventory does not have
+      ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: live_settings}
   roles:
     - kubeops.cluster.kubelet_serving
 

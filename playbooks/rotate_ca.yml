@@ -49,6 +49,13 @@
   roles:
     - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: signed}
 
+- name: CAs - see whether the cluster signs the kubelets' serving certificates
+  hosts: control_plane:workers
+  gather_facts: false
+  tasks:
+    - name: Read settings that the inventory does not have
+      ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: live_settings}
+
 - name: CAs - renew the kubelets' certificates
   hosts: control_plane:workers
   gather_facts: false

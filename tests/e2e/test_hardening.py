@@ -54,7 +54,6 @@ def assert_quiet(cluster: Cluster, playbook: str = "create_cluster") -> None:
 def test_a_new_cluster(hardened: Cluster) -> None:
     assert_hardened(hardened)
     assert_quiet(hardened)
-    assert_quiet(hardened, "approve_kubelet_certificates")
 
 
 def test_the_profile_stays_without_the_variable_and_through_an_upgrade(hardened: Cluster) -> None:
@@ -64,6 +63,7 @@ def test_the_profile_stays_without_the_variable_and_through_an_upgrade(hardened:
     assert run.rc == 0, run.tail()
     assert_hardened(hardened)
     assert_quiet(hardened)
+    assert_quiet(hardened, "approve_kubelet_certificates")
 
 
 def test_a_live_cluster_changes_on_request_only(hardened: Cluster) -> None:

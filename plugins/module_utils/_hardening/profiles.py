@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from .._core import paths
@@ -17,6 +17,8 @@ NONE, BASELINE, CIS = "none", "baseline", "cis"
 ENABLED, DISABLED = "enable-admission-plugins", "disable-admission-plugins"
 KUBELET_CA = "kubelet-certificate-authority"
 EVENT_LIMIT = "EventRateLimit"
+# How the paths of admission configurations begin that have this limit.
+LIMITED_ADMISSION = f"{paths.API_SERVER_FILES}/admission-events"
 # Without a limit the API server does not start: plugin/pkg/admission/eventratelimit/apis/eventratelimit/validation.
 EVENT_LIMIT_CONFIGURATION = {
     "apiVersion": "eventratelimit.admission.k8s.io/v1alpha1",
@@ -80,9 +82,22 @@ def strongest(names: Iterable[Any]) -> str:
     return max((str(name) for name in names if name in PROFILES), key=list(PROFILES).index, default=NONE)
 
 
-def with_plugins(flags: Mapping[str, Any], plugins: Iterable[str]) -> dict[str, Any]:
-    """Flags of an API server with these admission plugins last, but for those that the flags turn off."""
-    added = [name for name in plugins if name not in _names(flags.get(DISABLED))]
+def beside(profile: Profile, flags: Mapping[str, Any], *, signed: bool) -> Profile:
+    """The part of a profile that works beside these flags of the API server.
+
+    signed: whether the cluster's CA signs the serving certificates of kubelets.
+    """
+    limited = str(flags.get("admission-control-config-file", LIMITED_ADMISSION)).startswith(LIMITED_ADMISSION)
+    off = [*_names(flags.get(DISABLED)), *([] if limited else [EVENT_LIMIT])]
+    return replace(
+        profile,
+        api_server={name: value for name, value in profile.api_server.items() if signed or name != KUBELET_CA},
+        plugins=tuple(name for name in profile.plugins if name not in off),
+    )
+
+
+def with_plugins(flags: Mapping[str, Any], added: tuple[str, ...]) -> dict[str, Any]:
+    """Flags of an API server with these admission plugins last."""
     others = [name for name in _names(flags.get(ENABLED)) if name not in added]
     return {**flags, ENABLED: ",".join([*others, *added])} if added else dict(flags)
 

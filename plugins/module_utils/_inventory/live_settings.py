@@ -106,7 +106,8 @@ def kept(live: LiveCluster, given: Given) -> dict[str, Any]:
 
 def _without_hardening(live: LiveCluster) -> LiveCluster:
     """The roles add what the profile sets, and leave it out when the inventory names a weaker one."""
-    profile, cluster = profiles.named(live.hardening), dict(live.cluster)
+    cluster, signed = dict(live.cluster), bool(live.kubelet.get("serverTLSBootstrap"))
+    profile = profiles.beside(profiles.named(live.hardening), arguments(cluster.get("apiServer")), signed=signed)
     parts = {
         "apiServer": profile.api_server,
         "controllerManager": profile.controller_manager,

@@ -129,7 +129,7 @@ def admission(host: Host) -> tuple[str, str]:
         document = json.loads(content)
         limit = {"name": profiles.EVENT_LIMIT, "configuration": profiles.EVENT_LIMIT_CONFIGURATION}
         document["plugins"] = [*(document["plugins"] if settings else ()), limit]
-        stem, content = hardening.LIMITED_ADMISSION, json.dumps(document, indent=2, sort_keys=True) + "\n"
+        stem, content = profiles.LIMITED_ADMISSION, json.dumps(document, indent=2, sort_keys=True) + "\n"
     digest = hashlib.sha256(content.encode()).hexdigest()[:HASH_LENGTH]
     return f"{stem}-{digest}.json", content
 

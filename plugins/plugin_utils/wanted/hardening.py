@@ -11,13 +11,11 @@ from ...module_utils._core import paths
 from ...module_utils._core.errors import KubeopsError
 from ...module_utils._hardening import profiles
 from ...module_utils._inventory.live_settings import FLAG_OWNERS, arguments
-from ...module_utils._kubeadm.state import ABSENT
+from ...module_utils._kubeadm.state import ABSENT, COMPLETE
 from .. import observed
 from ..host import Host
 
 SERVING = "kubeops_kubelet_serving_certificates"
-# How the paths of admission configurations begin that limit events.
-LIMITED_ADMISSION = f"{paths.API_SERVER_FILES}/admission-events"
 
 
 def name(host: Host) -> str:
@@ -25,7 +23,8 @@ def name(host: Host) -> str:
     given = str(host.get(profiles.VARIABLE) or "")
     if given and given not in profiles.PROFILES:
         raise KubeopsError(f"{profiles.VARIABLE} is not known", given, f"use one of {', '.join(profiles.PROFILES)}")
-    return given or _kept(host)
+    # Nodes that only join get the flags of the live cluster.
+    return given if given and host.joining is None else _kept(host)
 
 
 def _kept(host: Host) -> str:
@@ -64,13 +63,9 @@ def serving_certificates(host: Host, variable: str = SERVING) -> bool:
 
 def api_server_flags(host: Host) -> dict[str, Any]:
     """Those of the inventory, and those of the profile that work beside them."""
-    chosen = profile(host)
-    flags, plugins = dict(chosen.api_server), list(chosen.plugins)
-    if not serving_certificates(host, "control_plane_kubelet_serving_certificates"):
-        flags.pop(profiles.KUBELET_CA, None)
-    if not str(_own_flags(host).get("admission-control-config-file", LIMITED_ADMISSION)).startswith(LIMITED_ADMISSION):
-        plugins = [plugin for plugin in plugins if plugin != profiles.EVENT_LIMIT]
-    return profiles.with_plugins({**flags, **host["control_plane_api_server_extra_args"]}, plugins)
+    signed = serving_certificates(host, "control_plane_kubelet_serving_certificates")
+    chosen = profiles.beside(profile(host), _own_flags(host), signed=signed)
+    return profiles.with_plugins({**chosen.api_server, **host["control_plane_api_server_extra_args"]}, chosen.plugins)
 
 
 def _own_flags(host: Host) -> dict[str, Any]:
@@ -81,3 +76,18 @@ def _own_flags(host: Host) -> dict[str, Any]:
 def node(host: Host) -> dict[str, Any]:
     """Options of node_hardening."""
     return {"profile": name(host)}
+
+
+def before_settings(host: Host) -> dict[str, Any] | None:
+    """The same, unless the profile gets weaker. After an interruption, the record has to tell whose the flags are."""
+    return None if _weakens(host) else node(host)
+
+
+def after_settings(host: Host) -> dict[str, Any] | None:
+    """The same for a weaker profile, and for a control plane whose files kubeadm has only just written."""
+    return node(host) if _weakens(host) or host.node.get("kubernetes", {}).get("state") != COMPLETE else None
+
+
+def _weakens(host: Host) -> bool:
+    wanted = name(host)
+    return host.member and profiles.strongest([wanted, host.node["kubernetes"].get("hardening")]) != wanted

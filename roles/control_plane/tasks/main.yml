@@ -45,11 +45,9 @@
     - control_plane_package_source == 'repository'
     - ansible_facts.kubeops_node.kubernetes.state == 'absent'
 
-# An interrupted run finds a cluster that is no longer new.
-- name: Record the hardening profile of a new cluster
+- name: Record the hardening profile
   kubeops.cluster.node_step:
-    name: control_plane_hardening
-  when: inventory_hostname == __control_plane.init_host
+    name: control_plane_profile
 
 - name: Initialise the cluster
   kubeops.cluster.node_step:

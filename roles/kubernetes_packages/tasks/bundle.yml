@@ -4,6 +4,10 @@
   kubeops.cluster.node_step:
     name: bundle
 
+- name: Observe the node
+  kubeops.cluster.node_facts:
+  when: not ansible_facts | kubeops.cluster.observed_node
+
 - name: Unit of the kubelet
   kubeops.cluster.node_step:
     name: kubelet_unit

@@ -62,6 +62,26 @@ def test_without_the_variable(cp1: Any, cp2: Any, told: str, expected: str) -> N
     assert hardening.name(host("control_plane", hostvars=hostvars, __preflight_live={"hardening": told})) == expected
 
 
+@pytest.mark.parametrize(
+    ("state", "recorded", "expected"),
+    [("complete", "none", (True, False)), ("complete", "cis", (False, True)), ("absent", "cis", (True, True))],
+)
+def test_a_stronger_profile_is_recorded_first_and_a_weaker_one_last(state: str, recorded: str, expected: Any) -> None:
+    facts = {"kubeops_node": {**observed.stamped({}), "kubernetes": {"state": state, "hardening": recorded}}}
+    given = host("control_plane", kubeops_hardening="baseline", ansible_facts=facts)
+    assert (bool(hardening.before_settings(given)), bool(hardening.after_settings(given))) == expected
+
+
+def test_nodes_that_only_join_get_the_profile_of_the_cluster() -> None:
+    given = host("control_plane", **CIS, kubeops_joining=["cp1"], __preflight_live={"hardening": "baseline"})
+    assert hardening.name(given) == "baseline"
+
+
+def test_a_limit_of_events_that_the_cluster_had_before_stays() -> None:
+    made_with = {**CIS, FLAGS: {PLUGINS: "EventRateLimit", "admission-control-config-file": "/own.yaml"}}
+    assert next_run(made_with, CIS) == documents(**made_with)
+
+
 def test_an_unknown_profile_is_named() -> None:
     with pytest.raises(KubeopsError, match="none, baseline, cis"):
         documents(kubeops_hardening="strict")
@@ -97,6 +117,7 @@ def test_the_inventory_counts_before_the_profile(given: dict[str, Any], flag: st
         {FLAGS: {PLUGINS: "DenyServiceExternalIPs,Own", "profiling": "true"}},
         {"kubeops_kubelet_config": {"podPidsLimit": 99}, "kubeops_scheduler_extra_args": {"v": "2"}},
         {"kubeops_pod_security": {"enforce": "baseline"}},
+        {FLAGS: {"kubelet-certificate-authority": "/etc/kubernetes/pki/ca.crt"}, hardening.SERVING: False},
         {"kubeops_encryption_at_rest": False, "kubeops_kubelet_serving_certificates": False},
     ],
 )
