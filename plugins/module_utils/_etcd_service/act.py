@@ -85,6 +85,8 @@ class Host:
     def set_aside(self, _step: Step) -> None:
         """Old data would start the wrong member."""
         self.daemon.stop()
+        if has_data(self.data_dir):
+            self.daemon.drop_caches()
         kept = set_data_aside(self.data_dir)
         if kept:
             self.kept.append(kept)

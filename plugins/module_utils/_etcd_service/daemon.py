@@ -52,6 +52,9 @@ class Daemon(Protocol):
     def stop(self) -> None:
         """Stop it and wait until it has."""
 
+    def drop_caches(self) -> None:
+        """Let its client on this host forget data that is given up."""
+
     def restart(self) -> None:
         """Stop and start."""
 
@@ -90,6 +93,9 @@ class Unit:
 
     def stop(self) -> None:
         self.runner.run(["systemctl", "stop", self.name], timeout=STOP_TIMEOUT)
+
+    def drop_caches(self) -> None:
+        """No API server belongs to it."""
 
     def restart(self) -> None:
         self._systemctl("restart")
@@ -134,6 +140,10 @@ class StaticPod:
 
     def stop(self) -> None:
         pods.stop(["etcd"], STOP_TIMEOUT)
+
+    def drop_caches(self) -> None:
+        """The API server would go on watching from a revision of the old data, and never read what came before."""
+        pods.stop_sandboxes(["kube-apiserver"])
 
     def restart(self) -> None:
         """Only one that is beside others is restarted, for its manifest."""

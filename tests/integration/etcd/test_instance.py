@@ -53,6 +53,9 @@ class Process:
     def unsettled(self) -> str:
         return ""
 
+    def drop_caches(self) -> None:
+        """It has no API server."""
+
     def start_first_time(self, members: Sequence[Member], state: str) -> None:
         self.born = initial_flags.environment(initial_flags.initial_cluster(members, self.name, self.peer_url), state)
         self.start()
