@@ -191,6 +191,7 @@ CLUSTER_STEPS = {
     "unreachable_pods": Step("cni", "pod_addresses_info", cluster.unreachable_pods),
     "dns": Step("cni", "coredns_spread", cluster.dns),
     "verification": Step("cluster_verify", "cluster_verify", cluster.verification),
+    "upgrade_dns": asked("upgrade_cluster", "coredns_spread", cluster.dns_after_drains),
     "endpoint_cluster": asked("move_endpoint", "api_endpoint", endpoint.cluster),
     "registered_nodes": asked("cluster_plan", "registered_nodes", lambda _: {}),
     "cluster_health": asked("check_cluster", "cluster_health", check.whole, patience=0),

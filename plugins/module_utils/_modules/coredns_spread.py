@@ -10,6 +10,7 @@ from typing import Any
 
 from .._core import clock, paths
 from .._core.edge import Call
+from .._core.errors import KubeopsError
 from .._core.plan import Plan
 from .._dns import spread
 from .._kubeadm.api import ApiClient, admin, object_path
@@ -44,7 +45,9 @@ def run(module: Call) -> dict[str, Any]:
             wait_for(client, module.params["nodes"], module.params["timeout"])
         pods = client.get(f"{object_path('pods', '', NAMESPACE)}?labelSelector=k8s-app%3Dkube-dns") or {}
         decided = spread.plan(pods.get("items", []), usable(client))
-        if not module.check_mode:
-            for step in decided.steps:
+        try:
+            for step in () if module.check_mode else decided.steps:
                 client.evict(step.target, NAMESPACE, step.data["uid"])
+        except KubeopsError as error:  # a budget may forbid it, and DNS works all the same
+            return Plan(warnings=(f"All replicas of CoreDNS stay on one node: {error.seen}",)).as_result()
         return decided.as_result()

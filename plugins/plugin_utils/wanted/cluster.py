@@ -154,6 +154,11 @@ def dns(host: Host) -> dict[str, Any] | None:
     return {"nodes": [node["name"] for node in cluster_nodes(linux(host, in_run(host)), host.hostvars)]}
 
 
+def dns_after_drains(host: Host) -> dict[str, Any] | None:
+    """The same outside of the role cni: drains may have moved all replicas to one node."""
+    return None if host.get("kubeops_cni") == "none" else {}
+
+
 def network(host: Host) -> str:
     """The pod network in which nodes are remembered to have passed the verification."""
     names = ("cni_plugin", "cni_pod_subnet", "cni_manifest", "cni_manifest_sha256", "cni_bridge_mtu")

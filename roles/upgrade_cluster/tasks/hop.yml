@@ -72,6 +72,11 @@
   run_once: true
   register: __upgrade_cluster_done
 
+- name: Spread the replicas of the cluster's DNS again
+  kubeops.cluster.node_step: {name: upgrade_dns}
+  run_once: true
+  when: __upgrade_cluster_done.all
+
 - name: Verify the cluster
   ansible.builtin.include_role:
     name: kubeops.cluster.cluster_verify

@@ -141,14 +141,18 @@ cp1 cp1: etcd_snapshot taken
 cp1 w1: hook before_group control_plane
 cp1: nodes_ready, bundle_install, kubeadm_upgrade, hook before_node control_plane, kubeadm_upgrade, hook after_node
   control_plane, api_probe asked, nodes_ready, hook before_node control_plane, node_drain, kubelet_upgrade prepared,
-  container_runtime install, bundle_install, kubeadm_upgrade, bundle_install, newest_packages, hook drained_node
-  control_plane, kubelet_upgrade running, node_drain schedulable, hook after_node control_plane, api_probe asked
+  container_runtime install, bundle_install, kubeadm_upgrade, bundle_install, newest_packages, node_hardening,
+  hook drained_node control_plane,
+  kubelet_upgrade running, node_drain schedulable, hook after_node control_plane, api_probe asked
 cp1 w1: hook after_group control_plane, hook before_group gpu
 cp1: nodes_ready
 w1: hook before_node gpu, node_drain, container_runtime install, bundle_install, kubeadm_upgrade, bundle_install,
-  newest_packages, hook drained_node gpu, kubelet_upgrade running, node_drain schedulable, hook after_node gpu
+  newest_packages, node_hardening, hook drained_node gpu,
+  kubelet_upgrade running, node_drain schedulable, hook after_node gpu
 cp1: api_probe asked
-cp1 w1: hook after_group gpu, cluster_verify, hook after_hop of a hop
+cp1 w1: hook after_group gpu
+cp1: coredns_spread
+cp1 w1: cluster_verify, hook after_hop of a hop
 cp1: api_probe asked
 cp1 cp1: api_probe stopped
 """
@@ -233,10 +237,10 @@ cp1: upgrade_plan, submit_plan, api_probe held, node_drain schedulable, api_prob
   nodes_ready, node_drain drainable
 w1: container_runtime download
 cp1 cp1: nodes_ready
-cp1: node_drain, kubelet_upgrade prepared, newest_packages, patch_facts, kubelet_upgrade running,
+cp1: node_drain, kubelet_upgrade prepared, newest_packages, node_hardening, patch_facts, kubelet_upgrade running,
   node_drain schedulable, api_probe asked, nodes_ready
-w1: node_drain, container_runtime install, patch_facts, kubelet_upgrade running, node_drain schedulable
-cp1: api_probe asked
+w1: node_drain, container_runtime install, node_hardening, patch_facts, kubelet_upgrade running, node_drain schedulable
+cp1: api_probe asked, coredns_spread
 cp1 w1: cluster_verify
 cp1: api_probe asked
 cp1 cp1: api_probe stopped
