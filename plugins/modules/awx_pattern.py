@@ -121,6 +121,7 @@ from ..module_utils._awx.api import Api, Login
 from ..module_utils._awx.reconcile import Reconciler
 from ..module_utils._awx.wanted import Pattern, Settings, objects
 from ..module_utils._core.edge import run_module
+from ..module_utils._core.errors import KubeopsError
 
 SAME = (
     "organization", "playbooks_url", "playbooks_branch", "inventories_url", "inventories_branch", "scm_credential",
@@ -131,6 +132,9 @@ SAME = (
 def run(module: AnsibleModule) -> dict[str, Any]:
     """Reconcile one object after the other."""
     given = module.params
+    if not given["url"].startswith(("https://", "http://")):
+        fix = "set configure_awx_url, or the environment variable CONTROLLER_HOST, such as to https://awx.example.com"
+        raise KubeopsError("the address of AWX is no URL", repr(given["url"]), fix)
     login = Login(given["token"], given["username"], given["password"])
     api = Api(given["url"], login, given["ca_file"], insecure=not given["validate_certs"])
     settings = Settings(credentials=tuple(given["credentials"]), **{name: given[name] for name in SAME})
