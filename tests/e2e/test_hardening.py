@@ -30,7 +30,7 @@ def answer(cluster: Cluster, arguments: str) -> str:
 
 def assert_hardened(cluster: Cluster) -> None:
     cluster.assert_healthy(NODES)
-    assert "NotFound" in answer(cluster, "get --raw /debug/pprof/cmdline")
+    assert "NotFound" in answer(cluster, "get --raw /debug/pprof/")
     cluster.kubectl("cp1", f"run confined --image={AGNHOST} --labels=app=confined -- pause")
     cluster.kubectl("cp1", "wait pod/confined --for=condition=Ready --timeout=120s")
     # The API server has to trust the kubelet's certificate for this.
@@ -41,7 +41,7 @@ def assert_hardened(cluster: Cluster) -> None:
     cluster.kubectl("cp1", "delete pod confined")
     assert "confined/exec" in cluster.sh("cp1", "grep confined /var/log/kubernetes/audit/audit.log")
     assert cluster.sh("cp1", "grep -rl k8s:enc:secretbox /var/lib/etcd")
-    assert cluster.sh("cp1", "stat -c %U:%G /var/lib/etcd").strip() == "etcd:etcd"
+    assert cluster.sh("cp1", "stat -c %U:%G:%a /var/lib/etcd").strip() == "etcd:etcd:700"
     for node in NODES:
         assert cluster.sh(node, f"stat -c %a {KUBELET_FILES}").split() == ["600", "600"]
 
@@ -68,7 +68,7 @@ def test_the_profile_stays_without_the_variable_and_through_an_upgrade(hardened:
 
 def test_a_live_cluster_changes_on_request_only(hardened: Cluster) -> None:
     hardened.created(kubeops_hardening="none")
-    assert "kube-apiserver" in answer(hardened, "get --raw /debug/pprof/cmdline")
+    assert "goroutine" in answer(hardened, "get --raw /debug/pprof/")
     del hardened.extra_vars["kubeops_hardening"]
     assert_quiet(hardened)
 

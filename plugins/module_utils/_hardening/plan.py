@@ -12,7 +12,7 @@ from .._core import paths
 from .._core.plan import Plan, Step, named_diff
 from .profiles import CIS, NONE
 
-PRIVATE = 0o600
+OWNER_ONLY = 0o700
 ETCD_USER = "etcd"
 ETCD_OWNER = f"{ETCD_USER}:{ETCD_USER}"
 MODE, OWNER, RECORD = "set mode", "set owner", "record profile"
@@ -20,7 +20,7 @@ MODE, OWNER, RECORD = "set mode", "set owner", "record profile"
 
 @dataclass(frozen=True)
 class Seen:
-    """profile: as recorded. modes: of the kubelet's files by path. etcd_owners: user:group by data directory."""
+    """profile: as recorded. modes: of private files by path. etcd_owners: user:group by data directory."""
 
     profile: str = NONE
     modes: Mapping[str, int] = field(default_factory=dict)
@@ -28,12 +28,13 @@ class Seen:
 
 
 def make(profile: str, seen: Seen) -> Plan:
-    """Rules 4.1.1 and 4.1.9 of the CIS benchmark, and 1.1.12 for its own profile. A weaker one opens nothing."""
+    """Rules 1.1.11, 4.1.1 and 4.1.9 of the CIS benchmark, and 1.1.12 for cis. A weaker profile opens nothing."""
     modes = seen.modes if profile != NONE else {}
     owners = seen.etcd_owners if profile == CIS else {}
     compared = [
-        *((MODE, path, f"{mode:04o}", f"{PRIVATE:04o}") for path, mode in modes.items() if mode & ~PRIVATE),
-        *((OWNER, path, owner, ETCD_OWNER) for path, owner in owners.items()),
+        *((MODE, path, f"{mode:04o}", f"{mode & OWNER_ONLY:04o}") for path, mode in modes.items()),
+        # An etcd that does not run as root needs the owner that it has.
+        *((OWNER, path, owner, ETCD_OWNER) for path, owner in owners.items() if owner == "root:root"),
         (RECORD, paths.HARDENING, seen.profile, profile),
     ]
     changes = [(action, path, old, new) for action, path, old, new in compared if old != new]

@@ -25,10 +25,11 @@ def observe() -> Seen:
     """Everything that the plan compares."""
     kubelet = [Path(paths.KUBELET_CONFIG), *(Path(place, name) for place in UNIT_DIRECTORIES for name in UNIT_FILES)]
     data = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or "").argument("data-dir")
+    directories = [Path(data)] if data and Path(data).is_dir() else []
     return Seen(
         profile=recorded(),
-        modes={str(path): path.stat().st_mode & 0o777 for path in kubelet if path.is_file()},
-        etcd_owners={data: _owner(Path(data))} if data and Path(data).is_dir() else {},
+        modes={str(path): path.stat().st_mode & 0o777 for path in (*filter(Path.is_file, kubelet), *directories)},
+        etcd_owners={str(path): _owner(path) for path in directories},
     )
 
 

@@ -25,7 +25,7 @@ def run(module: Call) -> dict[str, Any]:
     decided = plan.make(profile, seen)
     for step in () if module.check_mode else decided.steps:
         if step.action == plan.MODE:
-            Path(step.target).chmod(plan.PRIVATE)
+            Path(step.target).chmod(seen.modes[step.target] & plan.OWNER_ONLY)
         elif step.action == plan.OWNER:
             # It leaves a user or group alone that exists. Nobody can log in as one that it makes.
             Runner(module).run(["systemd-sysusers", "--inline", f"u {plan.ETCD_USER} -"], timeout=60)

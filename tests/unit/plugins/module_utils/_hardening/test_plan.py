@@ -19,6 +19,7 @@ OPEN, OF_ROOT = {"config.yaml": 0o644}, {"/var/lib/etcd": "root:root"}
         ("baseline", Seen("baseline", {"config.yaml": 0o400}), []),
         ("cis", Seen("baseline", OPEN, OF_ROOT), [MODE, OWNER, RECORD]),
         ("cis", Seen("cis", {"config.yaml": 0o600}, {"/var/lib/etcd": "etcd:etcd"}), []),
+        ("cis", Seen("cis", {"/data": 0o755}, {"/data": "kubeadm-etcd:kubeadm-etcd"}), [MODE]),
     ],
 )
 def test_steps(profile: str, seen: Seen, actions: list[str]) -> None:
