@@ -45,6 +45,7 @@ ORDER = (
     "test_ca_rotation",
     "test_changes",
     "test_check_cluster",
+    "test_job_templates",
     "test_diagnose",
     "test_outage",
 )

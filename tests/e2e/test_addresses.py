@@ -10,6 +10,7 @@ import yaml
 
 from .cluster import FULL_ONLY, Cluster, PlaybookRun, Probe
 from .conftest import own_lab
+from .replicas import deployment
 
 pytestmark = FULL_ONLY
 
@@ -47,6 +48,9 @@ def test_the_api_moves_from_a_control_plane_to_a_virtual_address(
     make_cluster: Callable[[str, str, str], Cluster], version: str
 ) -> None:
     one = make_cluster(own_lab("endpoint"), version, "cp1:control_plane,w1:workers").created()
+    one.kubectl("cp1", f"apply -f - <<'E'\n{deployment('web')}\nE")
+    one.kubectl("cp1", "rollout status deployment web --timeout=120s")
+    workload = one.sh("w1", "pgrep -x agnhost")
     own = one.address("cp1")
     vip = neighbour(own, 200)
     one.extra_vars |= {"kubeops_vip": vip, "kubeops_endpoint": f"{vip}:{PORT}"}
@@ -77,6 +81,7 @@ def test_the_api_moves_from_a_control_plane_to_a_virtual_address(
     assert dropped.rc == 0, dropped.tail()
     assert not new.failures
     assert_quiet(one)
+    assert one.sh("w1", "pgrep -x agnhost") == workload
 
     only_control_plane_changes_its_address(one, vip)
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -17,7 +17,7 @@ import yaml
 from .cluster import BUNDLE, FULL_ONLY, REPO, Cluster, PlaybookRun, Probe
 from .conftest import bundle_versions, own_lab
 from .foreign_cluster import PORT, ForeignCluster
-from .plain_kubeadm import ON_NODE
+from .plain_kubeadm import ON_NODE, PlainCluster
 
 pytestmark = FULL_ONLY
 NODES = "cp1:control_plane,cp2:control_plane,w1:workers,w2:workers"
@@ -27,16 +27,20 @@ CHANGED = "find /etc /usr/local /opt /var/lib/kubelet/*.* -type f -newer /root/m
 SUBNET = "10.10.3.0/24"
 
 
-@pytest.fixture(scope="module")
-def foreign(
-    make_cluster: Callable[[str, str, str], Cluster], version: str, tmp_path_factory: pytest.TempPathFactory
-) -> ForeignCluster:
+def version_before(version: str) -> str:
     """One minor behind the version under test, so that there is an upgrade to come."""
     older = [one for one in bundle_versions() if one.split(".")[1] < version.split(".")[1]]
     if not older:
         pytest.skip(f"the bundle has no minor before {version}")
-    lab = make_cluster(own_lab("adopted"), older[-1], NODES)
-    cluster = ForeignCluster(lab.lab_id, older[-1])
+    return older[-1]
+
+
+@pytest.fixture(scope="module")
+def foreign(
+    make_cluster: Callable[[str, str, str], Cluster], version: str, tmp_path_factory: pytest.TempPathFactory
+) -> ForeignCluster:
+    lab = make_cluster(own_lab("adopted"), version_before(version), NODES)
+    cluster = ForeignCluster(lab.lab_id, lab.version)
     cluster.own_inventory = tmp_path_factory.mktemp("inventory") / "prod"
     cluster.extra_vars["kubeops_ignore_preflight"] = lab.inventory_vars()["kubeops_ignore_preflight"]
     if "made" not in cluster.sh("cp1", "ls /root"):
@@ -46,7 +50,7 @@ def foreign(
     return cluster
 
 
-def adopt(cluster: ForeignCluster, source: str) -> PlaybookRun:
+def adopt(cluster: PlainCluster, source: str) -> PlaybookRun:
     """As somebody does who has a login on one control plane."""
     login = cluster.inventory_vars()
     options = [
@@ -122,7 +126,8 @@ def test_its_etcd_is_backed_up_and_its_certificates_are_renewed(foreign: Foreign
     assert foreign.sh("cp1", "sha256sum /etc/ssl/etcd/ssl/*") == members
 
 
-def test_a_node_is_added(foreign: ForeignCluster) -> None:
+def list_w2(foreign: PlainCluster, subnet: str) -> None:
+    """In the inventory that adopt_cluster wrote."""
     path = foreign.own_inventory / "hosts.yml"
     hosts = yaml.safe_load(path.read_text())
     hosts["all"]["children"]["workers"]["hosts"]["w2"] = {
@@ -132,7 +137,11 @@ def test_a_node_is_added(foreign: ForeignCluster) -> None:
     }  # fmt: skip
     path.write_text(yaml.safe_dump(hosts))
     # The pod network of others is up to them, here too.
-    foreign.add_to_network("w2", SUBNET)
+    foreign.add_to_network("w2", subnet)
+
+
+def test_a_node_is_added(foreign: ForeignCluster) -> None:
+    list_w2(foreign, SUBNET)
     with no_outage(foreign):
         run = foreign.run()
     assert run.rc == 0, run.tail()
@@ -151,3 +160,34 @@ def test_an_upgrade_by_one_minor(foreign: ForeignCluster, version: str) -> None:
     foreign.version = version
     foreign.assert_healthy(["cp1", "cp2", "w1", "w2"])
     assert foreign.sh("cp1", "pgrep -x etcd") == etcd
+
+
+def test_the_same_with_a_cluster_of_plain_kubeadm(
+    make_cluster: Callable[[str, str, str], Cluster], version: str, tmp_path: Path
+) -> None:
+    """Its etcd is a static pod. With one control plane, the API is away while that restarts."""
+    lab = make_cluster(own_lab("adopted"), version_before(version), "cp1:control_plane,w1:workers,w2:workers")
+    plain = PlainCluster(lab.lab_id, lab.version, own_inventory=tmp_path / "prod")
+    plain.extra_vars["kubeops_ignore_preflight"] = lab.inventory_vars()["kubeops_ignore_preflight"]
+    plain.make()
+    adopted = adopt(plain, f"{plain.address('cp1')},")
+    assert adopted.rc == 0, adopted.tail()
+    source = {"kubeops_package_source": "bundle", "kubeops_bundle": str(BUNDLE), "kubeops_bundle_on_node": ON_NODE}
+    runs: dict[str, Mapping[str, object]] = {
+        "create_cluster": {},
+        "check_certificates": {},
+        "backup_etcd": {},
+        "renew_certificates": {"renew_certificates_select": "all"},
+        "add_nodes": {},
+        "upgrade_cluster": {"kubeops_version": version, **source},
+    }
+    for playbook, extra in runs.items():
+        if playbook == "add_nodes":
+            list_w2(plain, "10.10.2.0/24")
+        run = plain.run(playbook=playbook, extra=extra)
+        assert run.rc == 0, run.tail()
+    plain.version = version
+    plain.assert_healthy(["cp1", "w1", "w2"])
+    manifest = plain.sh("cp1", "cat /etc/kubernetes/manifests/kube-apiserver.yaml")
+    assert "--max-requests-inflight=500" in manifest and "--profiling" not in manifest
+    assert "maxPods: 99" in plain.sh("w2", "cat /var/lib/kubelet/config.yaml")

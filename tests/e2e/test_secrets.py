@@ -41,6 +41,7 @@ CONFIRMED = {"kubeops_confirm": "kubernetes"}
 def guarded(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
     """One control plane and one worker; the first version of the bundle, so that there is one to upgrade to."""
     made = make_cluster(own_lab("secrets"), bundle_versions()[0], "cp1:control_plane,w1:workers")
+    made.extra_vars["kubeops_hardening"] = "cis"
     write(made, INVENTORY)
     for node in NODES:
         made.sh(node, SERVER)
@@ -144,6 +145,7 @@ def test_credentials_that_are_taken_out_of_the_inventory(guarded: Cluster) -> No
 def test_rotate_ca(guarded: Cluster) -> None:
     done = run(guarded, "rotate_ca", **CONFIRMED)
     assert done.rc == 0, done.tail()
+    assert guarded.kubectl("cp1", "get --raw /api/v1/nodes/w1/proxy/healthz") == "ok", "it trusts the kubelet"
 
 
 def test_upgrade_cluster(guarded: Cluster) -> None:

@@ -10,6 +10,10 @@ import http.server
 import os
 import ssl
 import sys
+from pathlib import Path
+
+# While this file exists, it answers as on an empty etcd.
+EMPTY = "/run/empty-etcd"
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -19,7 +23,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         body = os.uname().nodename.encode()
-        self.send_response(200)
+        self.send_response(403 if self.path.endswith("/cluster-info") and Path(EMPTY).exists() else 200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)

@@ -27,6 +27,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from tests.integration_lab.lab_runner import REPOSITORY, LabRunner
+from tests.integration_lab.load_balancer.api_server import EMPTY
 from tests.integration_lab.load_balancer.client import Client, KeptConnection
 from tests.lab.inventory import ENDPOINT_PORT
 
@@ -145,6 +146,23 @@ def test_the_address_is_given_up_without_haproxy_and_stays_without_any_api_serve
     while not may_hold_the_address(balanced, "127.0.0.2"):
         assert time.monotonic() < deadline, "the address is given up though no load balancer reaches an API server"
         time.sleep(0.2)
+
+
+@pytest.mark.parametrize(("empty", "asked"), [(["cp1"], {"cp2"}), (["cp1", "cp2"], {"cp1", "cp2"})])
+def test_a_server_without_data_gets_no_clients_while_another_has_it(
+    balanced: Balanced, empty: list[str], asked: set[str]
+) -> None:
+    try:
+        for node in empty:
+            balanced.lab("exec", "--id", LAB, node, "touch", EMPTY)
+        time.sleep(GIVEN_UP)
+        with Client(balanced.vip, ENDPOINT_PORT) as client:
+            time.sleep(2)
+    finally:
+        for node in empty:
+            balanced.lab("exec", "--id", LAB, node, "rm", "-f", EMPTY)
+        time.sleep(GIVEN_UP / 2)
+    assert (client.failures, set(client.answered_by)) == ([], asked)
 
 
 def test_a_changed_set_of_control_planes_drops_no_connection(balanced: Balanced) -> None:

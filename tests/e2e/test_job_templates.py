@@ -1,0 +1,149 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Every job template of the AWX pattern, started with ansible-runner as AWX starts it, but without a container."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import pytest
+
+from .cluster import BUNDLE, FIVE_NODES, FULL_ONLY, REPO, Cluster, PlaybookRun
+
+PATTERN = REPO / "extensions/patterns/kubernetes_clusters"
+TEMPLATES = {
+    Path(template["playbook"]).stem: template
+    for template in json.loads((PATTERN / "meta/pattern.json").read_text())["aap_resources"]["controller_job_templates"]
+}
+CONFIRMED = {"kubeops_confirm": "kubernetes"}
+CHECK = "--check"
+
+
+@dataclass(frozen=True)
+class Job:
+    """answers: to its survey, with {version}, {snapshot} and {output} filled in. options: job type and limit.
+
+    writes: below the cluster's output directory. refusal: words of it, where the job has to fail.
+    """
+
+    answers: Mapping[str, str] = field(default_factory=dict)
+    options: str = ""
+    writes: str = ""
+    refusal: str = ""
+
+
+# In this order. What takes minutes or destroys something has tests of its own, and is a job of the type Check here.
+JOBS = {
+    "create_cluster": Job({"kubeops_fail_on_drift": "false"}, writes="kubeconfig"),
+    "add_nodes": Job({"node": "w2"}),
+    "adopt_cluster": Job(options="--limit cp1", writes="inventory/hosts.yml"),
+    "approve_kubelet_certificates": Job(
+        {"kubeops_kubelet_serving_certificates": "false"}, refusal="nothing to approve"
+    ),
+    "backup_etcd": Job({"etcd_backup_schedule": "daily", "etcd_backup_prove": "true"}, "--limit cp2", "snapshots/*.db"),
+    "ship_backup": Job({"etcd_backup_controller_directory": "{output}/shipped"}, "--limit cp2", "shipped/*.db"),
+    "build_bundle": Job(
+        {
+            "kubeops_bundle": "{output}/bundle",
+            "bundle_kubernetes_versions": "{version}",
+            "bundle_archs": "amd64\narm64",
+            "bundle_crictl_version": "v1.36.0",
+            "bundle_cni_version": "v1.9.0",
+        },
+        CHECK,
+    ),
+    "change_address": Job({"node": "cp2,w1"}, CHECK),
+    "check_certificates": Job({"check_certificates_fail_on": "critical"}, "--limit cp1,w1", "report.html"),
+    "check_cluster": Job({"check_cluster_fail_on": "never"}, writes="check.json"),
+    "configure_awx": Job({"configure_awx_organization": "Default"}, refusal="CONTROLLER_HOST"),
+    "diagnose_cluster": Job(writes="diagnosis.json"),
+    "drill_node_failure": Job({"node": "w1", **CONFIRMED}, CHECK),
+    "drill_restore": Job({"drill_restore_host": "spare1"}),
+    "external_ca": Job({"external_ca_state": "requested", "external_ca_api_required": "true"}, CHECK),
+    "install_addons": Job(
+        {"kubeops_extra_addons": "metrics-server,kube-state-metrics\nnode-problem-detector, dns-autoscaler"}, CHECK
+    ),
+    "issue_kubeconfig": Job(
+        {"issue_kubeconfig_user": "jane", "issue_kubeconfig_lifetime": "1h"}, writes="kubeconfigs/jane.conf"
+    ),
+    "move_endpoint": Job(options=CHECK),
+    "patch_nodes": Job({"patch_nodes_only": "runtime,reboots"}, CHECK),
+    "plan_upgrade": Job({"kubeops_version": "{version}"}, writes="upgrade-plan.json"),
+    "recover_certificates": Job({"recover_certificates_before": "2d"}),
+    "rehearse_upgrade": Job({"kubeops_version": "{version}"}, CHECK),
+    "remove_node": Job({"node": "w2", **CONFIRMED}, CHECK),
+    "renew_certificates": Job({"renew_certificates_select": "all"}, f"{CHECK} --diff"),
+    "replace_control_plane": Job({"old": "cp3", **CONFIRMED}, CHECK),
+    "rescue_etcd": Job({"member": "cp3", **CONFIRMED}, CHECK),
+    "reset_cluster": Job({"reset_cluster_snapshot": "true", **CONFIRMED}, CHECK),
+    "reset_node": Job({"node": "w2", **CONFIRMED}, refusal="remove_node"),
+    "restore_etcd": Job({"etcd_restore_snapshot": "{snapshot}", "etcd_restore_older": "true", **CONFIRMED}, CHECK),
+    "rotate_ca": Job(CONFIRMED),
+    "upgrade_cluster": Job({"kubeops_version": "{version}", "upgrade_cluster_at_once": "50%"}, CHECK),
+}
+
+
+@pytest.fixture(scope="module")
+def kept(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    """What AWX keeps between jobs: inventory, facts, and the directory for their files."""
+    directory = tmp_path_factory.mktemp("awx")
+    cluster.up(f"{FIVE_NODES},spare1:spares")
+    inventory = cluster.inventory_data()
+    inventory["all"]["vars"].update(
+        cluster.extra_vars,
+        kubeops_version=cluster.version,
+        kubeops_bundle=str(BUNDLE),
+        kubeops_output_directory=str(directory),
+    )
+    (directory / "hosts.json").write_text(json.dumps(inventory))
+    (directory / "facts").mkdir()
+    yield directory
+    cluster.lab("rm", "--id", cluster.lab_id, "spare1")
+
+
+def launch(name: str, answers: Mapping[str, str], options: str, kept: Path, private: Path) -> PlaybookRun:
+    """With a home of its own, and without the repository's ansible.cfg."""
+    (private / "env").mkdir()
+    (private / "env/extravars").write_text(json.dumps({**answers, "awx_user_name": "admin", "awx_job_id": 1}))
+    (private / "env/settings").write_text(
+        json.dumps({"fact_cache": str(kept / "facts"), "fact_cache_type": "jsonfile"})
+    )
+    (private / "env/cmdline").write_text(options)
+    programs = Path(sys.executable).parent
+    environment = {
+        "PATH": f"{programs}{os.pathsep}{os.defpath}",
+        "HOME": str(private),
+        "LANG": "C.UTF-8",
+        "AWX_PRIVATE_DATA_DIR": str(private),
+        "ANSIBLE_COLLECTIONS_PATH": str(REPO / ".build/collections"),
+        "ANSIBLE_SSH_CONTROL_PATH_DIR": str(kept),
+        "ANSIBLE_NOCOLOR": "1",
+    }
+    command = [str(programs / "ansible-runner"), "run", str(private), f"--project-dir={PATTERN / 'playbooks'}"]
+    command += [f"--inventory={kept / 'hosts.json'}", f"--playbook={TEMPLATES[name]['playbook']}"]
+    done = subprocess.run(
+        command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+    )
+    return PlaybookRun(done.returncode, done.stdout + done.stderr, 0.0)
+
+
+def test_every_template_has_a_job_that_answers_its_survey() -> None:
+    assert set(JOBS) == set(TEMPLATES)
+    for name, job in JOBS.items():
+        assert set(job.answers) <= {question["variable"] for question in TEMPLATES[name]["survey"]["spec"]}
+
+
+@FULL_ONLY
+@pytest.mark.parametrize("name", JOBS)
+def test_job(name: str, kept: Path, version: str, tmp_path: Path) -> None:
+    job, output = JOBS[name], kept / "kubernetes"
+    values = {"version": version, "output": output, "snapshot": max(output.glob("snapshots/*.db"), default="")}
+    run = launch(name, {key: text.format(**values) for key, text in job.answers.items()}, job.options, kept, tmp_path)
+    assert (run.rc != 0) == bool(job.refusal), run.tail()
+    assert job.refusal in run.refusals, run.tail()
+    assert not job.writes or list(output.glob(job.writes)), run.tail()
