@@ -25,7 +25,7 @@ RESULTS = (
     "kubeops_check_result",
     "kubeops_diagnosis_result",
 )
-FACTS = ("kubeops_node", "kubeops_cluster", "kubeops_leaving", "kubeops_joining", *RESULTS)
+FACTS = ("kubeops_node", "kubeops_cluster", "kubeops_upgrade", "kubeops_leaving", "kubeops_joining", *RESULTS)
 
 # What happens with a plan is no part of it.
 PLAN_VARIABLES = (

@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._inventory.rules_variables import has_type
 from ansible_collections.kubeops.cluster.plugins.module_utils._inventory.schema import (
     BY_NAME,
+    FACTS,
     PREFIX,
     VARIABLES,
     Variable,
@@ -60,3 +61,10 @@ def test_roles_read_no_variable_that_the_table_lacks() -> None:
         (path.parts[-3], name) for path in ROLES.glob("*/defaults/*.yml") for name in NAME.findall(path.read_text())
     }
     assert sorted((role, name) for role, name in read if name not in known) == []
+
+
+def test_every_fact_of_a_module_is_known() -> None:
+    """With a fact cache, as in AWX, it is a variable of the next run. Preflight refuses those that it does not know."""
+    texts = [path.read_text() for path in (ROLES.parent / "plugins").rglob("*.py")]
+    returned = {name for text in texts for name in re.findall(r'"ansible_facts": \{"(\w+)"', text)}
+    assert returned and returned <= set(FACTS)
