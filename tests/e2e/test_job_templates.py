@@ -92,8 +92,9 @@ JOBS = {
 def kept(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     """What AWX keeps between jobs: inventory, facts, and the directory for their files."""
     directory = tmp_path_factory.mktemp("awx")
-    cluster.up(f"{FIVE_NODES},spare1:spares")
+    cluster.up(f"{FIVE_NODES},spare1:workers")
     inventory = cluster.inventory_data()
+    del inventory["all"]["children"]["workers"]["hosts"]["spare1"]
     inventory["all"]["vars"].update(
         cluster.extra_vars,
         kubeops_version=cluster.version,

@@ -2,7 +2,7 @@
 ---
 drill_restore_host: ""
 drill_restore_cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
-drill_restore_directory: "{{ etcd_backup_controller_directory | default('') }}"
+drill_restore_directory: "{{ etcd_backup_controller_directory | default(lookup('kubeops.cluster.output_path', 'snapshots')) }}"
 drill_restore_snapshot: ""
 drill_restore_decryption_file: ""
 drill_restore_encryption_file: ""

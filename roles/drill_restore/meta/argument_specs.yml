@@ -21,8 +21,9 @@ argument_specs:
         description: Name of the cluster whose newest snapshot is taken.
       drill_restore_directory:
         type: str
-        default: "{{ etcd_backup_controller_directory | default('') }}"
-        description: Directory on the controller with the snapshots.
+        default: ""
+        description: >-
+          Directory on the controller with the snapshots. By default, the one that C(backup_etcd) copies them to.
       drill_restore_snapshot:
         type: str
         default: ""
