@@ -248,6 +248,7 @@ def no_quorum(cluster: Cluster) -> Iterator[float]:
 def full_database(cluster: Cluster) -> Iterator[float]:
     """The quota of one member is below what it has."""
     edited(cluster, ("cp3",), "etcd", "'s/- --name=cp3/&\\n    - --quota-backend-bytes=1048576/'")
+    cluster.sh("cp3", "timeout 180 sh -c 'until pgrep -ax etcd | grep -q quota-backend-bytes; do sleep 1; done'")
     yield 30
     back(cluster, "cp3", "etcd")
     cluster.sh("cp3", "sleep 15")

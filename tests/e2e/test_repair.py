@@ -100,8 +100,9 @@ def test_an_api_server_of_another_cluster_gets_no_clients(whole: Cluster) -> Non
         whole.sh(
             "cp1", f"sed 's|,https://127.0.0.1:2378||' /root/kube-apiserver.yaml > {manifests}/kube-apiserver.yaml"
         )
-        time.sleep(2 * NOTICED_SECONDS)
-    assert whole.kubectl("cp1", f"--server https://{whole.address('cp1')}:6443 get --raw /readyz") == "ok"
+        direct = f"kubectl --kubeconfig /etc/kubernetes/admin.conf --server https://{whole.address('cp1')}:6443"
+        whole.sh("cp1", f"timeout 240 sh -c 'until {direct} get --raw /readyz; do sleep 2; done'")
+        time.sleep(NOTICED_SECONDS)
     assert "HTTP 403" in str(Probe(whole.address("cp1"), 6443, of=whole).once()), "it knows no administrator"
     print(f"beside an API server of another cluster: {len(probe.failures)} of {probe.requests} requests failed")
     run = whole.run(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes", "member": "cp1"})
