@@ -88,10 +88,10 @@ def test_a_control_plane_loses_its_etcd_data(whole: Cluster, node: str) -> None:
 
 
 def test_an_api_server_of_another_cluster_gets_no_clients(whole: Cluster) -> None:
-    """Its etcd has the flags that plain kubeadm gives the first one, and an empty disk."""
+    """Its etcd begins alone on an empty disk. The token gives it another id than the founder of this cluster had."""
     manifests, own = "/etc/kubernetes/manifests", f"cp1=https://{whole.address('cp1')}:2380"
     alone = (
-        f"s/--initial-cluster-state=.*/--initial-cluster-state=new/; s|--initial-cluster=.*|--initial-cluster={own}|"
+        f"s/--initial-cluster-state=.*/--initial-cluster-token=other/; s|--initial-cluster=.*|--initial-cluster={own}|"
     )
     whole.sh("cp1", f"mv {manifests}/{{etcd,kube-apiserver}}.yaml /root")
     whole.sh("cp1", "timeout 120 sh -c 'while pidof etcd kube-apiserver; do sleep 1; done' && rm -rf /var/lib/etcd/*")
