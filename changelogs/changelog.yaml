@@ -22,7 +22,7 @@ releases:
         - drill_node_failure, drill_restore - lose a node or restore a backup for practice, with measured times.
         - install_addons - metrics-server, kube-state-metrics, node-problem-detector and DNS autoscaler, or your own.
         - build_bundle - everything for sites without internet access in one directory.
-        - container_runtime - new clusters get containerd 2.3 from the bundle, or the newest of Docker's repository.
+        - container_runtime - new clusters get containerd 2.3 from the bundle or from Docker's repository.
           Live clusters
           keep their version. To use what the nodes have, set ``container_runtime_source=preinstalled``.
         - windows_workers - Windows Server machines join as workers, with the same inventory and playbooks.

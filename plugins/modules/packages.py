@@ -36,6 +36,12 @@ options:
         description: Version without the revision that a distribution adds. Without it, any version will do.
         type: str
         default: ""
+      prefer:
+        description: Without a version, a missing package is installed in the first of these that a repository has.
+          C(2.3) stands for the newest 2.3. If there is none of them, the package manager chooses.
+        type: list
+        elements: str
+        default: []
       state:
         description: V(downloaded) only downloads the package, so that it can be installed later without its repository.
           This does not count as a change.

@@ -91,7 +91,8 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     publish(files / "repositories/isv:/cri-o:/stable:", "1.36", {"cri-o": "1.36.1"}, keys, "kubernetes")
     (files / "runtime.yml").write_text(RUNTIME)
     names = ("pkgs.k8s.io", "download.opensuse.org", "download.docker.com")
-    publish(files / "docker", "9", {"containerd.io": "2.3.4"}, keys, "kubernetes")
+    for version in ("2.3.4", "2.4.0"):
+        publish(files / "docker", "9", {"containerd.io": version}, keys, "kubernetes")
     (files / "linux/centos/9/x86_64").mkdir(parents=True)
     (files / "docker/v9/rpm").rename(files / "linux/centos/9/x86_64/stable")
     (files / "linux/centos/gpg").write_text(keys.public("kubernetes"))

@@ -450,7 +450,10 @@ def test_containerd_comes_from_dockers_repository(distribution: Node, keys: Keys
     lists = site / "dists/bookworm"
     (lists / part).parent.mkdir(parents=True)
     program = "#!/bin/sh\necho containerd github.com/containerd/containerd/v2 v2.3.4 0\n"
-    index = Package("containerd.io", "2.3.4-1~debian.12~bookworm", {"usr/bin/containerd": program}).build(site)
+    index = "\n".join(
+        Package("containerd.io", f"{version}-1~debian.12~bookworm", {"usr/bin/containerd": program}).build(site)
+        for version in ("2.3.3", "2.3.4", "2.4.0")
+    )
     (lists / part).write_text(index)
     digest = f"SHA256:\n {hashlib.sha256(index.encode()).hexdigest()} {len(index.encode())} {part}\n"
     names = "Suite: bookworm\nCodename: bookworm\nComponents: stable\nArchitectures: amd64\n"

@@ -176,7 +176,8 @@ VARIABLES: tuple[Variable, ...] = (
         "kubeops_container_runtime_version",
         "str",
         "",
-        "Version of the container runtime, such as 2.3.4. Empty keeps that of a live cluster; new ones get the newest.",
+        "Version of the container runtime, such as 2.3.4. Empty keeps that of a live cluster; new ones "
+        "get containerd 2.3.",
     ),
     Variable(
         "kubeops_cgroup_driver",

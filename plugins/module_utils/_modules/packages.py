@@ -37,6 +37,7 @@ OPTIONS: dict[str, Any] = {
             "name": {"type": "str", "required": True},
             "dnf_name": {"type": "str", "default": ""},
             "version": {"type": "str", "default": ""},
+            "prefer": {"type": "list", "elements": "str", "default": []},
             "state": {"type": "str", "choices": ["present", "downloaded"], "default": "present"},
             "deb": {"type": "str", "default": ""},
         },
@@ -97,6 +98,7 @@ def _wanted(params: Mapping[str, Any], deb: bool) -> Wanted:
                 version=entry["version"],
                 downloaded=entry["state"] == "downloaded",
                 deb=entry["deb"],
+                prefer=tuple(entry["prefer"]),
             )
             for entry in params["packages"]
         ),

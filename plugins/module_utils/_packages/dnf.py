@@ -64,6 +64,10 @@ class Dnf:
         """Whether a repository has the package."""
         return bool(self._runner.run(["dnf", "--quiet", "repoquery", name]).stdout.strip())
 
+    def versions(self, name: str) -> list[str]:
+        """Versions of the package that the repositories have. dnf 5 ends no line by itself."""
+        return self._runner.run(["dnf", "--quiet", "repoquery", "--queryformat=%{version}\\n", name]).stdout.split()
+
     def bring(self, packages: Sequence[Package], wanted: Wanted, seen: Seen) -> None:
         """Install, or download, these packages."""
         opened = [f"--setopt=disable_excludes={wanted.source.name}"] if wanted.source and wanted.hold else []

@@ -43,7 +43,10 @@ class Installation:
 
     def apply(self) -> None:
         """Bring what is missing, hold what is not held, and verify."""
-        due = missing(self.wanted, self.seen)
+        due = [
+            package.preferred(self.manager.versions(package.bare)) if package.prefer else package
+            for package in missing(self.wanted, self.seen)
+        ]
         for downloaded in (False, True):
             packages = [package for package in due if package.downloaded is downloaded]
             if packages:

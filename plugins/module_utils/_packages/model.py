@@ -6,12 +6,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 
 # Which installed versions another one may replace.
 NOTHING, OLDER, ANY = "nothing", "older", "any"
+# "2.3.4-1~debian.12~bookworm", but not the candidate "2.3.4~rc.1-1".
+_RELEASE = re.compile(r"([\d.]+)(?:[-+]|$)")
 
 
 @dataclass(frozen=True)
@@ -22,12 +24,14 @@ class Package:
     version: without the revision that a distribution adds; empty for any.
     downloaded: only fetched, for a later installation.
     deb: a file that apt installs, as https URL or path on the node.
+    prefer: versions, or their first numbers as in "2.3", to take if none is wanted and a repository has them.
     """
 
     name: str
     version: str = ""
     downloaded: bool = False
     deb: str = ""
+    prefer: tuple[str, ...] = ()
 
     @property
     def bare(self) -> str:
@@ -43,6 +47,15 @@ class Package:
     def is_newer_than(self, installed: str) -> bool:
         """Whether the wanted version is; false where none is wanted."""
         return _numbers(self.version) > _numbers(installed)
+
+    def preferred(self, offered: Iterable[str]) -> Package:
+        """The same with the newest release that fits the first possible preference; itself if none does."""
+        releases = [found[1] for found in map(_RELEASE.match, offered) if found]
+        for start in () if self.version else self.prefer:
+            fitting = [version for version in releases if f"{version}.".startswith(f"{start}.")]
+            if fitting:
+                return replace(self, version=max(fitting, key=_numbers))
+        return self
 
 
 def _numbers(version: str) -> list[int]:

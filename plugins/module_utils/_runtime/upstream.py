@@ -24,6 +24,8 @@ CRI_DOCKERD_VERSION = "0.4.3"
 SYSTEMS = {"ubuntu": "ubuntu-jammy"}
 # Docker publishes containerd itself, as containerd.io: https://docs.docker.com/engine/install/
 DOCKER = "https://download.docker.com/linux"
+# The release with long-term support, until April 2028: RELEASES.md of containerd.
+CONTAINERD_LINE = "2.3"
 DOCKER_DEB = ("debian", "ubuntu")
 # ID in os-release to Docker's name.
 DOCKER_RPM = {"fedora": "fedora", "rhel": "rhel", **dict.fromkeys(("almalinux", "centos", "ol", "rocky"), "centos")}
@@ -72,6 +74,12 @@ def containerd(system: Mapping[str, Any]) -> dict[str, str]:
         base = f"{DOCKER}/{DOCKER_RPM[name]}"
         return {"url": f"{base}/$releasever/$basearch/stable", "key": f"{base}/gpg"}
     return {}
+
+
+def preferred(live: str) -> list[str]:
+    """Versions of containerd for a new node, the best first. live: what a kubelet of the cluster says, if any."""
+    found = re.match(r"containerd://v?((\d+\.\d+)\.\d+)", live)
+    return [*(found.groups() if found else ()), CONTAINERD_LINE]
 
 
 def _has(listed: str) -> bool:

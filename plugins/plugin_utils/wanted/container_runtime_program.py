@@ -135,8 +135,9 @@ def packages(host: Host) -> dict[str, Any] | None:
     step = host["container_runtime_step"]
     state = "downloaded" if step == "download" else "present"
     program = {"name": RUNTIMES[host["container_runtime_name"]].binary, "version": wanted_version(host)}
+    prefer = upstream.preferred(live(host, "runtime_version")) if _docker(host) else []
     return {
-        "packages": [{**package, "state": state} for package in named(host)],
+        "packages": [{**package, "state": state, "prefer": prefer} for package in named(host)],
         # What is asked for by version may be older, and held back.
         "replace": "any" if another_version(host) else "older",
         "advice": "make container_runtime_packages and kubeops_container_runtime_version agree",

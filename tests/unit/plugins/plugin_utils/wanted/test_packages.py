@@ -4,11 +4,13 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._packages.model import Package
 from ansible_collections.kubeops.cluster.plugins.module_utils._runtime import bundled, upstream
 from ansible_collections.kubeops.cluster.plugins.plugin_utils.host import Host
 from ansible_collections.kubeops.cluster.plugins.plugin_utils.observed import stamped
@@ -157,6 +159,27 @@ def test_containerd_comes_from_dockers_repository(system: str, given: dict[str, 
     assert f"{added['url']} {added['suite']}".strip().startswith(repository) and bool(added["url"]) is bool(repository)
     assert (found["packages"][0]["name"] == "containerd.io") is bool(repository)
     assert ("kubeops-container-runtime" in found["keys"]) is bool(repository)
+
+
+@pytest.mark.parametrize(
+    ("live", "offered", "installed"),
+    [
+        ("", ["2.4.0-1~debian.12~bookworm", "2.3.9-1", "2.3.10-1", "2.3.11~rc.1-1", "2.30.0-1"], "2.3.10"),
+        ("", ["2.2.5", "2.4.0"], ""),
+        ("containerd://v2.2.1", ["2.2.1", "2.2.10", "2.3.4"], "2.2.1"),
+        ("containerd://2.2.0", ["2.2.1", "2.2.10", "2.3.4"], "2.2.10"),
+        ("containerd://1.7.28", ["2.3.4", "2.4.0"], "2.3.4"),
+    ],
+)
+def test_the_version_from_dockers_repository(live: str, offered: list[str], installed: str) -> None:
+    """That of the live cluster, else the one with long-term support; empty leaves it to the package manager."""
+    told = {"__preflight_live": {"runtime_version": live, "runtime_repository": upstream.DOCKER}}
+    facts = {"os": {"id": "debian", "codename": "bookworm"}}
+    found = container_runtime_program.packages(node("container_runtime", facts=facts, **told))
+    assert found
+    package = Package("containerd.io", prefer=tuple(found["packages"][0]["prefer"]))
+    assert package.preferred(offered).version == installed
+    assert replace(package, version="2.0.0").preferred(offered).version == "2.0.0"
 
 
 def test_a_bundle_for_another_architecture_or_without_runc_has_none() -> None:
