@@ -43,4 +43,5 @@
              | default(bundle_cni | default([kubeops_cni | default('flannel')] | select('in', __cni_published))
                        | map('extract', __cni_published)) }}
         images: "{{ bundle_images | default(true) }}"
+        node_images: "{{ kubeops_extra_addons | default([]) | kubeops.cluster.addon_images }}"
         test_images: "{{ bundle_test_images | default(['registry.k8s.io/e2e-test-images/agnhost:2.53']) }}"

@@ -110,6 +110,11 @@ options:
     description: Whether images are pulled. Windows workers get theirs from a registry.
     type: bool
     default: true
+  node_images:
+    description: Further images for all nodes, such as those of add-ons.
+    type: list
+    elements: str
+    default: []
   test_images:
     description: Images for verification, with role C(test).
     type: list
@@ -182,17 +187,18 @@ def run(module: AnsibleModule) -> dict[str, Any]:
         for step in plan.steps:
             files[step.target] = builder.download(step.data["download"])
             builder.write_manifest(files)
-        pulled = _pull(builder, files, manifests, params["test_images"]) if params["images"] else []
+        extra = {**dict.fromkeys(params["test_images"], "test"), **dict.fromkeys(params["node_images"], "node")}
+        pulled = _pull(builder, files, manifests, extra) if params["images"] else []
         result["plan"] += pulled
         result["changed"] = bool(result["plan"])
     return result
 
 
 def _pull(
-    builder: Builder, files: dict[str, BundleFile], manifests: list[Download], test_images: list[str]
+    builder: Builder, files: dict[str, BundleFile], manifests: list[Download], extra: dict[str, str]
 ) -> list[dict[str, str]]:
     pulled = []
-    for reference, (role, versions) in wanted_images(builder, manifests, node_arch(), test_images).items():
+    for reference, (role, versions) in wanted_images(builder, manifests, node_arch(), extra).items():
         for arch in (arch for arch in builder.archs if arch != WINDOWS):
             path = image_path(reference, arch)
             known = files.get(path)
@@ -239,6 +245,7 @@ def main() -> None:
                 "options": dict.fromkeys(("name", "version", "url", "sha256"), text),
             },
             "images": {"type": "bool", "default": True},
+            "node_images": {"type": "list", "elements": "str", "default": []},
             "test_images": {"type": "list", "elements": "str", "default": []},
         },
         supports_check_mode=True,

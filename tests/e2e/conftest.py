@@ -40,6 +40,7 @@ ORDER = (
     "test_drain",
     "test_drills",
     "test_cni_manifests",
+    "test_addons",
     "test_windows",
     "test_access",
     "test_ca_rotation",

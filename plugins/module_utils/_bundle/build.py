@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import tarfile
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -116,10 +116,10 @@ class Builder:
 
 
 def wanted_images(
-    builder: Builder, manifests: Sequence[Download], host_arch: str, extra: Sequence[str]
+    builder: Builder, manifests: Sequence[Download], host_arch: str, extra: Mapping[str, str]
 ) -> dict[str, tuple[str, tuple[str, ...]]]:
-    """Role and Kubernetes versions by image reference: what verification, pod networks and kubeadm want."""
-    images: dict[str, tuple[str, tuple[str, ...]]] = dict.fromkeys(extra, ("test", ()))
+    """Role and Kubernetes versions by image reference: the extra ones, those of pod networks and of kubeadm."""
+    images: dict[str, tuple[str, tuple[str, ...]]] = {reference: (role, ()) for reference, role in extra.items()}
     for each in manifests:
         images.update(dict.fromkeys(images_in((builder.directory / each.path).read_text("utf-8")), ("node", ())))
     for version in builder.versions:

@@ -36,8 +36,8 @@ items:
               command:
                 - /node-problem-detector
                 - --logtostderr
-                # The image brings these files; both read the kernel's log.
-                - --config.system-log-monitor=/config/kernel-monitor.json,/config/readonly-monitor.json
+                # The image brings this file, and does not start with one that it lacks: config/ in its repository.
+                - --config.system-log-monitor=/config/kernel-monitor.json
               env:
                 - name: NODE_NAME
                   valueFrom:

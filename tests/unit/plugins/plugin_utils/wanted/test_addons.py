@@ -9,6 +9,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible.errors import AnsibleFilterError
+from ansible_collections.kubeops.cluster.plugins.filter.addon_images import addon_images
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.plugin_utils.host import Host
 from ansible_collections.kubeops.cluster.plugins.plugin_utils.wanted import addons
@@ -88,6 +90,17 @@ def test_a_manifest_of_the_user(tmp_path: Path) -> None:
 def test_what_is_no_addon(wanted: Any) -> None:
     with pytest.raises(KubeopsError, match="no add-on"):
         addons.manifests(host(wanted))
+
+
+def test_a_bundle_gets_the_images_that_pods_ask_for() -> None:
+    asked = containers(addons.objects(host(*addons.IMAGES, addons_image_digests=False)))
+    assert addon_images([*addons.IMAGES, {"name": "own"}]) == [container["image"] for container in asked]
+
+
+@pytest.mark.parametrize("wanted", [["metric-server"], "metrics-server"])
+def test_a_bundle_of_what_is_no_addon(wanted: Any) -> None:
+    with pytest.raises(AnsibleFilterError, match="list some of dns-autoscaler, "):
+        addon_images(wanted)
 
 
 def test_nothing_without_addons() -> None:

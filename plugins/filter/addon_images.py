@@ -1,0 +1,59 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Images of add-ons, for a bundle."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+name: addon_images
+short_description: Images of the add-ons that come with this collection
+version_added: 1.0.0
+author: kubeops.cluster contributors (@kubeops)
+description:
+  - Refuses a name that it does not know. Leaves out add-ons with a manifest of your own.
+options:
+  _input:
+    description: Add-ons, as in C(kubeops_extra_addons).
+    type: list
+    elements: raw
+    required: true
+"""
+
+EXAMPLES = r"""
+- name: Images that a mirror needs
+  ansible.builtin.debug:
+    msg: "{{ ['metrics-server', 'dns-autoscaler'] | kubeops.cluster.addon_images }}"
+"""
+
+RETURN = r"""
+_value:
+  description: References with their tags.
+  type: list
+  elements: str
+"""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, Callable
+
+from ansible.errors import AnsibleFilterError
+
+from ..plugin_utils.wanted.addons import IMAGES
+
+REGISTRY = "registry.k8s.io"
+
+
+def addon_images(addons: Sequence[Any]) -> list[str]:
+    """See RETURN."""
+    names = [str(addon) for addon in addons if not isinstance(addon, Mapping)]
+    if isinstance(addons, str) or not set(names) <= set(IMAGES):
+        raise AnsibleFilterError(f"{addons!r} is no list of add-ons. Fix: list some of {', '.join(sorted(IMAGES))}.")
+    return [f"{REGISTRY}/{IMAGES[name][0]}" for name in names]
+
+
+class FilterModule:
+    """Filters of this file."""
+
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        """Return them by name."""
+        return {"addon_images": addon_images}
