@@ -86,6 +86,8 @@ from ..module_utils._core.edge import run_module
 from ..module_utils._core.plan import Plan
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
+from ..module_utils._hardening.probe import recorded
+from ..module_utils._hardening.profiles import CIS
 from ..module_utils._kubeadm import act, argspec, config, encryption, journal, plan, probe, reconfigure, safety
 
 
@@ -138,7 +140,7 @@ def _act(
     elif plan.leftovers(observed):
         node = act.tolerant(node)
     if cluster.encryption_file:
-        encryption.ensure(cluster.encryption_file)
+        encryption.ensure(cluster.encryption_file, audited=recorded() == CIS)
     documents = config.init_documents(cluster, node)
     phases += act.init(runner, documents)
     reconfigure.share_kubelet_config(runner, documents)

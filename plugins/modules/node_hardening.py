@@ -24,6 +24,10 @@ options:
     description: The profile. Without it, the one that the node has recorded.
     type: str
     choices: [none, baseline, cis]
+  network:
+    description: Name of a pod network that uses the CNI plugin C(host-local). With V(cis), only root can open its lock.
+    type: str
+    default: ""
 """
 
 EXAMPLES = r"""

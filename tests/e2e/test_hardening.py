@@ -44,6 +44,7 @@ def assert_hardened(cluster: Cluster) -> None:
     assert cluster.sh("cp1", "stat -c %U:%G:%a /var/lib/etcd").strip() == "etcd:etcd:700"
     for node in NODES:
         assert cluster.sh(node, f"stat -c %a {KUBELET_FILES}").split() == ["600", "600"]
+        assert set(cluster.sh(node, "find /var/lib/cni/networks -type f -printf '%m\\n'").split()) == {"600"}
 
 
 def assert_quiet(cluster: Cluster, playbook: str = "create_cluster") -> None:

@@ -15,26 +15,36 @@ from .profiles import CIS, NONE
 OWNER_ONLY = 0o700
 ETCD_USER = "etcd"
 ETCD_OWNER = f"{ETCD_USER}:{ETCD_USER}"
-MODE, OWNER, RECORD = "set mode", "set owner", "record profile"
+LOCK_MODE = 0o600
+MODE, OWNER, LOCK, RECORD = "set mode", "set owner", "close lock", "record profile"
 
 
 @dataclass(frozen=True)
 class Seen:
-    """profile: as recorded. modes: of private files by path. etcd_owners: user:group by data directory."""
+    """profile: as recorded. modes: of private files by path. etcd_owners: user:group by data directory.
+
+    locks: modes of the files with which the CNI plugin host-local guards its addresses; None for one that is to come.
+    """
 
     profile: str = NONE
     modes: Mapping[str, int] = field(default_factory=dict)
     etcd_owners: Mapping[str, str] = field(default_factory=dict)
+    locks: Mapping[str, int | None] = field(default_factory=dict)
 
 
 def make(profile: str, seen: Seen) -> Plan:
-    """Rules 1.1.11, 4.1.1 and 4.1.9 of the CIS benchmark, and 1.1.12 for cis. A weaker profile opens nothing."""
+    """Rules 1.1.11, 4.1.1 and 4.1.9 of the CIS benchmark, with cis 1.1.9 and 1.1.12. A weaker one opens nothing."""
     modes = seen.modes if profile != NONE else {}
     owners = seen.etcd_owners if profile == CIS else {}
+    locks = seen.locks if profile == CIS else {}
     compared = [
         *((MODE, path, f"{mode:04o}", f"{mode & OWNER_ONLY:04o}") for path, mode in modes.items()),
         # An etcd that does not run as root needs the owner that it has.
         *((OWNER, path, owner, ETCD_OWNER) for path, owner in owners.items() if owner == "root:root"),
+        *(
+            (LOCK, path, "absent" if mode is None else f"{mode:04o}", f"{LOCK_MODE:04o}")
+            for path, mode in locks.items()
+        ),
         (RECORD, paths.HARDENING, seen.profile, profile),
     ]
     changes = [(action, path, old, new) for action, path, old, new in compared if old != new]

@@ -14,6 +14,9 @@ from .profiles import NONE
 
 UNIT_DIRECTORIES = ("/etc/systemd/system", "/usr/lib/systemd/system")
 UNIT_FILES = ("kubelet.service", "kubelet.service.d/10-kubeadm.conf")
+# host-local makes "lock" with mode 0750 for the first pod, and uses one that is there. Its other files have mode 0600:
+# plugins/ipam/host-local/backend/disk of containernetworking/plugins 1.9.
+ADDRESSES = "/var/lib/cni/networks"
 
 
 def recorded() -> str:
@@ -21,15 +24,17 @@ def recorded() -> str:
     return (files.read_text(paths.HARDENING) or "").strip() or NONE
 
 
-def observe() -> Seen:
-    """Everything that the plan compares."""
+def observe(network: str = "") -> Seen:
+    """Everything that the plan compares. network: name of a pod network whose addresses host-local gives out."""
     kubelet = [Path(paths.KUBELET_CONFIG), *(Path(place, name) for place in UNIT_DIRECTORIES for name in UNIT_FILES)]
     data = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or "").argument("data-dir")
     directories = [Path(data)] if data and Path(data).is_dir() else []
+    locks = [Path(ADDRESSES, network, "lock")] if network else []
     return Seen(
         profile=recorded(),
         modes={str(path): path.stat().st_mode & 0o777 for path in (*filter(Path.is_file, kubelet), *directories)},
         etcd_owners={str(path): _owner(path) for path in directories},
+        locks={str(path): path.stat().st_mode & 0o777 if path.exists() else None for path in locks},
     )
 
 

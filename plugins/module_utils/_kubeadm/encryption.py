@@ -18,13 +18,26 @@ from .._core import files
 from .._core.errors import KubeopsError, Refusal
 
 KEY_BYTES = 32
+# Audits look for the provider in the line after "providers:", as rule 1.2.28 in cfg/cis-1.12/master.yaml of kube-bench.
+FOR_AUDITS = """\
+# The API server reads JSON and YAML alike. Tools for the CIS benchmark read only YAML.
+apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources:
+  - resources: [secrets]
+    providers:
+      - secretbox:
+          keys:
+            - {{"name": "key1", "secret": "{secret}"}}
+      - identity: {{}}
+"""
 
 
-def ensure(path: str) -> bool:
+def ensure(path: str, *, audited: bool = False) -> bool:
     """Make the file with a random key unless it is there. Returns whether it was made."""
     if files.read_bytes(path) is not None:
         return False
-    _write(path, render(secrets.token_bytes(KEY_BYTES)))
+    _write(path, render(secrets.token_bytes(KEY_BYTES), audited=audited))
     return True
 
 
@@ -42,9 +55,12 @@ def install(path: str, content: str) -> bool:
     return True
 
 
-def render(key: bytes) -> str:
+def render(key: bytes, *, audited: bool = False) -> str:
     """Return the EncryptionConfiguration: what is written from now on is under secretbox."""
-    provider = {"secretbox": {"keys": [{"name": "key1", "secret": base64.b64encode(key).decode("ascii")}]}}
+    secret = base64.b64encode(key).decode("ascii")
+    if audited:
+        return FOR_AUDITS.format(secret=secret)
+    provider = {"secretbox": {"keys": [{"name": "key1", "secret": secret}]}}
     document = {
         "apiVersion": "apiserver.config.k8s.io/v1",
         "kind": "EncryptionConfiguration",

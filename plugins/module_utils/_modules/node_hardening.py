@@ -15,12 +15,15 @@ from .._core.runner import Runner
 from .._hardening import plan, probe
 from .._hardening.profiles import PROFILES
 
-OPTIONS: dict[str, Any] = {"profile": {"type": "str", "choices": list(PROFILES)}}
+OPTIONS: dict[str, Any] = {
+    "profile": {"type": "str", "choices": list(PROFILES)},
+    "network": {"type": "str", "default": ""},
+}
 
 
 def run(module: Call) -> dict[str, Any]:
     """Observe, plan, act."""
-    seen = probe.observe()
+    seen = probe.observe(module.params["network"])
     profile = module.params["profile"] or seen.profile
     decided = plan.make(profile, seen)
     for step in () if module.check_mode else decided.steps:
@@ -30,6 +33,11 @@ def run(module: Call) -> dict[str, Any]:
             # It leaves a user or group alone that exists. Nobody can log in as one that it makes.
             Runner(module).run(["systemd-sysusers", "--inline", f"u {plan.ETCD_USER} -"], timeout=60)
             shutil.chown(step.target, plan.ETCD_USER, plan.ETCD_USER)
+        elif step.action == plan.LOCK:
+            # In place: a plugin may hold it at this moment.
+            Path(step.target).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
+            Path(step.target).touch(plan.LOCK_MODE)
+            Path(step.target).chmod(plan.LOCK_MODE)
         else:
             Path(step.target).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
             files.write_atomic(step.target, f"{profile}\n")

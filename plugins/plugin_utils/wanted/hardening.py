@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ...module_utils._cni import bridge
 from ...module_utils._core import paths
 from ...module_utils._core.errors import KubeopsError
 from ...module_utils._hardening import profiles
@@ -16,6 +17,8 @@ from .. import observed
 from ..host import Host
 
 SERVING = "kubeops_kubelet_serving_certificates"
+# Names of the pod networks that get their addresses from the CNI plugin host-local, by kubeops_cni.
+HOST_LOCAL = {"flannel": "cbr0", "bridge": bridge.NETWORK}
 
 
 def name(host: Host) -> str:
@@ -75,7 +78,7 @@ def _own_flags(host: Host) -> dict[str, Any]:
 
 def node(host: Host) -> dict[str, Any]:
     """Options of node_hardening."""
-    return {"profile": name(host)}
+    return {"profile": name(host), "network": HOST_LOCAL.get(host.get("kubeops_cni") or "flannel", "")}
 
 
 def before_settings(host: Host) -> dict[str, Any] | None:

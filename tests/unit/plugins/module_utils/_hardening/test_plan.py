@@ -4,7 +4,14 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._hardening.plan import MODE, OWNER, RECORD, Seen, make
+from ansible_collections.kubeops.cluster.plugins.module_utils._hardening.plan import (
+    LOCK,
+    MODE,
+    OWNER,
+    RECORD,
+    Seen,
+    make,
+)
 
 OPEN, OF_ROOT = {"config.yaml": 0o644}, {"/var/lib/etcd": "root:root"}
 
@@ -20,6 +27,8 @@ OPEN, OF_ROOT = {"config.yaml": 0o644}, {"/var/lib/etcd": "root:root"}
         ("cis", Seen("baseline", OPEN, OF_ROOT), [MODE, OWNER, RECORD]),
         ("cis", Seen("cis", {"config.yaml": 0o600}, {"/var/lib/etcd": "etcd:etcd"}), []),
         ("cis", Seen("cis", {"/data": 0o755}, {"/data": "kubeadm-etcd:kubeadm-etcd"}), [MODE]),
+        ("cis", Seen("cis", locks={"to come": None, "open": 0o750, "closed": 0o600}), [LOCK, LOCK]),
+        ("baseline", Seen("baseline", locks={"to come": None, "open": 0o750}), []),
     ],
 )
 def test_steps(profile: str, seen: Seen, actions: list[str]) -> None:

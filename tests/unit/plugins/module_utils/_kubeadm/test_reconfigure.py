@@ -3,9 +3,11 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
+import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan
@@ -94,6 +96,13 @@ def test_revival_does_not_turn_to_another_etcd(monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr(reconfigure, "_own_files", lambda: Live(manifests=manifests("127.0.0.1")))
     with pytest.raises(Refusal, match="kubeops_external_etcd"):
         reconfigure.plan_revival(RUNNER, [])
+
+
+def test_encryption_for_audits_is_the_same_document() -> None:
+    key = bytes(range(224, 224 + encryption.KEY_BYTES))
+    audited = encryption.render(key, audited=True)
+    assert yaml.safe_load(audited) == json.loads(encryption.render(key))
+    assert audited.partition("providers:\n")[2].split()[:2] == ["-", "secretbox:"]
 
 
 def test_encryption_needs_its_file(tmp_path: Path) -> None:
