@@ -39,7 +39,7 @@ options:
     default: present
     version_added: 1.1.0
   kubeconfig:
-    description: Credentials on the node.
+    description: Credentials on the node. With the default, a control plane asks its own API server if that is ready.
     type: path
     default: /etc/kubernetes/admin.conf
   field_manager:

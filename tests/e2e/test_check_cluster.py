@@ -56,3 +56,5 @@ def test_a_stopped_load_balancer_shows(cluster: Cluster, tmp_path: Path) -> None
         for node in balancers:
             cluster.sh(node, "systemctl start haproxy")
     assert run.rc != 0 and statuses(found)["network"] == "error", json.dumps(found, indent=2)
+    assert "drift.load_balancer" in run.output
+    assert "drift.control_plane" not in run.output and "drift.cni" not in run.output, run.tail()

@@ -22,13 +22,14 @@ BUSY = ("Unable to connect", "connection refused", "unable to handle the request
 
 @dataclass(frozen=True)
 class Kubectl:
-    """One cluster, one field manager. timeout is in seconds, for each request."""
+    """One cluster, one field manager. timeout is in seconds, for each request. server: instead of the kubeconfig's."""
 
     runner: Runner
     kubeconfig: str
     field_manager: str = "kubeops"
     force_conflicts: bool = False
     timeout: int = 60
+    server: str = ""
 
     def live(self, items: Iterable[Object]) -> dict[Key, Object]:
         """Those of the objects that exist. Custom resources are asked for once their definition exists."""
@@ -82,6 +83,7 @@ class Kubectl:
 
     def _run(self, verb: str, *options: str, stdin: Iterable[Object]) -> str:
         connection = [f"--kubeconfig={self.kubeconfig}", f"--request-timeout={self.timeout}s"]
+        connection += [f"--server={self.server}"] if self.server else []
         argv = ["kubectl", verb, "--filename=-", *connection, *options]
         documents = as_list(stdin)
 

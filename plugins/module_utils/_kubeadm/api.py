@@ -149,6 +149,18 @@ def own_url() -> str:
     return static_pod.local_url(static_pod.parse(files.read_text(API_SERVER_MANIFEST) or ""))
 
 
+def ready_url() -> str:
+    """Return the URL of this node's own API server if it is ready, else nothing.
+
+    Programs that are given it, instead of the endpoint in admin.conf, work while the load balancers do not.
+    """
+    try:
+        with admin() as api:
+            return api.url if api.ready() else ""
+    except KubeopsError:
+        return ""
+
+
 def object_path(resource: str, name: str, namespace: str = "", group: str = "") -> str:
     """Return the path of an object: nodes, or a namespaced resource."""
     root = f"/apis/{group}" if group else "/api/v1"

@@ -17,8 +17,8 @@ from .._core import files, paths
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._static_pods import static_pod
-from . import command, config, credentials, output
-from .api import admin
+from . import command, config, credentials, kubeconfig, output
+from .api import admin, ready_url
 from .probe import own_node_name
 
 # All phases but those that write what a running control plane reads. An addon is skipped only
@@ -124,7 +124,11 @@ def shared(config_maps: Mapping[str, Mapping[str, str]], documents: Sequence[con
 def _init(runner: Runner, documents: Sequence[config.Document], skipped: Sequence[str]) -> Generated:
     with tempfile.TemporaryDirectory(dir=paths.RUN) as scratch, command.config_file(config.dump(documents)) as path:
         # The phases that upload look for it here, to read from the live API; a dry run writes nothing.
-        shutil.copy2(paths.ADMIN_CONF, scratch)
+        copy = shutil.copy2(paths.ADMIN_CONF, scratch)
+        # Without an answer, kubeadm prints the default Corefile as if it were due (cmd/kubeadm/app/phases/addons/dns).
+        own = "" if set(UPLOADS) <= set(skipped) else ready_url()
+        if own:
+            files.write_atomic(copy, kubeconfig.with_server(files.read_text(copy) or "", own), mode=0o600)
         argv = ["init", "--dry-run", "--config", path, "--skip-phases", ",".join(skipped)]
         text = _dry_run(runner, argv, {"KUBEADM_INIT_DRYRUN_DIR": scratch})
         return Generated(

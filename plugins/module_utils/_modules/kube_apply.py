@@ -12,17 +12,18 @@ from typing import Any
 from .._apply import plan
 from .._apply.kubectl import Kubectl
 from .._apply.objects import Object, flatten, key
-from .._core import files
+from .._core import files, paths
 from .._core.edge import Call
 from .._core.errors import KubeopsError
 from .._core.plan import Plan
 from .._core.runner import Runner
+from .._kubeadm.api import ready_url
 
 OPTIONS: dict[str, Any] = {
     "src": {"type": "path"},
     "content": {"type": "str", "default": ""},
     "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
-    "kubeconfig": {"type": "path", "default": "/etc/kubernetes/admin.conf"},
+    "kubeconfig": {"type": "path", "default": paths.ADMIN_CONF},
     "field_manager": {"type": "str", "default": "kubeops"},
     "force_conflicts": {"type": "bool", "default": False},
     "timeout": {"type": "int", "default": 60},
@@ -60,7 +61,8 @@ def run(module: Call) -> dict[str, Any]:
     options = dict(module.params)
     items = read_manifest(options.pop("src"), options.pop("content"))
     absent = options.pop("state") == "absent"
-    kubectl = Kubectl(Runner(module), **options)
+    server = ready_url() if options["kubeconfig"] == paths.ADMIN_CONF else ""
+    kubectl = Kubectl(Runner(module), **options, server=server)
     if absent:
         return {**remove(kubectl, items, module.check_mode).as_result(), "objects": len(items)}
     if module.check_mode and not Path(kubectl.kubeconfig).exists():
