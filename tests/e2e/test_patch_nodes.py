@@ -15,6 +15,8 @@ from tests.package_repository import Keys, Package, publish, served
 
 from .cluster import FULL_ONLY, Cluster, Probe
 from .conftest import own_lab
+from .kills import killed_and_completed
+from .test_remove_node import watched
 
 pytestmark = [
     FULL_ONLY,
@@ -92,3 +94,21 @@ def test_each_node_gets_what_it_lacks(cluster: Cluster, tmp_path: Path) -> None:
     again = cluster.run(playbook="patch_nodes")
     assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks
     assert "Nothing to do" in again.output, again.tail()
+
+
+def test_killed_runs_are_continued(cluster: Cluster) -> None:
+    """Every node needs a reboot, and two need a package."""
+    for node in NODES:
+        cluster.sh(node, "touch /run/reboot-required")
+    for node in ("cp1", "w1"):
+        cluster.sh(node, f"apt-get install --yes --allow-downgrades {TOOL}=1")
+    before = state(cluster)
+    with watched(cluster, "killed runs of patch_nodes"):
+        killed_and_completed(cluster, "patch_nodes", 5, latest=70)
+    cluster.assert_healthy(NODES)
+    after = state(cluster)
+    assert all(after[node][0] != before[node][0] for node in NODES), "each was rebooted"
+    assert {after[node][1] for node in NODES} == {f"{TOOL}\t2"}
+    assert "SchedulingDisabled" not in cluster.kubectl("cp1", "get nodes")
+    again = cluster.run(playbook="patch_nodes")
+    assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks

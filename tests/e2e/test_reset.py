@@ -8,8 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from .cluster import FULL_ONLY, Cluster
+from .cluster import FIVE_NODES, FULL_ONLY, Cluster
 from .conftest import own_lab
+from .kills import killed_and_completed
 
 pytestmark = FULL_ONLY
 
@@ -116,3 +117,16 @@ def test_a_cluster_goes_with_a_last_snapshot(small: Cluster, tmp_path: Path) -> 
     again = small.run(playbook="reset_cluster", extra=wanted)
     assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks
     small.created().assert_healthy(["cp1", "w1"])
+
+
+def test_killed_resets_of_a_cluster_are_continued(
+    make_cluster: Callable[[str, str, str], Cluster], version: str, tmp_path: Path
+) -> None:
+    """With three control planes, a run can also end after etcd has lost its quorum."""
+    large = make_cluster(own_lab("reset"), version, FIVE_NODES).created()
+    nodes, wanted = list(large.nodes()), {**CONFIRMED, "reset_cluster_snapshot_directory": str(tmp_path)}
+    assert large.run_killed_in("Take a snapshot", 2.0, "reset_cluster", wanted) is None
+    assert large.run_killed_in("Remove Kubernetes", 1.0, "reset_cluster", wanted) is None
+    killed_and_completed(large, "reset_cluster", 3, 15.0, **wanted)
+    assert list(tmp_path.glob("etcd-kubernetes-*.db"))
+    assert {node: left(large, node) for node in nodes} == {node: [] for node in nodes}

@@ -4,22 +4,19 @@
 from __future__ import annotations
 
 import json
-import os
-import random
 from collections.abc import Callable
 
 import pytest
 
 from .cluster import FULL_ONLY, Cluster
 from .conftest import own_lab
+from .kills import killed_and_completed
 from .test_remove_node import CONFIRMED, assert_control_planes, switch_off, watched
 
 pytestmark = FULL_ONLY
 
 FIRST = ("cp1", "w1")
 NODES = ",".join([*(f"cp{number}:control_plane" for number in range(1, 8)), "w1:workers"])
-SEED = int(os.environ.get("KUBEOPS_E2E_SEED", "0")) or random.SystemRandom().randrange(1, 10**6)
-MOMENTS = random.Random(SEED)
 
 
 @pytest.fixture(scope="module")
@@ -33,17 +30,6 @@ def growing(make_cluster: Callable[[str, str, str], Cluster], version: str) -> C
     cluster.created()
     cluster.inventory.write_text(whole)
     return cluster
-
-
-def killed_and_completed(cluster: Cluster, playbook: str, kills: int, **extra: object) -> None:
-    """Each run is killed somewhere and followed by the next; the last one is let through, and has to need no help."""
-    for __ in range(kills):
-        moment = round(MOMENTS.uniform(5.0, 60.0), 1)
-        finished = cluster.run_killed(moment, playbook, extra)
-        print(f"{playbook} killed after {moment} s (seed {SEED}){'' if finished is None else ': it had ended'}")
-        assert finished is None or finished.rc == 0, finished.tail()
-    run = cluster.run(playbook=playbook, extra=extra)
-    assert run.rc == 0, run.tail()
 
 
 def test_from_one_to_three_and_five(growing: Cluster) -> None:
