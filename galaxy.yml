@@ -40,6 +40,7 @@ build_ignore:
   - changelogs/config.yaml
   - changelogs/fragments
   - collections
+  - context
   - CONTRIBUTING.md
   - Makefile
   - ansible.cfg
