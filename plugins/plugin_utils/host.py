@@ -75,6 +75,10 @@ class Host:
         """What this run has seen of it."""
         return observed.node(self.get("ansible_facts"))
 
+    def node_of(self, name: str) -> Mapping[str, Any]:
+        """What this run has seen of another host."""
+        return observed.node(observed.raw(self.hostvars, name).get("ansible_facts"))
+
     @property
     def member(self) -> bool:
         """Whether it has something of a cluster."""

@@ -24,7 +24,6 @@ from ...module_utils._core.paths import ETCD_ROLE_PKI
 from ...module_utils._endpoint.plan import with_hosts
 from ...module_utils._hardening import profiles
 from ...module_utils._runtime.model import merge
-from .. import observed
 from ..host import ROLES, Host, unique
 from . import endpoint, hardening
 
@@ -304,7 +303,7 @@ def unsettled(host: Host, init_host: str) -> list[str]:
     """Members of etcd that would begin a cluster of their own. Those that joined were told right by kubeadm."""
     if external_etcd(host) or len(host.group("control_plane")) == 1:
         return []
-    facts = {name: observed.node(host.hostvars[name].get("ansible_facts")) for name in host["ansible_play_hosts"]}
+    facts = {name: host.node_of(name) for name in host["ansible_play_hosts"]}
     found = [name for name, node in facts.items() if node.get("kubernetes", {}).get("etcd_settled") is False]
     return unique(found, [init_host] if init_host else [])
 
@@ -314,7 +313,7 @@ def revival(host: Host) -> dict[str, Any]:
 
     Beside others, it is repaired first, and may come back by that.
     """
-    facts = {name: observed.node(host.hostvars[name].get("ansible_facts")) for name in host.group("control_plane")}
+    facts = {name: host.node_of(name) for name in host.group("control_plane")}
     own = host.node["kubernetes"]
     down = own["state"] == "complete" and own["api_ready"] is False
     return {"due": down and [name for name, node in facts.items() if node] == [host.name]}

@@ -15,7 +15,6 @@ from ...module_utils._core.errors import KubeopsError, Refusal
 from ...module_utils._core.paths import ETCD_ROLE_PKI as PKI
 from ...module_utils._etcd import access
 from ...module_utils._etcd_service import unit
-from .. import observed
 from ..host import Host, unique
 from .control_plane import etcd_of_others, external_etcd
 
@@ -258,7 +257,7 @@ def refuse_moves(host: Host) -> None:
 
 def control_planes(host: Host) -> tuple[list[str], list[str]]:
     """Those that are members of a cluster, and those that this run has not observed, which may be."""
-    seen = {name: observed.node(host.hostvars[name].get("ansible_facts")) for name in host.group("control_plane")}
+    seen = {name: host.node_of(name) for name in host.group("control_plane")}
     used_by = [name for name, node in seen.items() if (node.get("kubernetes") or {}).get("role") == "control_plane"]
     return used_by, [name for name, node in seen.items() if not node]
 

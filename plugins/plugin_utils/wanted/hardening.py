@@ -13,7 +13,6 @@ from ...module_utils._core.errors import KubeopsError
 from ...module_utils._hardening import profiles
 from ...module_utils._inventory.live_settings import FLAG_OWNERS, arguments
 from ...module_utils._kubeadm.state import ABSENT, COMPLETE
-from .. import observed
 from ..host import Host
 
 SERVING = "kubeops_kubelet_serving_certificates"
@@ -34,7 +33,7 @@ def _kept(host: Host) -> str:
     told, control_planes = (host.get("__preflight_live") or {}).get("hardening"), host.group("control_plane")
     # Variables of other hosts take time, and there may be a thousand workers.
     asked = control_planes if not told or host.name in control_planes else []
-    seen = [observed.node(host.hostvars[other].get("ansible_facts")).get("kubernetes") or {} for other in asked]
+    seen = [host.node_of(other).get("kubernetes") or {} for other in asked]
     if not told and seen and all(node.get("state") == ABSENT for node in seen):
         return profiles.BASELINE
     members = [node for node in (*seen, host.node.get("kubernetes") or {}) if node.get("state") != ABSENT]

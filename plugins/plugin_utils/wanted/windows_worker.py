@@ -15,7 +15,6 @@ from ...module_utils._runtime.model import PAUSE, sandbox_image
 from ...module_utils._version.version import numbers
 from ...module_utils._windows import layout, plan, state, support
 from ...module_utils._windows.model import Worker
-from .. import observed
 from ..host import Host
 from .windows_sources import sources, staged
 from .worker import config_pending
@@ -111,7 +110,7 @@ def secrets(host: Host) -> list[str]:
 
 def metadata(host: Host, names: Sequence[str]) -> dict[str, Any]:
     """Labels and taints of those that run Windows, by node. What another tool made has no taint of ours."""
-    seen = {name: observed.node(host.hostvars[name].get("ansible_facts")).get("windows") for name in names}
+    seen = {name: host.node_of(name).get("windows") for name in names}
     own = [name for name, found in seen.items() if found and not state.of_others(found)]
     wanted = node_metadata(own, host.hostvars)
     return {node: {**entry, "taints": [TAINT, *(entry["taints"] or ())]} for node, entry in wanted.items()}
