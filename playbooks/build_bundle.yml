@@ -5,7 +5,7 @@
 #   ansible-playbook kubeops.cluster.build_bundle -e kubeops_bundle=/srv/bundle \
 #     -e '{"bundle_kubernetes_versions": ["1.36.3"]}' -e bundle_crictl_version=v1.36.0 -e bundle_cni_version=v1.9.0
 #
-# Also for one run: bundle_archs.
+# Also for one run: bundle_archs, kubeops_extra_addons.
 ---
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
@@ -43,5 +43,5 @@
              | default(bundle_cni | default([kubeops_cni | default('flannel')] | select('in', __cni_published))
                        | map('extract', __cni_published)) }}
         images: "{{ bundle_images | default(true) }}"
-        node_images: "{{ kubeops_extra_addons | default([]) | kubeops.cluster.addon_images }}"
+        node_images: "{{ kubeops_extra_addons | default([], true) | kubeops.cluster.addon_images }}"
         test_images: "{{ bundle_test_images | default(['registry.k8s.io/e2e-test-images/agnhost:2.53']) }}"

@@ -45,9 +45,11 @@ REGISTRY = "registry.k8s.io"
 
 def addon_images(addons: Sequence[Any]) -> list[str]:
     """See RETURN."""
-    names = [str(addon) for addon in addons if not isinstance(addon, Mapping)]
-    if isinstance(addons, str) or not set(names) <= set(IMAGES):
-        raise AnsibleFilterError(f"{addons!r} is no list of add-ons. Fix: list some of {', '.join(sorted(IMAGES))}.")
+    listed = [addons] if isinstance(addons, str) else addons
+    names = [str(addon) for addon in listed if not isinstance(addon, Mapping)]
+    for name in names:
+        if name not in IMAGES:
+            raise AnsibleFilterError(f"{name!r} is no add-on. Fix: list some of {', '.join(sorted(IMAGES))}.")
     return [f"{REGISTRY}/{IMAGES[name][0]}" for name in names]
 
 

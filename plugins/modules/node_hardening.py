@@ -15,6 +15,7 @@ author: kubeops.cluster contributors (@kubeops)
 description:
   - With V(baseline), only their owner can read the kubelet's configuration, its systemd unit and etcd's data.
   - With V(cis), the data directory of etcd's static pod also belongs to the user C(etcd), which is added if necessary.
+    The lock file of O(network) gets mode 0600.
   - The profile is recorded in C(/etc/kubernetes/kubeops/hardening). Runs without C(kubeops_hardening) keep it.
   - Nothing is restarted. The role C(control_plane) sets the flags that belong to a profile.
 extends_documentation_fragment:

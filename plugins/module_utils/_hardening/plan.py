@@ -16,7 +16,7 @@ OWNER_ONLY = 0o700
 ETCD_USER = "etcd"
 ETCD_OWNER = f"{ETCD_USER}:{ETCD_USER}"
 LOCK_MODE = 0o600
-MODE, OWNER, LOCK, RECORD = "set mode", "set owner", "close lock", "record profile"
+MODE, OWNER, LOCK, RECORD = "set mode", "set owner", "restrict lock file", "record profile"
 
 
 @dataclass(frozen=True)

@@ -176,8 +176,8 @@ VARIABLES: tuple[Variable, ...] = (
         "kubeops_container_runtime_version",
         "str",
         "",
-        "Version of the container runtime, such as 2.3.4. Empty keeps that of a live cluster; new ones "
-        "get containerd 2.3.",
+        "Version of the container runtime, such as 2.3.4. Empty keeps that of a live cluster until its "
+        "packages are patched. New ones get containerd 2.3 by default: see container_runtime_source.",
     ),
     Variable(
         "kubeops_cgroup_driver",

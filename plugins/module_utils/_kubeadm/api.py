@@ -152,11 +152,12 @@ def own_url() -> str:
 def ready_url() -> str:
     """Return the URL of this node's own API server if it is ready, else nothing.
 
-    Programs that are given it, instead of the endpoint in admin.conf, work while the load balancers do not.
+    Programs that are given it, instead of the endpoint in admin.conf, work while the load balancers do not. So it has
+    to pass their check: an API server whose etcd has begun anew is ready too, but has no cluster-info.
     """
     try:
         with admin() as api:
-            return api.url if api.ready() else ""
+            return api.url if api.ready() and api.get(object_path("configmaps", "cluster-info", "kube-public")) else ""
     except KubeopsError:
         return ""
 

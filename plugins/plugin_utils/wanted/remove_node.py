@@ -27,11 +27,6 @@ def leaving(host: Host) -> list[str]:
     return unique(named(host[LEAVING]))
 
 
-def seen(host: Host, name: str) -> Mapping[str, Any]:
-    """What this run has seen of a host; nothing where it did not answer."""
-    return observed.node(observed.raw(host.hostvars, name).get("ansible_facts"))
-
-
 def machines(host: Host) -> dict[str, dict[str, Any]]:
     """The hosts that leave, as the filter cluster_nodes returns them, with the names that the cluster knows."""
     live = (host.get("__preflight_live") or {}).get("kept") or {}
@@ -102,7 +97,7 @@ def doubts(host: Host) -> dict[str, Any]:
     Either only Ansible does not reach their hosts, or these were switched off or reinstalled a moment ago.
     """
     ready = {node["name"] for node in _facts(host)["nodes"] if node["ready"]}
-    unseen = [node["name"] for name, node in machines(host).items() if not _kubelet_works(seen(host, name))]
+    unseen = [node["name"] for name, node in machines(host).items() if not _kubelet_works(host.node_of(name))]
     return {"names": [name for name in unseen if name in ready]}
 
 
@@ -130,7 +125,7 @@ def cluster(host: Host) -> removal.Cluster:
     facts, asked = _facts(host), host["__remove_node_cluster"]["control_plane"]
     silent = (host.get("__remove_node_kubelets") or {}).get("nodes", {}).get("silent", ())
     return removal.Cluster(
-        authority=_authority(seen(host, asked)),
+        authority=_authority(host.node_of(asked)),
         endpoint=facts["endpoint"],
         nodes={node["name"]: node["ready"] and node["name"] not in silent for node in facts["nodes"]},
         control_planes=frozenset(node["name"] for node in facts["nodes"] if "control-plane" in node["roles"]),
@@ -178,8 +173,8 @@ def plan(host: Host) -> dict[str, Any]:
         ],
         "drained": [turn.node for turn in turns if turn.drained],
         "balancers": told,
-        "silent": [name for name in going if not seen(host, name)],
-        "deaf": [name for name in _balancers(host) if told and not seen(host, name)],
+        "silent": [name for name in going if not host.node_of(name)],
+        "deaf": [name for name in _balancers(host) if told and not host.node_of(name)],
         "taking_part": unique(leaving(host), staying, _members(host, found)),
         "control_planes": len(found.control_planes - {turn.node for turn in turns}),
         "asked": host["__remove_node_cluster"]["control_plane"],
@@ -194,7 +189,7 @@ def _refuse_failed(host: Host) -> None:
 
 
 def _leaving(host: Host, node: Mapping[str, Any]) -> removal.Leaving:
-    facts, reset = seen(host, node["host"]), observed.raw(host.hostvars, node["host"]).get("__reset_node")
+    facts, reset = host.node_of(node["host"]), observed.raw(host.hostvars, node["host"]).get("__reset_node")
     return removal.Leaving(
         host=node["host"],
         node=node["name"],
@@ -207,7 +202,7 @@ def _leaving(host: Host, node: Mapping[str, Any]) -> removal.Leaving:
 
 def _members(host: Host, found: removal.Cluster) -> list[str]:
     """Control planes that answered and are part of the cluster."""
-    here = [name for name in host.group(CONTROL_PLANE) if seen(host, name)]
+    here = [name for name in host.group(CONTROL_PLANE) if host.node_of(name)]
     return [node["host"] for node in _nodes(host, here) if node["name"] in found.nodes]
 
 
@@ -226,7 +221,7 @@ def _balances(host: Host, name: str, found: removal.Cluster) -> bool:
 
 
 def _has_program(host: Host, name: str, program: str) -> bool:
-    return "path" in ((seen(host, name).get("binaries") or {}).get(program) or {})
+    return "path" in ((host.node_of(name).get("binaries") or {}).get(program) or {})
 
 
 def _told(host: Host, staying: list[str], turns: list[removal.Turn]) -> list[str]:

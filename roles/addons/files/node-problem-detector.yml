@@ -36,7 +36,7 @@ items:
               command:
                 - /node-problem-detector
                 - --logtostderr
-                # The image brings this file, and does not start with one that it lacks: config/ in its repository.
+                # It exits if a listed file is missing from the image, which has config/ of its repository.
                 - --config.system-log-monitor=/config/kernel-monitor.json
               env:
                 - name: NODE_NAME

@@ -32,9 +32,9 @@ argument_specs:
           - Without this option, O(container_runtime_packages) and O(container_runtime_repository), new clusters with
             C(kubeops_package_source=bundle) get the newest containerd of the bundle, also in place of an older one. New
             nodes of a live cluster get its version.
-          - Without a bundle, nodes that have no containerd get it from Docker's repository. New clusters get 2.3,
-            which has long-term support, and new nodes of a live cluster get its version. If the repository has neither,
-            they get the newest. If C(kubeops_repository_url) names a mirror, they get the distribution's package.
+          - Without a bundle, nodes that have no containerd get it from Docker's repository. They get the first that it has
+            of the live cluster's version, that minor version, 2.3 (long-term support), and the newest.
+            If C(kubeops_repository_url) names a mirror, they get the distribution's package.
       container_runtime_version:
         type: str
         default: "{{ kubeops_container_runtime_version | default('') }}"

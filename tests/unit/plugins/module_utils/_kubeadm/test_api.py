@@ -7,7 +7,7 @@ import base64
 from pathlib import Path
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import http, paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import api
 from ansible_collections.kubeops.cluster.plugins.plugin_utils import control_plane
@@ -53,3 +53,21 @@ def test_without_one_the_refusal_says_which_file_lacks(
         pass
     assert (raised.value.rule, seen in raised.value.seen) == (rule, True)
     assert rule in control_plane.TRY_NEXT
+
+
+@pytest.mark.parametrize(
+    ("readyz", "cluster_info", "url"),
+    [(200, 200, "https://192.0.2.1:6443"), (500, 200, ""), (200, 404, ""), (200, 403, "")],
+    ids=["serves the cluster", "not ready", "on an empty etcd", "knows no administrators"],
+)
+def test_programs_get_the_own_api_server_only_if_it_serves_the_cluster(
+    node: Path, monkeypatch: pytest.MonkeyPatch, readyz: int, cluster_info: int, url: str
+) -> None:
+    def request(asked: str, **_options: object) -> http.Response:
+        return http.Response(readyz if asked.endswith("/readyz") else cluster_info, {}, b'{"kind": "any"}')
+
+    monkeypatch.setattr(http, "request", request)
+    assert api.ready_url() == "", "this is no control plane yet"
+    (node / "kube-apiserver.yaml").write_text(MANIFEST)
+    (node / "admin.conf").write_text(ADMIN)
+    assert api.ready_url() == url

@@ -97,9 +97,9 @@ def test_a_bundle_gets_the_images_that_pods_ask_for() -> None:
     assert addon_images([*addons.IMAGES, {"name": "own"}]) == [container["image"] for container in asked]
 
 
-@pytest.mark.parametrize("wanted", [["metric-server"], "metrics-server"])
+@pytest.mark.parametrize("wanted", [["dns-autoscaler", "metric-server"], "metric-server"])
 def test_a_bundle_of_what_is_no_addon(wanted: Any) -> None:
-    with pytest.raises(AnsibleFilterError, match="list some of dns-autoscaler, "):
+    with pytest.raises(AnsibleFilterError, match=r"'metric-server' is no add-on. Fix: list some of dns-autoscaler, "):
         addon_images(wanted)
 
 
