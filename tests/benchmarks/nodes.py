@@ -44,7 +44,7 @@ def script_seconds(name: str, settings: Mapping[str, str], apart: str = "") -> t
     if done.returncode:
         raise RuntimeError(f"{name} failed:\n{done.stdout[-3000:]}\n{done.stderr[-3000:]}")
     seconds = time.monotonic() - started
-    print(f"shell script:\n{done.stderr}")
+    print("shell script:", *re.findall(r"^ *\d+ s  .*", done.stderr, re.MULTILINE), sep="\n")
     return seconds, stage_seconds(done.stderr, apart) if apart else 0.0
 
 

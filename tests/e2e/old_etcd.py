@@ -10,6 +10,11 @@ import tarfile
 from pathlib import Path
 
 TAG = "3.5.1-0"
+# A patch for kubeadm, whose probes ask for /livez and /readyz. This etcd has neither.
+PROBES = [
+    {"op": "replace", "path": f"/spec/containers/0/{probe}Probe/httpGet/path", "value": "/health"}
+    for probe in ("liveness", "readiness", "startup")
+]
 
 
 def _archive(files: dict[str, bytes]) -> bytes:
