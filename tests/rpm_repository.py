@@ -90,6 +90,8 @@ def dnf_system(top: Path, hosts: str) -> Iterator[DnfSystem]:
         system = DnfSystem(top)
         for path, text in {"/etc/hosts": hosts, "/etc/dnf/vars/releasever": "9\n"}.items():
             system.write(path, text)
+        # Debian switches this plugin on. It makes the first installation fail, as its own repository is not there yet.
+        system.write("/etc/dnf/plugins/local.conf", "[main]\nenabled = false\n")
         system.write("/usr/bin/systemctl", SYSTEMCTL, 0o755)
         done = system.run("rm -rf /usr/bin/apt* /var/lib/rpm /etc/yum.repos.d && mkdir /etc/yum.repos.d")
         assert done.returncode == 0, done.stderr

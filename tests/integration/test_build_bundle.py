@@ -238,3 +238,11 @@ def test_a_manifest_that_is_not_the_pinned_one_is_refused(upstream: Upstream) ->
     assert (
         done.returncode != 0 and f"{upstream.url}/{FLANNEL} is not the file that its publisher describes" in done.stdout
     )
+
+
+def test_addons_are_named_as_people_type_them(upstream: Upstream) -> None:
+    typed = upstream.build("--check", "-e", "kubeops_extra_addons=metrics-server,dns-autoscaler")
+    assert typed.returncode == 0, typed.stdout
+    wrong = upstream.build("-e", "kubeops_extra_addons=metrics-server,autoscaler")
+    assert wrong.returncode != 0 and "'autoscaler' is no add-on" in wrong.stdout, wrong.stdout
+    assert not upstream.bundle.exists()
