@@ -12,7 +12,7 @@ SEED = int(os.environ.get("KUBEOPS_E2E_SEED", "0")) or random.SystemRandom().ran
 MOMENTS = random.Random(SEED)
 
 
-def killed_and_completed(cluster: Cluster, playbook: str, kills: int, latest: float = 60.0, **extra: object) -> None:
+def killed_and_completed(cluster: Cluster, playbook: str, kills: int, latest: float = 60.0, /, **extra: object) -> None:
     """Each run is killed somewhere and followed by the next; the last one is let through, and has to need no help."""
     for __ in range(kills):
         moment = round(MOMENTS.uniform(5.0, latest), 1)
