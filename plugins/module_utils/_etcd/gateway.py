@@ -9,6 +9,7 @@ https://etcd.io/docs/v3.6/dev-guide/api_grpc_gateway/
 from __future__ import annotations
 
 import json
+import re
 from binascii import a2b_base64, b2a_base64
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -276,8 +277,9 @@ def _explained(error: KubeopsError) -> KubeopsError:
         return LastingError("etcd's gateway is switched off", error.seen, fix, error.details)
     if code in (INVALID_ARGUMENT, PERMISSION_DENIED, UNIMPLEMENTED, UNAUTHENTICATED):
         return LastingError(error.what, error.seen, error.fix, error.details)
-    if error.details.get("status") == UNAVAILABLE and "connection error" in error.seen:
-        # It dials its own etcd, with the server certificate as its client certificate.
+    if error.details.get("status") == UNAVAILABLE and re.search(r"connection error|(read|write) tcp ", error.seen):
+        # It dials its own etcd, with the server certificate as its client certificate. In TLS 1.3 the refusal comes
+        # after the handshake: a gateway that is writing by then sees only a broken connection.
         return KubeopsError(
             "etcd's gateway cannot reach its own etcd",
             error.seen,

@@ -28,6 +28,8 @@ OFF, AS_ETCD_SAYS = "etcd's gateway is switched off", "/promote answered with HT
          False, AS_ETCD_SAYS),
         (503, '{"code":14,"message":"etcdserver: unhealthy cluster"}', False, AS_ETCD_SAYS),
         (503, '{"code":14,"message":"connection error: desc = ..."}', False, "cannot reach its own etcd"),
+        (503, '{"code":14,"message":"write tcp 127.0.0.1:59844->127.0.0.1:45585: write: broken pipe"}',
+         False, "cannot reach its own etcd"),
         (502, "<html>a proxy</html>", False, AS_ETCD_SAYS),
         (500, "[]", False, AS_ETCD_SAYS),
     ],
