@@ -25,7 +25,7 @@ global_defs {{
     vrrp_version 3
     enable_script_security
     script_user root
-}}
+{reannounce}}}
 
 vrrp_script kube_apiserver {{
     script "{script}"
@@ -37,6 +37,10 @@ vrrp_script kube_apiserver {{
     init_fail
 }}
 """
+
+# Two that do not hear each other both take the address. When they do again, one gives it up in silence, and clients may
+# go on sending to that one until their ARP entries expire. Its last advertisement makes the other announce the address.
+_REANNOUNCE = "    vrrp_higher_prio_send_advert true\n"
 
 _INSTANCE = """
 vrrp_instance {name} {{
@@ -68,6 +72,7 @@ def render(settings: Keepalived) -> str:
     head = _TEMPLATE.format(
         managed=MANAGED,
         node_name=settings.node_name,
+        reannounce=_REANNOUNCE if settings.reannounce else "",
         script=" ".join([CHECK_SCRIPT, str(settings.monitor_port), *settings.peers]),
     )
     return head + "".join(_instance(settings, address) for address in (wanted(settings), *settings.also))
@@ -101,7 +106,7 @@ def beside(settings: Keepalived, config: str, *, keep: bool) -> Keepalived:
     """The settings next to the present file, whose other virtual addresses stay if keep is true.
 
     An address stays in its instance: under another name, keepalived would give it up for seconds and take it again.
-    So it would where multicast ends, which comes when there are peers.
+    So it would where multicast ends, which comes when there are peers. A file is not rewritten for reannounce alone.
     """
     present = {address.vip: address for address in held(config)}
     own = present.pop(settings.vip, None)
@@ -109,7 +114,8 @@ def beside(settings: Keepalived, config: str, *, keep: bool) -> Keepalived:
     names = itertools.chain([settings.instance], (f"{settings.instance}_{number}" for number in itertools.count(2)))
     name = own.instance if own else next(name for name in names if name not in taken)
     multicast = not settings.peers and bool(held(config)) and "unicast_peer" not in config
-    return replace(settings, instance=name, also=tuple(present.values()) if keep else (), multicast=multicast)
+    fitted = replace(settings, instance=name, also=tuple(present.values()) if keep else (), multicast=multicast)
+    return replace(fitted, reannounce=render(replace(fitted, reannounce=False)) != config)
 
 
 def router_id(vip: str) -> int:

@@ -62,6 +62,7 @@ class Keepalived:
     """The virtual address as this node advertises it; the interval is in seconds.
 
     instance: name of its VRRP instance. also: further virtual addresses. multicast: whether it advertises that way.
+    reannounce: whether the address is announced again after two have held it.
     """
 
     vip: str
@@ -76,6 +77,7 @@ class Keepalived:
     instance: str = "kube_apiserver"
     also: tuple[Address, ...] = ()
     multicast: bool = False
+    reannounce: bool = True
 
 
 @dataclass(frozen=True)

@@ -28,7 +28,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from tests.integration_lab.lab_runner import REPOSITORY, LabRunner
 from tests.integration_lab.load_balancer.api_server import EMPTY
-from tests.integration_lab.load_balancer.client import Client, KeptConnection
+from tests.integration_lab.load_balancer.client import Client, KeptConnection, ask
 from tests.lab.inventory import ENDPOINT_PORT
 
 HERE = Path(__file__).parent
@@ -39,6 +39,10 @@ MONITOR = 18405
 NOWHERE = Haproxy(18443, (Backend("cp1", "127.0.0.1", 9),), monitor_port=MONITOR)
 SETTLED = 30.0  # seconds within which the virtual address is somewhere
 GIVEN_UP = 10.0  # seconds after which health checks have found out that a machine is off
+CUT_OFF = "add table ip cut; " + "; ".join(
+    f"add chain ip cut {hook}s {{ type filter hook {hook} priority 0; }}; add rule ip cut {hook}s ip protocol vrrp drop"
+    for hook in ("input", "output")
+)
 
 
 @dataclass
@@ -170,9 +174,13 @@ def test_a_changed_set_of_control_planes_drops_no_connection(balanced: Balanced)
         kept = [open_clients.enter_context(KeptConnection(balanced.vip, ENDPOINT_PORT)) for __ in range(4)]
         client = open_clients.enter_context(Client(balanced.vip, ENDPOINT_PORT))
         assert {each.backend for each in kept} == {"cp1", "cp2"}
-        for control_planes in (NODES, NODES[1:]):
-            balanced.play("balance.yml", control_planes)
-            time.sleep(2)
+        balanced.play("balance.yml")
+        time.sleep(2)
+        # As remove_node does: a keepalived that the others no longer talk to would take the address too.
+        leaving = next(node for node in NODES if node not in balanced.holders())
+        balanced.lab("exec", "--id", LAB, leaving, "systemctl", "stop", "keepalived")
+        balanced.play("balance.yml", [node for node in NODES if node != leaving])
+        time.sleep(2)
     assert client.failures == []
     assert "cp3" in client.answered_by, "the added server got no request"
     assert [each.failure for each in kept] == [""] * len(kept)
@@ -232,6 +240,25 @@ def test_no_request_fails_when_a_node_hands_the_address_over(balanced: Balanced)
     assert client.failures == []
     assert balanced.holders() not in ([], [holder])
     balanced.lab("exec", "--id", LAB, holder, "systemctl", "start", "keepalived")
+
+
+def test_clients_find_the_holder_after_two_have_held_the_address(balanced: Balanced) -> None:
+    """The last one is cut off from the advertisements of the others, and has the lowest priority."""
+    last = NODES[-1]
+    if balanced.holders() == [last]:
+        balanced.lab("exec", "--id", LAB, last, "systemctl", "restart", "keepalived")
+        time.sleep(GIVEN_UP)
+    balanced.lab("exec", "--id", LAB, last, "nft", CUT_OFF)
+    deadline = time.monotonic() + SETTLED
+    while last not in balanced.holders():
+        assert time.monotonic() < deadline, "it does not take the address"
+        time.sleep(0.5)
+    time.sleep(GIVEN_UP * 0.7)  # it repeats its announcement after five seconds
+    ask(balanced.vip, ENDPOINT_PORT)
+    balanced.lab("exec", "--id", LAB, last, "nft", "delete table ip cut")
+    time.sleep(3)
+    assert len(balanced.holders()) == 1
+    assert ask(balanced.vip, ENDPOINT_PORT, timeout=2.0) in NODES
 
 
 def test_the_address_leaves_a_node_that_dies(balanced: Balanced) -> None:

@@ -86,6 +86,17 @@ def test_multicast_stays_until_there_are_peers() -> None:
     assert "unicast_peer" in keepalived.render(keepalived.beside(alone, "", keep=False))
 
 
+def test_a_file_is_not_rewritten_only_to_announce_the_address_again() -> None:
+    keyword, present = "vrrp_higher_prio_send_advert", keepalived.render(replace(ADDRESS, reannounce=False))
+    assert keyword not in present
+    assert keepalived.render(keepalived.beside(ADDRESS, present, keep=False)) == present
+    other = replace(ADDRESS, priority=1)
+    changed = keepalived.render(keepalived.beside(other, present, keep=False))
+    assert keyword in changed
+    assert keepalived.render(keepalived.beside(other, changed, keep=False)) == changed
+    assert keyword in keepalived.render(keepalived.beside(ADDRESS, "", keep=False))
+
+
 def test_fingerprint_is_the_same_in_the_file_and_in_show_info() -> None:
     config = haproxy.render(BALANCER)
     shown = f"Name: HAProxy\nnode: cp1\ndescription: {haproxy.fingerprint(config)}\nUptime: 0d\n"
