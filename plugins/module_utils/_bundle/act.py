@@ -11,6 +11,7 @@ import tarfile
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path, PurePosixPath
 
 from .._core.errors import KubeopsError
@@ -95,11 +96,21 @@ class Installer:
 
     def _import_command(self, source: str) -> list[str]:
         if self.runtime == "containerd":
-            return ["ctr", "--address", self.socket, "--namespace", "k8s.io", "images", "import", source]
+            return [*self._ctr_import, source]
         if self.runtime == "docker":
             return ["docker", "load", "--input", source]
         # CRI-O keeps its images where podman does (containers-storage).
         return ["podman", "load", "--input", source]
+
+    @cached_property
+    def _ctr_import(self) -> list[str]:
+        """From containerd 2.0 on, ctr streams an archive through the transfer service, for twice the processor time.
+
+        With --local it does as before. ctr 1.6 lacks that option. See cmd/ctr/commands/images/import.go.
+        """
+        command = ["ctr", "--address", self.socket, "--namespace", "k8s.io", "images", "import"]
+        usage = self.runner.run([*command, "--help"], check=False, timeout=TRIAL_TIMEOUT).stdout
+        return [*command, "--local"] if "--local" in usage.split() else command
 
     def _verified(self, file: BundleFile) -> bytes:
         data = read_bytes(self.sources[file.path])
