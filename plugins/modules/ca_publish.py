@@ -87,7 +87,7 @@ from ..module_utils._ca import publish, report
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.plan import Plan
-from ..module_utils._kubeadm import api, credentials, safety
+from ..module_utils._kubeadm import api, safety
 
 WAS_UNREADY = (
     "not ready before their pods were to be replaced, and therefore not waited for; pods that began before keep the "
@@ -117,7 +117,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         raise KubeopsError(f"at_once is {params['at_once']}", fix="set rotate_ca_restart_at_once to 1 or more")
     rule = publish.Rule(exact=params["stage"] == report.WITHDRAWN)
     with api.admin() as client:
-        credentials.require_healthy(client)
+        client.require_healthy()
         steps = publish.plan(client, params["restart_workloads"], rule)
         due = [step for step in steps if step.action == "restart"]
         safety.refuse(publish.refusals(due))

@@ -132,7 +132,7 @@ def main() -> None:
 def ensure(module: AnsibleModule) -> dict[str, Any]:
     """Grant, forget or revoke with this control plane's admin.conf."""
     with api.admin() as client:
-        credentials.require_healthy(client)
+        client.require_healthy()
         if module.params["state"] == "present":
             return _grant(module, client)
         if module.check_mode:
@@ -159,6 +159,7 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     if control_plane:
         credentials.upload_certificates(Runner(module), client, params["certificate_key"])
     credentials.grant_token(client, params["token"], credentials.expiry(clock.now(), params["minutes"]))
+    credentials.await_signature(client, params["token"])
     return {
         "changed": True,
         "known": known,

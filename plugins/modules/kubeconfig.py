@@ -50,7 +50,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import files, paths
 from ..module_utils._core.edge import run_module
-from ..module_utils._kubeadm import api, credentials
+from ..module_utils._kubeadm import api
 
 
 def main() -> None:
@@ -62,7 +62,7 @@ def main() -> None:
 def read(module: AnsibleModule) -> dict[str, Any]:
     """Return the content to the action, which lets it go no further."""
     with api.admin() as client:
-        credentials.require_healthy(client)
+        client.require_healthy()
     return {"changed": False, "content": files.read_text(paths.ADMIN_CONF), "dest": module.params["dest"]}
 
 

@@ -128,7 +128,7 @@ from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import Refusal
 from ..module_utils._core.plan import Plan
 from ..module_utils._drain import act, plan, predict
-from ..module_utils._kubeadm import api, credentials
+from ..module_utils._kubeadm import api
 
 
 def main() -> None:
@@ -159,7 +159,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     batches = [[str(name) for name in batch] for batch in module.params["batches"]]
     names = [name for batch in batches for name in batch]
     with api.admin() as client:
-        credentials.require_healthy(client)
+        client.require_healthy()
         if module.params["state"] == "schedulable":
             return _schedulable(module, client, names)
         if module.params["state"] == "cordoned":

@@ -67,7 +67,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.edge import run_module
-from ..module_utils._kubeadm import api, credentials
+from ..module_utils._kubeadm import api
 from ..module_utils._removal import registration
 
 
@@ -75,7 +75,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     """Observe, plan, act."""
     name = module.params["name"]
     with api.admin() as client:
-        credentials.require_healthy(client)
+        client.require_healthy()
         wait = 0 if module.check_mode else module.params["timeout"]
         seen = registration.wait_for_volumes(client, name, wait)
         planned = registration.plan(seen, name, module.params["names"])

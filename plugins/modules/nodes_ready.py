@@ -62,7 +62,6 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
 from ..module_utils._core.edge import run_module
-from ..module_utils._kubeadm import credentials
 from ..module_utils._kubeadm.api import ApiClient, admin, object_path
 
 POLL_SECONDS = 2.0
@@ -85,7 +84,7 @@ def _condition(item: Mapping[str, Any]) -> str:
 def settled(client: ApiClient, wanted: list[str], timeout: float) -> dict[str, str]:
     """Look until the API server is ready and so are all nodes, or the time is up; Refusal where the former is not."""
     if not clock.until(client.ready, timeout, POLL_SECONDS):
-        credentials.require_healthy(client)
+        client.require_healthy()
 
     def look() -> dict[str, str]:
         return not_ready((client.get(object_path("nodes", "")) or {}).get("items", []), wanted)

@@ -47,7 +47,6 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
 from ..module_utils._core.edge import run_module
-from ..module_utils._kubeadm import credentials
 from ..module_utils._kubeadm.api import admin
 from ..module_utils._verify import probe
 from ..module_utils._verify.model import unfinished
@@ -56,7 +55,7 @@ from ..module_utils._verify.model import unfinished
 def run(_module: AnsibleModule) -> dict[str, Any]:
     """Ask this control plane's own API server."""
     with admin() as client:
-        credentials.require_healthy(client)
+        client.require_healthy()
         nodes = probe.nodes(client)
     addresses = {name: node.address for name, node in nodes.items()}
     return {"changed": False, "nodes": addresses, "unfinished": unfinished(nodes, clock.now())}

@@ -185,7 +185,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     span = model.lifetime(params["lifetime"])
     wanted = [] if params["state"] == "absent" else model.bindings(person, params["bindings"])
     with api.admin() as client:
-        credentials.require_healthy(client)
+        client.require_healthy()
         steps = cluster.missing(client, wanted) + cluster.unwanted(client, person, wanted)
         if not module.check_mode:
             cluster.bind(client, steps)

@@ -10,7 +10,6 @@ from typing import Any
 
 from .._diagnosis.cluster import targets
 from .._gates import cluster as upgrades
-from .._kubeadm import credentials
 from .._kubeadm.api import admin
 from .._verify import judge, probe
 from .._verify.model import Expected
@@ -19,7 +18,7 @@ from .._verify.model import Expected
 def look(expected: Expected) -> dict[str, Any]:
     """Findings of the verification, versions, and what paths are tried with."""
     with admin() as api, ThreadPoolExecutor() as pool:
-        credentials.require_healthy(api)
+        api.require_healthy()
         versions = pool.submit(upgrades.probe)
         tried = pool.submit(targets, api)
         findings = judge.judge(expected, probe.observe(api, expected))

@@ -30,7 +30,7 @@ ROLLOUT_SECONDS = 300.0
 def observe(wanted: plan.Wanted) -> Plan:
     """Read the ConfigMaps, and plan."""
     with admin() as api:
-        credentials.require_healthy(api)
+        api.require_healthy()
         proxy, pods, info = api.get(PROXY_CONFIG) or {}, api.get(PROXY) or {}, api.get(CLUSTER_INFO) or {}
         told = _annotation(proxy.get("metadata", {}))
         seen = plan.Cluster(

@@ -44,7 +44,7 @@ _LABEL = re.compile(r'(\w+)="([^"]*)"')
 def probe() -> dict[str, Any]:
     """Return the module's result; see its RETURN."""
     with admin() as api, ThreadPoolExecutor() as pool:
-        credentials.require_healthy(api)
+        api.require_healthy()
         nodes = pool.submit(_items, api, object_path("nodes", ""))
         pods = pool.submit(_items, api, object_path("pods", ""))
         static = _items(api, STATIC_PODS)

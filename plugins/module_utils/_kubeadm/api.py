@@ -74,6 +74,16 @@ class ApiClient:
         except KubeopsError:
             return False
 
+    def require_healthy(self) -> None:
+        """Raise Refusal unless this API server is ready."""
+        if not self.ready():
+            raise Refusal(
+                "this control plane is not healthy",
+                seen=f"{self.url}/readyz does not answer with 200",
+                fix="use another control plane",
+                rule="control_plane_not_healthy",
+            )
+
     def _send(
         self, method: str, path: str, body: Mapping[str, Any] | None = None, content_type: str = "application/json"
     ) -> dict[str, Any] | None:

@@ -25,7 +25,7 @@ def probe() -> dict[str, Any]:
     """Return the content of the fact kubeops_cluster; see the module's RETURN."""
     etcd = credentials.local_etcd()
     with admin() as api, ThreadPoolExecutor() as pool:
-        credentials.require_healthy(api)
+        api.require_healthy()
         nodes = pool.submit(api.get, object_path("nodes", ""))
         pods = pool.submit(api.get, STATIC_PODS)
         version = pool.submit(api.get, "/version")

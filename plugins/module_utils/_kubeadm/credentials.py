@@ -8,6 +8,7 @@ from __future__ import annotations
 import operator
 import re
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Any
@@ -27,6 +28,7 @@ from . import cluster_configuration as configuration
 from .api import ApiClient, object_path
 
 SPARE_SECONDS = 30.0
+SIGNING_SECONDS = 10.0
 TOKEN = re.compile(r"^[a-z0-9]{6}\.[a-z0-9]{16}$")
 JOINERS = "system:bootstrappers:kubeadm:default-node-token"
 CERTIFICATES = "kubeadm-certs"
@@ -39,17 +41,6 @@ LOST = (
     "look at check_certificates for this host: if a certificate has ended or lost its key, run the playbook "
     "recover_certificates with --limit to this host"
 )
-
-
-def require_healthy(api: ApiClient) -> None:
-    """Raise Refusal unless this control plane's own API server is ready."""
-    if not api.ready():
-        raise Refusal(
-            "this control plane is not healthy",
-            seen=f"{api.url}/readyz does not answer with 200",
-            fix="use another control plane",
-            rule="control_plane_not_healthy",
-        )
 
 
 def version(api: ApiClient) -> str:
@@ -84,6 +75,19 @@ def grant_token(api: ApiClient, token: str, expires: datetime) -> None:
         # The name is random: one that is there is ours, from an API server that was too slow to say so.
         if api.get(object_path("secrets", f"bootstrap-token-{token_id}", NAMESPACE)) is None:
             raise
+
+
+def await_signature(api: ApiClient, token: str) -> None:
+    """Wait a moment until the controller manager has signed cluster-info for the token; a new one starts late.
+
+    kubeadm join waits for that too, but looks only every five seconds (cmd/kubeadm/app/discovery/token/token.go). It
+    also reports a signature that never comes.
+    """
+    path, key = object_path("configmaps", "cluster-info", "kube-public"), f"jws-kubeconfig-{token.partition('.')[0]}"
+    with suppress(KubeopsError):
+        clock.watch(
+            lambda: api.get(path), lambda found: not found or key in found.get("data", {}), SIGNING_SECONDS, 0.2
+        )
 
 
 def expiry(now: datetime, minutes: int) -> datetime:

@@ -13,7 +13,7 @@ from typing import Any
 from .._core import clock, files, paths
 from .._x509 import load
 from .._x509.model import Unreadable
-from . import credentials, kubeconfig
+from . import kubeconfig
 from .api import ApiClient, admin, object_path
 
 # kubeadm gives it to every cluster that is not named.
@@ -69,7 +69,7 @@ def observe(name: str, *, offline: bool = False) -> Identity:
     if offline:
         return Identity(name, server, fingerprint, made)
     with admin() as api:
-        credentials.require_healthy(api)
+        api.require_healthy()
         return Identity(name, server, fingerprint, _made(api) or made, _nodes(api))
 
 

@@ -17,7 +17,7 @@ from .._files.model import MARKER
 from .._hardening import probe as hardening
 from .._packages.repositories import of_apt
 from .._static_pods import static_pod
-from . import by_hand, credentials, generate, journal
+from . import by_hand, generate, journal
 from .api import ApiClient, admin, object_path
 from .cluster_probe import STATIC_PODS, node_summary
 from .probe import own_node_name
@@ -36,7 +36,7 @@ TIMEOUT_SECONDS = 30.0
 def probe(runner: Runner) -> dict[str, Any]:
     """Return the documents and what no document says; nothing while the cluster is still being made."""
     with admin() as api:
-        credentials.require_healthy(api)
+        api.require_healthy()
         texts = {name: _config_map(api, name) for name in ("kubeadm-config", "kubelet-config", "kube-proxy", "coredns")}
         items = (api.get(object_path("nodes", "")) or {}).get("items", [])
         daemon_sets = (api.get(DAEMON_SETS) or {}).get("items", [])

@@ -70,7 +70,7 @@ def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: 
     with admin() as api:
         # After a run that was killed it may still be about to start.
         clock.until(api.ready, READY_SECONDS)
-        credentials.require_healthy(api)
+        api.require_healthy()
         configuration = credentials.cluster_configuration(api)
         stored = _STORED.search(configuration)
         pods, nodes = _control_plane_pods(api), api.get(cluster_probe.CONTROL_PLANE_NODES) or {}

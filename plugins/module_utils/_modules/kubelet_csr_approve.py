@@ -8,7 +8,6 @@ from __future__ import annotations
 from typing import Any
 
 from .._core.edge import Call
-from .._kubeadm import credentials
 from .._kubeadm.api import admin
 from .._kubelet import approve, serving
 
@@ -33,7 +32,7 @@ def run(module: Call) -> dict[str, Any]:
         for entry in params["nodes"]
     ]
     with admin() as api:
-        credentials.require_healthy(api)
+        api.require_healthy()
         outcomes = approve.run(api, nodes, params["timeout"], act=not module.check_mode)
     result = {
         "changed": any(outcome.approved for outcome in outcomes),

@@ -11,7 +11,7 @@ from typing import Any
 from .._core import clock
 from .._core.edge import Call
 from .._core.errors import KubeopsError
-from .._kubeadm import api, credentials, metadata
+from .._kubeadm import api, metadata
 
 # kubeadm join ends moments before the kubelet registers its Node.
 REGISTRATION_SECONDS = 30.0
@@ -22,7 +22,7 @@ def run(module: Call) -> dict[str, Any]:
     """Compare every Node with what is wanted, and patch those that differ."""
     before, after, patched = {}, {}, []
     with api.admin() as client:
-        credentials.require_healthy(client)
+        client.require_healthy()
         for name, wanted in sorted(module.params["nodes"].items()):
             node = _node(client, name, wanted, module.check_mode)
             change = metadata.patch(node, wanted.get("labels") or {}, wanted.get("taints"))

@@ -8,7 +8,6 @@ from __future__ import annotations
 from typing import Any
 
 from .._core.edge import Call
-from .._kubeadm import credentials
 from .._kubeadm.api import admin
 from .._verify import probe
 
@@ -18,5 +17,5 @@ OPTIONS: dict[str, Any] = {"node_ranges": {"type": "bool"}}
 def run(module: Call) -> dict[str, Any]:
     """Look."""
     with admin() as client:
-        credentials.require_healthy(client)
+        client.require_healthy()
         return {"changed": False, "pods": probe.misplaced(client, probe.nodes(client), module.params["node_ranges"])}

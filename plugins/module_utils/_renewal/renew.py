@@ -110,7 +110,7 @@ def require_others(ended: Sequence[str] = (), way_out: str = RECOVER) -> None:
     """
     try:
         with api.admin() as client:
-            credentials.require_healthy(client)
+            client.require_healthy()
             name = layouts.node_name()
             reconfigure.require_others_ready(client, name)
             credentials.require_spare_member(cluster_probe.other_members(client, name))

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._modules import node_compare
 
 from tests.ansible_module import run
 
@@ -56,3 +57,9 @@ def test_packages_are_compared_without_asking_a_repository() -> None:
 def test_wrong_options_are_our_mistake() -> None:
     found = compare({"name": "kernel", "module": "node_settings", "options": {"swop": "off"}})
     assert found["failed"] and "the options of kernel are wrong" in found["msg"]
+
+
+def test_nodes_get_the_code_of_every_module_that_can_be_asked() -> None:
+    sent = {vars(code)["__name__"].rpartition(".")[2]: vars(code) for code in node_compare.sent_along()}
+    assert sorted(sent) == sorted(node_compare.MODULES)
+    assert all({"OPTIONS", "run"} <= set(names) for names in sent.values())

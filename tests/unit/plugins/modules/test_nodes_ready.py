@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.api import ApiClient
 from ansible_collections.kubeops.cluster.plugins.modules import nodes_ready
 
 
@@ -40,6 +41,7 @@ class Client:
     """An API that answers one list after the other; None stands for an API server that is not ready."""
 
     url = "https://192.0.2.1:6443"
+    require_healthy = ApiClient.require_healthy
 
     def __init__(self, *answers: list[dict[str, Any]] | None) -> None:
         self.answers = list(answers)

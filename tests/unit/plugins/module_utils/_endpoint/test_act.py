@@ -73,6 +73,9 @@ class Api:
         }
         self.configuration = CONFIGURATION
 
+    def require_healthy(self) -> None:
+        """It is."""
+
     def get(self, path: str) -> dict[str, Any] | None:
         return self.objects.get(path)
 
@@ -100,7 +103,6 @@ def api(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Api:
 
     for module in (cluster, certificate):
         monkeypatch.setattr(module, "admin", admin)
-    monkeypatch.setattr(cluster.credentials, "require_healthy", lambda _api: None)
     monkeypatch.setattr(cluster.credentials, "cluster_configuration", lambda _api: made.configuration)
     monkeypatch.setattr(cluster.command.paths, "RUN", str(tmp_path))
     monkeypatch.setattr(cluster.command, "run", run)

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta, timezone
@@ -194,3 +195,17 @@ def test_a_token_that_a_slow_api_server_has_made_is_made() -> None:
     credentials.grant_token(cast("Any", SlowApi({"kind": "Secret"})), "abcdef.0123456789abcdef", expires)
     with pytest.raises(KubeopsError, match="refused POST"):
         credentials.grant_token(cast("Any", SlowApi(None)), "abcdef.0123456789abcdef", expires)
+
+
+UNSIGNED: dict[str, Any] = {"data": {"kubeconfig": "", "jws-kubeconfig-others": ""}}
+SIGNED: dict[str, Any] = {"data": {"kubeconfig": "", "jws-kubeconfig-abcdef": ""}}
+
+
+@pytest.mark.parametrize(("answers", "asked"), [([UNSIGNED, UNSIGNED, SIGNED, SIGNED], 3), ([None, SIGNED], 1)])
+def test_a_token_is_handed_out_once_it_is_signed(
+    monkeypatch: pytest.MonkeyPatch, answers: list[dict[str, Any] | None], asked: int
+) -> None:
+    left = list(answers)
+    monkeypatch.setattr(time, "sleep", lambda _: None)
+    credentials.await_signature(cast(Any, SimpleNamespace(get=lambda _: left.pop(0))), "abcdef.0123456789abcdef")
+    assert len(answers) - len(left) == asked

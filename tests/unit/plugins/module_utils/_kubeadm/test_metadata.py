@@ -109,7 +109,9 @@ def test_diff_shows_the_result() -> None:
 def test_a_node_registers_a_moment_after_it_has_joined(monkeypatch: pytest.MonkeyPatch) -> None:
     answers = iter([None, None, node()])
     patches: list[Any] = []
-    client = SimpleNamespace(ready=lambda: True, get=lambda _: next(answers), patch=lambda *sent: patches.append(sent))
+    client = SimpleNamespace(
+        require_healthy=lambda: None, get=lambda _: next(answers), patch=lambda *sent: patches.append(sent)
+    )
     monkeypatch.setattr(api, "admin", lambda: nullcontext(client))
     monkeypatch.setattr(time, "sleep", lambda _: None)
     call: Any = SimpleNamespace(params={"nodes": {"w1": {"taints": [MINE]}}}, check_mode=False)
