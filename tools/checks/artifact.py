@@ -70,11 +70,10 @@ class Installed:
         """Syntax check of every playbook by its collection name."""
         inventory = self.directory / "hosts.yml"
         inventory.write_text("control_plane: {hosts: {cp1: {}}}\nworkers: {hosts: {w1: {}}}\n")
-        for playbook in sorted((self.collection / "playbooks").glob("*.yml")):
-            name = f"kubeops.cluster.{playbook.stem}"
-            checked = self.run("ansible-playbook", "--syntax-check", "-i", str(inventory), name)
-            if checked.returncode:
-                yield f"playbooks/{playbook.name}: {(checked.stderr or checked.stdout).strip()}"
+        names = [f"kubeops.cluster.{path.stem}" for path in sorted((self.collection / "playbooks").glob("*.yml"))]
+        checked = self.run("ansible-playbook", "--syntax-check", "-i", str(inventory), *names)
+        if checked.returncode:
+            yield f"playbooks: {(checked.stderr or checked.stdout).strip()}"
 
     def examples(self) -> Iterator[str]:
         """Syntax check of the roles' examples."""

@@ -20,6 +20,7 @@ from tools.checks.report import SKIPPED
 
 SANITY = paths.BUILD / "sanity"
 CORES = {"newest": paths.VENV_NEWEST, "oldest": paths.VENV_OLDEST}
+NODE_PYTHONS = ("3.9", "3.10", "3.11")
 
 # ansible-test fetches this script from a host of its own to put pip into the environments it makes, and takes the
 # script from its cache where one is found. Our own pip does the same from PyPI.
@@ -74,9 +75,16 @@ def environment(home: Path, venv: Path) -> dict[str, str]:
 
 
 def pythons(core: str, venv: Path) -> list[str]:
-    """Under the newest core, every Python of this machine imports the code; under the oldest, its own does."""
+    """Who imports the code: the core's own Python, and under the newest core also the oldest one that nodes may have.
+
+    Each takes more than a minute. In a full run, those in between do it too.
+    """
     own = next(venv.glob("lib/python*")).name.removeprefix("python")
-    return ["--python", own] if core == "oldest" else []
+    if core == "oldest":
+        return ["--python", own]
+    oldest = next((version for version in NODE_PYTHONS if paths.find_python(version)), own)
+    versions = () if os.environ.get("KUBEOPS_E2E_FULL") else dict.fromkeys((oldest, own))
+    return [word for version in versions for word in ("--target-python", version)]
 
 
 def powershell_modules() -> list[str]:
