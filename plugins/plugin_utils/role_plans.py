@@ -99,6 +99,7 @@ PLANS: dict[str, Callable[[Host], Mapping[str, Any] | None]] = {
     "upgrade_cluster_hop": upgrade.hop,
     "upgrade_cluster_next_turn": upgrade.next_turn,
     "upgrade_cluster_load_balancers": upgrade.refuse_silent_balancers,
+    "upgrade_cluster_worker_images": upgrade_steps.worker_images,
     "upgrade_cluster_snapshot": upgrade_steps.snapshot_host,
     "upgrade_cluster_failure": upgrade.failure,
     "upgrade_cluster_hop_end": upgrade.hop_end,

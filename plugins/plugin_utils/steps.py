@@ -39,6 +39,7 @@ from .wanted import (
 )
 
 COLLECTION = "kubeops.cluster."
+COMMAND = "ansible.builtin.command"
 WINDOWS = "ansible.windows."
 WINDOWS_ROLE = "windows_worker"
 # Modules that ask a control plane, or know Windows.
@@ -117,6 +118,8 @@ STEPS = {
     "upgrade_drains": asked("upgrade_cluster", "node_drain", upgrade_steps.drainable),
     "upgrade_patches": asked("upgrade_cluster", "managed_files", upgrade_steps.kubeadm_patches),
     "upgrade_prefetch": asked("upgrade_cluster", "bundle_install", upgrade_steps.prefetched),
+    "upgrade_control_plane_images": asked("upgrade_cluster", COMMAND, upgrade_steps.control_plane_images),
+    "upgrade_image_list": asked("upgrade_cluster", COMMAND, upgrade_steps.image_list),
     "upgrade_tools": asked("upgrade_cluster", "bundle_install", upgrade_steps.tools),
     "upgrade_snapshot_choice": asked("upgrade_cluster", "etcd_snapshot", upgrade_steps.snapshot_choice),
     "upgrade_snapshot": asked("upgrade_cluster", "etcd_snapshot", upgrade_steps.snapshot),

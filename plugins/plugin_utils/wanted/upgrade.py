@@ -13,7 +13,6 @@ from typing import Any
 from ansible_collections.kubeops.cluster.plugins.filter.cluster_nodes import cluster_nodes
 
 from ...module_utils._core.errors import KubeopsError
-from ...module_utils._runtime.model import RUNTIMES
 from ..host import Host, unique
 from ..run_result import reported
 from . import maintenance_window
@@ -79,7 +78,6 @@ def participants(host: Host) -> dict[str, Any]:
         "nodes": names(members, host),
         "probe_host": probe_host(host, members),
         "load_balancers": load_balancers(host),
-        "socket": RUNTIMES[host["upgrade_cluster_container_runtime"]].socket,
         "stops": stops(host),
     }
 

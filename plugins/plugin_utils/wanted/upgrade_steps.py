@@ -28,6 +28,7 @@ from .upgrade import CONTROL_PLANE, hops, names, order, skipped
 REASON = "upgrade_cluster"
 # What keeps a node away for longer than a restart of its kubelet.
 MORE = ("runtime", "os_packages", "reboot", "reboot_if_required")
+ON_WORKERS = ("kube-proxy", "coredns")
 PLAN = (
     "workers", "workers_at_once", "max_unavailable", "canary", "groups", "drain", "delete_empty_dir", "evict_unmanaged",
     "end_of_life", "skip", "disk_free_mib", "certificate_hours",
@@ -173,6 +174,31 @@ def prefetched(host: Host) -> dict[str, Any]:
         "socket": RUNTIMES[runtime].socket,
         "allow_version_change": True,
     }
+
+
+def _images(host: Host, verb: str, *more: str) -> dict[str, Any]:
+    """A command of the target kubeadm, which is beside the one in use."""
+    kubeadm = f"{host['__upgrade_cluster_release']}/kubeadm"
+    version, repository = hops(host)[0]["to"], host["upgrade_cluster_image_repository"]
+    options = [f"--kubernetes-version=v{version}", f"--image-repository={repository}", *more]
+    return {"argv": [kubeadm, "config", "images", verb, *options]}
+
+
+def control_plane_images(host: Host) -> dict[str, Any] | None:
+    """Pull all that kubeadm names."""
+    socket = RUNTIMES[host["upgrade_cluster_container_runtime"]].socket
+    return _images(host, "pull", f"--cri-socket=unix://{socket}") if host.name in host.group(CONTROL_PLANE) else None
+
+
+def image_list(host: Host) -> dict[str, Any]:
+    """Name them, one on each line."""
+    return _images(host, "list")
+
+
+def worker_images(host: Host) -> dict[str, list[str]]:
+    """Those of that list that run on workers."""
+    listed = host["__upgrade_cluster_listed"]["stdout"].split()
+    return {"images": [image for image in listed if image.rpartition("/")[2].partition(":")[0] in ON_WORKERS]}
 
 
 def tools(host: Host) -> dict[str, Any]:

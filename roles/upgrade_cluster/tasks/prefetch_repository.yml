@@ -15,31 +15,26 @@
 
 # Unpacking images keeps disks busy, and etcd waits for its disk: never on two members at once.
 - name: Pull images on control planes, one at a time
-  ansible.builtin.command:
-    argv: >-
-      {{ [__upgrade_cluster_release ~ '/kubeadm', 'config', 'images', 'pull'] + __upgrade_cluster_images
-         + ['--cri-socket=unix://' ~ __upgrade_cluster_run.socket] }}
-  changed_when: true
+  kubeops.cluster.node_step: {name: upgrade_control_plane_images}
   throttle: 1
-  when:
-    - inventory_hostname in groups['control_plane']
-    - not ansible_check_mode
+  when: not ansible_check_mode
 
-- name: List the images
-  ansible.builtin.command:
-    argv: "{{ [__upgrade_cluster_release ~ '/kubeadm', 'config', 'images', 'list'] + __upgrade_cluster_images }}"
-  changed_when: false
-  register: __upgrade_cluster_listed
+- name: Pull images on workers
   when:
     - inventory_hostname not in groups['control_plane']
     - not ansible_check_mode
+  block:
+    - name: List the images
+      kubeops.cluster.node_step: {name: upgrade_image_list}
+      changed_when: false
+      register: __upgrade_cluster_listed
 
-# Of all images, kube-proxy's and CoreDNS's are those that run on workers.
-- name: Pull images on all workers
-  ansible.builtin.command:
-    argv: [crictl, pull, "{{ item }}"]
-  loop: "{{ __upgrade_cluster_listed.stdout_lines | default([]) | select('search', '/(kube-proxy|coredns):') }}"
-  changed_when: true
-  when:
-    - inventory_hostname not in groups['control_plane']
-    - not ansible_check_mode
+    - name: Choose those that run on workers
+      kubeops.cluster.role_plan: {role: upgrade_cluster_worker_images}
+      register: __upgrade_cluster_worker
+
+    - name: Pull images on all workers
+      ansible.builtin.command:
+        argv: [crictl, pull, "{{ item }}"]
+      loop: "{{ __upgrade_cluster_worker.images | default([]) }}"
+      changed_when: true

@@ -16,9 +16,6 @@ __upgrade_cluster_windows: "{{ inventory_hostname in groups['windows_workers'] |
 __upgrade_cluster_node: "{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"
 __upgrade_cluster_releases: /var/lib/kubeops/releases
 __upgrade_cluster_release: "{{ __upgrade_cluster_releases }}/v{{ upgrade_cluster_hop.to }}"
-__upgrade_cluster_images:
-  - "--kubernetes-version=v{{ upgrade_cluster_hop.to }}"
-  - "--image-repository={{ upgrade_cluster_image_repository }}"
 __upgrade_cluster_failed_task: "{{ (ansible_failed_task | default({})).name | default('another host failed') }}"
 # Where package managers go through.
 __upgrade_cluster_environment: >-

@@ -1,57 +1,56 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packages and images that an upgrade brings."""
+"""Packages and images that an upgrade brings from a repository."""
 
 from __future__ import annotations
 
-import re
-from typing import Any
+import os
+from pathlib import Path
 
-import yaml
+import pytest
 
-from tools import paths
-from tools.roles import Role
+from tests.rehearsal import Rehearsal
 
-ROLE = Role("upgrade_cluster", paths.ROOT / "roles" / "upgrade_cluster")
-
-
-def tasks(name: str) -> list[dict[str, Any]]:
-    """The tasks of a file, those of its blocks among them."""
-    found = yaml.safe_load((ROLE.directory / "tasks" / name).read_text())
-    return [task for outer in found for task in (outer, *outer.get("block", []), *outer.get("always", []))]
-
-
-def test_what_goes_out_goes_through_the_proxies() -> None:
-    included = {
-        task["ansible.builtin.include_tasks"]["file"]: task["ansible.builtin.include_tasks"]["apply"]["environment"]
-        for name in ("prefetch.yml", "drained.yml")
-        for task in tasks(name)
-        if isinstance(task.get("ansible.builtin.include_tasks"), dict)
-    }
-    assert included == dict.fromkeys(
-        ("prefetch_{{ upgrade_cluster_package_source }}.yml", "os_packages.yml"), "{{ __upgrade_cluster_environment }}"
-    )
+HOP = {"from": "1.35.6", "to": "1.36.3"}
+PROXY = "http://127.0.0.1:3128"
+# It writes down how it was called, and lists images as kubeadm does from its own registry and from a mirror.
+PROGRAM = """#!/bin/sh
+echo "$0 $* via $https_proxy" >> "$CALLED"
+echo registry.k8s.io/kube-apiserver:v1.36.3
+echo registry.k8s.io/kube-proxy:v1.36.3
+echo registry.k8s.io/coredns/coredns:v1.14.2
+echo mirror.example.com:5000/k8s/coredns:v1.14.2
+echo registry.k8s.io/pause:3.10.1
+"""
 
 
-def test_a_run_that_ends_before_the_first_node_has_replaced_no_program() -> None:
+def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Not even kubeadm: with another one, create_cluster would refuse the version that runs."""
-    (packages,) = [task["vars"] for task in tasks("prefetch_repository.yml") if "ansible.builtin.include_role" in task]
-    assert packages["kubernetes_packages_step"] == "download"
-    kubeadm = [str(task) for task in tasks("prefetch_repository.yml") if "'config', 'images'" in str(task)]
-    assert len(kubeadm) == 2 and all("__upgrade_cluster_release ~ '/kubeadm'" in task for task in kubeadm)
-
-
-def test_workers_get_the_images_that_run_on_them() -> None:
-    """As kubeadm lists them, from its own registry and from a mirror."""
-    (pull,) = [
-        task for task in tasks("prefetch_repository.yml") if "crictl" in str(task.get("ansible.builtin.command"))
-    ]
-    pattern = re.search(r"'search', '(.*)'", pull["loop"])[1]
-    listed = (
-        "registry.k8s.io/kube-apiserver:v1.36.3",
-        "registry.k8s.io/kube-proxy:v1.36.3",
-        "registry.k8s.io/coredns/coredns:v1.14.2",
-        "mirror.example.com/k8s/coredns:v1.14.2",
-        "registry.k8s.io/pause:3.10.1",
-        "registry.k8s.io/etcd:3.6.8-0",
+    kubeadm, crictl, called = tmp_path / "v1.36.3/kubeadm", tmp_path / "bin/crictl", tmp_path / "called"
+    for program in (kubeadm, crictl, crictl.with_name("kubeadm")):
+        program.parent.mkdir(exist_ok=True)
+        program.write_text(PROGRAM)
+        program.chmod(0o755)
+    monkeypatch.setenv("PATH", f"{crictl.parent}{os.pathsep}{os.environ['PATH']}")
+    monkeypatch.setenv("CALLED", str(called))
+    stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w1"]})
+    facts = {"kubeops_upgrade": {"binaries": {"kubeadm": "1.35.6"}}, "cacheable": True}
+    run = stage.run(
+        [{"set_fact": facts}, {"include_role": {"name": "kubeops.cluster.upgrade_cluster", "tasks_from": "prefetch"}}],
+        plan_upgrade_result={"road": {"hops": [HOP]}},
+        upgrade_cluster_package_source="repository",
+        upgrade_cluster_bin_dir=str(crictl.parent),
+        kubeops_https_proxy=PROXY,
+        __upgrade_cluster_releases=str(tmp_path),
     )
-    assert [image for image in listed if re.search(pattern, image)] == [listed[1], listed[2], listed[3]]
+    assert run.returncode == 0, run.stdout
+    assert {call.asked["step"] for call in stage.calls if call.module == "kubernetes_packages"} == {"download"}
+    images = "--kubernetes-version=v1.36.3 --image-repository=registry.k8s.io"
+    assert called.read_text().splitlines() == [
+        f"{kubeadm} config images pull {images} --cri-socket=unix:///run/containerd/containerd.sock via {PROXY}",
+        f"{kubeadm} config images list {images} via {PROXY}",
+        f"{crictl} pull registry.k8s.io/kube-proxy:v1.36.3 via {PROXY}",
+        f"{crictl} pull registry.k8s.io/coredns/coredns:v1.14.2 via {PROXY}",
+        f"{crictl} pull mirror.example.com:5000/k8s/coredns:v1.14.2 via {PROXY}",
+    ]

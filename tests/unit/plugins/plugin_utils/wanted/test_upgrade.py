@@ -100,7 +100,6 @@ def test_who_takes_part() -> None:
     found = upgrade.participants(here)
     assert (found["absent"], found["strangers"], found["probe_host"]) == (["w2"], ["w3"], "cp2")
     assert found["nodes"] == ["node-cp2", "node-w1", "node-w4", "node-w5"]
-    assert found["socket"] == "/run/containerd/containerd.sock"
 
 
 @pytest.mark.parametrize(("due", "chosen"), [([], "cp1"), (["cp1"], "cp2"), (["cp1", "cp2"], "cp1")])
