@@ -10,6 +10,8 @@ from __future__ import annotations
 
 import json
 import os
+import re
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterable, Mapping, Sequence
@@ -31,17 +33,62 @@ class ActionModule(ActionBase):
     def run(self, tmp=None, task_vars=None):
         host = self._task.delegate_to or task_vars["inventory_hostname"]
         options = dict(self._task.args)
-        call = [options.pop("role", pathlib.Path(__file__).stem), host, options]
+        module = pathlib.Path(__file__).stem
+        call = [options.pop("name" if module == "node_step" else "role", module), host, options]
         with open("calls", "a") as calls:
             calls.write(json.dumps(call) + "\\n")
         answers = json.loads(pathlib.Path("answers").read_text().replace("THIS RUN", this_run()))
         if host in answers["away"] and call[0] not in answers["elsewhere"]:
             raise AnsibleConnectionFailure(f"no route to {host}")
-        return {"changed": False, **answers.get(call[0], {})}
+        return {"changed": False, **answers.get(call[0], {}), **answers.get(f"{call[0]} {host}", {})}
+"""
+
+# Ansible's own action and module, without the half second that it takes to pack the module and start a Python for it.
+IN_PROCESS = """
+import contextlib, importlib, io, json, os, pathlib
+from ansible.module_utils import basic
+from ansible.plugins.loader import action_loader
+
+NAME = pathlib.Path(__file__).stem
+ACTION = NAME if action_loader.has_plugin(f"ansible.builtin.{NAME}") else "normal"
+importlib.import_module(f"ansible.modules.{NAME}")
+
+class ActionModule(importlib.import_module(f"ansible.plugins.action.{ACTION}").ActionModule):
+    def _execute_module(self, module_name=None, module_args=None, task_vars=None, **more):
+        name, options = (module_name or NAME).split(".")[-1], dict(module_args or self._task.args)
+        self._update_module_args(name, options, task_vars)
+        if more.get("ignore_unknown_opts"):
+            options["_ansible_ignore_unknown_opts"] = True
+        host = self._task.delegate_to or task_vars["inventory_hostname"]
+        with open("calls", "a") as calls:
+            calls.write(json.dumps([name, host, options]) + "\\n")
+        environment = {}
+        self._compute_environment_string(environment)
+        os.environ.update(environment)
+        basic._ANSIBLE_ARGS, basic._ANSIBLE_PROFILE = json.dumps({"ANSIBLE_MODULE_ARGS": options}).encode(), "legacy"
+        with contextlib.redirect_stdout(io.StringIO()) as output, contextlib.suppress(SystemExit):
+            importlib.import_module(f"ansible.modules.{name}").main()
+        return json.loads(output.getvalue())
 """
 
 DECISIONS = ("node_step", "role_plan")
 REHEARSED = ("load_balancer", "patch_nodes", "plan_upgrade", "remove_node", "upgrade_cluster")
+# Every module of Ansible's own, except those that only steer the run.
+BUILTIN = re.compile(r"ansible\.builtin\.(?!include_|import_|(?:assert|debug|fail|meta|set_fact):)(\w+):")
+
+
+def play(hosts: str, *tasks: Mapping[str, Any]) -> dict[str, Any]:
+    """The filter makes Ansible load the collection's filters once, as the playbooks do, and not for every task."""
+    return {
+        "hosts": f"{{{{ ['{hosts}'] | kubeops.cluster.group_pattern(groups) }}}}",
+        "gather_facts": False,
+        "tasks": tasks,
+    }
+
+
+def role(name: str, tasks: str = "main") -> dict[str, Any]:
+    """A task that includes one of the collection's roles."""
+    return {"include_role": {"name": f"kubeops.cluster.{name}", "tasks_from": tasks}}
 
 
 class Call(NamedTuple):
@@ -56,8 +103,12 @@ class Call(NamedTuple):
 class Rehearsal:
     """In a directory of its own. groups: of the inventory; away: hosts out of reach.
 
-    answers: by module; THIS RUN in them stands for the name of the run. elsewhere: modules that a control plane runs
-    for other hosts, which need not be there.
+    answers: by module, or by "module host"; THIS RUN in them stands for the name of the run. elsewhere: modules that a
+    control plane runs for other hosts, which need not be there.
+
+    roles: those that run their real tasks.
+    decisions: which of node_step and role_plan are real. Their stand-ins go by the name of the step or plan.
+    builtins: STAND_IN or IN_PROCESS, to replace Ansible's own modules in those roles. Only STAND_IN touches nothing.
     """
 
     directory: Path
@@ -65,24 +116,33 @@ class Rehearsal:
     away: Sequence[str] = ()
     answers: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     elsewhere: Sequence[str] = ()
+    roles: Sequence[str] = REHEARSED
+    decisions: Sequence[str] = DECISIONS
+    builtins: str = ""
 
     def run(self, tasks: Sequence[Mapping[str, Any]], **variables: Any) -> subprocess.CompletedProcess[str]:
         """A play with these tasks on control planes and workers."""
         hosts = ":".join(name for name in ("control_plane", "workers", "windows_workers") if name in self.groups)
-        play = {"hosts": hosts, "gather_facts": False, "tasks": tasks}
+        return self.run_plays([{"hosts": hosts, "gather_facts": False, "tasks": tasks}], **variables)
+
+    def run_plays(
+        self, plays: Sequence[Mapping[str, Any]], *options: str, **variables: Any
+    ) -> subprocess.CompletedProcess[str]:
+        """These plays, with these options of ansible-playbook."""
         children = {group: {"hosts": dict.fromkeys(hosts)} for group, hosts in self.groups.items()}
         local = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
+        local["ansible_remote_tmp"] = str(self.directory / "remote_tmp")
         files = {
             "answers": {**self.answers, "away": self.away, "elsewhere": self.elsewhere},
             "inventory.json": {"all": {"vars": local, "children": children}},
             "variables.json": variables,
-            "play.json": [play],
+            "play.json": plays,
         }
         for name, content in files.items():
             (self.directory / name).write_text(json.dumps(content))
         self._stand_ins()
         program = str(Path(sys.executable).with_name("ansible-playbook"))
-        argv = [program, "--inventory=inventory.json", "--extra-vars=@variables.json", "play.json"]
+        argv = [program, "--inventory=inventory.json", "--extra-vars=@variables.json", *options, "play.json"]
         environment = {**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(self.directory)}
         return subprocess.run(argv, cwd=self.directory, env=environment, capture_output=True, text=True, check=False)
 
@@ -94,20 +154,36 @@ class Rehearsal:
     def _stand_ins(self) -> None:
         plugins = self.directory / "ansible_collections/kubeops/cluster/plugins"
         (plugins / "action").mkdir(parents=True)
-        (plugins.parent / "roles").mkdir()
-        for name in ("galaxy.yml", "meta", *(f"roles/{role}" for role in REHEARSED)):
+        for name in ("galaxy.yml", "meta"):
             (plugins.parent / name).symlink_to(paths.ROOT / name)
         for name in ("callback", "filter", "lookup", "module_utils", "modules", "plugin_utils"):
             (plugins / name).symlink_to(paths.ROOT / "plugins" / name)
-        for name in DECISIONS:
+        for name in self.decisions:
             (plugins / "action" / f"{name}.py").symlink_to(paths.ROOT / "plugins/action" / f"{name}.py")
         modules = {module.stem for module in (paths.ROOT / "plugins/modules").glob("*.py")}
-        for name in ("stand_in", *(modules - set(DECISIONS))):
+        for source in (paths.ROOT / "roles").iterdir():
+            target = plugins.parent / "roles" / source.name
+            if source.name in self.roles:
+                for name in self._real_role(source, target):
+                    (plugins / "action" / f"{name}.py").write_text(self.builtins)
+            else:
+                self._stand_in_role(source, target)
+        for name in ("stand_in", *(modules - set(self.decisions))):
             (plugins / "action" / f"{name}.py").write_text(STAND_IN)
-        for tasks in (paths.ROOT / "roles").glob("*/tasks/*.yml"):
-            role = tasks.parts[-3]
-            if role not in REHEARSED:
-                file = plugins.parent / "roles" / role / "tasks" / tasks.name
-                file.parent.mkdir(parents=True, exist_ok=True)
-                said = {"role": role, "step": f"{{{{ {role}_step | default(omit) }}}}"}
-                file.write_text(json.dumps([{"kubeops.cluster.stand_in": said}]))
+
+    def _real_role(self, source: Path, target: Path) -> set[str]:
+        """Returns the modules of Ansible that have to be replaced."""
+        shutil.copytree(source, target)
+        replaced: set[str] = set()
+        if self.builtins:
+            for file in target.glob("*/*.yml"):
+                text = file.read_text()
+                replaced.update(BUILTIN.findall(text))
+                file.write_text(BUILTIN.sub(r"kubeops.cluster.\1:", text))
+        return replaced
+
+    def _stand_in_role(self, source: Path, target: Path) -> None:
+        said = {"role": source.name, "step": f"{{{{ {source.name}_step | default(omit) }}}}"}
+        (target / "tasks").mkdir(parents=True)
+        for tasks in source.glob("tasks/*.yml"):
+            (target / "tasks" / tasks.name).write_text(json.dumps([{"kubeops.cluster.stand_in": said}]))

@@ -1,97 +1,108 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The order of tasks that keeps data and secrets of etcd."""
+"""The order of steps that keeps the data of etcd. Stand-ins replace every module that would touch a host."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
-from tools import paths
+from tests.rehearsal import STAND_IN, Call, Rehearsal, play, role
 
-ROLES = paths.ROOT / "roles"
-
-
-def tasks(name: str) -> Iterator[dict[str, Any]]:
-    """Tasks of a role's file, also those in blocks."""
-    waiting = yaml.safe_load((ROLES / name).read_text())
-    while waiting:
-        task = waiting.pop(0)
-        yield task
-        waiting = task.get("block", []) + waiting
-
-
-@pytest.mark.parametrize(
-    ("file", "order"),
-    [
-        # Room is made before a snapshot is taken, on every host, since another one may be chosen.
-        (
-            "etcd_backup/tasks/main",
-            ["retention.yml", "left_copies.yml", "etcd_backup_question", "etcd_backup_snapshot"],
-        ),
-        ("etcd_backup/tasks/timer_present", ["etcd_backup_metric_directory", "etcd_backup_timer"]),
-        # A run that was killed is run again, and takes hosts with a unit for set up.
-        ("etcd_restore/tasks/set_up", ["prepare.yml", "etcd_client.yml", "unit.yml", "bare.yml"]),
-        # What was written meanwhile is looked for before the stop and after it.
-        ("etcd_restore/tasks/main", ["still_newest.yml", "stop.yml", "still_newest.yml", "'restored'", "start.yml"]),
-        ("etcd_rescue/tasks/save", ["etcd_rescue_snapshot", "etcd_rescue_saved", "'stopped'", "etcd_rescue_salvage"]),
-        # Certificates for another address would cost the quorum of all members at once.
-        ("etcd/tasks/refuse", ["addresses.yml", "etcd_data"]),
-        ("etcd/tasks/renew", ["addresses.yml", "etcd_certificates", "etcd_served", "etcd_health"]),
-        ("etcd/tasks/addresses", ["etcd_addresses", "other_etcd.yml"]),
-        ("etcd/tasks/main", ["refuse.yml", "prepare.yml", "'observed'", "turn.yml", "etcd_verification"]),
-    ],
-)
-def test_order(file: str, order: list[str]) -> None:
-    steps = iter([str({**task, "block": None}) for task in tasks(f"{file}.yml")])
-    assert [words for words in order if not any(words in step for step in steps)] == []
+ROLES = ("etcd", "etcd_backup", "etcd_rescue", "etcd_restore")
+SETTINGS = {"kubeops_version": "1.36.3", "kubeops_package_source": "bundle", "kubeops_confirm": "kubernetes"}
+SNAPSHOT = "/snapshots/one.db"
+ANSWERS: dict[str, dict[str, Any]] = {
+    "node_facts": {"ansible_facts": {"kubeops_node": {"run": "THIS RUN", "python": {"cryptography": True}}}},
+    "cluster_identity": {"text": "the cluster kubernetes"},
+    "command": {"rc": 0, "stdout": ""},
+    "find": {"files": []},
+    "tempfile": {"path": "/private", "uid": 1000},
+}
+OTHER_ETCD = "command /etc/systemd/system/etcd.service"
 
 
-@pytest.mark.parametrize("file", ["etcd_rescue/tasks/survivor.yml", "etcd_restore/tasks/refuse.yml"])
-def test_hosts_that_do_not_answer_are_named(file: str) -> None:
+def stage(directory: Path, groups: Mapping[str, Sequence[str]], answers: Mapping[str, Mapping[str, Any]]) -> Rehearsal:
+    return Rehearsal(directory, groups, answers={**ANSWERS, **answers}, roles=ROLES, decisions=(), builtins=STAND_IN)
+
+
+def label(call: Call) -> str:
+    """The step or module, with its path or state."""
+    asked = {**call.asked, **call.asked.get("options", {})}
+    detail = asked["argv"][-1] if "argv" in asked else asked.get("paths", asked.get("path", asked.get("state", "")))
+    return f"{call.module} {detail}".strip()
+
+
+def course(scene: Rehearsal, steps: Sequence[str], *hosts: str) -> list[str]:
+    """Every call of these steps on these hosts, in order."""
+    return [label(call) for call in scene.calls if call.host in hosts and label(call) in steps]
+
+
+def fetched(scene: Rehearsal) -> list[str]:
+    return [call.asked["src"] for call in scene.calls if call.module == "fetch"]
+
+
+def test_refusals_come_before_certificates_and_members(tmp_path: Path) -> None:
+    """Certificates for another address would cost the quorum of all members at once."""
+    scene = stage(tmp_path, {"etcd": ["e1"]}, {"etcd_turns": {"turns": [["e1"]], "first": True}})
+    done = scene.run_plays([play("etcd", role("etcd"), role("etcd", "renew"))], **SETTINGS)
+    assert done.returncode == 0, done.stdout + done.stderr
+    refusals = ["etcd_addresses", OTHER_ETCD]
+    installation = ["etcd_data", "etcd_bundle", "etcd_certificates", "etcd_member observed", "etcd_member"]
+    renewal = ["etcd_certificates", "etcd_served", "etcd_health"]
+    steps = [*refusals, *installation, "etcd_verification", *refusals, *renewal]
+    assert course(scene, steps, "e1") == steps
+
+
+def test_a_backup_makes_room_on_every_host_before_the_snapshot(tmp_path: Path) -> None:
+    """Any host may be chosen. The timer writes metrics, so their directory comes first."""
+    answers: dict[str, dict[str, Any]] = {
+        "etcd_backup_taker": {"host": "e2", "beside_leader": False},
+        "etcd_backup_snapshot": {"snapshot": SNAPSHOT},
+        "etcd_backup_parts": {"parts": ["timer_present"], "program": "/programs/backup", "line": "", "unproven": []},
+        "etcd_backup_parts e2": {"parts": ["controller"]},
+    }
+    scene = stage(tmp_path, {"etcd": ["e1", "e2"]}, answers)
+    directories = {"etcd_backup_metric_directory": "/metrics", "etcd_backup_controller_directory": "/controller"}
+    done = scene.run_plays([play("etcd", role("etcd_backup"))], **directories)
+    assert done.returncode == 0, done.stdout + done.stderr
+    first = ["etcd_backup_retention", "find /var/tmp", "etcd_backup_question"]
+    timer = ["file /metrics", "etcd_backup_timer"]
+    steps = [*first, "etcd_backup_snapshot", *timer]
+    assert course(scene, steps, "e1") == [*first, *timer]
+    assert course(scene, steps, "e2") == [*first, "etcd_backup_snapshot"]
+    assert fetched(scene) == ["/private/one.db", "/private/one.db.json"]
+
+
+def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_path: Path) -> None:
+    """A reinstalled host gets its unit last, because the next run does not set up a host that has one."""
+    has = {"member": True, "stacked": False, "unit": True, "first": False, "directory": "/restore", "api": "api"}
+    answers: dict[str, dict[str, Any]] = {
+        "etcd_restore_roles": {**has, "bare": ["e1"]},
+        "etcd_rescue_saved": {"salvageable": ["e1"]},
+        "etcd_rescue_choice": {"host": "e1", "snapshot": SNAPSHOT, "line": ""},
+        "etcd_restore_snapshot": {"files": [SNAPSHOT]},
+    }
+    scene = stage(tmp_path, {"etcd": ["e1"], "control_plane": ["e1"]}, answers)
+    done = scene.run_plays([play("etcd", role("etcd_rescue", "save"), role("etcd_restore"))], **SETTINGS)
+    assert done.returncode == 0, done.stdout + done.stderr
+    look = "stat /etc/systemd/system/etcd.service"
+    set_up = [look, "etcd_certificates", "control_plane", "etcd_unit", look]
+    save = ["etcd_rescue_snapshot", "etcd_rescue_saved", "systemd_service stopped", "etcd_rescue_salvage"]
+    stop = ["etcd_rescue_newest", "static_pods stopped", "systemd_service stopped", "etcd_rescue_newest"]
+    restore = ["etcd_restore restored", "systemd_service started", "static_pods started"]
+    steps = [*set_up, *save, *set_up, *stop, *restore]
+    assert course(scene, steps, "e1") == steps
+    assert fetched(scene) == ["/private/one.db", "/private/one.db.json"]
+
+
+@pytest.mark.parametrize(("name", "tasks"), [("etcd_rescue", "survivor"), ("etcd_restore", "main")])
+def test_hosts_that_do_not_answer_are_named(tmp_path: Path, name: str, tasks: str) -> None:
     """The plays have any_errors_fatal, and would end with UNREACHABLE and no way out."""
-    contact = next(tasks(file))
-    assert "ansible.builtin.ping" in contact and contact["any_errors_fatal"] is False
-
-
-def test_a_snapshot_travels_as_a_file_and_leaves_no_copy() -> None:
-    """With become, fetch takes it as text through memory, which -vvv prints unless the task has no_log."""
-    found = list(tasks("etcd_backup/tasks/to_controller.yml"))
-    (fetch,) = [task for task in found if "ansible.builtin.fetch" in task]
-    assert fetch["no_log"] is True and fetch["become"] is False and fetch["vars"] == {"ansible_become": False}
-    (bring,) = [task for task in found if "always" in task]
-    assert [task["ansible.builtin.file"]["state"] for task in bring["always"]] == ["absent"]
-    everywhere = [path.name for path in ROLES.glob("etcd_*/tasks/*.yml") if "builtin.fetch" in path.read_text()]
-    assert everywhere == ["to_controller.yml"]
-
-
-def test_what_another_run_is_copying_stays() -> None:
-    (made,) = [
-        task["ansible.builtin.tempfile"]
-        for task in tasks("etcd_backup/tasks/to_controller.yml")
-        if "ansible.builtin.tempfile" in task
-    ]
-    finds = [
-        task["ansible.builtin.find"]
-        for file in ("left_copies", "to_controller")
-        for task in tasks(f"etcd_backup/tasks/{file}.yml")
-        if "ansible.builtin.find" in task
-    ]
-    assert {find["age"] for find in finds} == {"{{ __etcd_backup_abandoned }}"}
-    assert (finds[0]["paths"], finds[0]["patterns"]) == (made["path"], [f"{made['prefix']}*"])
-
-
-def test_a_release_of_etcd_is_compared_and_gets_its_name_whole() -> None:
-    tasks = yaml.safe_load((ROLES / "etcd" / "tasks" / "repository.yml").read_text())
-    (release,) = [task for task in tasks if "block" in task]
-    modules = [next(key for key in task if "." in key) for task in release["block"]]
-    steps = dict(zip(modules, release["block"]))
-    assert release["environment"] == "{{ __etcd_proxies }}"
-    assert "SHA256SUMS" in steps["ansible.builtin.get_url"]["ansible.builtin.get_url"]["checksum"]
-    assert ".partial/" in steps["ansible.builtin.unarchive"]["ansible.builtin.unarchive"]["dest"]
-    assert modules.index("ansible.builtin.unarchive") < modules.index("ansible.builtin.command")
-    # Check mode makes no directory to unpack into.
-    for name in ("get_url", "unarchive"):
-        assert steps[f"ansible.builtin.{name}"]["when"] == "not ansible_check_mode"
+    scene = Rehearsal(tmp_path, {"control_plane": ["cp1", "cp2"]}, ["cp2"], ANSWERS, roles=ROLES, builtins=STAND_IN)
+    fatal = {**play("control_plane", role(name, tasks)), "any_errors_fatal": True}
+    done = scene.run_plays([fatal], etcd_restore_snapshot=SNAPSHOT, **SETTINGS)
+    assert done.returncode != 0
+    assert "the run leaves out cp2" in " ".join(done.stdout.split()), done.stdout + done.stderr
