@@ -10,6 +10,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    ansible_become: false
     playbook_needs: []
 
 - name: AWX - projects, job templates, workflows and schedules

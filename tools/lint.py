@@ -83,6 +83,7 @@ CHECKS = (
     own("docs-fresh", "tools.docs", "--check"),
     own("role-variables", "tools.checks.role_variables"),
     own("list-order", "tools.checks.list_order"),
+    own("controller-tasks", "tools.checks.controller_tasks"),
     own("links", "tools.checks.links"),
     own("powershell", "tools.checks.powershell"),
     own("names", "tools.checks.names"),

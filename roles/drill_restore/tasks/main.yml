@@ -10,6 +10,7 @@
     cluster_name: "{{ drill_restore_cluster_name }}"
   delegate_to: localhost
   become: false
+  vars: {ansible_become: false}
   run_once: true
   register: __drill_restore_found
 

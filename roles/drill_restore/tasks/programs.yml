@@ -14,6 +14,7 @@
         state: directory
       delegate_to: localhost
       become: false
+      vars: {ansible_become: false}
       register: __drill_restore_room
 
     # With become, fetch reads the whole file into memory. ansible_become outranks the keyword.
@@ -45,4 +46,5 @@
         state: absent
       delegate_to: localhost
       become: false
+      vars: {ansible_become: false}
       when: __drill_restore_room.path is defined

@@ -13,6 +13,7 @@
     path: "{{ etcd_backup_controller_directory }}/{{ __etcd_backup_taken.snapshot | basename }}"
   delegate_to: localhost
   become: false
+  vars: {ansible_become: false}
 
 - name: Remove old snapshots from the controller
   kubeops.cluster.node_step:
@@ -20,3 +21,4 @@
     options: {directory: "{{ etcd_backup_controller_directory }}", retention: "{{ etcd_backup_controller_retention }}"}
   delegate_to: localhost
   become: false
+  vars: {ansible_become: false}

@@ -9,6 +9,7 @@
     mode: "0700"
   delegate_to: localhost
   become: false
+  vars: {ansible_become: false}
 
 - name: Find incomplete copies of interrupted runs
   ansible.builtin.find:
@@ -19,6 +20,7 @@
   register: __etcd_backup_left
   delegate_to: localhost
   become: false
+  vars: {ansible_become: false}
 
 - name: Remove incomplete copies
   ansible.builtin.file:
@@ -29,6 +31,7 @@
     label: "{{ item.path }}"
   delegate_to: localhost
   become: false
+  vars: {ansible_become: false}
 
 # With become, fetch reads a whole file into memory and hands it on as text, which -vvv prints. So the login user gets a
 # private copy for that long, and the file travels as a file. ansible_become outranks the keyword.
@@ -96,6 +99,7 @@
   loop: ["{{ __etcd_backup_brought }}", "{{ __etcd_backup_brought }}.json"]
   delegate_to: localhost
   become: false
+  vars: {ansible_become: false}
 
 - name: Move the files into place
   ansible.builtin.command:
@@ -107,3 +111,4 @@
   changed_when: true
   delegate_to: localhost
   become: false
+  vars: {ansible_become: false}

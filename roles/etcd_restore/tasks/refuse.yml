@@ -55,6 +55,7 @@
   register: __etcd_restore_controller
   delegate_to: localhost
   become: false
+  vars: {ansible_become: false}
   run_once: true
 
 - name: Verify the snapshot and its cluster
@@ -62,6 +63,7 @@
   register: __etcd_restore_verified
   delegate_to: localhost
   become: false
+  vars: {ansible_become: false}
   run_once: true
 
 - name: Refuse a snapshot of another cluster, or one that is not the newest

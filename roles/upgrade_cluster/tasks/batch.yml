@@ -15,6 +15,7 @@
     timeout: "{{ upgrade_cluster_soak }}"
   delegate_to: localhost
   become: false
+  vars: {ansible_become: false}
   run_once: true
   when:
     - upgrade_cluster_soak | int > 0
