@@ -106,11 +106,12 @@ class Installer:
     def _ctr_import(self) -> list[str]:
         """From containerd 2.0 on, ctr streams an archive through the transfer service, for twice the processor time.
 
-        With --local it does as before. ctr 1.6 lacks that option. See cmd/ctr/commands/images/import.go.
+        With --local it does not, but unpacks for overlayfs, whatever containerd's configuration says. ctr 1.6 lacks
+        that option. See cmd/ctr/commands/images/import.go.
         """
         command = ["ctr", "--address", self.socket, "--namespace", "k8s.io", "images", "import"]
         usage = self.runner.run([*command, "--help"], check=False, timeout=TRIAL_TIMEOUT).stdout
-        return [*command, "--local"] if "--local" in usage.split() else command
+        return [*command, "--local"] if "--local" in usage.split() and self.probe.uses_overlayfs() else command
 
     def _verified(self, file: BundleFile) -> bytes:
         data = read_bytes(self.sources[file.path])

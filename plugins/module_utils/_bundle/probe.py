@@ -79,17 +79,23 @@ class Probe:
 
     def images(self) -> dict[str, str] | None:
         """Images of the runtime, None when it (or crictl) does not answer."""
+        listed = self._crictl("images")
+        return None if listed is None else parse_images(json.loads(listed).get("images", []))
+
+    def uses_overlayfs(self) -> bool:
+        """Whether containerd unpacks the kubelet's images with that snapshotter (plugins/cri/images/plugin.go)."""
+        return '/io.containerd.snapshotter.v1.overlayfs"' in (self._crictl("imagefsinfo") or "")
+
+    def _crictl(self, command: str) -> str | None:
         # bin_dir may be a directory of programs that are not in use yet.
         beside = Path(self.layout.bin_dir, "crictl")
         crictl = str(beside) if beside.exists() else self.runner.which("crictl")
         if not crictl:
             return None
         endpoint = f"unix://{self.socket}"
-        argv = [crictl, "--runtime-endpoint", endpoint, "--image-endpoint", endpoint, "images", "--output", "json"]
-        listed = self.runner.run(argv, check=False, timeout=60)
-        if listed.rc != 0:
-            return None
-        return parse_images(json.loads(listed.stdout).get("images", []))
+        argv = [crictl, "--runtime-endpoint", endpoint, "--image-endpoint", endpoint, command, "--output", "json"]
+        done = self.runner.run(argv, check=False, timeout=60)
+        return done.stdout if done.rc == 0 else None
 
     def _other_versions(self, files: Sequence[BundleFile], hashes: dict[str, str]) -> dict[str, str]:
         versions = {}

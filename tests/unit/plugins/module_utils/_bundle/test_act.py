@@ -12,7 +12,8 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._bundle import index
 from ansible_collections.kubeops.cluster.plugins.module_utils._bundle.act import Installer
 from ansible_collections.kubeops.cluster.plugins.module_utils._bundle.manifest import BundleFile
-from ansible_collections.kubeops.cluster.plugins.module_utils._bundle.plan import IMPORT, INSTALL
+from ansible_collections.kubeops.cluster.plugins.module_utils._bundle.plan import IMPORT, INSTALL, Layout
+from ansible_collections.kubeops.cluster.plugins.module_utils._bundle.probe import Probe
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Step
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
@@ -45,28 +46,31 @@ def test_a_runtime_that_does_not_run_replaces_nothing(
     assert [path.name for path in target.parent.iterdir()] == ["runc"]
 
 
+CTR_2_3 = "   --local    Run import locally rather than through transfer API (default: false)"
+CTR_1_6 = "   --no-unpack    skip unpacking the images, false by default"
+
+
 @pytest.mark.parametrize(
-    ("usage", "options"),
-    [
-        ("   --local    Run import locally rather than through transfer API (default: false)", " --local"),
-        ("   --no-unpack    skip unpacking the images, false by default", ""),
-    ],
+    ("usage", "snapshotter", "options"),
+    [(CTR_2_3, "overlayfs", " --local"), (CTR_2_3, "zfs", ""), (CTR_1_6, "overlayfs", "")],
 )
-def test_images_bypass_the_transfer_service_where_ctr_has_one(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, usage: str, options: str
+def test_images_bypass_the_transfer_service_where_the_result_is_the_same(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, usage: str, snapshotter: str, options: str
 ) -> None:
-    """The lines are from ctr 2.3 and 1.6."""
     monkeypatch.setattr(index, "PATH", str(tmp_path / "state/index"))
     monkeypatch.setenv("PATH", str(tmp_path))
-    ctr, calls, image = tmp_path / "ctr", tmp_path / "calls", tmp_path / "pause.tar"
-    ctr.write_text(f'#!/bin/sh\necho "$*" > {calls}\necho "{usage}"\n')
-    ctr.chmod(0o755)
+    calls, image = tmp_path / "calls", tmp_path / "pause.tar"
+    store = f'"mountpoint": "/var/lib/containerd/io.containerd.snapshotter.v1.{snapshotter}"'
+    for name, script in {"ctr": f'echo "$*" > {calls}; echo "{usage}"', "crictl": f"echo '{store}'"}.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
+        (tmp_path / name).chmod(0o755)
     image.touch()
     file = BundleFile(
         path="pause", kind="image", name="pause", version="3.10", arch="amd64", kubernetes=(),
         size=0, sha256=hashlib.sha256().hexdigest(),
     )  # fmt: skip
-    probe = cast(Any, SimpleNamespace(index=SimpleNamespace(dumps=str)))
-    installer = Installer(Runner(Programs()), probe, {"pause": str(image)}, "containerd", "/socket")
+    runner = Runner(Programs())
+    probe = Probe.start(runner, Layout(str(tmp_path), str(tmp_path)), "/socket")
+    installer = Installer(runner, probe, {"pause": str(image)}, "containerd", "/socket")
     installer.apply([Step(IMPORT, "pause", "", {"file": file})])
     assert calls.read_text() == f"--address /socket --namespace k8s.io images import{options} {image}\n"
