@@ -10,6 +10,7 @@ handful of objects.
 from __future__ import annotations
 
 import json
+import os
 import tempfile
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -164,7 +165,12 @@ def ready_url() -> str:
 
     Programs that are given it, instead of the endpoint in admin.conf, work while the load balancers do not. So it has
     to pass their check: an API server whose etcd has begun anew is ready too, but has no cluster-info.
+
+    They obey a proxy, whose exceptions may name only the endpoint. More exceptions are no way out: kubeadm copies them
+    into the manifests (GetProxyEnvVars in cmd/kubeadm/app/util/env.go).
     """
+    if os.environ.get("HTTPS_PROXY") or os.environ.get("https_proxy"):
+        return ""
     try:
         with admin() as api:
             return api.url if api.ready() and api.get(object_path("configmaps", "cluster-info", "kube-public")) else ""

@@ -67,7 +67,11 @@ def test_programs_get_the_own_api_server_only_if_it_serves_the_cluster(
         return http.Response(readyz if asked.endswith("/readyz") else cluster_info, {}, b'{"kind": "any"}')
 
     monkeypatch.setattr(http, "request", request)
+    for name in ("https_proxy", "HTTPS_PROXY"):
+        monkeypatch.delenv(name, raising=False)
     assert api.ready_url() == "", "this is no control plane yet"
     (node / "kube-apiserver.yaml").write_text(MANIFEST)
     (node / "admin.conf").write_text(ADMIN)
     assert api.ready_url() == url
+    monkeypatch.setenv("https_proxy", "http://127.0.0.1:3128")
+    assert api.ready_url() == "", "programs would ask the proxy for it"

@@ -209,3 +209,18 @@ def test_a_token_is_handed_out_once_it_is_signed(
     monkeypatch.setattr(time, "sleep", lambda _: None)
     credentials.await_signature(cast(Any, SimpleNamespace(get=lambda _: left.pop(0))), "abcdef.0123456789abcdef")
     assert len(answers) - len(left) == asked
+
+
+@pytest.mark.parametrize("silent", [False, True])
+def test_a_signature_that_does_not_come_is_left_to_kubeadm(monkeypatch: pytest.MonkeyPatch, silent: bool) -> None:
+    asked: list[str] = []
+
+    def get(path: str) -> dict[str, Any]:
+        asked.append(path)
+        if silent:
+            raise KubeopsError("no answer")
+        return UNSIGNED
+
+    monkeypatch.setattr(credentials, "SIGNING_SECONDS", 0.0)
+    credentials.await_signature(cast(Any, SimpleNamespace(get=get)), "abcdef.0123456789abcdef")
+    assert asked == ["/api/v1/namespaces/kube-public/configmaps/cluster-info"]
