@@ -40,11 +40,11 @@ ARCHS = ("amd64", "arm64")
 KUBELET = "kubernetes/v1.36.3/bin/linux/amd64/kubelet"
 
 
-def archive(**members: bytes) -> bytes:
+def archive(prefix: str = "./", /, **members: bytes) -> bytes:
     stream = io.BytesIO()
     with tarfile.open(fileobj=stream, mode="w:gz") as tar:
         for name, content in members.items():
-            info = tarfile.TarInfo(f"./{name}")
+            info = tarfile.TarInfo(prefix + name)
             info.size, info.mode = len(content), 0o755
             tar.addfile(info, io.BytesIO(content))
     return stream.getvalue()
@@ -246,3 +246,18 @@ def test_addons_are_named_as_people_type_them(upstream: Upstream) -> None:
     wrong = upstream.build("-e", "kubeops_extra_addons=metrics-server,autoscaler")
     assert wrong.returncode != 0 and "'autoscaler' is no add-on" in wrong.stdout, wrong.stdout
     assert not upstream.bundle.exists()
+
+
+def test_images_of_addons_are_for_all_nodes(upstream: Upstream, monkeypatch: pytest.MonkeyPatch) -> None:
+    """skopeo is a script here, which copies the same archive for every image."""
+    for arch in ARCHS:
+        publish(upstream.root, f"kubernetes/v1.36.3/bin/linux/{arch}/kubeadm", b"#!/bin/sh\n")
+    image, skopeo = upstream.root / "image.tar", upstream.root / "skopeo"
+    image.write_bytes(archive("", **{"manifest.json": json.dumps([{"Config": f"{'0' * 64}.json"}]).encode()}))
+    skopeo.write_text(f'#!/bin/sh\ncp {image} "$(echo "$7" | cut -d: -f2)"\n')
+    skopeo.chmod(0o755)
+    monkeypatch.setenv("PATH", str(upstream.root), prepend=":")
+    done = upstream.build("-e", json.dumps({"bundle_images": True, "kubeops_extra_addons": ["dns-autoscaler"]}))
+    assert done.returncode == 0, done.stdout
+    for_nodes = [entry["name"] for entry in upstream.manifest().values() if entry.get("role") == "node"]
+    assert for_nodes == ["registry.k8s.io/cpa/cluster-proportional-autoscaler:1.8.6"]
