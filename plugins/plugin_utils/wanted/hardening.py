@@ -77,7 +77,8 @@ def _own_flags(host: Host) -> dict[str, Any]:
 
 def node(host: Host) -> dict[str, Any]:
     """Options of node_hardening."""
-    return {"profile": name(host), "network": HOST_LOCAL.get(host.get("kubeops_cni") or "flannel", "")}
+    plugin = host.get("cni_plugin") or host.get("kubeops_cni") or "flannel"
+    return {"profile": name(host), "network": HOST_LOCAL.get(plugin, "")}
 
 
 def before_settings(host: Host) -> dict[str, Any] | None:

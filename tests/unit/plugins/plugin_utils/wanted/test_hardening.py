@@ -145,3 +145,11 @@ def test_pod_security_and_the_limit_of_events_share_a_file() -> None:
 )
 def test_requests_of_kubelets(given: dict[str, Any], approved: bool) -> None:
     assert (cluster.kubelet_requests(host("kubelet_serving", **given)) is not None) == approved
+
+
+@pytest.mark.parametrize("variable", ["kubeops_cni", "cni_plugin"])
+def test_the_pod_network_is_the_one_that_the_role_cni_installs(variable: str) -> None:
+    networks = {
+        plugin: hardening.node(host("worker", **{variable: plugin}))["network"] for plugin in ("bridge", "none")
+    }
+    assert networks == {"bridge": hardening.bridge.NETWORK, "none": ""}
