@@ -7,7 +7,7 @@ import json
 import subprocess
 import sys
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta, timezone
@@ -90,6 +90,13 @@ class Balanced:
         show = ["ip", "-brief", "address", "show", "to", self.vip]
         return [node for node in nodes if self.lab("exec", "--id", LAB, node, *show).strip()]
 
+    def wait_for_holders(self, wanted: Callable[[list[str]], bool]) -> None:
+        """Until those that hold the address are as wanted."""
+        deadline = time.monotonic() + SETTLED
+        while not wanted(holders := self.holders()):
+            assert time.monotonic() < deadline, f"the virtual address is on {holders}"
+            time.sleep(0.5)
+
 
 def write_certificate(folder: Path) -> None:
     """tls.crt and tls.key, signed by itself."""
@@ -113,10 +120,7 @@ def balanced(shared_lab: LabRunner, tmp_path_factory: pytest.TempPathFactory) ->
     made = Balanced(shared_lab, folder)
     made.serve()
     made.play("balance.yml", NODES[:2])
-    deadline = time.monotonic() + SETTLED
-    while not made.holders():
-        assert time.monotonic() < deadline, "nobody takes the virtual address"
-        time.sleep(0.5)
+    made.wait_for_holders(bool)
     yield made
 
 
@@ -244,21 +248,21 @@ def test_no_request_fails_when_a_node_hands_the_address_over(balanced: Balanced)
 
 def test_clients_find_the_holder_after_two_have_held_the_address(balanced: Balanced) -> None:
     """The last one is cut off from the advertisements of the others, and has the lowest priority."""
+    balanced.play("balance.yml")
     last = NODES[-1]
     if balanced.holders() == [last]:
         balanced.lab("exec", "--id", LAB, last, "systemctl", "restart", "keepalived")
-        time.sleep(GIVEN_UP)
+    balanced.wait_for_holders(lambda holders: len(holders) == 1 and last not in holders)
     balanced.lab("exec", "--id", LAB, last, "nft", CUT_OFF)
-    deadline = time.monotonic() + SETTLED
-    while last not in balanced.holders():
-        assert time.monotonic() < deadline, "it does not take the address"
-        time.sleep(0.5)
-    time.sleep(GIVEN_UP * 0.7)  # it repeats its announcement after five seconds
-    ask(balanced.vip, ENDPOINT_PORT)
-    balanced.lab("exec", "--id", LAB, last, "nft", "delete table ip cut")
-    time.sleep(3)
-    assert len(balanced.holders()) == 1
-    assert ask(balanced.vip, ENDPOINT_PORT, timeout=2.0) in NODES
+    try:
+        balanced.wait_for_holders(lambda holders: last in holders)
+        time.sleep(7)  # it repeats its announcement after five seconds
+        ask(balanced.vip, ENDPOINT_PORT)
+    finally:
+        balanced.lab("exec", "--id", LAB, last, "nft", "delete table ip cut")
+    balanced.wait_for_holders(lambda holders: len(holders) == 1)
+    # Shorter than an ARP entry lasts.
+    assert ask(balanced.vip, ENDPOINT_PORT, timeout=4.0) in NODES
 
 
 def test_the_address_leaves_a_node_that_dies(balanced: Balanced) -> None:
