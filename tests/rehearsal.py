@@ -33,7 +33,9 @@ class ActionModule(ActionBase):
     def run(self, tmp=None, task_vars=None):
         host = self._task.delegate_to or task_vars["inventory_hostname"]
         options = dict(self._task.args)
-        module = pathlib.Path(__file__).stem
+        module, environment = pathlib.Path(__file__).stem, {}
+        self._compute_environment_string(environment)
+        options.update({"proxy": environment["https_proxy"]} if environment.get("https_proxy") else {})
         call = [options.pop("name" if module == "node_step" else "role", module), host, options]
         with open("calls", "a") as calls:
             calls.write(json.dumps(call) + "\\n")

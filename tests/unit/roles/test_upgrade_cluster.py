@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.rehearsal import Rehearsal
+from tests.rehearsal import Rehearsal, role
 
 HOP = {"from": "1.35.6", "to": "1.36.3"}
 PROXY = "http://127.0.0.1:3128"
@@ -37,7 +37,7 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
     stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w1"]})
     facts = {"kubeops_upgrade": {"binaries": {"kubeadm": "1.35.6"}}, "cacheable": True}
     run = stage.run(
-        [{"set_fact": facts}, {"include_role": {"name": "kubeops.cluster.upgrade_cluster", "tasks_from": "prefetch"}}],
+        [{"set_fact": facts}, role("upgrade_cluster", "prefetch")],
         plan_upgrade_result={"road": {"hops": [HOP]}},
         upgrade_cluster_package_source="repository",
         upgrade_cluster_bin_dir=str(crictl.parent),
@@ -54,3 +54,17 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
         f"{crictl} pull registry.k8s.io/coredns/coredns:v1.14.2 via {PROXY}",
         f"{crictl} pull mirror.example.com:5000/k8s/coredns:v1.14.2 via {PROXY}",
     ]
+
+
+def test_packages_of_the_system_come_through_the_proxy(tmp_path: Path) -> None:
+    """And nothing else that is done on a drained node goes there."""
+    stage = Rehearsal(tmp_path, {"workers": ["w1"]}, decisions=())
+    run = stage.run(
+        [role("upgrade_cluster", "drained")],
+        upgrade_cluster_hop={"to": ""},
+        upgrade_cluster_os_packages=True,
+        kubeops_https_proxy=PROXY,
+        __upgrade_cluster_version="1.36.3",
+    )
+    assert run.returncode == 0, run.stdout
+    assert [call.module for call in stage.calls if call.asked.get("proxy") == PROXY] == ["newest_packages"]
