@@ -11,13 +11,19 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
+from ..module_utils._core import clock
+from ..module_utils._core.edge import failure
+from ..module_utils._core.errors import KubeopsError
 from ..module_utils._kubeadm.plan import NOTHING
 from ..plugin_utils.control_plane import PATIENCE_SECONDS, ControlPlanes
+from ..plugin_utils.turns import Turns
 
 MODULE = "kubeops.cluster.kubeadm_join"
 TOKEN_MODULE = "kubeops.cluster.kubeadm_token"
 ALPHABET = string.ascii_lowercase + string.digits
 CERTIFICATE_KEY_BYTES = 32
+# As long as kubeadm may take on one node.
+TURN_SECONDS = 1200.0
 INTERNAL = ("needs_control_plane", "forget", "programs", "invocation")
 
 
@@ -31,29 +37,51 @@ class ActionModule(ActionBase):
         super().run(tmp, task_vars)
         variables = task_vars or {}
         self._control_planes = ControlPlanes(self, variables, without=variables["inventory_hostname"])
-        observed = self._join(variables, {})
-        if observed.get("failed") or not observed.get("needs_control_plane"):
-            return _public(observed)
-        return _public(self._join_with_credentials(variables, observed))
+        self._turns = Turns.of(self._task)
+        try:
+            observed = self._join(variables, {})
+            if observed.get("failed") or not observed.get("needs_control_plane"):
+                return _public(observed)
+            return _public(self._join_with_credentials(variables, observed))
+        finally:
+            self._turns.end(variables["inventory_hostname"])
 
     def _join_with_credentials(self, variables: dict[str, Any], observed: dict[str, Any]) -> dict[str, Any]:
         request = self._request(observed)
-        host, granted = self._control_planes.run(
-            TOKEN_MODULE, {**request, "state": "present"}, patience=PATIENCE_SECONDS
-        )
+        host, granted = self._grant(request)
         if granted.get("failed"):
             return self._not_granted(observed, granted)
+        revoked = {**request, "state": "absent", "certificates_owner": granted.get("certificates_owner", "")}
         try:
             result = self._let_in(variables, request, granted)
         finally:
             if not self._task.check_mode:
-                closed = self._control_planes.run(TOKEN_MODULE, {**request, "state": "absent"})[1]
+                closed = self._control_planes.run(TOKEN_MODULE, revoked)[1]
         result["control_plane"] = host
         if not self._task.check_mode and closed.get("failed"):
             result.setdefault("warnings", []).append(
                 f"the join credentials could not be revoked, they end by themselves: {closed['msg']}"
             )
         return result
+
+    def _grant(self, request: dict[str, Any]) -> tuple[str, dict[str, Any]]:
+        """Ask for credentials until every control plane before this one has a vote in etcd, or has ended its join."""
+        before = [] if self._task.check_mode else self._task.args.get("after") or []
+
+        def ask() -> tuple[str, dict[str, Any]]:
+            joining = [node for node in before if not self._turns.ended(node["host"])]
+            arguments = {**request, "state": "present", "after": joining}
+            return self._control_planes.run(TOKEN_MODULE, arguments, patience=PATIENCE_SECONDS)
+
+        host, granted = clock.watch(ask, lambda answer: not answer[1].get("waits_for"), TURN_SECONDS, 0.0)
+        if not granted.get("waits_for"):
+            return host, granted
+        error = KubeopsError(
+            f"this control plane had no turn to join within {TURN_SECONDS:g} s",
+            seen=f"etcd has no voter of {', '.join(granted['waits_for'])}, which come first",
+            fix="see why these do not join, then run again",
+        )
+        return host, {"failed": True, **failure(error)}
 
     def _let_in(self, variables: dict[str, Any], request: dict[str, Any], granted: dict[str, Any]) -> dict[str, Any]:
         """Join. Whatever may refuse has been asked before the node is stopped, and forgotten by the cluster."""

@@ -50,6 +50,14 @@ options:
     description: Free overlay, document kind to fields; C(JoinConfiguration) is used.
     type: dict
     default: {}
+  after:
+    description:
+      - Control planes that join in the same task and come before this one, as P(kubeops.cluster.cluster_nodes#filter)
+        returns them. This one begins when each of them has a vote in etcd or has ended the task.
+      - Without it, run the task with C(throttle=1) for control planes.
+    type: list
+    elements: dict
+    default: []
   credentials:
     description: Set by the action. C(endpoint), C(token), C(ca_cert_hashes), C(certificate_key), C(encryption_config),
       C(files).
@@ -127,6 +135,7 @@ def main() -> None:
             "token_minutes": {"type": "int", "default": 15, "no_log": False},
             "encryption_file": {"type": "path", "default": ""},
             "extra": {"type": "dict", "default": {}},
+            "after": {"type": "list", "elements": "dict", "default": []},
             "credentials": {"type": "dict", "no_log": True},
             "known": {"type": "dict"},
             "prepare": {"type": "bool", "default": False},

@@ -59,6 +59,20 @@ options:
     description: C(EncryptionConfiguration) to hand to a joining control plane. Empty means none.
     type: path
     default: ''
+  after:
+    description:
+      - Control planes that are joining and come first, each with C(name) and C(address).
+      - O(state=present) waits some seconds until each has a vote in etcd. If one has none, it grants nothing, and
+        returns RV(waits_for).
+    type: list
+    elements: dict
+    default: []
+  certificates_owner:
+    description:
+      - RV(certificates_owner) of the grant. With it, O(state=absent) leaves certificates alone that were uploaded for
+        another node since.
+    type: str
+    default: ''
 attributes:
   check_mode:
     details: Reports what the cluster knows of the node; grants, removes and revokes nothing.
@@ -90,6 +104,15 @@ files:
     - Texts of further files that this control plane's API server reads, by path, such as audit policies.
   returned: when granted to a control plane
   type: dict
+certificates_owner:
+  description: Name of the Secret that limits the life of the uploaded certificates. Empty for a worker.
+  returned: when granted
+  type: str
+waits_for:
+  description: Names of those in O(after) that have no vote in etcd yet.
+  returned: when there are any
+  type: list
+  elements: str
 known:
   description: What the cluster knew of the node, C(node) and C(etcd_member), both bool.
   returned: when O(state=present)
@@ -123,6 +146,8 @@ def main() -> None:
             "forget": {"type": "str", "choices": ["nothing", "readiness", "node", "member"], "default": "nothing"},
             "programs": {"type": "dict", "default": {}},
             "encryption_file": {"type": "path", "default": ""},
+            "after": {"type": "list", "elements": "dict", "default": []},
+            "certificates_owner": {"type": "str", "default": ""},
         },
         supports_check_mode=True,
     )
@@ -140,7 +165,8 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         if module.params["state"] == "forgotten":
             return _forget(module, client)
         token_id = module.params["token"].partition(".")[0]
-        return {"changed": credentials.revoke(client, token_id, bool(module.params["certificate_key"]))}
+        uploaded, owner = bool(module.params["certificate_key"]), module.params["certificates_owner"]
+        return {"changed": credentials.revoke(client, token_id, uploaded, owner)}
 
 
 def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
@@ -148,21 +174,27 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     control_plane = bool(params["certificate_key"])
     safety.refuse(plan.refuse_newer(params["programs"], credentials.version(client)))
     etcd = credentials.local_etcd()
-    members = etcd.members_with_health() if etcd and (control_plane or params["forget"] == "member") else []
-    known = credentials.known(client, members, node.name, node.address)
+    before = {str(other.get("name")): str(other.get("address")) for other in params["after"]}
+    waits_for = credentials.await_votes(etcd, before)
+    if waits_for:
+        return {"changed": False, "waits_for": waits_for}
+    # A quorum has just confirmed those votes. Its newest member answers clients only some seconds later.
+    needs_room = control_plane and not before
+    members = etcd.members_with_health() if etcd and (needs_room or params["forget"] == "member") else []
+    known = credentials.known(client, etcd.members() if etcd and before else members, node.name, node.address)
     if params["forget"] == "member":
         members = credentials.members_without(members, node.name, node.address)
-    if etcd and control_plane:
+    if etcd and needs_room:
         credentials.require_room(members, node.name, node.address)
     if module.check_mode:
         return {"changed": False, "known": known}
-    if control_plane:
-        credentials.upload_certificates(Runner(module), client, params["certificate_key"])
+    owner = credentials.upload_certificates(Runner(module), client, params["certificate_key"]) if control_plane else ""
     credentials.grant_token(client, params["token"], credentials.expiry(clock.now(), params["minutes"]))
     credentials.await_signature(client, params["token"])
     return {
         "changed": True,
         "known": known,
+        "certificates_owner": owner,
         "endpoint": credentials.endpoint(client),
         "ca_cert_hashes": credentials.hashes(),
         "encryption_config": files.read_text(params["encryption_file"]) if params["encryption_file"] else None,

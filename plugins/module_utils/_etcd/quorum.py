@@ -11,7 +11,7 @@ https://etcd.io/docs/v3.6/faq/#what-is-failure-tolerance
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from .model import Member
 
@@ -116,6 +116,11 @@ def find(members: Sequence[Member], name: str, address: str) -> Member | None:
         if member.name == name or any(peer in url for url in member.peer_urls):
             return member
     return None
+
+
+def without_vote(members: Sequence[Member], nodes: Mapping[str, str]) -> list[str]:
+    """Return the names of those nodes, addresses by name, that are learners or no members."""
+    return [name for name, address in nodes.items() if find(_voters(members), name, address) is None]
 
 
 def _voters(members: Sequence[Member]) -> list[Member]:

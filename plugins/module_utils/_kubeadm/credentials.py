@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import operator
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -29,6 +29,7 @@ from .api import ApiClient, object_path
 
 SPARE_SECONDS = 30.0
 SIGNING_SECONDS = 10.0
+VOTE_SECONDS = 15.0
 TOKEN = re.compile(r"^[a-z0-9]{6}\.[a-z0-9]{16}$")
 JOINERS = "system:bootstrappers:kubeadm:default-node-token"
 CERTIFICATES = "kubeadm-certs"
@@ -90,13 +91,34 @@ def await_signature(api: ApiClient, token: str) -> None:
         )
 
 
+def await_votes(etcd: Gateway | None, joining: Mapping[str, str]) -> list[str]:
+    """Wait a moment until a quorum lists these control planes, addresses by name, as voters; return the others.
+
+    kubeadm join fetches the uploaded certificates before it adds its member, and has no more to do with etcd's members
+    after the promotion (cmd/kubeadm/app/cmd/join.go, phases/etcd/local.go). An external etcd shows none of this.
+    """
+    if not joining:
+        return []
+
+    def without_vote() -> list[str]:
+        try:
+            return quorum.without_vote(etcd.members_by_quorum() if etcd else [], joining)
+        except KubeopsError:  # whoever is joining reports what etcd lacks
+            return list(joining)
+
+    return clock.watch(without_vote, operator.not_, VOTE_SECONDS, 0.2)
+
+
 def expiry(now: datetime, minutes: int) -> datetime:
     """Return when a token granted now ends."""
     return now + timedelta(minutes=minutes)
 
 
-def upload_certificates(runner: Runner, api: ApiClient, certificate_key: str) -> None:
-    """Store the control plane certificates in the cluster, encrypted with the key."""
+def upload_certificates(runner: Runner, api: ApiClient, certificate_key: str) -> str:
+    """Store the control plane certificates in the cluster, encrypted with the key; return the name of their owner.
+
+    That is a token which kubeadm makes to limit their life (cmd/kubeadm/app/phases/copycerts/copycerts.go).
+    """
     local = urlsplit(api.url)
     document = config.upload_certs_document(certificate_key, local.hostname or "", local.port or 443)
     text = config.dump([document]) + "---\n" + cluster_configuration(api)
@@ -106,13 +128,17 @@ def upload_certificates(runner: Runner, api: ApiClient, certificate_key: str) ->
             ["init", "phase", "upload-certs", "--upload-certs", "--skip-certificate-key-print", "--config", path],
             UPLOAD_TIMEOUT,
         )
+    return next(iter(_owners(api) or ()), "")
 
 
-def revoke(api: ApiClient, token_id: str, certificates: bool) -> bool:
-    """Delete the token, and the uploaded certificates with the token that limits their life."""
+def revoke(api: ApiClient, token_id: str, certificates: bool, owner: str = "") -> bool:
+    """Delete the token, and the uploaded certificates with the token that limits their life.
+
+    owner: name of the latter. A cluster has one place for certificates, and the next control plane may use it by now.
+    """
     gone = api.delete(object_path("secrets", f"bootstrap-token-{token_id}", NAMESPACE))
     if certificates:
-        gone = _revoke_certificates(api) or gone
+        gone = _revoke_certificates(api, owner) or gone
     return gone
 
 
@@ -299,12 +325,18 @@ def _require_removable(members: Sequence[Member], member: Member) -> None:
         )
 
 
-def _revoke_certificates(api: ApiClient) -> bool:
-    path = object_path("secrets", CERTIFICATES, NAMESPACE)
-    secret = api.get(path)
-    if secret is None:
+def _revoke_certificates(api: ApiClient, owner: str) -> bool:
+    owners = _owners(api)
+    if owner and owner not in (owners or ()):
+        return api.delete(object_path("secrets", owner, NAMESPACE))
+    if owners is None:
         return False
-    for owner in secret["metadata"].get("ownerReferences", []):
-        api.delete(object_path("secrets", owner["name"], NAMESPACE))
-    api.delete(path)
+    for name in (*owners, CERTIFICATES):
+        api.delete(object_path("secrets", name, NAMESPACE))
     return True
+
+
+def _owners(api: ApiClient) -> list[str] | None:
+    """Of the uploaded certificates; None where there are no certificates."""
+    secret = api.get(object_path("secrets", CERTIFICATES, NAMESPACE))
+    return None if secret is None else [owner["name"] for owner in secret["metadata"].get("ownerReferences", [])]

@@ -8,6 +8,7 @@ from __future__ import annotations
 import hashlib
 import json
 from collections.abc import Mapping
+from itertools import takewhile
 from pathlib import Path, PurePosixPath
 from typing import Any
 
@@ -259,6 +260,8 @@ def initialise(host: Host) -> dict[str, Any]:
 
 def join(host: Host) -> dict[str, Any]:
     """Options of kubeadm_join."""
+    planned = (host.get("__control_plane") or {}).get("overlapping") or ()
+    ahead = takewhile(lambda name: name != host.name, host["ansible_play_hosts"] if planned else ())
     return {
         **confirmed(host, "control_plane"),
         "role": "control_plane",
@@ -266,7 +269,18 @@ def join(host: Host) -> dict[str, Any]:
         "node": node(host),
         "encryption_file": encryption_file(host),
         "extra": host["control_plane_kubeadm_extra"],
+        "after": cluster_nodes([name for name in ahead if name in planned], host.hostvars),
     }
+
+
+def overlapping(host: Host, init_host: str) -> list[str]:
+    """Control planes whose joins overlap, in their order: bare ones of a cluster that this run begins.
+
+    Each waits only until the one before it has a vote in etcd. A cluster that is in use gets one whole node at a time.
+    """
+    others = [name for name in host["ansible_play_hosts"] if name != init_host]
+    bare = all(host.node_of(name).get("kubernetes", {}).get("state") == "absent" for name in others)
+    return others if init_host and bare and not external_etcd(host) else []
 
 
 def settle_etcd(host: Host) -> dict[str, Any]:
@@ -326,6 +340,7 @@ def plan(host: Host) -> dict[str, Any]:
         raise KubeopsError(choice["refusal"])
     return {
         "init_host": choice["init_host"],
+        "overlapping": overlapping(host, choice["init_host"]),
         "unsettled": unsettled(host, choice["init_host"]),
         "balancers": balancers(host),
         "cri_socket": CRI_SOCKETS[host["control_plane_container_runtime"]],

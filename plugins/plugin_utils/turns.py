@@ -1,0 +1,37 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tells the hosts of one task which of them have ended it, while Ansible still waits for the others."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from urllib.parse import quote
+
+from ansible import constants
+from ansible.playbook.task import Task
+
+
+@dataclass(frozen=True)
+class Turns:
+    """Each host has a process of its own on the controller, so an end is noted in a file."""
+
+    directory: Path
+
+    @classmethod
+    def of(cls, task: Task) -> Turns:
+        """In the run's temporary directory, which Ansible removes."""
+        return cls(Path(constants.DEFAULT_LOCAL_TMP, f"kubeops-turns-{task._uuid}"))
+
+    def end(self, name: str) -> None:
+        """Note that this one has ended, well or not."""
+        self.directory.mkdir(parents=True, exist_ok=True)
+        self._note(name).touch()
+
+    def ended(self, name: str) -> bool:
+        """Whether that was noted."""
+        return self._note(name).exists()
+
+    def _note(self, name: str) -> Path:
+        return self.directory / quote(name, safe="")
