@@ -88,6 +88,11 @@ def play(hosts: str, *tasks: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
+def playbook(name: str, **variables: Any) -> dict[str, Any]:
+    """The import of one of the collection's playbooks."""
+    return {"import_playbook": str(paths.ROOT / "playbooks" / f"{name}.yml"), "vars": variables}
+
+
 def role(name: str, tasks: str = "main") -> dict[str, Any]:
     """A task that includes one of the collection's roles."""
     return {"include_role": {"name": f"kubeops.cluster.{name}", "tasks_from": tasks}}
@@ -108,7 +113,7 @@ class Rehearsal:
     answers: by module, or by "module host"; THIS RUN in them stands for the name of the run. elsewhere: modules that a
     control plane runs for other hosts, which need not be there.
 
-    roles: those that run their real tasks.
+    roles: those that run their real tasks. The others write down the variables that watched names.
     decisions: which of node_step and role_plan are real. Their stand-ins go by the name of the step or plan.
     builtins: STAND_IN or IN_PROCESS, to replace Ansible's own modules in those roles. Only STAND_IN touches nothing.
     """
@@ -119,6 +124,7 @@ class Rehearsal:
     answers: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     elsewhere: Sequence[str] = ()
     roles: Sequence[str] = REHEARSED
+    watched: Sequence[str] = ()
     decisions: Sequence[str] = DECISIONS
     builtins: str = ""
 
@@ -185,7 +191,8 @@ class Rehearsal:
         return replaced
 
     def _stand_in_role(self, source: Path, target: Path) -> None:
-        said = {"role": source.name, "step": f"{{{{ {source.name}_step | default(omit) }}}}"}
+        variables = {"step": f"{source.name}_step", **{name: name for name in self.watched}}
+        said = {"role": source.name, **{key: f"{{{{ {name} | default(omit) }}}}" for key, name in variables.items()}}
         (target / "tasks").mkdir(parents=True)
         for tasks in source.glob("tasks/*.yml"):
             (target / "tasks" / tasks.name).write_text(json.dumps([{"kubeops.cluster.stand_in": said}]))

@@ -3,27 +3,16 @@
 
 from __future__ import annotations
 
-from typing import Any
+from pathlib import Path
 
-import pytest
-import yaml
-from ansible.module_utils.parsing.convert_bool import boolean
-from jinja2.nativetypes import NativeEnvironment
-
-from tools import paths
+from tests.rehearsal import Rehearsal, playbook
 
 
-@pytest.mark.parametrize(
-    ("variables", "serial"),
-    [
-        ({}, 1),
-        ({"external_ca_api_required": "true"}, 1),
-        ({"external_ca_api_required": "false"}, "100%"),
-        ({"external_ca_api_required": False}, "100%"),
-    ],
-)
-def test_a_cluster_that_is_down_gets_its_certificates_on_all_at_once(variables: dict[str, Any], serial: object) -> None:
-    __, play = yaml.safe_load((paths.ROOT / "playbooks" / "external_ca.yml").read_text())
-    environment = NativeEnvironment()
-    environment.filters["bool"] = boolean
-    assert environment.from_string(play["serial"]).render(variables) == serial
+def test_a_cluster_that_is_down_gets_its_certificates_on_all_at_once(tmp_path: Path) -> None:
+    groups = {"control_plane": ["cp1", "cp2"]}
+    scene = Rehearsal(tmp_path, groups, answers={"preflight": {"joining": []}}, watched=["ansible_play_batch"])
+    given = [playbook("external_ca", external_ca_api_required=value) for value in ("true", "false", False)]
+    done = scene.run_plays([playbook("external_ca"), *given])
+    assert done.returncode == 0, done.stdout + done.stderr
+    calls = [call for call in scene.calls if (call.module, call.host) == ("external_ca", "cp1")]
+    assert [call.asked["ansible_play_batch"] for call in calls] == [["cp1"], ["cp1"], ["cp1", "cp2"], ["cp1", "cp2"]]

@@ -3,31 +3,39 @@
 
 from __future__ import annotations
 
-import yaml
-from jinja2.nativetypes import NativeEnvironment
+import json
+from pathlib import Path
 
-from tools import paths
+import pytest
+
+from tests.rehearsal import Rehearsal, playbook
+
+GROUPS = {"etcd": ["e1"], "control_plane": ["cp1"], "workers": ["w1"]}
+# By role: the variable that says how early it renews.
+BEFORE = {
+    "etcd": "etcd_certificate_renew_before",
+    "control_plane": "etcd_certificate_renew_before",
+    "kubelet_client": "kubelet_client_serving_renew_before",
+    "renew_certificates": "renew_certificates_before",
+}
 
 
-def test_what_a_check_would_have_mended_is_not_verified() -> None:
-    plays = yaml.safe_load((paths.ROOT / "playbooks" / "recover_certificates.yml").read_text())
-    roles = [role for play in plays if play["name"].startswith("Verify") for role in play["roles"]]
-    assert [role["role"].rpartition(".")[2] for role in roles] == ["cluster_verify", "check_certificates"]
-    assert {role["when"] for role in roles} == {"not ansible_check_mode"}
-
-
-def test_what_is_good_for_days_is_no_matter_of_a_recovery() -> None:
-    """The defaults of the roles are those of a renewal, and an inventory may have set others."""
-    plays = yaml.safe_load((paths.ROOT / "playbooks" / "recover_certificates.yml").read_text())
-    acting = [play for play in plays if play["name"].startswith(("External etcd", "Control planes", "Workers"))]
-    assert len(acting) == 3
-    before = [each for play in acting for each in play["vars"].items() if each[0].endswith("_before")]
-    assert {name for name, __ in before} == {
-        "etcd_certificate_renew_before",
-        "kubelet_client_serving_renew_before",
-        "renew_certificates_before",
-    }
-    for __, text in before:
-        template = NativeEnvironment().from_string(text)
-        assert template.render().split(",")[0] == "1d"
-        assert template.render(recover_certificates_before="12h") == "12h"
+@pytest.mark.parametrize(
+    ("options", "before", "verified"),
+    [
+        ([], "1d", {"cluster_verify", "check_certificates"}),
+        (["--check", "--extra-vars=recover_certificates_before=12h"], "12h", set()),
+    ],
+)
+def test_a_recovery_renews_only_what_ends_soon_and_a_check_run_verifies_nothing(
+    tmp_path: Path, options: list[str], before: str, verified: set[str]
+) -> None:
+    """The inventory has the spans of a renewal. What a check run would have repaired is still broken."""
+    (tmp_path / "group_vars").mkdir()
+    (tmp_path / "group_vars/all.json").write_text(json.dumps(dict.fromkeys(BEFORE.values(), "30d")))
+    scene = Rehearsal(tmp_path, GROUPS, answers={"preflight": {"joining": []}}, watched=list(BEFORE.values()))
+    done = scene.run_plays([playbook("recover_certificates")], *options)
+    assert done.returncode == 0, done.stdout + done.stderr
+    spans = {(call.module, call.asked[BEFORE[call.module]]) for call in scene.calls if call.module in BEFORE}
+    assert {(name, span.split(",")[0]) for name, span in spans} == {(name, before) for name in BEFORE}
+    assert {call.module for call in scene.calls} & {"cluster_verify", "check_certificates"} == verified

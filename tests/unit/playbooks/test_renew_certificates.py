@@ -3,13 +3,26 @@
 
 from __future__ import annotations
 
-import yaml
+from pathlib import Path
+from typing import Any
 
-from tools import paths
+from tests.rehearsal import Rehearsal, playbook
+
+GROUPS = {"etcd": ["e1", "e2"], "control_plane": ["cp1", "cp2"], "workers": ["w1"]}
 
 
-def test_what_fails_on_one_node_does_not_reach_the_next() -> None:
-    plays = yaml.safe_load((paths.ROOT / "playbooks" / "renew_certificates.yml").read_text())
-    acting = [play for play in plays[2:] if "do not answer" not in play["name"] and "monitoring" not in play["name"]]
-    assert len(acting) == 3
-    assert {(play["serial"], play["any_errors_fatal"]) for play in acting} == {(1, True)}
+def test_what_fails_on_one_node_does_not_reach_the_next(tmp_path: Path) -> None:
+    """Every node is alone in its batch, and Ansible ends the run when a whole batch fails."""
+    answers: dict[str, dict[str, Any]] = {"preflight": {"joining": []}, "kubelet_client cp2": {"failed": True}}
+    scene = Rehearsal(tmp_path, GROUPS, answers=answers, watched=["ansible_play_batch"])
+    done = scene.run_plays([playbook("renew_certificates")])
+    assert done.returncode != 0
+    calls = [call for call in scene.calls if call.module in ("etcd", "renew_certificates", "kubelet_client")]
+    assert [(call.module, *call.asked["ansible_play_batch"]) for call in calls] == [
+        ("etcd", "e1"),
+        ("etcd", "e2"),
+        ("renew_certificates", "cp1"),
+        ("renew_certificates", "cp2"),
+        ("kubelet_client", "cp1"),
+        ("kubelet_client", "cp2"),
+    ], done.stdout + done.stderr

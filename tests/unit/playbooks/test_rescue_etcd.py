@@ -3,25 +3,23 @@
 
 from __future__ import annotations
 
-import jinja2
-import pytest
-import yaml
+from pathlib import Path
 
-from tools import paths
+from tests.rehearsal import Rehearsal, playbook
 
-PLAYS = yaml.safe_load((paths.ROOT / "playbooks" / "rescue_etcd.yml").read_text())[1:]
-GROUPS = {"all": ["cp1", "cp2", "w1"], "control_plane": ["cp1", "cp2"], "workers": ["w1"]}
+GROUPS = {"control_plane": ["cp1", "cp2"], "workers": ["w1"]}
 
 
-@pytest.mark.parametrize(
-    ("given", "hosts"),
-    [
-        ({"member": "cp2"}, [[], ["cp2"], [], []]),
-        ({"member": "cp33"}, [["localhost"], ["cp33"], [], []]),  # the first play fails, and no other one runs
-        ({}, [[], [], ["cp1", "cp2"], ["cp1", "cp2", "w1"]]),
-    ],
-)
-def test_hosts(given: dict[str, str], hosts: list[list[str]]) -> None:
-    environment = jinja2.Environment(autoescape=False)
-    found = [environment.from_string(play["hosts"]).render(groups=GROUPS, **given) for play in PLAYS]
-    assert found == [str(each) for each in hosts]
+def test_a_rescue_takes_all_hosts_or_the_named_member_and_refuses_an_unknown_one(tmp_path: Path) -> None:
+    scene = Rehearsal(tmp_path, GROUPS, answers={"preflight": {"joining": []}}, watched=["member"])
+    done = scene.run_plays(
+        [playbook("rescue_etcd"), *(playbook("rescue_etcd", member=name) for name in ("cp2", "cp33"))]
+    )
+    assert done.returncode != 0
+    assert "There is no such member to rescue" in " ".join(done.stdout.split()), done.stdout + done.stderr
+    calls = [call for call in scene.calls if call.module != "preflight"]
+    assert sorted((call.asked.get("member", ""), call.module, call.host) for call in calls) == [
+        *(("", "etcd_aftermath", host) for host in ("cp1", "cp2", "w1")),
+        *(("", "etcd_rescue", host) for host in ("cp1", "cp2")),
+        ("cp2", "etcd_rescue", "cp2"),
+    ]
