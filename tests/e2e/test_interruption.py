@@ -16,6 +16,7 @@ from .conftest import KEEP, own_lab
 NAMES = ("cp1", "cp2", "cp3", "w1", "w2")
 # What is done to five nodes is done to these, in half the time.
 FEWER_NODES = "cp1:control_plane,cp2:control_plane,w1:workers"
+THREE_CONTROL_PLANES = "cp1:control_plane,cp2:control_plane,cp3:control_plane"
 KILLS = int(os.environ.get("KUBEOPS_E2E_KILLS", "1"))
 SEED = int(os.environ.get("KUBEOPS_E2E_SEED", "0")) or random.SystemRandom().randrange(1, 10**6)
 FULL_RUN_SECONDS = float(os.environ.get("KUBEOPS_E2E_RUN_SECONDS", "100"))
@@ -130,3 +131,37 @@ def test_kubeadm_killed(bare: Callable[..., Cluster], node: str, phase: str, way
     converge(cluster, way_out)
     cluster.assert_healthy(NAMES)
     assert cluster.run().changed_hosts == {}
+
+
+@FULL_ONLY
+@pytest.mark.parametrize("way_out", ["resume", "reset"])
+def test_two_overlapping_joins_killed(bare: Callable[..., Cluster], way_out: str) -> None:
+    """The second has its vote in etcd and waits for its kubelet, and the third has just been announced."""
+    cluster = bare(THREE_CONTROL_PLANES)
+    first: list[int] = []
+    thread = threading.Thread(target=lambda: first.append(cluster.run().rc))
+    thread.start()
+    announced = "until test -e /etc/kubernetes/manifests/etcd.yaml; do sleep 0.05; done"
+    cluster.sh("cp3", f"timeout 300 bash -c '{announced}' && pkill -KILL -x kubeadm")
+    cluster.sh("cp2", "pkill -KILL -x kubeadm")
+    thread.join()
+    assert first and first[0] != 0
+    assert converge(cluster, way_out) == 2
+    cluster.assert_healthy(NAMES[:3])
+    assert cluster.run().changed_hosts == {}
+
+
+@FULL_ONLY
+def test_five_control_planes_of_which_one_cannot_join(bare: Callable[..., Cluster]) -> None:
+    """Those after it do not wait for it, and nobody takes another one's certificates away."""
+    names = [f"cp{number}" for number in range(1, 6)]
+    cluster = bare(",".join(f"{name}:control_plane" for name in names))
+    cluster.sh("cp3", "mkdir -p /var/lib/etcd && touch /var/lib/etcd/in-the-way")
+    failed = cluster.run(extra={"cluster_verify_timeout": 5})
+    assert failed.rc != 0
+    assert "DirAvailable--var-lib-etcd" in failed.output
+    assert sorted(cluster.nodes("cp1")) == ["cp1", "cp2", "cp4", "cp5"]
+    assert cluster.kubectl("cp1", "-n kube-system get secrets -o name") == ""
+    cluster.sh("cp3", "rm /var/lib/etcd/in-the-way")
+    assert converge(cluster) == 1
+    cluster.assert_healthy(names)

@@ -3,11 +3,14 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, cast
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.action import kubeadm_join
 from ansible_collections.kubeops.cluster.plugins.action.kubeadm_join import ActionModule
+from ansible_collections.kubeops.cluster.plugins.plugin_utils.turns import Turns
 
 NODE = {"node": True, "etcd_member": False}
 NEITHER = {"node": False, "etcd_member": False}
@@ -74,3 +77,46 @@ def test_the_cluster_is_told_what_is_installed_on_the_node() -> None:
     action = Recorded("nothing", NEITHER, "", check_mode=False)
     action._join_with_credentials({}, {**action.observed, "programs": {"kubelet": "v1.36.3"}})
     assert action.programs == {"kubelet": "v1.36.3"}
+
+
+class Waiting(Recorded):
+    """The last of three that join. cp2 never gets its vote, and ends its task after so many questions."""
+
+    def __init__(self, directory: Path, questions: int, check_mode: bool = False) -> None:
+        super().__init__("nothing", NEITHER, "", check_mode)
+        self._task.args["after"] = [{"host": name, "name": name, "address": name} for name in ("cp1", "cp2")]
+        self._turns = Turns(directory / "turns")
+        self.questions = questions
+        self.awaited: list[list[str]] = []
+
+    def _token(self, _module: str, arguments: dict[str, Any], patience: float = 0) -> tuple[str, dict[str, Any]]:
+        if arguments["state"] == "absent":
+            self.owner = arguments["certificates_owner"]
+            return super()._token(_module, arguments)
+        self.awaited.append([node["name"] for node in arguments["after"]])
+        if len(self.awaited) == self.questions:
+            self._turns.end("cp2")
+        if "cp2" in self.awaited[-1]:
+            return "cp0", {"changed": False, "waits_for": ["cp2"]}
+        return "cp0", {**super()._token(_module, arguments)[1], "certificates_owner": "its own"}
+
+
+def test_one_that_has_ended_is_not_waited_for(tmp_path: Path) -> None:
+    action = Waiting(tmp_path, questions=2)
+    assert action._join_with_credentials({}, action.observed)["changed"]
+    assert action.awaited == [["cp1", "cp2"], ["cp1", "cp2"], ["cp1"]]
+    assert (action.asked, action.owner) == (["grant", "join", "revoke"], "its own")
+
+
+def test_a_check_run_waits_for_nobody(tmp_path: Path) -> None:
+    action = Waiting(tmp_path, questions=0, check_mode=True)
+    action._join_with_credentials({}, action.observed)
+    assert action.awaited == [[]]
+
+
+def test_a_turn_that_never_comes_is_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(kubeadm_join, "TURN_SECONDS", 0.0)
+    action = Waiting(tmp_path, questions=0)
+    result = action._join_with_credentials({}, action.observed)
+    assert (result["failed"], result["changed"], action.asked) == (True, False, [])
+    assert "no voter of cp2" in result["msg"]

@@ -224,3 +224,47 @@ def test_a_signature_that_does_not_come_is_left_to_kubeadm(monkeypatch: pytest.M
     monkeypatch.setattr(credentials, "SIGNING_SECONDS", 0.0)
     credentials.await_signature(cast(Any, SimpleNamespace(get=get)), "abcdef.0123456789abcdef")
     assert asked == ["/api/v1/namespaces/kube-public/configmaps/cluster-info"]
+
+
+NAMELESS = Member("2", "", ("https://192.0.2.2:2380",), ())
+
+
+@pytest.mark.parametrize(
+    ("listed", "awaited"),
+    [
+        pytest.param(members(cp1=""), ["cp2"], id="not announced"),
+        pytest.param(members(cp1="", cp2=LEARNER), ["cp2"], id="a learner"),
+        pytest.param(members(cp1="", cp2=""), [], id="a voter"),
+        pytest.param([*members(cp1=""), NAMELESS], [], id="a voter that has not published its name"),
+        pytest.param(None, ["cp2"], id="no quorum"),
+    ],
+)
+def test_the_next_control_plane_waits_for_a_vote(
+    monkeypatch: pytest.MonkeyPatch, listed: list[Member] | None, awaited: list[str]
+) -> None:
+    def by_quorum() -> list[Member]:
+        if listed is None:
+            raise KubeopsError("etcd does not answer")
+        return listed
+
+    monkeypatch.setattr(credentials, "VOTE_SECONDS", 0.0)
+    etcd = cast(Any, SimpleNamespace(members_by_quorum=by_quorum))
+    assert credentials.await_votes(etcd, {"cp2": "192.0.2.2"}) == awaited
+
+
+@pytest.mark.parametrize(
+    ("uploaded_by", "owner", "deleted"),
+    [
+        pytest.param("ours", "ours", ["ours", "kubeadm-certs"], id="its own"),
+        pytest.param("theirs", "ours", ["ours"], id="those of the next control plane"),
+        pytest.param("", "ours", ["ours"], id="the next one has ended already"),
+        pytest.param("theirs", "", ["theirs", "kubeadm-certs"], id="no owner is named"),
+        pytest.param("", "", [], id="nothing"),
+    ],
+)
+def test_which_certificates_are_revoked(uploaded_by: str, owner: str, deleted: list[str]) -> None:
+    secret = {"metadata": {"ownerReferences": [{"name": uploaded_by}]}} if uploaded_by else None
+    asked: list[str] = []
+    api = cast(Any, SimpleNamespace(get=lambda _path: secret, delete=asked.append))
+    credentials.revoke(api, "abcdef", certificates=True, owner=owner)
+    assert [path.rpartition("/")[2] for path in asked] == ["bootstrap-token-abcdef", *deleted]

@@ -126,6 +126,47 @@ def observed_host(settled: dict[str, Any], **given: Any) -> Host:
     return host("control_plane", groups=groups, hostvars=hostvars, ansible_play_hosts=list(settled), **given)
 
 
+BARE = dict.fromkeys(("cp1", "cp2", "cp3", "cp4"), "absent")
+
+
+def joining_host(states: dict[str, str], name: str = "cp1", **given: Any) -> Host:
+    """One of the control planes, by how far Kubernetes is on them."""
+    stamp = observed.stamped({})
+    hostvars = {
+        other: {"ansible_facts": {"kubeops_node": {**stamp, "kubernetes": {"state": state}}}}
+        for other, state in states.items()
+    }
+    known = {"groups": {"control_plane": list(states)}, "hostvars": hostvars, "ansible_play_hosts": list(states)}
+    return host("control_plane", name, **{**known, "ansible_facts": hostvars[name]["ansible_facts"], **given})
+
+
+@pytest.mark.parametrize(
+    ("states", "init_host", "given", "found"),
+    [
+        pytest.param(BARE, "cp2", {}, ["cp1", "cp3", "cp4"], id="a new cluster"),
+        pytest.param({**BARE, "cp1": "complete"}, "", {}, [], id="a cluster in use"),
+        pytest.param({**BARE, "cp3": "partial"}, "cp1", {}, [], id="a join half done"),
+        pytest.param(BARE, "cp1", {"kubeops_external_etcd": {"endpoints": ["https://e:2379"]}}, [], id="external etcd"),
+    ],
+)
+def test_whose_joins_overlap(states: dict[str, str], init_host: str, given: dict[str, Any], found: list[str]) -> None:
+    assert control_plane.overlapping(joining_host(states, **given), init_host) == found
+
+
+@pytest.mark.parametrize(
+    ("name", "overlapping", "left", "after"),
+    [
+        pytest.param("cp2", ["cp2", "cp3", "cp4"], list(BARE), [], id="the first"),
+        pytest.param("cp4", ["cp2", "cp3", "cp4"], list(BARE), ["cp2", "cp3"], id="the last"),
+        pytest.param("cp4", ["cp2", "cp3", "cp4"], ["cp1", "cp3", "cp4"], ["cp3"], id="one has failed since the plan"),
+        pytest.param("cp4", [], list(BARE), [], id="one at a time"),
+    ],
+)
+def test_whom_a_join_waits_for(name: str, overlapping: list[str], left: list[str], after: list[str]) -> None:
+    given = joining_host(BARE, name, __control_plane={"overlapping": overlapping}, ansible_play_hosts=left)
+    assert [node["host"] for node in control_plane.join(given)["after"]] == after
+
+
 def test_a_second_cluster_is_refused() -> None:
     facts = {"state": "complete", "role": "control_plane", "api_ready": False, "kubelet_healthy": True}
     stamped = {"kubeops_node": {**observed.stamped({}), "kubernetes": facts}}
