@@ -10,9 +10,8 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
-from ..module_utils._core.errors import KubeopsError
 from ..module_utils._plan import decide
-from ..plugin_utils import host, observed
+from ..plugin_utils import cluster_parts, host, observed
 from ..plugin_utils.control_plane import ControlPlanes
 from ..plugin_utils.steps import CLUSTER_STEPS, STEPS
 from ..plugin_utils.wanted import add_nodes
@@ -37,7 +36,9 @@ class ActionModule(ActionBase):
         here = host.of_task(self, task_vars or {})
         nodes = list(nodes_of(here, options["compared"]))
         whole = all(node.state in ("", decide.COMPLETE) and not node.lacks for node in nodes)
-        cluster = self._cluster(here, task_vars or {}) if whole else None
+        cluster = None
+        if whole:
+            cluster = cluster_parts.answered(here, options["compared"]) or self._cluster(here, task_vars or {})
         beside = add_nodes.beside(here)
         plan = decide.decide(nodes, cluster, ROLES, add_nodes.changes(beside), add_nodes.drift(here))
         return {
@@ -51,17 +52,9 @@ class ActionModule(ActionBase):
 
     def _cluster(self, here: host.Host, variables: Mapping[str, Any]) -> Mapping[str, Mapping[str, Any]] | None:
         """What a control plane says; None where none can, or where the roles have to run whatever it says."""
-        if here["cluster_verify_depth"] == "full":
+        parts = cluster_parts.of(here)
+        if not parts:
             return None
-        try:
-            wanted = {name: step.options(here) for name, step in CLUSTER_STEPS.items() if step.compared}
-        except KubeopsError:
-            return None  # the role cni says why
-        parts = [
-            {"name": name, "module": CLUSTER_STEPS[name].module, "options": options}
-            for name, options in wanted.items()
-            if options is not None
-        ]
         __, answer = ControlPlanes(self, variables).run(COMPARE, {"parts": parts})
         return None if answer.get("failed") else answer["parts"]
 

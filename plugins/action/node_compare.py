@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
-from ..plugin_utils import host, steps
+from ..plugin_utils import cluster_parts, host, steps
 from ..plugin_utils.bundle_files import selected
 from ..plugin_utils.wanted import windows_worker
 
@@ -33,12 +33,14 @@ class ActionModule(ActionBase):
         try:
             parts = given or list(parts_of(here))
             lacks = [] if given else list(steps.not_compared(here))
+            whole = cluster_parts.of(here) if not given and cluster_parts.asked_with(here) else []
         except (AttributeError, TypeError, ValueError):
             # The roles' own checks name it.
             reason = "a variable is of another type than its role takes"
             return {**result, "changed": False, "parts": {}, "differs": [], "not_compared": [reason]}
-        result.update(self._execute_module(module_name=MODULE, module_args={"parts": parts}, task_vars=task_vars))
-        return {**result, "not_compared": lacks}
+        arguments = {"parts": [*parts, *whole]}
+        result.update(self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars))
+        return {**cluster_parts.set_apart(here, result, whole), "not_compared": lacks}
 
 
 def parts_of(node: host.Host) -> Iterator[dict[str, Any]]:

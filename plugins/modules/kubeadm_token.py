@@ -131,7 +131,16 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core import clock, files
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import api, api_server_files, argspec, credentials, plan, safety
+from ..module_utils._kubeadm import (
+    api,
+    api_server_files,
+    argspec,
+    credentials,
+    own_etcd,
+    plan,
+    safety,
+    stored_configuration,
+)
 
 
 def main() -> None:
@@ -173,9 +182,9 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     params, node = module.params, argspec.node(module.params["node"])
     control_plane = bool(params["certificate_key"])
     safety.refuse(plan.refuse_newer(params["programs"], credentials.version(client)))
-    etcd = credentials.local_etcd()
+    etcd = own_etcd.local_etcd()
     before = {str(other.get("name")): str(other.get("address")) for other in params["after"]}
-    waits_for = credentials.await_votes(etcd, before)
+    waits_for = own_etcd.await_votes(etcd, before)
     if waits_for:
         return {"changed": False, "waits_for": waits_for}
     # A quorum has just confirmed those votes. Its newest member answers clients only some seconds later.
@@ -183,9 +192,9 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     members = etcd.members_with_health() if etcd and (needs_room or params["forget"] == "member") else []
     known = credentials.known(client, etcd.members() if etcd and before else members, node.name, node.address)
     if params["forget"] == "member":
-        members = credentials.members_without(members, node.name, node.address)
+        members = own_etcd.members_without(members, node.name, node.address)
     if etcd and needs_room:
-        credentials.require_room(members, node.name, node.address)
+        own_etcd.require_room(members, node.name, node.address)
     if module.check_mode:
         return {"changed": False, "known": known}
     owner = credentials.upload_certificates(Runner(module), client, params["certificate_key"]) if control_plane else ""
@@ -195,16 +204,16 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
         "changed": True,
         "known": known,
         "certificates_owner": owner,
-        "endpoint": credentials.endpoint(client),
+        "endpoint": stored_configuration.endpoint(client),
         "ca_cert_hashes": credentials.hashes(),
         "encryption_config": files.read_text(params["encryption_file"]) if params["encryption_file"] else None,
-        "files": api_server_files.read(credentials.api_server()) if control_plane else {},
+        "files": api_server_files.read(own_etcd.api_server()) if control_plane else {},
     }
 
 
 def _forget(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     node, what = argspec.node(module.params["node"]), module.params["forget"]
-    forgotten = credentials.forget_as_asked(client, credentials.local_etcd(), node, what)
+    forgotten = credentials.forget_as_asked(client, own_etcd.local_etcd(), node, what)
     return {"changed": bool(forgotten), "forgotten": forgotten}
 
 

@@ -83,6 +83,11 @@ not_compared:
   returned: without O(parts)
   type: list
   elements: str
+cluster:
+  description:
+    - What M(kubeops.cluster.cluster_plan) needs to know of the cluster as a whole, C(parts), and for which C(hosts).
+  returned: without O(parts), on one control plane of a cluster that all nodes have joined
+  type: dict
 differs:
   description: Names of the parts that have something to change.
   returned: success

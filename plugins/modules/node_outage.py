@@ -65,7 +65,7 @@ from ..module_utils._core import clock
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._drill import outage
-from ..module_utils._kubeadm import credentials, probe, reconfigure, upgrade_act
+from ..module_utils._kubeadm import own_etcd, probe, reconfigure, upgrade_act
 from ..module_utils._kubeadm.api import admin
 
 OPTIONS: dict[str, Any] = {
@@ -90,7 +90,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     if upgrade_act.static_pods():
         with admin() as api:
             reconfigure.require_others_ready(api, name)
-        credentials.require_spare_member()
+        own_etcd.require_spare_member()
     if module.check_mode:
         return {"changed": True}
     outage.begin(runner, options["seconds"], options["ssh_port"])

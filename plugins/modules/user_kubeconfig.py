@@ -168,7 +168,7 @@ from ..module_utils._access import argspec, cluster, model
 from ..module_utils._core import clock, files, paths
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.plan import Plan
-from ..module_utils._kubeadm import api, credentials
+from ..module_utils._kubeadm import api, stored_configuration
 from ..module_utils._x509 import certificate_files, issue
 
 
@@ -190,7 +190,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         if not module.check_mode:
             cluster.bind(client, steps)
         certificate = _sign(client, params["csr"], person, span) if params["csr"] and not module.check_mode else ""
-        endpoint = credentials.endpoint(client)
+        endpoint = stored_configuration.endpoint(client)
     return {
         **Plan(tuple(steps)).as_result(),
         "certificate": certificate,

@@ -17,7 +17,15 @@ from .._core import clock, files, http, paths
 from .._core.errors import KubeopsError, Refusal
 from .._core.plan import Plan, Step
 from .._core.runner import Runner
-from .._kubeadm import api, cluster_probe, containers, credentials, kubeconfig, probe, trial
+from .._kubeadm import (
+    api,
+    cluster_probe,
+    containers,
+    kubeconfig,
+    own_etcd,
+    probe,
+    trial,
+)
 from .._renewal import renew
 from .._renewal.renewal import RENEW
 from .._static_pods import static_pod
@@ -130,7 +138,7 @@ def _reissue(runner: Runner, steps: Sequence[Step], valid_for: timedelta, kubeco
 
 def _require_others() -> None:
     """Refuse while etcd could not do without this member, or another control plane is not ready."""
-    credentials.require_spare_member()
+    own_etcd.require_spare_member()
     node = probe.own_node_name()
     with api.admin() as client:
         down = clock.watch(lambda: cluster_probe.not_ready(client, without=node), operator.not_, TIMEOUT, POLL_SECONDS)

@@ -14,7 +14,6 @@ from typing import Any
 from .._core import clock, files, side_by_side
 from .._core.errors import KubeopsError
 from .._kubeadm.api import API_SERVER_MANIFEST, ApiClient, admin, object_path
-from .._kubeadm.credentials import NAMESPACE
 from .._verify import probe
 from .._verify.model import SeenNode, node_from_api, pod_condition
 from .containers import NAMESPACES
@@ -187,7 +186,7 @@ def targets(api: ApiClient) -> dict[str, Any]:
     """What paths are tried with: options of node_paths, and for each node a pod to try them from."""
     pods = _items(api, object_path("pods", ""), "fieldSelector=status.phase%3DRunning%2Cspec.hostNetwork%3Dfalse")
     policies = _items(api, "/apis/networking.k8s.io/v1/networkpolicies")
-    dns = api.get(object_path("services", probe.DNS_SERVICE, NAMESPACE)) or {}
+    dns = api.get(object_path("services", probe.DNS_SERVICE, "kube-system")) or {}
     service = api.get(object_path("services", "kubernetes", "default")) or {}
     return {
         "dns_address": str(dns.get("spec", {}).get("clusterIP", "")),

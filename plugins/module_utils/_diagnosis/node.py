@@ -17,7 +17,7 @@ from .._core.runner import Runner
 from .._etcd.gateway import first_answer
 from .._gates.node import CERTIFICATES
 from .._gates.settings import yaml_scalar
-from .._kubeadm import credentials, journal
+from .._kubeadm import journal, own_etcd
 from .._kubeadm.output import redact
 from .._node.probe import probe_node
 from .._reachability.probe import probe_reachability
@@ -97,8 +97,8 @@ def _certificates() -> list[dict[str, str]]:
 
 def _etcd() -> dict[str, Any]:
     """Members and alarms as the member says that this node's API server uses, or why none does; empty on workers."""
-    own = credentials.local_etcd()
-    gateways = [own] if own else credentials.external_etcd()
+    own = own_etcd.local_etcd()
+    gateways = [own] if own else own_etcd.external_etcd()
     if not gateways:
         return {}
     try:

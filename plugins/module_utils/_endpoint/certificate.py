@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 from .._core import paths
 from .._core.plan import Plan
 from .._core.runner import Runner
-from .._kubeadm import cluster_configuration, config, credentials, reconfigure
+from .._kubeadm import cluster_configuration, config, reconfigure, stored_configuration
 from .._kubeadm.api import ApiClient, admin
 from .._kubeadm.probe import own_node_name
 from . import plan
@@ -29,7 +29,7 @@ def act(runner: Runner, planned: Plan, wanted: plan.Wanted) -> None:
     """Issue a certificate with all names that the present one has, and the new ones."""
     with admin() as api:
         names = sorted(reconfigure.served_names(api.url))
-        text = credentials.cluster_configuration(api)
+        text = stored_configuration.read(api)
         changed = cluster_configuration.changed(text, wanted.endpoint, plan.with_hosts(names, wanted.old))
 
         def configuration(directory: str) -> str:

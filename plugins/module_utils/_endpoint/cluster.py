@@ -13,7 +13,7 @@ from .._core import clock
 from .._core.errors import KubeopsError
 from .._core.plan import Plan
 from .._core.runner import Runner
-from .._kubeadm import command, credentials, kubeconfig
+from .._kubeadm import command, kubeconfig, stored_configuration
 from .._kubeadm.api import MERGE_PATCH, ApiClient, admin, object_path
 from . import plan
 from .certificate import node_document
@@ -34,7 +34,7 @@ def observe(wanted: plan.Wanted) -> Plan:
         proxy, pods, info = api.get(PROXY_CONFIG) or {}, api.get(PROXY) or {}, api.get(CLUSTER_INFO) or {}
         told = _annotation(proxy.get("metadata", {}))
         seen = plan.Cluster(
-            configuration=credentials.cluster_configuration(api),
+            configuration=stored_configuration.read(api),
             proxy=kubeconfig.server(proxy.get("data", {}).get(PROXY_KEY, "")),
             info=kubeconfig.server(info.get("data", {}).get("kubeconfig", "")),
             proxy_behind=bool(pods and told) and _annotation(pods["spec"]["template"]["metadata"]) != told,

@@ -13,7 +13,7 @@ from typing import Any
 from .._core import files
 from .._core.errors import KubeopsError
 from .._static_pods import pods, static_pod
-from . import identity, leader, restore, snapshot, snapshot_store
+from . import identity, leader, restore_mark, snapshot, snapshot_store
 
 # Of the unit that the role etcd makes.
 ENVIRONMENT = "/etc/etcd/etcd.env"
@@ -94,7 +94,7 @@ def observe(data_dir: str, *, identify: bool = True, metrics_url: str = "") -> O
             led = leader.has_leader(metrics_url) if metrics_url else None
             return OnDisk(True, True, found.uid, found.cas, has_leader=led)
         contents = snapshot.pages(str(database), deep=identify)
-        restored = restore.untouched(data_dir)
+        restored = restore_mark.untouched(data_dir)
     except (KubeopsError, ValueError, OSError) as error:
         return OnDisk(has_data=True, damage=str(error))
     return OnDisk(

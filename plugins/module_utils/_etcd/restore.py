@@ -19,9 +19,7 @@ import hashlib
 import json
 import os
 import shutil
-import stat
 from collections.abc import Iterable, Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -31,13 +29,13 @@ from .._core.errors import KubeopsError, Refusal
 from .._core.plan import Plan, Step
 from .._core.runner import Runner
 from .._static_pods import duplicate_manifests
-from . import child_process, snapshot, stored_snapshot
+from . import child_process, restore_mark, snapshot, stored_snapshot
 from .packing import Packer
 from .programs import Source
+from .restore_mark import MARK
 
 RESTORE, KEEP_ASIDE, PLACE, FINISH, CLEAN = "restore", "keep_aside", "place", "finish", "clean"
 ETCDUTL = "etcdutl"
-MARK = "restored.json"
 BLOCK = 512  # bytes, the unit of st_blocks
 WATCHES = "the revision does not move past the one clients have seen: restart all that watch, API servers first"
 
@@ -165,21 +163,14 @@ def _first_64_bits(text: bytes) -> bytes:
     return hashlib.new("sha1", text, usedforsecurity=False).digest()[:8]
 
 
-def untouched(data_dir: str) -> dict[str, Any]:
-    """Return the mark of a restore whose data no etcd was started on since; empty where there is none such."""
-    layout = Layout(data_dir)
-    mark = _read_mark(layout.mark)
-    return mark if mark.get("files") == fingerprint(layout.member) else {}
-
-
 def observe(layout: Layout, identity: str) -> Observed:
     """Look at the data directory."""
-    mark, waiting = _read_mark(layout.mark), _read_mark(layout.ready / MARK)
+    mark, waiting = restore_mark.read(layout.mark), restore_mark.read(layout.ready / MARK)
     has_data = layout.member.exists()
     same = waiting.get("identity") == identity
     return Observed(
         has_data=has_data,
-        current=has_data and mark.get("identity") == identity and mark.get("files") == fingerprint(layout.member),
+        current=has_data and mark.get("identity") == identity and bool(restore_mark.untouched(layout.data_dir)),
         ready=same and (layout.ready / "member").exists(),
         unfinished=same and not (layout.ready / "member").exists() and has_data,
         leftovers=bool(layout.leftovers()),
@@ -250,7 +241,7 @@ class _Restore:
             "identity": self.identity,
             "snapshot": facts.as_dict(),
             "above_revision": self.request.above_revision,
-            "files": fingerprint(made / "member"),
+            "files": restore_mark.fingerprint(made / "member"),
         }
         files.write_atomic(str(made / MARK), json.dumps(mark, indent=2, sort_keys=True) + "\n", mode=0o600)
         self._rename(made, self.layout.ready)
@@ -278,17 +269,6 @@ def command(etcdutl: str, request: Request, plain: str, data_dir: str, facts: sn
     if facts.proven_by != "trailer":
         words.append("--skip-hash-check")  # there is none, or it was compared with the manifest's
     return words
-
-
-def fingerprint(directory: Path) -> str:
-    """Return a hash of names, sizes and times of the files below: another one once etcd has started on them."""
-    digest = hashlib.sha256()
-    for path in sorted(directory.rglob("*")):
-        with suppress(FileNotFoundError):  # an etcd that runs removes files of its log
-            found = path.stat()
-            if stat.S_ISREG(found.st_mode):
-                digest.update(f"{path.relative_to(directory)} {found.st_size} {found.st_mtime_ns}\n".encode())
-    return digest.hexdigest()
 
 
 def _refuse_unknown_name(request: Request) -> None:
@@ -353,7 +333,7 @@ def _refuse_without_room(request: Request, facts: snapshot.Facts, decided: Plan)
 
 def _kept_aside(data_dir: str) -> str:
     """What is to be known of member.<time> before somebody removes it for want of room."""
-    if untouched(data_dir) or not Layout(data_dir).member.exists():
+    if restore_mark.untouched(data_dir) or not Layout(data_dir).member.exists():
         return "keep member.<time>: nothing was started since the last restore, so the last data that was live is there"
     return "old data of earlier restores is in member.<time>"
 
@@ -381,15 +361,6 @@ def _verify(layout: Layout, identity: str) -> None:
             "the data directory is not as planned", seen="; ".join(step.reason for step in left.steps),
             fix="run again, with etcd stopped",
         )  # fmt: skip
-
-
-def _read_mark(path: Path) -> dict[str, Any]:
-    text = files.read_text(str(path))
-    try:
-        found = json.loads(text) if text else {}
-    except ValueError:
-        return {}
-    return found if isinstance(found, dict) else {}
 
 
 def _give_to_owner_of(data_dir: str, made: Path) -> None:

@@ -18,7 +18,7 @@ from .._core.errors import KubeopsError
 from .._drain import facts as drain_facts
 from .._drain.act import BUDGETS
 from .._etcd.choice import Status, with_health
-from .._kubeadm import credentials, output
+from .._kubeadm import output, own_etcd, stored_configuration
 from .._kubeadm.api import ApiClient, admin, object_path
 from .._kubeadm.cluster_probe import STATIC_PODS, component_summary, node_summary
 from .._version.model import component_version
@@ -50,7 +50,7 @@ def probe() -> dict[str, Any]:
         static = _items(api, STATIC_PODS)
         servers = list(pool.map(lambda pod: _api_server(api, pod), [pod for pod in static if _is_server(pod)]))
         budgets = _items(api, BUDGETS)
-        config = credentials.cluster_configuration(api)
+        config = stored_configuration.read(api)
         return {
             "nodes": [node_summary(node) for node in nodes.result()],
             "components": [component_summary(pod) for pod in static],
@@ -193,9 +193,9 @@ def _serving(api: ApiClient, webhook: Mapping[str, Any]) -> bool | None:
 
 def _etcd() -> dict[str, Any]:
     """Members of etcd with what each says of itself; external where it does not run on the control planes."""
-    own = credentials.local_etcd()
+    own = own_etcd.local_etcd()
     error = ""
-    for gateway in [own] if own else credentials.external_etcd():
+    for gateway in [own] if own else own_etcd.external_etcd():
         try:
             members = gateway.members()
         except KubeopsError as problem:

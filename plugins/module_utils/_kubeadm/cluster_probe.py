@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from .._static_pods import static_pod
-from . import credentials
+from . import own_etcd, stored_configuration
 from .api import ApiClient, admin, object_path
 
 ROLE_PREFIX = "node-role.kubernetes.io/"
@@ -23,7 +23,7 @@ ONLY_NETWORK = "container runtime network not ready"
 
 def probe() -> dict[str, Any]:
     """Return the content of the fact kubeops_cluster; see the module's RETURN."""
-    etcd = credentials.local_etcd()
+    etcd = own_etcd.local_etcd()
     with admin() as api, ThreadPoolExecutor() as pool:
         api.require_healthy()
         nodes = pool.submit(api.get, object_path("nodes", ""))
@@ -31,7 +31,7 @@ def probe() -> dict[str, Any]:
         version = pool.submit(api.get, "/version")
         coredns = pool.submit(api.get, object_path("deployments", "coredns", "kube-system", "apps/v1"))
         members = pool.submit(etcd.members_with_health) if etcd else None
-        config = credentials.cluster_configuration(api)
+        config = stored_configuration.read(api)
         return {
             "schema": 1,
             "version": (version.result() or {}).get("gitVersion", ""),
@@ -94,7 +94,7 @@ def _pods_down(pods: Iterable[Mapping[str, Any]], without: str) -> list[str]:
 
 
 def _endpoint(api: ApiClient) -> str:
-    return credentials.endpoint(api)
+    return stored_configuration.endpoint(api)
 
 
 def node_summary(node: Mapping[str, Any]) -> dict[str, Any]:

@@ -5,43 +5,29 @@
 
 from __future__ import annotations
 
-import operator
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Any
 from urllib.parse import urlsplit
 
 from .._core import clock, files, paths
-from .._core.errors import KubeopsError, Refusal
+from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import quorum
-from .._etcd.gateway import Gateway, first_answer
+from .._etcd.gateway import Gateway
 from .._etcd.model import Member
-from .._static_pods import static_pod
-from .._x509 import load
-from .._x509.model import CLIENT_AUTH, Unreadable
-from . import ca_hash, command, config
-from . import cluster_configuration as configuration
+from . import ca_hash, command, config, own_etcd, stored_configuration
 from .api import ApiClient, object_path
 
-SPARE_SECONDS = 30.0
 SIGNING_SECONDS = 10.0
-VOTE_SECONDS = 15.0
 TOKEN = re.compile(r"^[a-z0-9]{6}\.[a-z0-9]{16}$")
 JOINERS = "system:bootstrappers:kubeadm:default-node-token"
 CERTIFICATES = "kubeadm-certs"
 NAMESPACE = "kube-system"
 DESCRIPTION = "kubeops.cluster: one node joins"
 UPLOAD_TIMEOUT = 120.0
-# kubeadm's pairs that a member takes for a client's, the API server's own first.
-ETCD_CLIENTS = ("apiserver-etcd-client", "etcd/healthcheck-client", "etcd/peer", "etcd/server")
-LOST = (
-    "look at check_certificates for this host: if a certificate has ended or lost its key, run the playbook "
-    "recover_certificates with --limit to this host"
-)
 
 
 def version(api: ApiClient) -> str:
@@ -91,24 +77,6 @@ def await_signature(api: ApiClient, token: str) -> None:
         )
 
 
-def await_votes(etcd: Gateway | None, joining: Mapping[str, str]) -> list[str]:
-    """Wait a moment until a quorum lists these control planes, addresses by name, as voters; return the others.
-
-    kubeadm join fetches the uploaded certificates before it adds its member, and has no more to do with etcd's members
-    after the promotion (cmd/kubeadm/app/cmd/join.go, phases/etcd/local.go). An external etcd shows none of this.
-    """
-    if not joining:
-        return []
-
-    def without_vote() -> list[str]:
-        try:
-            return quorum.without_vote(etcd.members_by_quorum() if etcd else [], joining)
-        except KubeopsError:  # whoever is joining reports what etcd lacks
-            return list(joining)
-
-    return clock.watch(without_vote, operator.not_, VOTE_SECONDS, 0.2)
-
-
 def expiry(now: datetime, minutes: int) -> datetime:
     """Return when a token granted now ends."""
     return now + timedelta(minutes=minutes)
@@ -121,7 +89,7 @@ def upload_certificates(runner: Runner, api: ApiClient, certificate_key: str) ->
     """
     local = urlsplit(api.url)
     document = config.upload_certs_document(certificate_key, local.hostname or "", local.port or 443)
-    text = config.dump([document]) + "---\n" + cluster_configuration(api)
+    text = config.dump([document]) + "---\n" + stored_configuration.read(api)
     with command.config_file(text) as path:
         command.run(
             runner,
@@ -142,125 +110,9 @@ def revoke(api: ApiClient, token_id: str, certificates: bool, owner: str = "") -
     return gone
 
 
-def endpoint(api: ApiClient) -> str:
-    """Return host:port by which nodes join: the cluster's endpoint, else this API server."""
-    return configuration.endpoint(cluster_configuration(api)) or api.url.partition("//")[2]
-
-
-def cluster_configuration(api: ApiClient) -> str:
-    """Return the text of kubeadm's ClusterConfiguration."""
-    found = api.get(object_path("configmaps", "kubeadm-config", NAMESPACE))
-    if found is None:
-        raise KubeopsError(
-            "the cluster holds no kubeadm-config ConfigMap",
-            seen=f"{api.url} answers, the object does not exist",
-            fix="kubeadm init did not end: run again with kubeops_on_partial=resume",
-        )
-    return str(found["data"]["ClusterConfiguration"])
-
-
 def hashes() -> list[str]:
     """Return the CA hashes a joining node pins."""
     return ca_hash.ca_cert_hashes(files.read_text(paths.CA_CERT) or "")
-
-
-def local_etcd() -> Gateway | None:
-    """Return the gateway of this node's etcd, None where etcd is external."""
-    manifest = files.read_text(f"{paths.MANIFESTS}/etcd.yaml")
-    if manifest is None:
-        return None
-    url = static_pod.parse(manifest).argument("advertise-client-urls")
-    return Gateway(url, paths.ETCD_CA, *_etcd_client())
-
-
-def _etcd_client() -> tuple[str, str]:
-    """Certificate and key to ask etcd with: the first pair that it takes, since the API server's may be lost."""
-    pairs = [(f"{paths.PKI}/{name}.crt", f"{paths.PKI}/{name}.key") for name in ETCD_CLIENTS]
-    return next((pair for pair in pairs if _is_taken(*pair)), pairs[0])
-
-
-def _is_taken(cert_file: str, key_file: str) -> bool:
-    certificate, key, authority = (files.read_bytes(path) or b"" for path in (cert_file, key_file, paths.ETCD_CA))
-    try:
-        leaf, authorities = load.certificates(certificate)[0], load.certificates(authority)
-        whole = load.private_key(key).public_key == leaf.public_key and CLIENT_AUTH in leaf.usages
-    except Unreadable:
-        return False
-    return whole and leaf.not_before <= clock.now() < leaf.not_after and bool(load.anchors([leaf], authorities))
-
-
-def api_server() -> static_pod.StaticPod:
-    """Return what this node's API server is started with."""
-    return static_pod.parse(files.read_text(f"{paths.MANIFESTS}/kube-apiserver.yaml") or "")
-
-
-def external_etcd() -> list[Gateway]:
-    """Return a gateway for each endpoint of an etcd that is not this node's own, as its API server uses it."""
-    apiserver = api_server()
-    if not apiserver.arguments or static_pod.uses_local_etcd(apiserver):
-        return []
-    identity = [apiserver.argument(f"etcd-{name}") for name in ("cafile", "certfile", "keyfile")]
-    return [Gateway(url, *identity) for url in apiserver.argument("etcd-servers").split(",") if url]
-
-
-def require_room(members: Sequence[Member], name: str, address: str) -> None:
-    """Raise Refusal unless etcd can take another member now, or has this one already."""
-    reason = "" if quorum.find(members, name, address) else quorum.why_not_add(members)
-    if reason:
-        raise Refusal(
-            "etcd cannot take another member now",
-            seen=reason,
-            fix="bring the members named back, or remove them from the cluster, then run again",
-            rule="etcd_quorum",
-            details={"etcd_members": [member.as_dict() for member in members]},
-        )
-
-
-def members_without(members: Sequence[Member], name: str, address: str) -> list[Member]:
-    """Return the members without a node's own; raises Refusal where it may not be removed now."""
-    own = quorum.find(members, name, address)
-    if own:
-        _require_removable(members, own)
-    return [member for member in members if member is not own]
-
-
-def require_spare_member(others: Sequence[str] = ()) -> None:
-    """Raise Refusal where etcd would not keep its quorum without this node's member.
-
-    others: addresses of further members, which answer where this one serves a certificate that has lost its key. A
-    member that has just restarted is down for some seconds, and is waited for.
-    """
-    refusal = clock.watch(lambda: _why_not_spared(others), operator.not_, SPARE_SECONDS)
-    if refusal:
-        raise refusal
-
-
-def _why_not_spared(others: Sequence[str]) -> Refusal | None:
-    gateway = local_etcd()
-    if gateway is None:
-        return None
-    manifest = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or "")
-    members = _members([replace(gateway, url=url) for url in static_pod.etcd_urls(manifest, others)])
-    own = manifest.argument("name")
-    reason = quorum.why_not_stop(members, own)
-    if not reason:
-        return None
-    silent = any(member.name == own and not member.works for member in members)
-    return Refusal(
-        "etcd cannot do without this node's member now",
-        seen=reason,
-        fix=f"bring the members named back, then run again{f'; {LOST}' if silent else ''}",
-        rule="etcd_quorum",
-        details={"etcd_members": [member.as_dict() for member in members]},
-    )
-
-
-def _members(gateways: Sequence[Gateway]) -> list[Member]:
-    try:
-        return first_answer(gateways)[0].members_with_health()
-    except KubeopsError as error:
-        what = "no member of etcd says whether the others could do without this node's"
-        raise KubeopsError(what, error.seen, LOST, error.details) from error
 
 
 def forget(api: ApiClient, etcd: Gateway | None, name: str, address: str) -> list[str]:
@@ -273,7 +125,7 @@ def forget(api: ApiClient, etcd: Gateway | None, name: str, address: str) -> lis
     members = etcd.members_with_health() if etcd else []
     member = quorum.find(members, name, address)
     if etcd and member:
-        _require_removable(members, member)
+        own_etcd.require_removable(members, member)
         etcd.remove(member.id)
         removed.append(f"etcd member {member.name or member.id}")
     if api.delete(object_path("nodes", name)):
@@ -311,18 +163,6 @@ def known(api: ApiClient, members: Sequence[Member], name: str, address: str) ->
         "node": api.get(object_path("nodes", name)) is not None,
         "etcd_member": quorum.find(members, name, address) is not None,
     }
-
-
-def _require_removable(members: Sequence[Member], member: Member) -> None:
-    reason = quorum.why_not_remove(members, member.id)
-    if reason:
-        raise Refusal(
-            f"etcd member {member.name or member.id} cannot be removed now",
-            seen=reason,
-            fix="bring the other members back first",
-            rule="etcd_quorum",
-            details={"etcd_members": [entry.as_dict() for entry in members]},
-        )
 
 
 def _revoke_certificates(api: ApiClient, owner: str) -> bool:

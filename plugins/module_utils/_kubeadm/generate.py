@@ -17,7 +17,7 @@ from .._core import files, paths
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._static_pods import static_pod
-from . import command, config, credentials, kubeconfig, output
+from . import command, config, kubeconfig, output, stored_configuration
 from .api import admin, ready_url
 from .probe import own_node_name
 
@@ -80,7 +80,7 @@ def from_cluster(
     """Let a kubeadm, of this version, generate the static pods from the cluster's own configuration, by component."""
     with admin() as api:
         # In the middle of an upgrade the cluster's version is not this node's.
-        cluster = _VERSION.sub(rf"\g<1>{version}", credentials.cluster_configuration(api))
+        cluster = _VERSION.sub(rf"\g<1>{version}", stored_configuration.read(api))
     port = int(apiserver.argument("secure-port", "6443"))
     document = dict(config.upload_certs_document("", apiserver.argument("advertise-address"), port))
     del document["certificateKey"]

@@ -21,7 +21,17 @@ from .._core.errors import KubeopsError, Refusal
 from .._core.plan import Plan, Step
 from .._core.runner import Runner
 from .._static_pods import static_pod
-from . import cluster_probe, command, config, credentials, drift, generate, probe, safety, trial
+from . import (
+    cluster_probe,
+    command,
+    config,
+    drift,
+    generate,
+    own_etcd,
+    probe,
+    safety,
+    trial,
+)
 from .api import ApiClient, admin, object_path
 
 NAMESPACE = "kube-system"
@@ -140,7 +150,7 @@ def require_others(api: ApiClient, node_name: str, planned: Plan) -> None:
     if drift.restarts(planned):
         require_others_ready(api, node_name)
     if drift.restarts_etcd(planned):
-        credentials.require_spare_member(cluster_probe.other_members(api, node_name))
+        own_etcd.require_spare_member(cluster_probe.other_members(api, node_name))
 
 
 def act(runner: Runner, planned: Plan, documents: Sequence[config.Document], url: str) -> None:

@@ -15,7 +15,7 @@ from .._core import files, http, paths
 from .._core.errors import KubeopsError, Refusal
 from .._core.plan import Plan, Refused
 from .._etcd.model import Member
-from . import credentials, identity, plan
+from . import identity, own_etcd, plan
 
 HTTPS_PORT = 443
 TIMEOUT_SECONDS = 2.0
@@ -77,7 +77,7 @@ def _is_own(endpoint: str) -> bool:
 
 def _etcd_members() -> Sequence[Member] | None:
     """Members that this node's etcd names; None where it does not answer."""
-    etcd = credentials.local_etcd()
+    etcd = own_etcd.local_etcd()
     if etcd is None:
         return None
     try:

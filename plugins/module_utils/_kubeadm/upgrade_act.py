@@ -34,8 +34,10 @@ from . import (
     kubelet_flags,
     kubelet_server,
     output,
+    own_etcd,
     probe,
     reconfigure,
+    stored_configuration,
     trial,
     upgrade,
 )
@@ -71,7 +73,7 @@ def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: 
         # After a run that was killed it may still be about to start.
         clock.until(api.ready, READY_SECONDS)
         api.require_healthy()
-        configuration = credentials.cluster_configuration(api)
+        configuration = stored_configuration.read(api)
         stored = _STORED.search(configuration)
         pods, nodes = _control_plane_pods(api), api.get(cluster_probe.CONTROL_PLANE_NODES) or {}
         others = [node["metadata"]["name"] for node in nodes.get("items", []) if node["metadata"]["name"] != node_name]
@@ -115,7 +117,7 @@ def prepare(node_name: str) -> str:
 
 def hand_over_etcd() -> str:
     """Let another member lead where this node's leads, so that nobody waits for an election. Returns its name."""
-    etcd = credentials.local_etcd()
+    etcd = own_etcd.local_etcd()
     if etcd is None:
         return ""
     statuses = etcd.statuses(etcd.members())
@@ -155,7 +157,7 @@ def etcd_with_initial_flags() -> str:
 
     Beside other members, one that lost its disk must not begin a cluster of its own, as kubeadm's first one would.
     """
-    text, etcd = etcd_manifest(), credentials.local_etcd()
+    text, etcd = etcd_manifest(), own_etcd.local_etcd()
     try:
         return initial_flags.settled(text) if etcd and quorum.voter_count(etcd.members()) > 1 else text
     except KubeopsError:
@@ -330,7 +332,7 @@ def _wrong_manifest(name: str, pod: static_pod.StaticPod | None, target: str) ->
 
 
 def _wrong_etcd() -> str:
-    etcd = credentials.local_etcd()
+    etcd = own_etcd.local_etcd()
     if etcd is None:
         return ""
     try:

@@ -15,7 +15,16 @@ from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step
 from .._core.runner import Runner
 from .._endpoint.node import reader
-from .._kubeadm import api, containers, credentials, kubeconfig, kubelet_server, probe, reconfigure, trial
+from .._kubeadm import (
+    api,
+    containers,
+    kubeconfig,
+    kubelet_server,
+    own_etcd,
+    probe,
+    reconfigure,
+    trial,
+)
 from .._load_balancer.probe import addresses
 from .._x509 import certificate_files, issue
 from . import plan
@@ -152,7 +161,7 @@ def require_others(planned: Plan, others: Sequence[str]) -> None:
     """
     restarted = [step.data for step in planned.steps if step.action == plan.MANIFEST]
     if any(data["name"] == plan.ETCD for data in restarted) and probe.healthy(trial.health_url(trial.ETCD)):
-        credentials.require_spare_member(others)
+        own_etcd.require_spare_member(others)
     if any(not data["away"] for data in restarted):
         with api.admin() as client:
             reconfigure.require_others_ready(client, probe.own_node_name())

@@ -10,7 +10,7 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 from .._core import files, paths
-from .._etcd import restore
+from .._etcd import restore_mark
 from .._kubeadm import journal
 from .plan import Copy, named
 
@@ -49,7 +49,7 @@ def _kubeadm() -> Iterator[Copy]:
 
 def _etcd(data_dir: str) -> Iterator[Copy]:
     """Old data of a member, but none where it may be all that is left: after a restore that was not started yet."""
-    if not Path(data_dir, "member").exists() or restore.untouched(data_dir):
+    if not Path(data_dir, "member").exists() or restore_mark.untouched(data_dir):
         return
     directory = Path(data_dir)
     for path in (*directory.glob("member.*"), *directory.parent.glob(f"{directory.name}.*")):

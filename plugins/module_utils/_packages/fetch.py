@@ -10,8 +10,6 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from http.client import HTTPException
 
-from ansible.module_utils.urls import open_url
-
 SECONDS = 15
 # A key has a few thousand.
 KEY_BYTES = 1 << 20
@@ -19,6 +17,9 @@ KEY_BYTES = 1 << 20
 
 def fetch(url: str, limit: int = KEY_BYTES) -> bytes:
     """A server may send on to another place, but not out of the encryption."""
+    # Only now: it loads cryptography, and most calls have nothing to fetch.
+    from ansible.module_utils.urls import open_url  # noqa: PLC0415
+
     try:
         with open_url(url, timeout=SECONDS) as answer:
             if url.startswith("https://") and not answer.geturl().startswith("https://"):

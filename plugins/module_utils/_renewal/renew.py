@@ -17,7 +17,7 @@ from .._core import clock, files, paths
 from .._core.errors import KubeopsError, Refusal
 from .._core.plan import Plan, Step
 from .._core.runner import Runner
-from .._kubeadm import api, cluster_probe, containers, credentials, probe, reconfigure
+from .._kubeadm import api, cluster_probe, containers, own_etcd, probe, reconfigure
 from .._kubeadm.containers import Container
 from .._static_pods import static_pod
 from .._x509 import certificate_files, expected_certificates, issue, load, served
@@ -113,7 +113,7 @@ def require_others(ended: Sequence[str] = (), way_out: str = RECOVER) -> None:
             client.require_healthy()
             name = layouts.node_name()
             reconfigure.require_others_ready(client, name)
-            credentials.require_spare_member(cluster_probe.other_members(client, name))
+            own_etcd.require_spare_member(cluster_probe.other_members(client, name))
     except KubeopsError as error:
         raise not_permitted(error, ended, way_out) from error
 

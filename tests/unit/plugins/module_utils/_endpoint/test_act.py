@@ -103,7 +103,7 @@ def api(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Api:
 
     for module in (cluster, certificate):
         monkeypatch.setattr(module, "admin", admin)
-    monkeypatch.setattr(cluster.credentials, "cluster_configuration", lambda _api: made.configuration)
+    monkeypatch.setattr(cluster.stored_configuration, "read", lambda _api: made.configuration)
     monkeypatch.setattr(cluster.command.paths, "RUN", str(tmp_path))
     monkeypatch.setattr(cluster.command, "run", run)
     monkeypatch.setattr(cluster, "rolled_out", lambda _item: True)

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import child_process, restore
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import child_process, restore, restore_mark
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.restore import Layout, Observed, Request
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.snapshot import Facts
 
@@ -116,7 +116,7 @@ def test_what_can_be_done_where_there_is_no_room(
     """After a restore that nothing was started on, the last live data is not in `member`."""
     layout = Layout(str(tmp_path))
     layout.member.mkdir()
-    mark = {"files": restore.fingerprint(layout.member) if restored else "of other files"}
+    mark = {"files": restore_mark.fingerprint(layout.member) if restored else "of other files"}
     layout.mark.write_text(json.dumps(mark))
     monkeypatch.setattr(restore.shutil, "disk_usage", lambda _place: SimpleNamespace(free=0))
     with pytest.raises(Refusal) as refused:

@@ -33,7 +33,7 @@ def test_patches_are_part_of_the_configuration(
 ) -> None:
     """kubeadm 1.36: can not mix '--config' with arguments [patches]."""
     monkeypatch.setattr(generate, "admin", nullcontext)
-    monkeypatch.setattr(generate.credentials, "cluster_configuration", lambda _api: CLUSTER)
+    monkeypatch.setattr(generate.stored_configuration, "read", lambda _api: CLUSTER)
     monkeypatch.setattr(generate, "own_node_name", lambda: "cp1")
     monkeypatch.setattr(generate.paths, "RUN", str(tmp_path))
     kubeadm = Kubeadm()

@@ -47,7 +47,7 @@ def test_others(planned: Plan, down: list[str], spare: bool, rule: str, monkeypa
 
     monkeypatch.setattr(reconfigure.cluster_probe, "not_ready", lambda _api, without: down)
     monkeypatch.setattr(reconfigure.cluster_probe, "other_members", lambda _api, without: ["192.0.2.1"])
-    monkeypatch.setattr(reconfigure.credentials, "require_spare_member", require_spare_member)
+    monkeypatch.setattr(reconfigure.own_etcd, "require_spare_member", require_spare_member)
     monkeypatch.setattr(reconfigure, "OTHERS_TIMEOUT", -1.0)
     if not rule:
         reconfigure.require_others(CLIENT, "cp2", planned)

@@ -210,5 +210,5 @@ def test_a_first_member_with_others_begins_no_second_cluster(
 
     (tmp_path / "etcd.yaml").write_text(FIRST)
     monkeypatch.setattr(upgrade_act, "ETCD_MANIFEST", str(tmp_path / "etcd.yaml"))
-    monkeypatch.setattr(upgrade_act.credentials, "local_etcd", Etcd)
+    monkeypatch.setattr(upgrade_act.own_etcd, "local_etcd", Etcd)
     assert initial_flags.begins_a_cluster(upgrade_act.static_pod.parse(upgrade_act.etcd_with_initial_flags())) is begins

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import files, paths
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import restore
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import restore_mark
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import journal
 from ansible_collections.kubeops.cluster.plugins.module_utils._old_copies import plan, probe
 
@@ -77,7 +77,7 @@ def test_data_of_etcd_stays_where_it_may_be_all_that_is_left(node: Path, monkeyp
     assert probe.find([str(node / "etcd")]) == []
     (node / "etcd/member").mkdir()
     assert len(probe.find([str(node / "etcd")])) == 1
-    monkeypatch.setattr(restore, "untouched", lambda data_dir: {"identity": data_dir})
+    monkeypatch.setattr(restore_mark, "untouched", lambda data_dir: {"identity": data_dir})
     assert probe.find([str(node / "etcd")]) == []
 
 

@@ -46,7 +46,7 @@ def test_a_key_stays_in_the_encryption(
     def opened(*_: Any, **__: Any) -> Answer:
         return answer
 
-    monkeypatch.setattr(fetch, "open_url", opened)
+    monkeypatch.setattr("ansible.module_utils.urls.open_url", opened)
     if error:
         with pytest.raises(error):
             fetch.fetch("https://pkgs.k8s.io/key")
