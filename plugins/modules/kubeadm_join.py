@@ -25,7 +25,7 @@ description:
   - A node whose kubelet or kubeadm has a newer minor version than the API servers is refused.
   - With O(on_partial=reset), the node is first removed from the cluster. With O(on_partial=resume), the Node object and
     its pods stay, and are only marked as not Ready. For that, the kubelet is stopped, but not before the cluster has
-    granted the join.
+    granted the join. An etcd member that has its vote already is left as it is.
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
   - kubeops.cluster.kubeadm.node
@@ -63,7 +63,7 @@ options:
       C(files).
     type: dict
   known:
-    description: Set by the action. What the cluster knows of this node, C(node) and C(etcd_member).
+    description: Set by the action. What the cluster knows of this node, C(node), C(etcd_member) and C(etcd_voter).
     type: dict
   prepare:
     description:
@@ -162,7 +162,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         if params["prepare"]:
             _prepare(runner, params["role"], observed, planned)
             return result
-        return {**result, **_act(runner, params, observed, planned)}
+        return {**result, **_act(runner, params, observed, planned, known)}
 
 
 def _questions(runner: Runner, observed: dict[str, Any], on_partial: str) -> dict[str, Any]:
@@ -177,7 +177,9 @@ def _prepare(runner: Runner, role: str, observed: dict[str, Any], planned: Plan)
         act.stop_kubelet(runner)
 
 
-def _act(runner: Runner, params: dict[str, Any], observed: dict[str, Any], planned: Plan) -> dict[str, Any]:
+def _act(
+    runner: Runner, params: dict[str, Any], observed: dict[str, Any], planned: Plan, known: plan.Known | None
+) -> dict[str, Any]:
     node, given = argspec.node(params["node"]), dict(params["credentials"])
     phases = []
     if plan.RESET in [step.action for step in planned.steps]:
@@ -189,6 +191,8 @@ def _act(runner: Runner, params: dict[str, Any], observed: dict[str, Any], plann
     api_server_files.install(given.get("files") or {})
     credentials = config.Credentials(**{key: given[key] for key in config.CREDENTIALS if key in given})
     document = config.join_document(node, credentials, params["role"] == "control_plane", params["extra"])
+    if plan.keeps_etcd(observed, planned, known):
+        document = act.without_etcd(runner, document)
     phases += act.join(runner, document, params["role"])
     return {"phases": act.describe(phases), "kubernetes": act.verify(runner, params["role"])}
 

@@ -114,7 +114,7 @@ waits_for:
   type: list
   elements: str
 known:
-  description: What the cluster knew of the node, C(node) and C(etcd_member), both bool.
+  description: What the cluster knew of the node, C(node), C(etcd_member) and C(etcd_voter), all bool.
   returned: when O(state=present)
   type: dict
 forgotten:

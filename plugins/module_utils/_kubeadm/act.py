@@ -20,6 +20,7 @@ from . import command, config, journal, output, plan, probe, state
 # kubeadm's own waits end well before this; it only stops a run from hanging for ever.
 TIMEOUT_SECONDS = 1200.0
 VERIFY_SECONDS = 60.0
+ETCD_PHASE = "etcd-join"
 
 # Preflight errors that say no more than that an earlier attempt left something.
 # https://kubernetes.io/docs/reference/setup-tools/kubeadm/implementation-details/#preflight-checks
@@ -54,6 +55,17 @@ def init(runner: Runner, documents: Sequence[config.Document]) -> list[output.Ph
 def join(runner: Runner, document: config.Document, role: str) -> list[output.Phase]:
     """Run kubeadm join with this document."""
     return _kubeadm(runner, plan.JOIN, role, [document])
+
+
+def without_etcd(runner: Runner, document: config.Document) -> config.Document:
+    """Return the document of a join that leaves this node's etcd member as it is, where kubeadm has that phase.
+
+    kubeadm would restart the member for another manifest. 1.35.6 then tries to promote it again until it gives up
+    (MemberPromote in cmd/kubeadm/app/util/etcd/etcd.go).
+    """
+    if ETCD_PHASE not in runner.run(["kubeadm", "join", "--help"], timeout=30).stdout.split():
+        return document
+    return {**document, "skipPhases": [*document.get("skipPhases", ()), ETCD_PHASE]}
 
 
 def reset(runner: Runner, node: config.Node, role: str) -> list[output.Phase]:

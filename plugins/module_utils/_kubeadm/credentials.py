@@ -159,9 +159,11 @@ def _forget_readiness(api: ApiClient, name: str) -> list[str]:
 
 def known(api: ApiClient, members: Sequence[Member], name: str, address: str) -> dict[str, Any]:
     """Return what the cluster knows of a node: its Node object and its etcd member."""
+    member = quorum.find(members, name, address)
     return {
         "node": api.get(object_path("nodes", name)) is not None,
-        "etcd_member": quorum.find(members, name, address) is not None,
+        "etcd_member": member is not None,
+        "etcd_voter": member is not None and not member.is_learner,
     }
 
 

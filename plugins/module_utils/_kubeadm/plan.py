@@ -33,6 +33,7 @@ class Known:
 
     node: bool
     etcd_member: bool
+    etcd_voter: bool = False
 
 
 def plan_init(observed: Mapping[str, Any], node_name: str, on_partial: str) -> Plan:
@@ -107,6 +108,13 @@ def forget(observed: Mapping[str, Any], on_partial: str) -> str:
 def empties(planned: Plan) -> bool:
     """Tell whether the node is emptied first."""
     return RESET in [step.action for step in planned.steps]
+
+
+def keeps_etcd(observed: Mapping[str, Any], planned: Plan, known: Known | None) -> bool:
+    """Tell whether a join goes on with an etcd member that is finished: it has its vote, its manifest and its data."""
+    markers = observed["markers"]
+    finished = known is not None and known.etcd_voter and "etcd" in markers["manifests"] and markers["etcd_data"]
+    return bool(finished) and not empties(planned)
 
 
 def refuse_unconfirmed(

@@ -156,3 +156,24 @@ def test_nothing_newer_than_the_api_servers_joins(programs: dict[str, str], serv
         assert (entry.rule, entry.variable) == ("newer_than_cluster", "kubeops_version")
         assert named in entry.evidence
         assert "version-skew-policy" in entry.evidence
+
+
+VOTER = Known(node=False, etcd_member=True, etcd_voter=True)
+
+
+@pytest.mark.parametrize(
+    ("known", "markers", "on_partial", "kept"),
+    [
+        pytest.param(VOTER, {}, "resume", True, id="it has its vote"),
+        pytest.param(VOTER, {"etcd_works": True}, "reset", True, id="what works is resumed"),
+        pytest.param(MEMBER, {}, "resume", False, id="a learner has to be promoted"),
+        pytest.param(VOTER, {"manifests": []}, "resume", False, id="no manifest"),
+        pytest.param(VOTER, {"etcd_data": False}, "resume", False, id="no data"),
+        pytest.param(VOTER, {}, "reset", False, id="the node is emptied"),
+    ],
+)
+def test_a_join_that_goes_on_keeps_a_finished_etcd(
+    known: Known, markers: dict[str, Any], on_partial: str, kept: bool
+) -> None:
+    seen = {**JOIN_WITH_DATA, "markers": {**JOIN_WITH_DATA["markers"], "manifests": ["etcd"], **markers}}
+    assert plan.keeps_etcd(seen, plan.plan_join(seen, "n1", "control_plane", on_partial, known), known) is kept
