@@ -79,7 +79,7 @@
   roles:
     - kubeops.cluster.load_balancer
 
-- name: Control plane - initialise one, join the others one at a time
+- name: Control plane - initialise one, join the others
   hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due }}"
   gather_facts: false
   roles:

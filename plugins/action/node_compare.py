@@ -38,9 +38,13 @@ class ActionModule(ActionBase):
             # The roles' own checks name it.
             reason = "a variable is of another type than its role takes"
             return {**result, "changed": False, "parts": {}, "differs": [], "not_compared": [reason]}
-        arguments = {"parts": [*parts, *whole]}
-        result.update(self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars))
-        return {**cluster_parts.set_apart(here, result, whole), "not_compared": lacks}
+        answer = self._ask([*parts, *whole], task_vars)
+        if whole and answer.get("failed"):  # what is wrong with those parts is no failure of this host
+            answer = self._ask(parts, task_vars)
+        return {**result, **cluster_parts.set_apart(here, answer, whole), "not_compared": lacks}
+
+    def _ask(self, parts: list[dict[str, Any]], task_vars: dict[str, Any] | None) -> dict[str, Any]:
+        return dict(self._execute_module(module_name=MODULE, module_args={"parts": parts}, task_vars=task_vars))
 
 
 def parts_of(node: host.Host) -> Iterator[dict[str, Any]]:

@@ -187,13 +187,13 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     waits_for = own_etcd.await_votes(etcd, before)
     if waits_for:
         return {"changed": False, "waits_for": waits_for}
-    # A quorum has just confirmed those votes. Its newest member answers clients only some seconds later.
-    needs_room = control_plane and not before
-    members = etcd.members_with_health() if etcd and (needs_room or params["forget"] == "member") else []
-    known = credentials.known(client, etcd.members() if etcd and before else members, node.name, node.address)
-    if params["forget"] == "member":
+    removes = params["forget"] == "member"
+    overlaps = bool(before) and not removes
+    members = own_etcd.members_for_a_join(etcd, overlaps=overlaps) if etcd and (control_plane or removes) else []
+    known = credentials.known(client, members, node.name, node.address)
+    if removes:
         members = own_etcd.members_without(members, node.name, node.address)
-    if etcd and needs_room:
+    if etcd and control_plane:
         own_etcd.require_room(members, node.name, node.address)
     if module.check_mode:
         return {"changed": False, "known": known}

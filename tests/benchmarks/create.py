@@ -42,6 +42,8 @@ def playbook(cluster: Cluster, stats: Path) -> PlaybookRun:
     run = cluster.run()
     if run.rc:
         raise RuntimeError(run.tail())
+    stages = [stage for stage in json.loads(stats.read_text())["stages"] if stage["seconds"] >= 0.5]
+    print("create_cluster.yml:", *(f"  {stage['seconds']:.0f} s  {stage['name']}" for stage in stages), sep="\n")
     return run
 
 
@@ -68,8 +70,6 @@ def main() -> None:
                 raise RuntimeError(f"the no-op run changed {sorted(quiet.changed_tasks)}")
             noop.append(quiet.seconds)
             tasks.append(executed_tasks(quiet))
-            if stats.is_file():
-                print(json.dumps(json.loads(stats.read_text()), indent=2))
             cluster.remove()
     rows = [
         Row("shell script, bare nodes to Ready", script),

@@ -87,6 +87,17 @@ def await_votes(etcd: Gateway | None, joining: Mapping[str, str]) -> list[str]:
     return clock.watch(without_vote, operator.not_, VOTE_SECONDS, 0.2)
 
 
+def members_for_a_join(etcd: Gateway, *, overlaps: bool) -> list[Member]:
+    """Return the members with their health. overlaps: another join is under way, whose member has just got its vote.
+
+    That one may answer clients only seven seconds later (publishV3 in server/etcdserver/server.go). So the answer of
+    a quorum counts for all then; etcd itself takes no member unless it hears enough of them.
+    """
+    if overlaps:
+        return [replace(member, healthy=True) for member in etcd.members_by_quorum()]
+    return etcd.members_with_health()
+
+
 def require_room(members: Sequence[Member], name: str, address: str) -> None:
     """Raise Refusal unless etcd can take another member now, or has this one already."""
     reason = "" if quorum.find(members, name, address) else quorum.why_not_add(members)

@@ -261,7 +261,8 @@ def initialise(host: Host) -> dict[str, Any]:
 def join(host: Host) -> dict[str, Any]:
     """Options of kubeadm_join."""
     planned = (host.get("__control_plane") or {}).get("overlapping") or ()
-    ahead = takewhile(lambda name: name != host.name, host["ansible_play_hosts"] if planned else ())
+    # Ansible starts hosts in the order of the batch. To wait for a later one would take its fork away.
+    ahead = takewhile(lambda name: name != host.name, host["ansible_play_batch"] if planned else ())
     return {
         **confirmed(host, "control_plane"),
         "role": "control_plane",
@@ -274,7 +275,7 @@ def join(host: Host) -> dict[str, Any]:
 
 
 def overlapping(host: Host, init_host: str) -> list[str]:
-    """Control planes whose joins overlap, in their order: bare ones of a cluster that this run begins.
+    """Control planes whose joins overlap: bare ones of a cluster that this run begins.
 
     Each waits only until the one before it has a vote in etcd. A cluster that is in use gets one whole node at a time.
     """

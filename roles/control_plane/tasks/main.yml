@@ -68,7 +68,7 @@
   when:
     - inventory_hostname != __control_plane.init_host
     - ansible_facts.kubeops_node.kubernetes.state != 'complete'
-  throttle: "{{ 0 if __control_plane.overlapping else 1 }}"
+  throttle: "{{ 0 if __control_plane.overlapping | default([]) else 1 }}"
 
 - name: Members of etcd that would begin a cluster of their own, one after the other
   ansible.builtin.include_tasks: settle_etcd.yml

@@ -68,3 +68,14 @@ def test_another_ca_of_etcd_on_one_host_concerns_all() -> None:
     here = Host({"groups": groups, "hostvars": hostvars, "ansible_play_hosts": list(hostvars)})
     unsure = {node.host: bool(node.unsure) for node in cluster_plan.nodes_of(here, "compared")}
     assert unsure == {"e1": True, "e2": True, "w1": False}
+
+
+def test_wrong_options_for_the_cluster_do_not_fail_the_control_plane(monkeypatch: pytest.MonkeyPatch) -> None:
+    def ask(_action: object, parts: list[dict[str, Any]], _variables: object) -> dict[str, Any]:
+        return {"failed": True} if parts else {"parts": {}, "differs": []}
+
+    monkeypatch.setattr(node_compare.ActionModule, "_ask", ask)
+    monkeypatch.setattr(node_compare.cluster_parts, "asked_with", lambda _host: True)
+    monkeypatch.setattr(node_compare.cluster_parts, "of", lambda _host: [{"name": "verification"}])
+    found = run(monkeypatch, node_compare, {"inventory_hostname": "cp1", "groups": {}})
+    assert found == {"parts": {}, "differs": [], "not_compared": []}

@@ -8,6 +8,8 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 import pytest
+from ansible import constants
+from ansible.plugins.action import ActionBase
 from ansible_collections.kubeops.cluster.plugins.action import kubeadm_join
 from ansible_collections.kubeops.cluster.plugins.action.kubeadm_join import ActionModule
 from ansible_collections.kubeops.cluster.plugins.plugin_utils.turns import Turns
@@ -120,3 +122,18 @@ def test_a_turn_that_never_comes_is_an_error(tmp_path: Path, monkeypatch: pytest
     result = action._join_with_credentials({}, action.observed)
     assert (result["failed"], result["changed"], action.asked) == (True, False, [])
     assert "no voter of cp2" in result["msg"]
+
+
+def test_a_host_that_is_lost_has_ended_its_turn(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def unreachable(*_arguments: object) -> None:
+        raise ConnectionError
+
+    monkeypatch.setattr(ActionBase, "run", lambda *_: {})
+    monkeypatch.setattr(constants, "DEFAULT_LOCAL_TMP", str(tmp_path))
+    monkeypatch.setattr(Recorded, "_join", unreachable)
+    action = Recorded("nothing", NEITHER, "", check_mode=False)
+    action._task._uuid = "this task"
+    with pytest.raises(ConnectionError):
+        action.run(None, {"inventory_hostname": "cp3", "groups": {}})
+    turns, later = Turns.of(action._task), Turns.of(cast(Any, SimpleNamespace(_uuid="another task")))
+    assert (turns.ended("cp3"), turns.ended("cp2"), later.ended("cp3")) == (True, False, False)

@@ -184,3 +184,13 @@ def test_the_next_control_plane_waits_for_a_vote(
     monkeypatch.setattr(own_etcd, "VOTE_SECONDS", 0.0)
     etcd = cast(Any, SimpleNamespace(members_by_quorum=by_quorum))
     assert own_etcd.await_votes(etcd, {"cp2": "192.0.2.2"}) == awaited
+
+
+def test_a_join_that_overlaps_minds_a_learner_and_no_voter_that_is_still_silent() -> None:
+    def room(listed: list[Member]) -> None:
+        etcd = cast(Any, SimpleNamespace(members_by_quorum=lambda: listed))
+        own_etcd.require_room(own_etcd.members_for_a_join(etcd, overlaps=True), "cp4", "192.0.2.4")
+
+    room(members(cp1="", cp2=DOWN))
+    with pytest.raises(Refusal, match="one learner at a time"):
+        room(members(cp1="", cp2=DOWN, cp3=LEARNER))

@@ -159,11 +159,12 @@ def test_whose_joins_overlap(states: dict[str, str], init_host: str, given: dict
         pytest.param("cp2", ["cp2", "cp3", "cp4"], list(BARE), [], id="the first"),
         pytest.param("cp4", ["cp2", "cp3", "cp4"], list(BARE), ["cp2", "cp3"], id="the last"),
         pytest.param("cp4", ["cp2", "cp3", "cp4"], ["cp1", "cp3", "cp4"], ["cp3"], id="one has failed since the plan"),
+        pytest.param("cp3", ["cp2", "cp3", "cp4"], list(BARE)[::-1], ["cp4"], id="a play with another order"),
         pytest.param("cp4", [], list(BARE), [], id="one at a time"),
     ],
 )
 def test_whom_a_join_waits_for(name: str, overlapping: list[str], left: list[str], after: list[str]) -> None:
-    given = joining_host(BARE, name, __control_plane={"overlapping": overlapping}, ansible_play_hosts=left)
+    given = joining_host(BARE, name, __control_plane={"overlapping": overlapping}, ansible_play_batch=left)
     assert [node["host"] for node in control_plane.join(given)["after"]] == after
 
 
