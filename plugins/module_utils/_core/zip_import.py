@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import sys
 from pathlib import Path
+from typing import Any
 from zipimport import zipimporter
 
 
@@ -23,7 +24,9 @@ def compile_once(file: str) -> None:
     """Have this process import from zip files that way from now on, if the file is in one: not on the controller."""
     if not any(parent.is_file() for parent in Path(file).parents):
         return
-    sys.path_hooks[:] = [CompilesOnce if hook is zipimporter else hook for hook in sys.path_hooks]
-    for path, finder in list(sys.path_importer_cache.items()):
-        if type(finder) is zipimporter:
-            del sys.path_importer_cache[path]
+    # Their declared types want find_spec, which zipimporter has only from Python 3.10 on.
+    hooks: list[Any] = sys.path_hooks
+    finders: dict[str, Any] = sys.path_importer_cache
+    hooks[:] = [CompilesOnce if hook is zipimporter else hook for hook in hooks]
+    for path in [path for path, finder in finders.items() if type(finder) is zipimporter]:
+        del finders[path]
