@@ -15,6 +15,8 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.plugin_utils.host import Host
 from ansible_collections.kubeops.cluster.plugins.plugin_utils.wanted import addons
 
+from tests.role_variables import Variables
+
 OWN = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: own}\n"
 
 
@@ -105,3 +107,8 @@ def test_a_bundle_of_what_is_no_addon(wanted: Any) -> None:
 
 def test_nothing_without_addons() -> None:
     assert addons.manifests(host()) is None
+
+
+@pytest.mark.parametrize(("source", "pinned"), [("repository", True), ("preinstalled", True), ("bundle", False)])
+def test_images_are_pinned_unless_they_come_from_a_bundle(source: str, pinned: bool) -> None:
+    assert Variables("addons", kubeops_package_source=source)["addons_image_digests"] is pinned
