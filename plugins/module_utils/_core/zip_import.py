@@ -28,5 +28,5 @@ def compile_once(file: str) -> None:
     hooks: list[Any] = sys.path_hooks
     finders: dict[str, Any] = sys.path_importer_cache
     hooks[:] = [CompilesOnce if hook is zipimporter else hook for hook in hooks]
-    for path in [path for path, finder in finders.items() if type(finder) is zipimporter]:
+    for path in [path for path, finder in finders.items() if isinstance(finder, zipimporter)]:
         del finders[path]
