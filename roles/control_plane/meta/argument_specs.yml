@@ -5,7 +5,7 @@ argument_specs:
     short_description: Initialise one control plane, join the others, apply changed settings
     description:
       - "Initialises the cluster on one host of the group C(control_plane) if none of them has one. The others join one
-        at a time. In a new cluster with its own etcd, the next begins as soon as the one before has its vote in etcd."
+        at a time. In a new cluster without an external etcd, the next begins when the one before has its vote in etcd."
       - "On control planes that are complete, changed settings are applied one host at a time; unchanged ones touch nothing."
       - "Refuses if it cannot be sure that no cluster exists, because a control plane that was not observed may have
         one."
