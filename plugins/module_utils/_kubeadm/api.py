@@ -28,6 +28,7 @@ TIMEOUT_SECONDS = 10.0
 STRATEGIC_PATCH = "application/strategic-merge-patch+json"
 MERGE_PATCH = "application/merge-patch+json"
 NOT_FOUND = 404
+CONFLICT = 409
 API_SERVER_MANIFEST = f"{paths.MANIFESTS}/kube-apiserver.yaml"
 
 
@@ -54,6 +55,16 @@ class ApiClient:
     def delete(self, path: str) -> bool:
         """Delete an object; False where there was none."""
         return self._send("DELETE", path) is not None
+
+    def delete_unchanged(self, path: str, seen: Mapping[str, Any]) -> bool:
+        """Delete an object as it was seen; False where it is gone, or has changed since."""
+        options = {"preconditions": {"resourceVersion": seen["metadata"]["resourceVersion"]}}
+        try:
+            return self._send("DELETE", path, options) is not None
+        except KubeopsError as error:
+            if error.details.get("status") == CONFLICT:
+                return False
+            raise
 
     def evict(self, pod: str, namespace: str, uid: str, options: Mapping[str, Any] | None = None) -> bool:
         """Evict this very pod within its budgets, with further DeleteOptions; False where it is gone.

@@ -24,8 +24,8 @@ from .api import ApiClient, object_path
 SIGNING_SECONDS = 10.0
 TOKEN = re.compile(r"^[a-z0-9]{6}\.[a-z0-9]{16}$")
 JOINERS = "system:bootstrappers:kubeadm:default-node-token"
-CERTIFICATES = "kubeadm-certs"
 NAMESPACE = "kube-system"
+CERTIFICATES = object_path("secrets", "kubeadm-certs", NAMESPACE)
 DESCRIPTION = "kubeops.cluster: one node joins"
 UPLOAD_TIMEOUT = 120.0
 
@@ -96,7 +96,7 @@ def upload_certificates(runner: Runner, api: ApiClient, certificate_key: str) ->
             ["init", "phase", "upload-certs", "--upload-certs", "--skip-certificate-key-print", "--config", path],
             UPLOAD_TIMEOUT,
         )
-    return next(iter(_owners(api) or ()), "")
+    return next(iter(_owners(api.get(CERTIFICATES))), "")
 
 
 def revoke(api: ApiClient, token_id: str, certificates: bool, owner: str = "") -> bool:
@@ -168,17 +168,14 @@ def known(api: ApiClient, members: Sequence[Member], name: str, address: str) ->
 
 
 def _revoke_certificates(api: ApiClient, owner: str) -> bool:
-    owners = _owners(api)
-    if owner and owner not in (owners or ()):
-        return api.delete(object_path("secrets", owner, NAMESPACE))
-    if owners is None:
-        return False
-    for name in (*owners, CERTIFICATES):
-        api.delete(object_path("secrets", name, NAMESPACE))
-    return True
+    secret = api.get(CERTIFICATES)
+    owners = [owner] if owner else _owners(secret)
+    # The next control plane may replace them at any moment, also after this look.
+    ours = not owner or owner in _owners(secret)
+    gone = [api.delete_unchanged(CERTIFICATES, secret)] if secret and ours else []
+    gone += [api.delete(object_path("secrets", name, NAMESPACE)) for name in owners]
+    return any(gone)
 
 
-def _owners(api: ApiClient) -> list[str] | None:
-    """Of the uploaded certificates; None where there are no certificates."""
-    secret = api.get(object_path("secrets", CERTIFICATES, NAMESPACE))
-    return None if secret is None else [owner["name"] for owner in secret["metadata"].get("ownerReferences", [])]
+def _owners(secret: dict[str, Any] | None) -> list[str]:
+    return [owner["name"] for owner in secret["metadata"].get("ownerReferences", [])] if secret else []

@@ -75,3 +75,18 @@ def test_programs_get_the_own_api_server_only_if_it_serves_the_cluster(
     assert api.ready_url() == url
     monkeypatch.setenv("https_proxy", "http://127.0.0.1:3128")
     assert api.ready_url() == "", "programs would ask the proxy for it"
+
+
+@pytest.mark.parametrize(("status", "deleted"), [(200, True), (404, False), (409, False)])
+def test_an_object_that_has_changed_since_it_was_seen_stays(
+    monkeypatch: pytest.MonkeyPatch, status: int, deleted: bool
+) -> None:
+    sent: list[object] = []
+
+    def request(_url: str, **options: object) -> http.Response:
+        sent.append((options["method"], options["body"]))
+        return http.Response(status, {}, b'{"kind": "Status"}')
+
+    monkeypatch.setattr(http, "request", request)
+    assert api.ApiClient("", "", "").delete_unchanged("/x", {"metadata": {"resourceVersion": "7"}}) is deleted
+    assert sent == [("DELETE", '{"preconditions": {"resourceVersion": "7"}}')]

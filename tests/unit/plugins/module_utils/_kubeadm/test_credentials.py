@@ -86,16 +86,18 @@ def test_a_signature_that_does_not_come_is_left_to_kubeadm(monkeypatch: pytest.M
 @pytest.mark.parametrize(
     ("uploaded_by", "owner", "deleted"),
     [
-        pytest.param("ours", "ours", ["ours", "kubeadm-certs"], id="its own"),
+        pytest.param("ours", "ours", ["kubeadm-certs", "ours"], id="its own"),
         pytest.param("theirs", "ours", ["ours"], id="those of the next control plane"),
         pytest.param("", "ours", ["ours"], id="the next one has ended already"),
-        pytest.param("theirs", "", ["theirs", "kubeadm-certs"], id="no owner is named"),
+        pytest.param("theirs", "", ["kubeadm-certs", "theirs"], id="no owner is named"),
         pytest.param("", "", [], id="nothing"),
     ],
 )
 def test_which_certificates_are_revoked(uploaded_by: str, owner: str, deleted: list[str]) -> None:
     secret = {"metadata": {"ownerReferences": [{"name": uploaded_by}]}} if uploaded_by else None
     asked: list[str] = []
-    api = cast(Any, SimpleNamespace(get=lambda _path: secret, delete=asked.append))
-    credentials.revoke(api, "abcdef", certificates=True, owner=owner)
+    api = SimpleNamespace(
+        get=lambda _: secret, delete=asked.append, delete_unchanged=lambda path, _: asked.append(path)
+    )
+    credentials.revoke(cast(Any, api), "abcdef", certificates=True, owner=owner)
     assert [path.rpartition("/")[2] for path in asked] == ["bootstrap-token-abcdef", *deleted]
