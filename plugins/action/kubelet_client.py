@@ -11,12 +11,13 @@ from typing import Any
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
+from ..module_utils._core import paths
 from ..plugin_utils.control_plane import ControlPlanes
 
 MODULE = "kubeops.cluster.kubelet_client"
 SIGN_MODULE = "kubeops.cluster.cert_sign"
 SLURP = "ansible.builtin.slurp"
-AUTHORITY = {"cert": "/etc/kubernetes/pki/ca.crt", "key": "/etc/kubernetes/pki/ca.key"}
+AUTHORITY = {"cert": paths.CA_CERT, "key": paths.CA_KEY}
 INTERNAL = ("request", "invocation")
 
 

@@ -111,7 +111,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core import files
+from ..module_utils._core import files, paths
 from ..module_utils._core.edge import run_module
 from ..module_utils._etcd import identity, ondisk, snapshot_store
 from ..module_utils._static_pods.static_pod import StaticPod
@@ -147,12 +147,12 @@ def _data(data_dir: str, metrics_url: str, *, identify: bool) -> ondisk.OnDisk:
 def main() -> None:
     """Entry point."""
     options = {
-        "data_dir": {"type": "str", "default": "/var/lib/etcd"},
+        "data_dir": {"type": "str", "default": paths.ETCD_DATA},
         "static_pod": {"type": "bool", "default": False},
         "identify": {"type": "bool", "default": True},
         "metrics_url": {"type": "str", "default": ""},
         "directory": {"type": "path", "default": "/var/lib/kubeops/etcd-snapshots"},
-        "ca_file": {"type": "path", "default": "/etc/kubernetes/pki/ca.crt"},
+        "ca_file": {"type": "path", "default": paths.CA_CERT},
         "cluster_name": {"type": "str", "default": "kubernetes"},
     }
     run_module(AnsibleModule(options, supports_check_mode=True), run)

@@ -142,6 +142,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._core import paths
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._etcd import argspec, restore
@@ -181,7 +182,7 @@ def main() -> None:
             "name": {"type": "str", "required": True},
             "initial_cluster": {"type": "dict", "required": True},
             "cluster_token": {"type": "str", "default": "etcd-cluster", "no_log": False},
-            "data_dir": {"type": "path", "default": "/var/lib/etcd"},
+            "data_dir": {"type": "path", "default": paths.ETCD_DATA},
             "bump_revision": {"type": "int", "default": 1_000_000_000},
             "above_revision": {"type": "int", "default": 0},
             "mark_compacted": {"type": "bool", "default": True},

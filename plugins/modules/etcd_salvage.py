@@ -64,6 +64,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._core import paths
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._etcd import argspec, salvage, snapshot_store
@@ -83,7 +84,7 @@ def main() -> None:
     """Entry point."""
     options = {
         **argspec.PROGRAMS,
-        "data_dir": {"type": "path", "default": "/var/lib/etcd"},
+        "data_dir": {"type": "path", "default": paths.ETCD_DATA},
         "name": {"type": "str", "required": True},
         "directory": {"type": "path", "default": "/var/lib/kubeops/etcd-snapshots"},
         "cluster_name": {"type": "str", "default": "kubernetes"},

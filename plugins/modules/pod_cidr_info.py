@@ -59,7 +59,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._cni.bridge import find, from_api
-from ..module_utils._core import clock
+from ..module_utils._core import clock, paths
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.runner import Runner
 
@@ -67,7 +67,7 @@ POLL_SECONDS = 0.5
 OPTIONS: dict[str, Any] = {
     "wait_for": {"type": "list", "elements": "str", "default": []},
     "timeout": {"type": "int", "default": 60},
-    "kubeconfig": {"type": "path", "default": "/etc/kubernetes/admin.conf"},
+    "kubeconfig": {"type": "path", "default": paths.ADMIN_CONF},
 }
 
 

@@ -203,7 +203,7 @@ def _sign(client: api.ApiClient, csr: str, person: model.Person, span: Any) -> s
     """The API refuses system:masters whoever asks, so that the CA's own key has to sign it."""
     if not person.masters:
         return cluster.sign(client, csr, span)
-    authority = certificate_files.read_authority(paths.CA_CERT, f"{paths.PKI}/ca.key")
+    authority = certificate_files.read_authority(paths.CA_CERT, paths.CA_KEY)
     leaf = issue.Leaf(person.user, person.groups)
     return issue.sign(csr.encode(), leaf, authority.cert, authority.key, clock.now(), span).decode("ascii")
 

@@ -22,7 +22,7 @@ UNIT = "kubeops-api-probe.service"
 PROGRAM = f"{paths.RUN}/api_probe.py"
 IDENTITY = f"{paths.RUN}/api-probe.pem"
 # Survives a reboot of the node.
-ACCOUNT = "/var/lib/kubeops/api-probe.json"
+ACCOUNT = f"{paths.STATE}/api-probe.json"
 LEASE = object_path("leases", program.NAME, "kube-system", "coordination.k8s.io/v1")
 # Clients that count write to it all the time.
 HOLD_ATTEMPTS = 20

@@ -12,7 +12,9 @@ import json
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
 
-PATH = "/var/lib/kubeops/installed.json"
+from .._core import paths
+
+PATH = f"{paths.STATE}/installed.json"
 
 
 @dataclass(frozen=True)

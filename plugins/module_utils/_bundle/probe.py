@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from .._core import paths
 from .._core.errors import KubeopsError
 from .._core.files import read_text, sha256
 from .._core.runner import Runner
@@ -19,8 +20,6 @@ from .index import Fingerprint, Index, Known
 from .manifest import BundleFile
 from .plan import VERSIONED, Layout, Observed, is_archive, parse_images, parse_kubernetes_version
 
-# Written by kubeadm at the end of the kubelet's bootstrap: this node is in a cluster.
-KUBELET_KUBECONFIG = "/etc/kubernetes/kubelet.conf"
 MACHINES = {"x86_64": "amd64", "aarch64": "arm64", "armv7l": "arm", "ppc64le": "ppc64le", "s390x": "s390x"}
 
 
@@ -51,7 +50,7 @@ class Probe:
             archives={file.name: found for file in files if is_archive(file) for found in self._archive(file)},
             images=self.images() if any(file.kind == "image" for file in files) else {},
             versions=self._other_versions(plain, known),
-            in_cluster=Path(KUBELET_KUBECONFIG).exists(),
+            in_cluster=Path(paths.KUBELET_CONF).exists(),  # written at the end of the kubelet's bootstrap
         )
 
     def hash(self, path: str) -> str | None:

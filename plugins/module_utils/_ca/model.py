@@ -61,8 +61,8 @@ class Place:
 
 
 PLACES = (
-    Place(CLUSTER, f"{paths.PKI}/ca.crt", f"{paths.PKI}/ca.key", "kubernetes"),
-    Place(ETCD, f"{paths.PKI}/etcd/ca.crt", f"{paths.PKI}/etcd/ca.key", "etcd-ca"),
+    Place(CLUSTER, paths.CA_CERT, paths.CA_KEY, "kubernetes"),
+    Place(ETCD, paths.ETCD_CA, f"{paths.PKI}/etcd/ca.key", "etcd-ca"),
     Place(FRONT_PROXY, f"{paths.PKI}/front-proxy-ca.crt", f"{paths.PKI}/front-proxy-ca.key", "front-proxy-ca"),
 )
 

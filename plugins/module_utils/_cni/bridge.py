@@ -14,13 +14,14 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from .._core import paths
 from .._core.errors import KubeopsError
 
 CNI_VERSION = "1.0.0"
 NETWORK = "kubeops-bridge"
 INTERFACE = "kubeops0"
 CONFLIST = f"/etc/cni/net.d/10-{NETWORK}.conflist"
-ROUTES = "/etc/kubernetes/kubeops/pod-routes"
+ROUTES = f"{paths.KUBEOPS}/pod-routes"
 SERVICE = "kubeops-pod-routes"
 UNIT = f"/etc/systemd/system/{SERVICE}.service"
 # Marks our routes in the kernel, so that nobody else's is ever removed. Not in rt_protos.

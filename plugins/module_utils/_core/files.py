@@ -18,9 +18,10 @@ from pathlib import Path
 
 from .clock import now
 from .errors import KubeopsError
+from .paths import BACKUPS
 
 # Outside the directories that daemons read whole (static pods, conf.d, sysctl.d).
-BACKUP_ROOT = "/var/lib/kubeops/backups"
+BACKUP_ROOT = BACKUPS
 CHUNK = 1024 * 1024
 SELINUX_XATTR = "security.selinux"
 

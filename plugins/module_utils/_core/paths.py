@@ -9,6 +9,7 @@ KUBERNETES = "/etc/kubernetes"
 MANIFESTS = f"{KUBERNETES}/manifests"
 PKI = f"{KUBERNETES}/pki"
 CA_CERT = f"{PKI}/ca.crt"
+CA_KEY = f"{PKI}/ca.key"
 API_SERVER_CERT = f"{PKI}/apiserver.crt"
 ADMIN_CONF = f"{KUBERNETES}/admin.conf"
 KUBELET_CONF = f"{KUBERNETES}/kubelet.conf"
@@ -23,7 +24,15 @@ ETCD_ROLE_PKI = "/etc/etcd/pki"
 KUBELET = "/var/lib/kubelet"
 KUBELET_CONFIG = f"{KUBELET}/config.yaml"
 KUBELET_FLAGS = f"{KUBELET}/kubeadm-flags.env"
-KUBELET_CLIENT = f"{KUBELET}/pki/kubelet-client-current.pem"
+KUBELET_PKI = f"{KUBELET}/pki"
+KUBELET_CLIENT = f"{KUBELET_PKI}/kubelet-client-current.pem"
+
+# Where each container runtime serves the CRI.
+CRI_SOCKETS = {
+    "containerd": "/run/containerd/containerd.sock",
+    "crio": "/run/crio/crio.sock",
+    "docker": "/run/cri-dockerd.sock",
+}
 
 # Ours. kubeadm reset leaves this directory alone.
 KUBEOPS = f"{KUBERNETES}/kubeops"
@@ -31,6 +40,11 @@ UNFINISHED = f"{KUBEOPS}/unfinished.json"
 HARDENING = f"{KUBEOPS}/hardening"
 RUN = "/run/kubeops"
 LOCK = f"{RUN}/kubeadm.lock"
+ETCD_BIRTH = f"{RUN}/etcd-birth.env"
+STATE = "/var/lib/kubeops"
+BACKUPS = f"{STATE}/backups"
+# A directory for each version of kubeadm that an upgrade has fetched or replaced.
+RELEASES = f"{STATE}/releases"
 # What the API server reads of ours; mounted into its pod.
 API_SERVER_FILES = f"{KUBEOPS}/api-server"
 ENCRYPTION = f"{API_SERVER_FILES}/encryption.json"

@@ -12,17 +12,14 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from . import locks
-
-# For root: /tmp may forbid to run programs, and is often memory.
-ROOT = "/var/lib/kubeops"
+from . import locks, paths
 
 
 def room() -> str:
-    """Return where private directories may be made."""
+    """Return where private directories may be made. /tmp may forbid to run programs, and is often memory."""
     if os.geteuid() == 0:
-        Path(ROOT).mkdir(mode=0o755, parents=True, exist_ok=True)
-        return ROOT
+        Path(paths.STATE).mkdir(mode=0o755, parents=True, exist_ok=True)
+        return paths.STATE
     return tempfile.gettempdir()
 
 

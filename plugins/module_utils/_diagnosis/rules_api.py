@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from .._core import paths
 from .._etcd.alarms import FULL
 from .._etcd.quorum import quorum
 from .._rehearsal import refused
@@ -77,7 +78,7 @@ def _why_lost(node: Node) -> str:
         return node.quote("ssh", node.silent)
     error = node.part("etcd").get("error")  # of an external one, too
     if not error:
-        return node.quote("/etc/kubernetes/manifests", "etcd.yaml is missing")
+        return node.quote(paths.MANIFESTS, "etcd.yaml is missing")
     return node.last(ETCD) if node.down(ETCD) else node.quote(ETCD, error)
 
 

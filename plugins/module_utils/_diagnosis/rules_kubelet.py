@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from .._core import paths
 from .model import CLUSTER, CONTROLLER_MANAGER, LIKELY, POSSIBLE, Cause, Evidence
 from .rules_join import outside
 
@@ -87,7 +88,7 @@ def controller_manager(seen: Evidence) -> Iterator[Cause]:
         return
     lines = [node.last(CONTROLLER_MANAGER) for node in places if node.down(CONTROLLER_MANAGER)]
     missing = [
-        node.quote("/etc/kubernetes/manifests", "kube-controller-manager.yaml is missing")
+        node.quote(paths.MANIFESTS, "kube-controller-manager.yaml is missing")
         for node in places
         if CONTROLLER_MANAGER not in (node.kubernetes.get("components") or ())
     ]

@@ -16,13 +16,11 @@ from .._kubeadm.api import ApiClient, admin
 from .._kubeadm.probe import own_node_name
 from . import plan
 
-CA_KEY = f"{paths.PKI}/ca.key"
-
 
 def observe(wanted: plan.Wanted) -> Plan:
     """Ask the API server for its certificate, and plan."""
     with admin() as api:
-        return plan.certificate(wanted, reconfigure.served_names(api.url), can_sign=Path(CA_KEY).exists())
+        return plan.certificate(wanted, reconfigure.served_names(api.url), can_sign=Path(paths.CA_KEY).exists())
 
 
 def act(runner: Runner, planned: Plan, wanted: plan.Wanted) -> None:

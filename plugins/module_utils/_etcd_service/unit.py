@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from .._core.paths import ETCD_BIRTH
+
 SETTINGS = "/etc/etcd/etcd.env"
 # The unit makes it once etcd is ready. It outlives the data disk.
 STARTED = "/etc/etcd/started"
@@ -25,14 +27,14 @@ Wants=network-online.target
 After=network-online.target
 # After its disk was lost, a member would come back without its votes, or begin a cluster of its own.
 AssertPathExists=|{data_dir}/member
-AssertPathExists=|/run/kubeops/etcd-birth.env
+AssertPathExists=|{birth}
 
 [Service]
 Type=notify
 EnvironmentFile={settings}
-EnvironmentFile=-/run/kubeops/etcd-birth.env
+EnvironmentFile=-{birth}
 ExecStart={program}
-ExecStartPost=/bin/rm --force /run/kubeops/etcd-birth.env
+ExecStartPost=/bin/rm --force {birth}
 # Outlives the data disk: where it is and no member has data, data was lost. /etc is read-only but for a plus sign.
 ExecStartPost=-+/bin/touch {started}
 Restart=on-failure
@@ -53,4 +55,4 @@ WantedBy=multi-user.target
 
 def service(program: str, data_dir: str) -> str:
     """The unit's own file."""
-    return UNIT.format(program=program, data_dir=data_dir, settings=SETTINGS, started=STARTED)
+    return UNIT.format(program=program, data_dir=data_dir, settings=SETTINGS, started=STARTED, birth=ETCD_BIRTH)

@@ -52,8 +52,6 @@ CERTIFICATES = {
 }
 TIMEOUT_SECONDS = 60.0
 KUBEADM = "kubeadm"
-# Where upgrade_cluster keeps programs by version.
-RELEASES = "/var/lib/kubeops/releases"
 ETCD = "etcd"
 
 
@@ -185,7 +183,7 @@ def etcd_left_behind(
 ) -> bool:
     """Whether its manifest is as a kubeadm wrote it that an earlier upgrade, which left etcd out, has kept."""
     live = {ETCD: files.read_text(f"{paths.MANIFESTS}/{ETCD}.yaml") or ""}
-    for version in sorted(path.name for path in Path(RELEASES).glob("v*") if path.name not in known):
+    for version in sorted(path.name for path in Path(paths.RELEASES).glob("v*") if path.name not in known):
         program = _kept(runner, version)
         with contextlib.suppress(KubeopsError):  # one too old for the cluster's configuration wrote nothing
             wanted = generate_by(program, version) if program else {}
@@ -239,7 +237,7 @@ def kubeadms(versions: Sequence[str], installed: str, kept: Callable[[str], str]
 
 
 def _kept(runner: Runner, version: str) -> str:
-    program = f"{RELEASES}/{version}/kubeadm"
+    program = f"{paths.RELEASES}/{version}/kubeadm"
     return program if Path(program).exists() and _version_of(runner, program) == version else ""
 
 

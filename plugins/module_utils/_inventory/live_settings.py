@@ -21,7 +21,7 @@ from .schema import BY_NAME
 
 Given = Mapping[str, Any]
 
-OUR_ENCRYPTION = f"{paths.API_SERVER_FILES}/encryption.json"
+OUR_ENCRYPTION = paths.ENCRYPTION
 FEATURE_GATES = "kubeops_feature_gates"
 AUDIT = "kubeops_audit_policy"
 # The role control_plane looks itself at what the API servers have.

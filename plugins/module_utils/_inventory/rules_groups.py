@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator, Mapping
 
 from .._core.finding import ERROR, WARNING, Finding, shown, some
+from .._core.paths import ETCD_DATA
 from .forms import bare_host, is_dns_name
 from .groups import ETCD_BESIDE, meant_group, says_kubernetes, without_role
 from .model import Inventory, Surroundings, as_address
@@ -17,7 +18,6 @@ from .schema import CONTROL_PLANE, GROUPS, WORKERS
 
 # The kubelet puts the name into the label kubernetes.io/hostname, whose values are no longer.
 NAME_LENGTH = 63
-KUBEADM_ETCD = "/var/lib/etcd"
 
 # Names that stand for one of our groups beyond doubt.
 OTHER_NAMES = (
@@ -139,9 +139,7 @@ def idle_groups(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
 def etcd_beside_kubeadm(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """An etcd of the group etcd may be on a control plane, but not in the directory of kubeadm's."""
     hosts = [host for host in inventory.control_planes if host in inventory.group("etcd")]
-    taken = [
-        host for host in hosts if inventory.variables.get(host, {}).get("etcd_data_dir", KUBEADM_ETCD) == KUBEADM_ETCD
-    ]
+    taken = [host for host in hosts if inventory.variables.get(host, {}).get("etcd_data_dir", ETCD_DATA) == ETCD_DATA]
     if taken:
         yield Finding(
             "groups.etcd_beside_kubeadm",

@@ -234,7 +234,7 @@ def _certificate(live: Live, wanted_names: Sequence[str]) -> list[Change]:
     if not missing:
         return []
     reason = f"the API server's certificate lacks {', '.join(missing)}"
-    step = Step(CERTIFICATE, f"{paths.PKI}/apiserver.crt", reason, {"names": missing})
+    step = Step(CERTIFICATE, paths.API_SERVER_CERT, reason, {"names": missing})
     return [(step, _lines(live.served_names), _lines({*live.served_names, *missing}))]
 
 

@@ -18,7 +18,6 @@ INIT = "init"
 JOIN = "join"
 RESET = "reset"
 
-FAIL = "fail"
 RESUME = "resume"
 
 # What the cluster has to forget of a node before it joins again: no more than that it is Ready, or all of it.

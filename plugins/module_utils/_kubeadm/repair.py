@@ -23,7 +23,6 @@ KUBECONFIG = "kubeconfig"
 REGISTER = "register"
 MARK = "mark"
 
-CA_KEY = f"{paths.PKI}/ca.key"
 PHASE_SECONDS = 120.0
 REGISTER_SECONDS = 60.0
 FORBIDDEN = 403
@@ -53,7 +52,7 @@ def _cannot_sign(lost: Sequence[str]) -> Refused:
     phases = " and ".join(f"kubeadm init phase kubeconfig {name}" for name in lost)
     return Refused(
         "kubeconfig_missing",
-        f"{names} is missing on a control plane that works, and {CA_KEY} is not here to make it with",
+        f"{names} is missing on a control plane that works, and {paths.CA_KEY} is not here to make it with",
         "",
         f"put it back, or run {phases} with that key in place for the time of it; do not reset the node",
     )
@@ -116,4 +115,4 @@ def _phase(runner: Runner, *words: str) -> None:
 
 def observe(runner: Runner, node_name: str) -> Plan:
     """Look at this node, and plan."""
-    return plan(probe.probe_kubernetes(runner), node_name, can_sign=Path(CA_KEY).exists())
+    return plan(probe.probe_kubernetes(runner), node_name, can_sign=Path(paths.CA_KEY).exists())

@@ -136,12 +136,6 @@ def goes_on(markers: Mapping[str, Any]) -> bool:
     return began == "init" or (began == "join" and not markers.get("kubelet_conf"))
 
 
-def from_mapping(markers: Mapping[str, Any]) -> Markers:
-    """Rebuild markers from plain data, such as a recorded fact."""
-    known = {name: markers[name] for name in Markers.__dataclass_fields__ if name in markers}
-    return Markers(**{**known, "manifests": tuple(known.get("manifests", ()))})
-
-
 def _role(markers: Markers) -> str:
     # Others let workers run members of an etcd that is not kubeadm's.
     worker = markers.node_registered and markers.control_plane_label is False

@@ -18,7 +18,7 @@ from .._x509 import certificate_files, issuance
 from .._x509 import observe as layouts
 from . import identity
 
-PKI = f"{paths.KUBELET}/pki"
+PKI = paths.KUBELET_PKI
 KEY_TYPE = "ecdsa-p256"
 START_TIMEOUT = 60.0
 POLL_SECONDS = 0.5

@@ -8,14 +8,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from .._core import clock, files
+from .._core import clock, files, paths
 from .._core.errors import KubeopsError
 from .._core.plan import Plan
 from .._core.runner import Runner
 from . import first_states, probe
 from .model import CHECK_SCRIPT, FIRST_STATES, HAPROXY_CONFIG, KEEPALIVED_CONFIG, File, Service
 
-RUN = "/run/kubeops"
 SETTLE_SECONDS = 60.0
 RELOAD_SECONDS = 10.0
 # The path of the candidate follows.
@@ -81,8 +80,8 @@ def _write(wanted: Iterable[File]) -> None:
 
 
 def _validate(runner: Runner, file: File, command: tuple[str, ...]) -> None:
-    Path(RUN).mkdir(mode=0o700, exist_ok=True)
-    candidate = f"{RUN}/{Path(file.path).name}.candidate"
+    Path(paths.RUN).mkdir(mode=0o700, exist_ok=True)
+    candidate = f"{paths.RUN}/{Path(file.path).name}.candidate"
     files.write_atomic(candidate, file.content, 0o600)
     try:
         result = runner.run([*command, candidate], check=False, timeout=30)

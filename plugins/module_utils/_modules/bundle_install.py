@@ -13,6 +13,7 @@ from .._bundle.manifest import BundleFile, bundle_file
 from .._bundle.plan import Layout, needed_paths, plan_install
 from .._bundle.probe import Probe, node_arch
 from .._bundle.select import for_arch
+from .._core import paths
 from .._core.edge import Call
 from .._core.errors import KubeopsError
 from .._core.plan import Plan
@@ -30,7 +31,7 @@ OPTIONS: dict[str, Any] = {
     "tools": {"type": "list", "elements": "str", "default": ["crictl"]},
     "runtimes": {"type": "dict", "default": {}},
     "runtime": {"type": "str", "choices": ["containerd", "crio", "docker"], "default": "containerd"},
-    "socket": {"type": "path", "default": "/run/containerd/containerd.sock"},
+    "socket": {"type": "path", "default": paths.CRI_SOCKETS["containerd"]},
     "bin_dir": {"type": "path", "default": "/usr/bin"},
     "cni_bin_dir": {"type": "path", "default": "/opt/cni/bin"},
     "allow_version_change": {"type": "bool", "default": False},

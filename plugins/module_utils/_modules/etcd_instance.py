@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+from .._core import paths
 from .._core.edge import Call
 from .._core.errors import KubeopsError
 from .._core.plan import Plan
@@ -42,12 +43,12 @@ OPTIONS: dict[str, Any] = {
     "settings": {"type": "dict", "default": {}},
     "binary": {"type": "path", "default": "/usr/local/bin/etcd"},
     "version": {"type": "str", "default": ""},
-    "data_dir": {"type": "path", "default": "/var/lib/etcd"},
+    "data_dir": {"type": "path", "default": paths.ETCD_DATA},
     "client_port": {"type": "int", "default": CLIENT_PORT},
     "peer_port": {"type": "int", "default": PEER_PORT},
     **{name: CONNECTION[name] for name in ("ca_file", "cert_file", "key_file")},
     "unit": {"type": "str", "default": "etcd.service"},
-    "birth_file": {"type": "path", "default": "/run/kubeops/etcd-birth.env"},
+    "birth_file": {"type": "path", "default": paths.ETCD_BIRTH},
     "timeout": {"type": "int", "default": 180},
 }
 

@@ -9,14 +9,14 @@ import shutil
 from pathlib import Path
 from typing import Any
 
-from .._core import clock, files
+from .._core import clock, files, paths
 from .._core.edge import Call
 from .._old_copies import plan, probe
 
 OPTIONS: dict[str, Any] = {
     "days": {"type": "int", "default": 90},
     "keep_newest": {"type": "bool", "default": True},
-    "data_dirs": {"type": "list", "elements": "path", "default": ["/var/lib/etcd"]},
+    "data_dirs": {"type": "list", "elements": "path", "default": [paths.ETCD_DATA]},
 }
 
 

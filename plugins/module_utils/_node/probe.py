@@ -20,11 +20,12 @@ from importlib import metadata
 from pathlib import Path
 from typing import Any, Callable
 
-from .._core import files, side_by_side
+from .._core import files, paths, side_by_side
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._kubeadm.probe import probe_kubernetes
 from .._runtime import ownership
+from .._runtime.model import RUNTIMES
 from .._systemd.probe import read_units
 from . import parse
 
@@ -47,7 +48,7 @@ SYSCTLS = (
     "fs.inotify.max_user_instances",
     "fs.inotify.max_user_watches",
 )
-DISKS = ("/", "/var/lib/kubelet", "/var/lib/containerd", "/var/lib/etcd", "/var/log")
+DISKS = ("/", paths.KUBELET, "/var/lib/containerd", paths.ETCD_DATA, "/var/log")
 TIME_SERVICES = ("chrony", "chronyd", "systemd-timesyncd", "ntpd", "ntpsec")
 SERVICES = ("kubelet", "containerd", "crio", "docker", "haproxy", "keepalived", *TIME_SERVICES)
 VERSION_OPTIONS: Mapping[str, tuple[str, ...]] = {
@@ -64,12 +65,6 @@ VERSION_OPTIONS: Mapping[str, tuple[str, ...]] = {
     "keepalived": ("--version",),
     "etcd": ("--version",),
 }
-# The order decides which one counts where the kubelet has not been told yet.
-RUNTIMES = (
-    ("containerd", "/run/containerd/containerd.sock", "containerd"),
-    ("crio", "/run/crio/crio.sock", "crio"),
-    ("docker", "/run/cri-dockerd.sock", "dockerd"),
-)
 
 Section = Callable[[Runner], Any]
 
@@ -210,8 +205,8 @@ def _socket_inodes(directory: Path) -> Iterator[int]:
         return  # the process ended, or a descriptor was closed meanwhile
 
 
-def _disk(paths: Sequence[str]) -> dict[str, dict[str, int]]:
-    return {path: disk_space(path) for path in paths}
+def _disk(places: Sequence[str]) -> dict[str, dict[str, int]]:
+    return {path: disk_space(path) for path in places}
 
 
 def disk_space(path: str) -> dict[str, int]:
@@ -245,9 +240,10 @@ def _services(runner: Runner) -> dict[str, dict[str, bool | None]]:
 
 def _runtime(runner: Runner) -> dict[str, Any]:
     """The runtime the kubelet is told to use, else the first one found; name None where there is none."""
-    told = parse.runtime_endpoint(_text("/var/lib/kubelet/config.yaml"), _text("/var/lib/kubelet/kubeadm-flags.env"))
-    for name, path, binary in RUNTIMES:
-        if told in (None, path, f"/var{path}") and (Path(path).exists() or runner.which(binary)):
+    told = parse.runtime_endpoint(_text(paths.KUBELET_CONFIG), _text(paths.KUBELET_FLAGS))
+    for name, runtime in RUNTIMES.items():
+        path = runtime.socket
+        if told in (None, path, f"/var{path}") and (Path(path).exists() or runner.which(runtime.binary)):
             socket_path, managed = told or path, ownership.managed(name)
             live = _answers(socket_path)
             return {"name": name, "version": None, "socket": socket_path, "live": live, "managed": managed}
@@ -300,5 +296,5 @@ def _relate(facts: dict[str, Any]) -> None:
         active = [name for name in TIME_SERVICES if services.get(name, {}).get("active")]
         facts["time"]["service"] = active[0] if active else None
     if facts.get("runtime"):
-        binary = next((binary for name, __, binary in RUNTIMES if name == facts["runtime"]["name"]), "")
-        facts["runtime"]["version"] = binaries.get(binary, {}).get("version")
+        runtime = RUNTIMES.get(facts["runtime"]["name"])
+        facts["runtime"]["version"] = binaries.get(runtime.binary, {}).get("version") if runtime else None

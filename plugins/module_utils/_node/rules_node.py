@@ -10,6 +10,7 @@ from dataclasses import replace
 from ipaddress import ip_interface
 from typing import Any
 
+from .._core import paths
 from .._core.finding import ERROR, WARNING, Finding, shown
 from .._etcd import access
 from .._hardening import profiles
@@ -28,7 +29,7 @@ from .._version.version import KubeVersion, Minor, numbers
 from .model import Facts, Observed, Thresholds, section
 
 # The kubelet's defaults: https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/
-EVICTION_PERCENT = {"/var/lib/kubelet": 10, "/var/lib/containerd": 15}
+EVICTION_PERCENT = {paths.KUBELET: 10, "/var/lib/containerd": 15}
 # Process names as the kernel has them, cut to 15 characters.
 KUBERNETES_PROCESSES = (
     "kube-apiserver",
@@ -264,7 +265,7 @@ def disk(observed: Observed, limits: Thresholds) -> Iterator[Finding]:
     for host, facts in observed.machines():
         for path, least in limits.disk_free_mib.items():
             free = section(section(facts, "disk"), path).get("free_mib")
-            needed = observed.keeps_etcd(host) if path == "/var/lib/etcd" else host in nodes
+            needed = observed.keeps_etcd(host) if path == paths.ETCD_DATA else host in nodes
             if free is not None and free < least and needed:
                 yield Finding(
                     "node.disk",

@@ -95,7 +95,7 @@ def create(runner: Runner, room: Path, kubeadm: str, images: Mapping[str, str], 
 
 def _documents(version: str, pki: str) -> list[config.Document]:
     """Of a cluster that nobody joins."""
-    node = {"name": "copy", "criSocket": "unix:///run/containerd/containerd.sock"}
+    node = {"name": "copy", "criSocket": f"unix://{paths.CRI_SOCKETS['containerd']}"}
     return [
         {
             "apiVersion": config.API_VERSION,

@@ -11,11 +11,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from .._core import clock, locks, workdir
+from .._core import clock, locks, paths
 from .._core.errors import Refusal
 from .._core.runner import Runner
 
-DIRECTORY = f"{workdir.ROOT}/control-plane-copy"
+DIRECTORY = f"{paths.STATE}/control-plane-copy"
 UNIT = "kubeops-control-plane-copy-end"
 # Between two tasks of a run, such as those that carry the copy to another host.
 LEASE = "15min"

@@ -10,6 +10,7 @@ import json
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
+from .._core import paths
 from .._files.model import MARKER
 from .._systemd.quoting import argument
 from . import mirrors
@@ -168,7 +169,7 @@ def _docker(settings: Settings) -> list[dict[str, Any]]:
     ]
     if settings.auth:
         # cri-dockerd gets credentials from the kubelet, which reads them here.
-        files.append(_file("/var/lib/kubelet/config.json", _docker_auth(settings), secret=True, restart=False))
+        files.append(_file(f"{paths.KUBELET}/config.json", _docker_auth(settings), secret=True, restart=False))
     return files
 
 

@@ -10,6 +10,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from .._core import paths
+
 # PauseVersion in cmd/kubeadm/app/constants/constants.go of each release branch, as of 2026-08.
 # What `kubeadm config images list` prints; later minors take the newest known one.
 PAUSE = {"1.31": "3.10", "1.32": "3.10", "1.33": "3.10", "1.34": "3.10.1", "1.35": "3.10.1", "1.36": "3.10.2"}
@@ -24,10 +26,11 @@ class Runtime:
     socket: str
 
 
+# The order decides which one counts on a node whose kubelet has not been told yet.
 RUNTIMES = {
-    "containerd": Runtime("containerd", ("containerd",), "/run/containerd/containerd.sock"),
-    "crio": Runtime("crio", ("crio",), "/run/crio/crio.sock"),
-    "docker": Runtime("dockerd", ("docker", "cri-docker"), "/run/cri-dockerd.sock"),
+    "containerd": Runtime("containerd", ("containerd",), paths.CRI_SOCKETS["containerd"]),
+    "crio": Runtime("crio", ("crio",), paths.CRI_SOCKETS["crio"]),
+    "docker": Runtime("dockerd", ("docker", "cri-docker"), paths.CRI_SOCKETS["docker"]),
 }
 
 

@@ -22,8 +22,6 @@ POLL_SECONDS = 0.3
 # Longer than the 30 s that a static pod has to end.
 KUBELET_SECONDS = 45.0
 RUNTIME_SECONDS = 60.0
-# A front of the others first, and what they need last.
-STOP_ORDER = ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd")
 
 
 def manifest(name: str) -> Path:

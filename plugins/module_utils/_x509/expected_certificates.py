@@ -16,7 +16,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from urllib.parse import urlsplit
 
-from .._core.paths import ETCD_ROLE_PKI
+from .._core.paths import ETCD_ROLE_PKI, KUBELET_PKI, KUBERNETES
 from .._static_pods.static_pod import StaticPod
 
 # Entry.form
@@ -151,7 +151,7 @@ class Kubelet:
     node_addresses: tuple[str, ...] = ()
     address: str = ""
     port: int = 10250
-    cert_dir: str = "/var/lib/kubelet/pki"
+    cert_dir: str = KUBELET_PKI
     cert_file: str = ""
     key_file: str = ""
     serving_requested: bool = False
@@ -187,7 +187,7 @@ class Layout:
         endpoint_hosts, endpoint_ports: hosts and ports by which this node's own kubeconfigs reach the API.
     """
 
-    kubernetes: str = "/etc/kubernetes"
+    kubernetes: str = KUBERNETES
     api_server: StaticPod | None = None
     controller_manager: StaticPod | None = None
     scheduler: StaticPod | None = None

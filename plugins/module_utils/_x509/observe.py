@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from .._core import processes, simple_yaml
+from .._core import paths, processes, simple_yaml
 from .._static_pods import static_pod
 from .._static_pods.static_pod import StaticPod
 from . import etcd_unit, expected_certificates, kubeconfig, load, pem
@@ -23,11 +23,8 @@ from .expected_certificates import KEY, KEY_PAIR, KUBECONFIG, MANIFEST, Endpoint
 from .model import Certificate, ClusterAccess, File, Key, Kubeconfig, Unreadable, User
 from .read import read
 
-KUBERNETES = "/etc/kubernetes"
-KUBELET_CONFIG = "/var/lib/kubelet/config.yaml"
-KUBELET_CLIENT = "/var/lib/kubelet/pki/kubelet-client-current.pem"
 # Where a kubelet that does not run would get its flags from: kubeadm's file, then the packages' own.
-KUBELET_FLAGS = ("/var/lib/kubelet/kubeadm-flags.env", "/etc/default/kubelet", "/etc/sysconfig/kubelet")
+KUBELET_FLAGS = (paths.KUBELET_FLAGS, "/etc/default/kubelet", "/etc/sysconfig/kubelet")
 COMPONENTS = (
     expected_certificates.API_SERVER,
     expected_certificates.CONTROLLER_MANAGER,
@@ -77,7 +74,9 @@ class Found:
         return self.certificates[0] if self.certificates else None
 
 
-def layout(kubernetes: str = KUBERNETES, groups: Collection[str] = (), node_addresses: Collection[str] = ()) -> Layout:
+def layout(
+    kubernetes: str = paths.KUBERNETES, groups: Collection[str] = (), node_addresses: Collection[str] = ()
+) -> Layout:
     """What the node runs, by the static pods, the kubelet's files and the unit of an etcd of its own.
 
     Where a control plane lacks a manifest, its certificates are looked for where kubeadm puts them.
@@ -295,7 +294,7 @@ def _pod(path: str) -> StaticPod | None:
 
 def _has_kubelet(kubernetes: str, groups: Collection[str]) -> bool:
     """Whether one belongs here: by the inventory, or by any of its files."""
-    known = (f"{kubernetes}/kubelet.conf", KUBELET_CONFIG, KUBELET_CLIENT)
+    known = (f"{kubernetes}/kubelet.conf", paths.KUBELET_CONFIG, paths.KUBELET_CLIENT)
     return bool({CONTROL_PLANE, WORKERS}.intersection(groups)) or any(os.path.lexists(path) for path in known)
 
 
@@ -313,7 +312,7 @@ def _kubelet_configs(flags: str) -> list[str]:
     """Its configuration and the drop-ins beside it, in the order in which it reads them."""
     directory = kubelet_flag(flags, "config-dir")
     drop_ins = sorted(map(str, Path(directory).rglob("*.conf"))) if directory else []
-    return [kubelet_flag(flags, "config") or KUBELET_CONFIG, *drop_ins]
+    return [kubelet_flag(flags, "config") or paths.KUBELET_CONFIG, *drop_ins]
 
 
 def _why_unread(file: File) -> tuple[str, str] | None:
@@ -405,7 +404,7 @@ def _uncommented(text: str) -> str:
 def node_name() -> str:
     """Return the Node's name by the kubelet's client certificate; empty where that says none."""
     try:
-        certificate = load.certificates(read(KUBELET_CLIENT).data)[0]
+        certificate = load.certificates(read(paths.KUBELET_CLIENT).data)[0]
     except Unreadable:
         return ""
     name = certificate.common_name

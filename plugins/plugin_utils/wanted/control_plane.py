@@ -20,36 +20,30 @@ from ansible_collections.kubeops.cluster.plugins.filter.etcd_members import etcd
 from ansible_collections.kubeops.cluster.plugins.filter.patch_files import patch_files
 from ansible_collections.kubeops.cluster.plugins.filter.pod_security_admission import pod_security_admission
 
+from ...module_utils._core import paths
 from ...module_utils._core.errors import KubeopsError
-from ...module_utils._core.paths import ETCD_ROLE_PKI
 from ...module_utils._endpoint.plan import with_hosts
 from ...module_utils._hardening import profiles
 from ...module_utils._runtime.model import merge
 from ..host import ROLES, Host, unique
 from . import endpoint, hardening
 
-# The names of files hold a hash of their content: a new content is a new flag, and kubeadm's own comparison then
-# restarts what reads it.
-KUBEOPS = "/etc/kubernetes/kubeops"
-API_SERVER_FILES = f"{KUBEOPS}/api-server"
 # Files of the client of an external etcd, by option, with their modes.
 ETCD_CLIENT = {
-    "ca_file": (f"{KUBEOPS}/external-etcd/ca.crt", "0644"),
-    "cert_file": (f"{KUBEOPS}/external-etcd/client.crt", "0644"),
-    "key_file": (f"{KUBEOPS}/external-etcd/client.key", "0600"),
+    "ca_file": (f"{paths.KUBEOPS}/external-etcd/ca.crt", "0644"),
+    "cert_file": (f"{paths.KUBEOPS}/external-etcd/client.crt", "0644"),
+    "key_file": (f"{paths.KUBEOPS}/external-etcd/client.key", "0600"),
 }
+# The names of files hold a hash of their content: a new content is a new flag, and kubeadm's own comparison then
+# restarts what reads it.
 HASH_LENGTH = 8
 # Shipped policies, the oldest first: a live cluster keeps the one that it has.
 POLICIES = {"": [], "default": ["audit-policy.yaml", "audit-policy-2.yaml"], "newest": ["audit-policy-2.yaml"]}
 # kubeadm's own defaults, to the letter: it writes them back when it renews a kubelet's configuration.
-CRI_SOCKETS = {
-    "containerd": "unix:///var/run/containerd/containerd.sock",
-    "crio": "unix:///var/run/crio/crio.sock",
-    "docker": "unix:///var/run/cri-dockerd.sock",
-}
+CRI_SOCKETS = {name: f"unix:///var{path}" for name, path in paths.CRI_SOCKETS.items()}
 
 
-def patches(host: Host, role: str, place: str = KUBEOPS) -> list[dict[str, str]]:
+def patches(host: Host, role: str, place: str = paths.KUBEOPS) -> list[dict[str, str]]:
     """Files with kubeadm's patches, by the variables of a role. place: a directory of the node."""
     directory = str(host[f"{role}_patches"] or "")
     found = [str(path) for path in Path(host.find(directory)).glob("[!.]*") if path.is_file()] if directory else []
@@ -99,8 +93,8 @@ def etcd_client(host: Host) -> dict[str, Any] | None:
     return {
         "authority": {
             "host": host.hostvars[hosts[0]].get("etcd_ca_host") or hosts[0],
-            "cert": f"{ETCD_ROLE_PKI}/ca.crt",
-            "key": f"{ETCD_ROLE_PKI}/ca.key",
+            "cert": f"{paths.ETCD_ROLE_PKI}/ca.crt",
+            "key": f"{paths.ETCD_ROLE_PKI}/ca.key",
             "dest": files["ca_file"],
         },
         "certificates": [
@@ -116,7 +110,7 @@ def audit(host: Host) -> dict[str, Any]:
     shipped = ROLES / "control_plane" / "files"
     sources = [str(shipped / name) for name in POLICIES[policy]] if policy in POLICIES else [policy]
     texts = [host.read(source) for source in sources]
-    return audit_policies(texts, API_SERVER_FILES, host.group("control_plane"), host.hostvars)
+    return audit_policies(texts, paths.API_SERVER_FILES, host.group("control_plane"), host.hostvars)
 
 
 def admission(host: Host) -> tuple[str, str]:
@@ -124,7 +118,7 @@ def admission(host: Host) -> tuple[str, str]:
     settings, limited = host["control_plane_pod_security"], profiles.EVENT_LIMIT in hardening.profile(host).plugins
     if not settings and not limited:
         return "", ""
-    stem, content = f"{API_SERVER_FILES}/admission", pod_security_admission(settings or {})
+    stem, content = f"{paths.API_SERVER_FILES}/admission", pod_security_admission(settings or {})
     if limited:
         document = json.loads(content)
         limit = {"name": profiles.EVENT_LIMIT, "configuration": profiles.EVENT_LIMIT_CONFIGURATION}
@@ -192,7 +186,7 @@ def scheduler(host: Host) -> dict[str, Any]:
 def encryption_file(host: Host) -> str:
     """Keys of the encryption at rest; empty without it."""
     wanted = host.yes("control_plane_encryption_at_rest") or hardening.implied(host, "kubeops_encryption_at_rest")
-    return f"{API_SERVER_FILES}/encryption.json" if wanted else ""
+    return paths.ENCRYPTION if wanted else ""
 
 
 def cluster(host: Host) -> dict[str, Any]:

@@ -9,7 +9,7 @@ from datetime import datetime
 from pathlib import Path, PurePosixPath
 from typing import Any
 
-from ...module_utils._core import clock
+from ...module_utils._core import clock, paths
 from ...module_utils._core.errors import KubeopsError, Refusal
 from ...module_utils._core.finding import ERROR, Finding, table
 from ...module_utils._inventory.schema import GROUPS
@@ -18,7 +18,7 @@ from ..host import Host, named
 from . import drill
 
 ROLE = "drill_restore"
-ARCHIVE = "/var/lib/kubeops/control-plane-programs.tar.gz"
+ARCHIVE = f"{paths.STATE}/control-plane-programs.tar.gz"
 
 
 def chosen(host: Host) -> dict[str, Any]:

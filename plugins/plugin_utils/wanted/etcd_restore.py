@@ -13,13 +13,14 @@ from typing import Any
 from ansible_collections.kubeops.cluster.plugins.filter.cluster_nodes import cluster_nodes
 from ansible_collections.kubeops.cluster.plugins.filter.etcd_newer_snapshots import etcd_newer_snapshots
 
+from ...module_utils._core import paths
 from ...module_utils._core.errors import KubeopsError, Refusal
 from ...module_utils._etcd import access
 from ..host import Host, unique
 from .etcd import bundle, connection, external, hosts, left_out, listed, members, own, result
 
 # Snapshot and key are there while the restore runs.
-DIRECTORY = "/var/lib/kubeops/etcd-restore"
+DIRECTORY = f"{paths.STATE}/etcd-restore"
 KEY = f"{DIRECTORY}/decryption"
 UNFIT = ("expired", "broken")
 

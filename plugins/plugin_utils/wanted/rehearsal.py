@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ...module_utils._core import paths
 from ...module_utils._core.errors import KubeopsError, Refusal
 from ...module_utils._core.finding import ERROR, Finding, table
 from ...module_utils._runtime.model import RUNTIMES
@@ -16,9 +17,8 @@ from .control_plane import patches as patch_files_of
 from .control_plane import patches_directory
 
 ROLE = "rehearse_upgrade"
-RELEASES = "/var/lib/kubeops/releases"
 # Beside those that the control plane has, which stay as they are.
-PATCHES = "/var/lib/kubeops/rehearsal"
+PATCHES = f"{paths.STATE}/rehearsal"
 
 
 def chosen(host: Host) -> dict[str, Any]:
@@ -34,7 +34,7 @@ def chosen(host: Host) -> dict[str, Any]:
     return {
         "host": next(name for name in host.group("control_plane") if name in host["ansible_play_hosts"]),
         "version": version,
-        "kubeadm": f"{RELEASES}/v{version}/kubeadm",
+        "kubeadm": f"{paths.RELEASES}/v{version}/kubeadm",
         "patches": patches_directory(_patches(host)),
         "directory": PATCHES,
         "socket": RUNTIMES[host.get("kubeops_container_runtime") or "containerd"].socket,

@@ -131,6 +131,6 @@ def test_a_new_certificate_names_all_that_the_old_one_did(api: Api, monkeypatch:
 
     monkeypatch.setattr(certificate.reconfigure, "served_names", lambda _url: frozenset({"by-hand", "192.0.2.11"}))
     monkeypatch.setattr(certificate.reconfigure, "renew_certificate", renew)
-    monkeypatch.setattr(certificate, "CA_KEY", __file__)
+    monkeypatch.setattr(certificate.paths, "CA_KEY", __file__)
     certificate.act(RUNNER, certificate.observe(WANTED), replace(WANTED, names=("api.example.com",)))
     assert all(text in made[0] for text in ("by-hand", "192.0.2.11", NEW, "certificatesDir: /run/x", '"name": "cp1"'))

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._gates import node
 
@@ -83,7 +84,7 @@ def test_etcd_that_an_upgrade_left_behind(
         (tmp_path / version).mkdir()
         (tmp_path / version / "kubeadm").touch()
     (tmp_path / "etcd.yaml").write_text(manifests(live, NEW)["etcd"])
-    monkeypatch.setattr(node, "RELEASES", str(tmp_path))
+    monkeypatch.setattr(paths, "RELEASES", str(tmp_path))
     monkeypatch.setattr(node.paths, "MANIFESTS", str(tmp_path))
     monkeypatch.setattr(node, "_version_of", lambda _runner, program: Path(program).parent.name)
     runner: Any = None

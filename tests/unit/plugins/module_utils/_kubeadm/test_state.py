@@ -131,7 +131,3 @@ def test_partial_always_has_evidence() -> None:
 
 def test_running_is_said() -> None:
     assert "running" in classify(Markers(unfinished="join", unfinished_role="worker", running=True)).evidence[0]
-
-
-def test_markers_survive_a_fact() -> None:
-    assert state.from_mapping(CONTROL_PLANE.as_dict()) == CONTROL_PLANE

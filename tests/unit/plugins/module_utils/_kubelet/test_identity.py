@@ -134,7 +134,7 @@ def test_a_certificate_that_a_kubelet_is_told_of_is_not_looked_at(
     certificate = tmp_path / "kubelet.crt"
     certificate.write_bytes(serving(-1))
     (tmp_path / "config.yaml").write_text(config.format(certificate))
-    monkeypatch.setattr(repair.layouts, "KUBELET_CONFIG", str(tmp_path / "config.yaml"))
+    monkeypatch.setattr(repair.paths, "KUBELET_CONFIG", str(tmp_path / "config.yaml"))
     monkeypatch.setattr(repair.layouts, "_kubelet_flags", lambda: f"kubelet --cert-dir={tmp_path}")
     observed = repair.observe()
     assert (observed.serving_path, observed.serving is not None) == ((str(certificate), True) if read else ("", False))

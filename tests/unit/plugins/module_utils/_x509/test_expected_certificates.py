@@ -419,7 +419,7 @@ def test_the_domain_that_the_api_servers_certificate_has_is_the_kubelets(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, config: str, wanted: list[str]
 ) -> None:
     (tmp_path / "config.yaml").write_text(config)
-    monkeypatch.setattr(observe, "KUBELET_CONFIG", str(tmp_path / "config.yaml"))
+    monkeypatch.setattr(observe.paths, "KUBELET_CONFIG", str(tmp_path / "config.yaml"))
     names = expected_certificates.api_server_names(observe.layout(str(tmp_path), ("control_plane",)))
     assert [name for name in names if name.startswith("kubernetes.default.svc.")] == wanted
     assert "kubernetes.default.svc" in names
