@@ -24,6 +24,10 @@ ALPHABET = string.ascii_lowercase + string.digits
 CERTIFICATE_KEY_BYTES = 32
 # As long as kubeadm may take on one node.
 TURN_SECONDS = 1200.0
+# Hosts before this one were started before it. One that has not begun by then runs other tasks, such as a rescue.
+BEGIN_SECONDS = 60.0
+PAUSE_SECONDS = 0.5
+NOBODY = "no_healthy_control_plane"
 INTERNAL = ("needs_control_plane", "forget", "programs", "invocation")
 
 
@@ -38,6 +42,7 @@ class ActionModule(ActionBase):
         variables = task_vars or {}
         self._control_planes = ControlPlanes(self, variables, without=variables["inventory_hostname"])
         self._turns = Turns.of(self._task)
+        self._turns.begin(variables["inventory_hostname"])
         try:
             observed = self._join(variables, {})
             if observed.get("failed") or not observed.get("needs_control_plane"):
@@ -67,13 +72,17 @@ class ActionModule(ActionBase):
     def _grant(self, request: dict[str, Any]) -> tuple[str, dict[str, Any]]:
         """Ask for credentials until every control plane before this one has a vote in etcd, or has ended its join."""
         before = [] if self._task.check_mode else self._task.args.get("after") or []
+        clock.until(lambda: all(self._turns.begun(node["host"]) for node in before), BEGIN_SECONDS, PAUSE_SECONDS)
 
         def ask() -> tuple[str, dict[str, Any]]:
-            joining = [node for node in before if not self._turns.ended(node["host"])]
+            joining = [node for node in before if self._turns.is_at_it(node["host"])]
             arguments = {**request, "state": "present", "after": joining}
-            return self._control_planes.run(TOKEN_MODULE, arguments, patience=PATIENCE_SECONDS)
+            host, answer = self._control_planes.run(TOKEN_MODULE, arguments, patience=PATIENCE_SECONDS)
+            # While etcd grows from one member to two, it has no quorum until the new one answers.
+            silent = joining and answer.get("rule") == NOBODY
+            return host, {"waits_for": [node["name"] for node in joining]} if silent else answer
 
-        host, granted = clock.watch(ask, lambda answer: not answer[1].get("waits_for"), TURN_SECONDS, 0.0)
+        host, granted = clock.watch(ask, lambda answer: not answer[1].get("waits_for"), TURN_SECONDS, PAUSE_SECONDS)
         if not granted.get("waits_for"):
             return host, granted
         error = KubeopsError(
@@ -110,7 +119,7 @@ class ActionModule(ActionBase):
 
     def _not_granted(self, observed: dict[str, Any], granted: dict[str, Any]) -> dict[str, Any]:
         """On bare machines a check run finds no control plane: the plan alone is then the truth."""
-        if self._task.check_mode and observed.get("changed") and granted.get("rule") == "no_healthy_control_plane":
+        if self._task.check_mode and observed.get("changed") and granted.get("rule") == NOBODY:
             return observed
         return {**observed, **granted, "changed": False}
 

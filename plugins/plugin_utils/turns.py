@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Tells the hosts of one task which of them have ended it, while Ansible still waits for the others."""
+"""Tells the hosts of one task which of them have begun and ended it, while Ansible still waits for the others."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ansible.playbook.task import Task
 
 @dataclass(frozen=True)
 class Turns:
-    """Each host has a process of its own on the controller, so an end is noted in a file."""
+    """Each host has a process of its own on the controller, so each is noted in a file."""
 
     directory: Path
 
@@ -24,14 +24,25 @@ class Turns:
         """In the run's temporary directory, which Ansible removes."""
         return cls(Path(constants.DEFAULT_LOCAL_TMP, f"kubeops-turns-{task._uuid}"))
 
+    def begin(self, name: str) -> None:
+        """Note that this one runs the task."""
+        self._write(self._note(name, "begun"))
+
     def end(self, name: str) -> None:
         """Note that this one has ended, well or not."""
-        self.directory.mkdir(parents=True, exist_ok=True)
-        self._note(name).touch()
+        self._write(self._note(name, "ended"))
 
-    def ended(self, name: str) -> bool:
+    def begun(self, name: str) -> bool:
         """Whether that was noted."""
-        return self._note(name).exists()
+        return self._note(name, "begun").exists()
 
-    def _note(self, name: str) -> Path:
-        return self.directory / quote(name, safe="")
+    def is_at_it(self, name: str) -> bool:
+        """Whether this one has begun, and not ended."""
+        return self.begun(name) and not self._note(name, "ended").exists()
+
+    def _note(self, name: str, what: str) -> Path:
+        return self.directory / f"{quote(name, safe='')}.{what}"
+
+    def _write(self, note: Path) -> None:
+        self.directory.mkdir(parents=True, exist_ok=True)
+        note.touch()

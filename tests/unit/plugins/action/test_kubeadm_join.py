@@ -84,11 +84,15 @@ def test_the_cluster_is_told_what_is_installed_on_the_node() -> None:
 class Waiting(Recorded):
     """The last of three that join. cp2 never gets its vote, and ends its task after so many questions."""
 
-    def __init__(self, directory: Path, questions: int, check_mode: bool = False) -> None:
+    def __init__(self, directory: Path, questions: int, check_mode: bool = False, elsewhere: bool = False) -> None:
         super().__init__("nothing", NEITHER, "", check_mode)
         self._task.args["after"] = [{"host": name, "name": name, "address": name} for name in ("cp1", "cp2")]
         self._turns = Turns(directory / "turns")
+        self._turns.begin("cp1")
+        if not elsewhere:
+            self._turns.begin("cp2")
         self.questions = questions
+        self.unhelpful: dict[str, Any] = {"changed": False, "waits_for": ["cp2"]}
         self.awaited: list[list[str]] = []
 
     def _token(self, _module: str, arguments: dict[str, Any], patience: float = 0) -> tuple[str, dict[str, Any]]:
@@ -99,15 +103,27 @@ class Waiting(Recorded):
         if len(self.awaited) == self.questions:
             self._turns.end("cp2")
         if "cp2" in self.awaited[-1]:
-            return "cp0", {"changed": False, "waits_for": ["cp2"]}
+            return "cp0", self.unhelpful
         return "cp0", {**super()._token(_module, arguments)[1], "certificates_owner": "its own"}
 
 
-def test_one_that_has_ended_is_not_waited_for(tmp_path: Path) -> None:
+@pytest.mark.parametrize("silent", [False, True], ids=["it has no vote", "no API server answers meanwhile"])
+def test_one_is_waited_for_until_it_has_ended(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, silent: bool) -> None:
+    monkeypatch.setattr(kubeadm_join, "PAUSE_SECONDS", 0.0)
     action = Waiting(tmp_path, questions=2)
+    if silent:
+        action.unhelpful = {"failed": True, "msg": "nobody", "rule": "no_healthy_control_plane"}
     assert action._join_with_credentials({}, action.observed)["changed"]
     assert action.awaited == [["cp1", "cp2"], ["cp1", "cp2"], ["cp1"]]
     assert (action.asked, action.owner) == (["grant", "join", "revoke"], "its own")
+
+
+def test_one_that_runs_other_tasks_is_not_waited_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Ansible keeps a host in the batch that a rescue has taken out of the role."""
+    monkeypatch.setattr(kubeadm_join, "BEGIN_SECONDS", 0.0)
+    action = Waiting(tmp_path, questions=0, elsewhere=True)
+    assert action._join_with_credentials({}, action.observed)["changed"]
+    assert action.awaited == [["cp1"]]
 
 
 def test_a_check_run_waits_for_nobody(tmp_path: Path) -> None:
@@ -136,4 +152,5 @@ def test_a_host_that_is_lost_has_ended_its_turn(tmp_path: Path, monkeypatch: pyt
     with pytest.raises(ConnectionError):
         action.run(None, {"inventory_hostname": "cp3", "groups": {}})
     turns, later = Turns.of(action._task), Turns.of(cast(Any, SimpleNamespace(_uuid="another task")))
-    assert (turns.ended("cp3"), turns.ended("cp2"), later.ended("cp3")) == (True, False, False)
+    assert (turns.begun("cp3"), turns.is_at_it("cp3")) == (True, False)
+    assert not turns.begun("cp2") and not later.begun("cp3")
