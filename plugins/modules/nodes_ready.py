@@ -60,7 +60,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core import clock
+from ..module_utils._core import api_object, clock
 from ..module_utils._core.edge import run_module
 from ..module_utils._kubeadm.api import ApiClient, admin, object_path
 
@@ -75,10 +75,10 @@ def not_ready(items: Iterable[Mapping[str, Any]], wanted: Iterable[str]) -> dict
 
 
 def _condition(item: Mapping[str, Any]) -> str:
-    for entry in item.get("status", {}).get("conditions", ()):
-        if entry["type"] == "Ready":
-            return "" if entry["status"] == "True" else f"Ready is {entry['status']}: {entry.get('reason', '')}"
-    return "it has reported nothing yet"
+    entry = api_object.ready_condition(item)
+    if not entry:
+        return "it has reported nothing yet"
+    return "" if entry["status"] == "True" else f"Ready is {entry['status']}: {entry.get('reason', '')}"
 
 
 def settled(client: ApiClient, wanted: list[str], timeout: float) -> dict[str, str]:
@@ -87,7 +87,7 @@ def settled(client: ApiClient, wanted: list[str], timeout: float) -> dict[str, s
         client.require_healthy()
 
     def look() -> dict[str, str]:
-        return not_ready((client.get(object_path("nodes", "")) or {}).get("items", []), wanted)
+        return not_ready(client.items(object_path("nodes", "")), wanted)
 
     return clock.watch(look, operator.not_, timeout, POLL_SECONDS)
 

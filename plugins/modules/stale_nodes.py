@@ -75,19 +75,14 @@ LOOK_SECONDS = 25.0
 POLL_SECONDS = 2.0
 
 
-def items(client: ApiClient, path: str) -> list[dict[str, Any]]:
-    """Objects of a list."""
-    return list((client.get(path) or {}).get("items", []))
-
-
 def look(client: ApiClient, wanted: list[str], required: list[str], timeout: float) -> leftovers.Nodes:
     """Watch the leases until every required node has renewed its own; for two renewals where others are silent."""
     started = clock.monotonic()
-    before = leftovers.renewals(items(client, LEASES))
+    before = leftovers.renewals(client.items(LEASES))
 
     def judged() -> leftovers.Nodes:
-        known = [node["metadata"]["name"] for node in items(client, object_path("nodes", ""))]
-        return leftovers.judge(wanted, known, before, leftovers.renewals(items(client, LEASES)))
+        known = [node["metadata"]["name"] for node in client.items(object_path("nodes", ""))]
+        return leftovers.judge(wanted, known, before, leftovers.renewals(client.items(LEASES)))
 
     def told(found: leftovers.Nodes) -> bool:
         open_questions = set(required) & {*found.silent, *found.missing}

@@ -202,9 +202,7 @@ def workloads(client: ApiClient, scope: str, mark: str) -> list[Workload]:
     """Return the controllers of this scope whose pods hold the CAs; none where no rotation is under way."""
     if scope == "none" or not mark:
         return []
-    found = [
-        Workload(kind, item) for kind in KINDS for item in _items(client, object_path(KINDS[kind], "", group=APPS))
-    ]
+    found = [Workload(kind, item) for kind in KINDS for item in client.items(object_path(KINDS[kind], "", group=APPS))]
     return [
         one
         for one in found
@@ -218,10 +216,10 @@ def left_behind(client: ApiClient, scope: str) -> list[str]:
     if not mark:
         return []
     replaced = {(one.kind, one.namespace, one.name) for one in workloads(client, scope, mark) if not _by_hand(one.item)}
-    pods = _items(client, "/api/v1/pods?fieldSelector=status.phase%3DRunning")
+    pods = client.items("/api/v1/pods?fieldSelector=status.phase%3DRunning")
     incoming = prints(files.read_text(f"{paths.PKI}/ca-next.crt") or "")
-    published = {item["metadata"]["namespace"]: published_at(item, incoming) for item in _items(client, ROOT_CAS)}
-    return owners(pods, _items(client, object_path("replicasets", "", group=APPS)), replaced, published)
+    published = {item["metadata"]["namespace"]: published_at(item, incoming) for item in client.items(ROOT_CAS)}
+    return owners(pods, client.items(object_path("replicasets", "", group=APPS)), replaced, published)
 
 
 def owners(
@@ -336,7 +334,7 @@ def _namespaces_behind(client: ApiClient, rule: Rule) -> list[str]:
     wanted = rule.wanted(paths.CA_CERT)
     return [
         item["metadata"]["namespace"]
-        for item in _items(client, ROOT_CAS)
+        for item in client.items(ROOT_CAS)
         if rule.broken(prints(item.get("data", {}).get("ca.crt", "")), wanted)
     ]
 
@@ -370,11 +368,6 @@ def _controller(metadata: Mapping[str, Any]) -> tuple[str, str] | None:
     """Kind and name of what replaces it; of a static pod a Node, and that has no token."""
     owned = [each for each in metadata.get("ownerReferences", []) if each.get("controller")]
     return (str(owned[0]["kind"]), str(owned[0]["name"])) if owned else None
-
-
-def _items(client: ApiClient, path: str) -> list[dict[str, Any]]:
-    found: list[dict[str, Any]] = (client.get(path) or {}).get("items", [])
-    return found
 
 
 def _wait(left: Callable[[], Sequence[str]], what: str, timeout: float = PUBLISH_TIMEOUT, fix: str = BEHIND) -> None:

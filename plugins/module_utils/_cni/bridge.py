@@ -14,7 +14,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from .._core import paths
+from .._core import api_object, paths
 from .._core.errors import KubeopsError
 
 CNI_VERSION = "1.0.0"
@@ -73,7 +73,7 @@ def from_api(answer: Mapping[str, Any]) -> list[Node]:
     found = [
         Node(
             item["metadata"]["name"],
-            tuple(a["address"] for a in item.get("status", {}).get("addresses", []) if a["type"] == "InternalIP"),
+            tuple(api_object.internal_ips(item)),
             tuple(item.get("spec", {}).get("podCIDRs", [])),
         )
         for item in answer["items"]

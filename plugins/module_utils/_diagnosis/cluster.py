@@ -64,7 +64,7 @@ def _silent(api: ApiClient) -> str:
 
 
 def _items(api: ApiClient, path: str, query: str = "") -> list[dict[str, Any]]:
-    return list((api.get(f"{path}?{query}") or {}).get("items") or ())
+    return api.items(f"{path}?{query}")
 
 
 def _nodes(api: ApiClient) -> dict[str, dict[str, Any]]:

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from .._core import api_object
 from .._core.plan import Plan, Step
 
 EVICT = "evict"
@@ -22,8 +23,7 @@ def usable_nodes(nodes: Sequence[Mapping[str, Any]]) -> list[str]:
     return sorted(
         node["metadata"]["name"]
         for node in nodes
-        if not node.get("spec", {}).get("unschedulable")
-        and any(c["type"] == "Ready" and c["status"] == "True" for c in node.get("status", {}).get("conditions", []))
+        if not node.get("spec", {}).get("unschedulable") and api_object.is_ready(node)
     )
 
 

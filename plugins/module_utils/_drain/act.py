@@ -35,9 +35,9 @@ class Limits:
 
 def observe(api: ApiClient) -> Seen:
     """Read all nodes, budgets and pods."""
-    nodes = (api.get(object_path("nodes", "")) or {}).get("items", [])
-    budgets = (api.get(BUDGETS) or {}).get("items", [])
-    pods = (api.get(PODS) or {}).get("items", [])
+    nodes = api.items(object_path("nodes", ""))
+    budgets = api.items(BUDGETS)
+    pods = api.items(PODS)
     return Seen(
         nodes=tuple(model.node(item) for item in nodes),
         pods=tuple(model.pod(item) for item in pods),
@@ -101,14 +101,14 @@ def evict_all(api: ApiClient, name: str, limits: Limits, beside: Iterable[str] =
 
 def _elsewhere(api: ApiClient, draining: Collection[str]) -> bool:
     """Whether any node takes what these have to give up."""
-    nodes = [model.node(item) for item in (api.get(object_path("nodes", "")) or {}).get("items", [])]
+    nodes = [model.node(item) for item in api.items(object_path("nodes", ""))]
     return any(node.takes_pods for node in nodes if node.name not in draining)
 
 
 def _neighbours(api: ApiClient, pods: Iterable[model.Pod]) -> list[model.Pod]:
     """Read all pods of the namespaces in which these have a workload."""
     namespaces = sorted({pod.namespace for pod in pods if pod.workload})
-    lists = ((api.get(object_path("pods", "", namespace)) or {}).get("items", []) for namespace in namespaces)
+    lists = (api.items(object_path("pods", "", namespace)) for namespace in namespaces)
     return [model.pod(item) for items in lists for item in items]
 
 

@@ -9,6 +9,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from .._core import api_object
+
 MIRROR = "kubernetes.io/config.mirror"
 # Ours: who made the node unschedulable. Only a node that we cordoned is made schedulable again.
 CORDONED_BY = "kubeops.io/cordoned-by"
@@ -123,7 +125,7 @@ def node(item: Mapping[str, Any]) -> Node:
         name=metadata["name"],
         unschedulable=bool(spec.get("unschedulable", False)),
         cordoned_by=metadata["annotations"][CORDONED_BY] if _wrote_note_and_cordon(metadata) else "",
-        ready=_conditions(item).get("Ready") == "True",
+        ready=api_object.is_ready(item),
         tainted=any(entry.get("effect") in KEEPS_PODS_AWAY for entry in taints),
     )
 
@@ -156,7 +158,7 @@ def pod(item: Mapping[str, Any]) -> Pod:
         finished=phase in FINISHED,
         deleting="deletionTimestamp" in metadata,
         pending=phase == "Pending",
-        ready=_conditions(item).get("Ready") == "True",
+        ready=api_object.is_ready(item),
         apart=_apart(spec, metadata.get("labels", {})),
         empty_dirs=tuple(volume["name"] for volume in spec.get("volumes", []) if "emptyDir" in volume),
         labels=metadata.get("labels", {}),
@@ -181,10 +183,6 @@ def budget(item: Mapping[str, Any]) -> Budget:
 def leaving(pods: Sequence[Pod]) -> list[Pod]:
     """Pods that a drain has to move."""
     return [entry for entry in pods if not entry.stays]
-
-
-def _conditions(item: Mapping[str, Any]) -> dict[str, str]:
-    return {entry["type"]: entry["status"] for entry in item.get("status", {}).get("conditions", [])}
 
 
 def _apart(spec: Mapping[str, Any], labels: Mapping[str, str]) -> bool:

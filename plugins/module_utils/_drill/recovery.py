@@ -88,7 +88,7 @@ def _place(one: Mapping[str, Any]) -> str:
 
 def pods(api: ApiClient) -> list[dict[str, Any]]:
     """The test pods that there are."""
-    return list((api.get(object_path("pods", "", NAMESPACE)) or {}).get("items") or [])
+    return api.items(object_path("pods", "", NAMESPACE))
 
 
 def ready(found: Sequence[Mapping[str, Any]], nodes: Collection[str]) -> list[str]:
@@ -139,13 +139,13 @@ def restart(api: ApiClient, node: str, since: datetime, timeout: float) -> dict[
 
 def readiness(api: ApiClient) -> dict[str, bool]:
     """Every node, and whether it is Ready."""
-    nodes = (api.get(object_path("nodes", "")) or {}).get("items") or []
+    nodes = api.items(object_path("nodes", ""))
     return {one["metadata"]["name"]: node_from_api(one).ready.ready for one in nodes}
 
 
 def is_back(api: ApiClient, node: str) -> bool:
     """Whether the node is Ready, and so is what it runs of the control plane."""
-    pods = map(component_summary, (api.get(STATIC_PODS) or {}).get("items") or [])
+    pods = map(component_summary, api.items(STATIC_PODS))
     return readiness(api).get(node, False) and all(one["ready"] for one in pods if one["node"] == node)
 
 

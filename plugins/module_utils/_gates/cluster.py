@@ -45,11 +45,11 @@ def probe() -> dict[str, Any]:
     """Return the module's result; see its RETURN."""
     with admin() as api, ThreadPoolExecutor() as pool:
         api.require_healthy()
-        nodes = pool.submit(_items, api, object_path("nodes", ""))
-        pods = pool.submit(_items, api, object_path("pods", ""))
-        static = _items(api, STATIC_PODS)
+        nodes = pool.submit(api.items, object_path("nodes", ""))
+        pods = pool.submit(api.items, object_path("pods", ""))
+        static = api.items(STATIC_PODS)
         servers = list(pool.map(lambda pod: _api_server(api, pod), [pod for pod in static if _is_server(pod)]))
-        budgets = _items(api, BUDGETS)
+        budgets = api.items(BUDGETS)
         config = stored_configuration.read(api)
         return {
             "nodes": [node_summary(node) for node in nodes.result()],
@@ -70,10 +70,6 @@ def probe() -> dict[str, Any]:
             "evicted_pods": dict(Counter(_drained(pod) for pod in pods.result() if _drained(pod))),
             "drain": drain_facts.summary(nodes.result(), pods.result(), budgets),
         }
-
-
-def _items(api: ApiClient, path: str) -> list[dict[str, Any]]:
-    return list((api.get(path) or {}).get("items", []))
 
 
 def _is_server(pod: Mapping[str, Any]) -> bool:
@@ -176,7 +172,7 @@ def _webhooks(api: ApiClient) -> list[dict[str, Any]]:
     return [
         webhook_summary(configuration, webhook, _serving(api, webhook))
         for resource in WEBHOOKS
-        for configuration in _items(api, f"/apis/admissionregistration.k8s.io/v1/{resource}")
+        for configuration in api.items(f"/apis/admissionregistration.k8s.io/v1/{resource}")
         for webhook in configuration.get("webhooks", [])
     ]
 
@@ -187,7 +183,7 @@ def _serving(api: ApiClient, webhook: Mapping[str, Any]) -> bool | None:
     if not service:
         return None
     path = f"/apis/discovery.k8s.io/v1/namespaces/{service['namespace']}/endpointslices"
-    slices = _items(api, f"{path}?labelSelector=kubernetes.io%2Fservice-name%3D{service['name']}")
+    slices = api.items(f"{path}?labelSelector=kubernetes.io%2Fservice-name%3D{service['name']}")
     return any(end.get("conditions", {}).get("ready", True) for part in slices for end in part.get("endpoints") or [])
 
 

@@ -10,11 +10,12 @@ from collections.abc import Iterable, Mapping
 from pathlib import PurePosixPath
 from typing import Any
 
+from .._core import api_object
 from .._core.errors import Refusal
 from .._core.runner import Runner
 from .._runtime import ownership
 from . import live_settings_probe, metadata, reconfigure
-from .api import ApiClient, admin, object_path
+from .api import admin, object_path
 from .cluster_probe import ROLE_PREFIX
 from .probe import own_node_name
 
@@ -41,9 +42,9 @@ def probe(runner: Runner) -> dict[str, Any]:
             rule="cluster_unfinished",
         )
     with admin() as api:
-        pods = [item["metadata"]["name"] for item in _items(api, PODS)]
-        daemon_sets = {item["metadata"]["name"] for item in _items(api, DAEMON_SETS)}
-        nodes = [node(item) for item in _items(api, object_path("nodes", ""))]
+        pods = [item["metadata"]["name"] for item in api.items(PODS)]
+        daemon_sets = {item["metadata"]["name"] for item in api.items(DAEMON_SETS)}
+        nodes = [node(item) for item in api.items(object_path("nodes", ""))]
     return {
         "live": live,
         "node": own_node_name(),
@@ -63,7 +64,7 @@ def node(item: Mapping[str, Any]) -> dict[str, Any]:
     runtime = str(info.get("containerRuntimeVersion", "")).partition(":")[0]
     return {
         "name": item["metadata"]["name"],
-        "addresses": [entry["address"] for entry in status.get("addresses", []) if entry["type"] == "InternalIP"],
+        "addresses": api_object.internal_ips(item),
         "control_plane": f"{ROLE_PREFIX}control-plane" in labels,
         "windows": labels.get("kubernetes.io/os") == "windows",
         "version": str(info.get("kubeletVersion", "")).lstrip("v"),
@@ -85,10 +86,6 @@ def balancers(pods: Iterable[str], units: Iterable[str]) -> list[str]:
     """Return the names of BALANCERS that run as pods or as units (pure)."""
     seen = {name for name in BALANCERS for pod in pods if pod.startswith(name)}
     return [name for name in BALANCERS if name in {*seen, *units}]
-
-
-def _items(api: ApiClient, path: str) -> list[dict[str, Any]]:
-    return list((api.get(path) or {}).get("items", []))
 
 
 def _runs(runner: Runner, unit: str) -> bool:

@@ -19,7 +19,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from .._core import files, http, paths
+from .._core import api_object, files, http, paths
 from .._core.errors import KubeopsError, Refusal
 from .._static_pods import static_pod
 from . import kubeconfig
@@ -43,6 +43,10 @@ class ApiClient:
     def get(self, path: str) -> dict[str, Any] | None:
         """Return an object or a list, None where it does not exist."""
         return self._send("GET", path)
+
+    def items(self, path: str) -> list[dict[str, Any]]:
+        """Return the objects of a list; none where the cluster does not know their kind."""
+        return api_object.items(self.get(path))
 
     def create(self, path: str, body: Mapping[str, Any]) -> dict[str, Any] | None:
         """Create an object below a collection's path."""

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from .._core import api_object
 from .._static_pods import static_pod
 from . import own_etcd, stored_configuration
 from .api import ApiClient, admin, object_path
@@ -46,7 +47,7 @@ def probe() -> dict[str, Any]:
 
 def not_ready(api: ApiClient, without: str) -> list[str]:
     """Return what is not ready, or not there, on the other control planes: the Node, or a pod as component on node."""
-    nodes, items = ((api.get(path) or {}).get("items", []) for path in (CONTROL_PLANE_NODES, STATIC_PODS))
+    nodes, items = (api.items(path) for path in (CONTROL_PLANE_NODES, STATIC_PODS))
     pods = [component_summary(item) for item in items]
     others = [node["metadata"]["name"] for node in nodes if node["metadata"]["name"] != without]
     missing = [f"no {component} on {node}" for node, component in absent(others, pods)]
@@ -67,7 +68,7 @@ def absent(control_planes: Iterable[str], pods: Iterable[Mapping[str, Any]]) -> 
 
 def other_members(api: ApiClient, without: str) -> list[str]:
     """Return the addresses of the other control planes that run a member of etcd."""
-    pods = (api.get(STATIC_PODS) or {}).get("items", [])
+    pods = api.items(STATIC_PODS)
     return [
         pod["status"]["hostIP"]
         for pod in pods
@@ -79,7 +80,7 @@ def other_members(api: ApiClient, without: str) -> list[str]:
 
 def _nodes_down(nodes: Iterable[Mapping[str, Any]], without: str) -> list[str]:
     """Control planes run in the host's network: that of the pods may still be missing, as before the CNI."""
-    names = {node["metadata"]["name"]: _ready(node) for node in nodes}
+    names = {node["metadata"]["name"]: api_object.ready_condition(node) for node in nodes}
     return [
         f"Node {name} ({ready.get('reason', 'has reported nothing')})"
         for name, ready in names.items()
@@ -105,7 +106,7 @@ def node_summary(node: Mapping[str, Any]) -> dict[str, Any]:
     info = status.get("nodeInfo", {})
     return {
         "name": metadata["name"],
-        "ready": conditions.get("Ready") == "True",
+        "ready": api_object.is_ready(node),
         "version": info.get("kubeletVersion", ""),
         "runtime_version": info.get("containerRuntimeVersion", ""),
         "roles": sorted(name[len(ROLE_PREFIX) :] for name in labels if name.startswith(ROLE_PREFIX)),
@@ -130,13 +131,9 @@ def component_summary(pod: Mapping[str, Any]) -> dict[str, Any]:
         "node": pod.get("spec", {}).get("nodeName", ""),
         "component": pod["metadata"].get("labels", {}).get("component", ""),
         "image": pod["spec"]["containers"][0].get("image", ""),
-        "ready": _ready(pod).get("status") == "True",
+        "ready": api_object.is_ready(pod),
         "restarts": sum(entry.get("restartCount", 0) for entry in statuses),
     }
-
-
-def _ready(item: Mapping[str, Any]) -> Mapping[str, Any]:
-    return next((entry for entry in item.get("status", {}).get("conditions", []) if entry["type"] == "Ready"), {})
 
 
 def deployment_summary(deployment: Mapping[str, Any] | None) -> dict[str, Any]:

@@ -88,7 +88,7 @@ def _made(api: ApiClient) -> str:
 
 
 def _nodes(api: ApiClient) -> tuple[str, ...]:
-    listed = (api.get(object_path("nodes", "")) or {}).get("items", [])
+    listed = api.items(object_path("nodes", ""))
     return tuple(sorted(node["metadata"]["name"] for node in listed))
 
 

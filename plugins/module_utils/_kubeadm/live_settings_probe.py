@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from .._cni import bridge, vxlan, windows_manifest
-from .._core import files, paths, simple_yaml
+from .._core import api_object, files, paths, simple_yaml
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._files.model import MARKER
@@ -38,9 +38,9 @@ def probe(runner: Runner) -> dict[str, Any]:
     with admin() as api:
         api.require_healthy()
         texts = {name: _config_map(api, name) for name in ("kubeadm-config", "kubelet-config", "kube-proxy", "coredns")}
-        items = (api.get(object_path("nodes", "")) or {}).get("items", [])
-        daemon_sets = (api.get(DAEMON_SETS) or {}).get("items", [])
-        pods = (api.get(STATIC_PODS) or {}).get("items", [])
+        items = api.items(object_path("nodes", ""))
+        daemon_sets = api.items(DAEMON_SETS)
+        pods = api.items(STATIC_PODS)
         flannel = _config_map(api, "kube-flannel-cfg", "kube-flannel")
     if journal.unfinished() or not texts["kubeadm-config"]:
         return {}
@@ -64,9 +64,9 @@ def probe(runner: Runner) -> dict[str, Any]:
         "hardening": hardening.recorded(),
         "balanced": MARKER in (files.read_text(HAPROXY_CONFIG) or ""),
         "nodes": {
-            found["name"]: [entry["address"] for entry in found["addresses"] if entry["type"] == "InternalIP"]
-            for found in nodes
-            if found["ready"]  # another machine may have come in the place of one that is not
+            item["metadata"]["name"]: api_object.internal_ips(item)
+            for item in items
+            if api_object.is_ready(item)  # another machine may have come in the place of one that is not
         },
         "pod_subnets": [node.as_dict() for node in bridge.from_api({"items": items})],
         "manual": _manual(runner, apiserver, pods),

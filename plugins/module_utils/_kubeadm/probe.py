@@ -12,7 +12,7 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from pathlib import Path
 from typing import Any
 
-from .._core import clock, files, http, paths
+from .._core import api_object, clock, files, http, paths
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import initial_flags
@@ -259,8 +259,7 @@ def _other_control_planes(name: str) -> list[str]:
     if answer is None or answer.status != 200:
         return []
     others = [node for node in json.loads(answer.body)["items"] if node["metadata"]["name"] != name]
-    addresses = [address for node in others for address in node["status"].get("addresses", [])]
-    return [address["address"] for address in addresses if address["type"] == "InternalIP"]
+    return [address for node in others for address in api_object.internal_ips(node)]
 
 
 def _ask(url: str, **options: Any) -> http.Response | None:

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from .._core import clock, files, paths
+from .._core import api_object, clock, files, paths
 from .._core.errors import KubeopsError, Refusal
 from .._core.plan import Plan, Step
 from .._core.runner import Runner
@@ -70,8 +70,7 @@ def found_addresses(live: drift.Live) -> list[str]:
     """Return the addresses that the kubelet found by itself; none where a flag gives them."""
     if "--node-ip" in live.kubelet.get(generate.FLAGS_FILE, ""):
         return []
-    status = (probe.own_node() or {}).get("status", {})
-    return [entry["address"] for entry in status.get("addresses", []) if entry["type"] == "InternalIP"]
+    return api_object.internal_ips(probe.own_node())
 
 
 def observe_worker() -> drift.Live:

@@ -75,8 +75,8 @@ def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: 
         api.require_healthy()
         configuration = stored_configuration.read(api)
         stored = _STORED.search(configuration)
-        pods, nodes = _control_plane_pods(api), api.get(cluster_probe.CONTROL_PLANE_NODES) or {}
-        others = [node["metadata"]["name"] for node in nodes.get("items", []) if node["metadata"]["name"] != node_name]
+        pods, nodes = _control_plane_pods(api), api.items(cluster_probe.CONTROL_PLANE_NODES)
+        others = [node["metadata"]["name"] for node in nodes if node["metadata"]["name"] != node_name]
         listed = _images(runner, target) if kubeadm == target else ""
         return upgrade.Observed(
             **seen,
@@ -277,7 +277,7 @@ def _kubelet_config_differs(runner: Runner, patches: str) -> bool:
 def _control_plane_pods(api: ApiClient) -> dict[str, dict[str, Mapping[str, Any]]]:
     """Mirror pods of the control plane: node to component to summary."""
     found: dict[str, dict[str, Mapping[str, Any]]] = {}
-    for item in (api.get(cluster_probe.STATIC_PODS) or {}).get("items", []):
+    for item in api.items(cluster_probe.STATIC_PODS):
         pod = cluster_probe.component_summary(item)
         found.setdefault(pod["node"], {})[pod["component"]] = pod
     return found

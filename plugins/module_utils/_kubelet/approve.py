@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
-from .._core import clock, files, paths
+from .._core import api_object, clock, files, paths
 from .._core.errors import KubeopsError, Refusal
 from .._kubeadm.api import MERGE_PATCH, ApiClient, object_path
 from .._x509 import load, served
@@ -96,8 +96,7 @@ def is_lost(node: Mapping[str, Any] | None) -> bool:
 
     https://kubernetes.io/docs/reference/node/node-status/#condition
     """
-    conditions = ((node or {}).get("status") or {}).get("conditions") or []
-    return any(each.get("type") == "Ready" and each.get("status") == "Unknown" for each in conditions)
+    return api_object.ready_condition(node).get("status") == "Unknown"
 
 
 def _node(api: ApiClient, wanted: serving.Wanted, timeout: float, act: bool) -> Outcome:
@@ -130,7 +129,7 @@ def _wait_for_request(
     """Whether there is nothing to wait for: a request, or a certificate of the cluster in use."""
 
     def look() -> tuple[bool, Mapping[str, Any] | None]:
-        listed = (api.get(object_path("certificatesigningrequests", "", group=GROUP)) or {}).get("items", [])
+        listed = api.items(object_path("certificatesigningrequests", "", group=GROUP))
         found = serving.pending(listed, wanted.user)
         return found is not None or _is_of_cluster(served.served(endpoint).certificate), found
 

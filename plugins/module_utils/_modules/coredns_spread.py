@@ -26,7 +26,7 @@ OPTIONS: dict[str, Any] = {
 
 def usable(client: ApiClient) -> list[str]:
     """Nodes that could take a replica now."""
-    return spread.usable_nodes((client.get(object_path("nodes", "")) or {}).get("items", []))
+    return spread.usable_nodes(client.items(object_path("nodes", "")))
 
 
 def wait_for(client: ApiClient, nodes: list[str], timeout: float) -> None:

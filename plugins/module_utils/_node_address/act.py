@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from .._core import clock, files, paths
+from .._core import api_object, clock, files, paths
 from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step
 from .._core.runner import Runner
@@ -119,12 +119,8 @@ class Node:
             )
 
     def _registered(self) -> bool:
-        found = (probe.own_node() or {}).get("status", {}).get("addresses", [])
-        return any(
-            ipaddress.ip_address(entry["address"]) == ipaddress.ip_address(self.address)
-            for entry in found
-            if entry["type"] == "InternalIP"
-        )
+        registered = api_object.internal_ips(probe.own_node())
+        return ipaddress.ip_address(self.address) in map(ipaddress.ip_address, registered)
 
     def restart(self, _step: Step) -> None:
         """The kubelet starts flannel again, which then looks for an address."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from .._core import clock, files, paths
+from .._core import api_object, clock, files, paths
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import quorum
@@ -38,10 +38,9 @@ def observe(runner: Runner, others: Sequence[str]) -> plan.Node:
     node = probe.own_node() or {}
     manifests = _texts({name: f"{paths.MANIFESTS}/{name}.yaml" for name in MANIFESTS})
     kubeconfigs = _texts({name: f"{paths.KUBERNETES}/{name}.conf" for name in KUBECONFIGS})
-    found = node.get("status", {}).get("addresses", [])
     return plan.Node(
         present=frozenset(addresses(runner)),
-        registered=tuple(entry["address"] for entry in found if entry["type"] == "InternalIP"),
+        registered=tuple(api_object.internal_ips(node)),
         flannel=str((node.get("metadata", {}).get("annotations") or {}).get(PUBLIC_IP, "")),
         kubelet_flags=files.read_text(paths.KUBELET_FLAGS) or "",
         manifests=manifests,

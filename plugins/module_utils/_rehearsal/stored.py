@@ -55,11 +55,11 @@ def group(version: str) -> str:
 
 def served(api: ApiClient) -> list[Resource]:
     """Everything that this API server serves itself. What it hands on to other servers is not its own."""
-    definitions = _items(api, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions")
+    definitions = api.items("/apis/apiextensions.k8s.io/v1/customresourcedefinitions")
     custom = {(one["spec"]["group"], one["spec"]["names"]["plural"]) for one in definitions}
     others = {
         f"{one['spec'].get('group', '')}/{one['spec']['version']}"
-        for one in _items(api, "/apis/apiregistration.k8s.io/v1/apiservices")
+        for one in api.items("/apis/apiregistration.k8s.io/v1/apiservices")
         if one["spec"].get("service")
     }
     groups = (api.get("/apis") or {}).get("groups") or []
@@ -126,10 +126,6 @@ def names(resources: Iterable[Resource]) -> list[str]:
 
 def _name(version: str, kind: str) -> str:
     return f"{kind}.{group(version)}".rstrip(".")
-
-
-def _items(api: ApiClient, path: str) -> list[dict[str, Any]]:
-    return (api.get(path) or {}).get("items") or []
 
 
 def _root(version: str) -> str:

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from .._core import clock
+from .._core import api_object, clock
 from .._core.plan import Plan, Step
 from .._kubeadm.api import MERGE_PATCH, ApiClient, object_path
 from . import stored_names
@@ -37,11 +37,11 @@ class Registration:
 def observe(api: ApiClient, name: str) -> Registration:
     """Read them."""
     node = api.get(object_path("nodes", name))
-    attachments = (api.get(ATTACHMENTS) or {}).get("items", [])
+    attachments = api.items(ATTACHMENTS)
     stored = (api.get(CONFIG) or {}).get("data", {})
     return Registration(
         exists=node is not None,
-        ready=_ready(node or {}),
+        ready=api_object.is_ready(node),
         volumes=tuple(volumes(attachments, name)),
         config=str(stored.get(CONFIG_KEY, "")),
     )
@@ -100,8 +100,3 @@ def carry_out(api: ApiClient, name: str, planned: Plan) -> None:
             api.delete(object_path("nodes", name))
         else:
             api.patch(CONFIG, {"data": {CONFIG_KEY: step.data["text"]}}, MERGE_PATCH)
-
-
-def _ready(node: Mapping[str, Any]) -> bool:
-    conditions = node.get("status", {}).get("conditions", [])
-    return any(entry["type"] == "Ready" and entry["status"] == "True" for entry in conditions)

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
+from .._core import api_object
 from .._etcd.model import Member
 
 COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
@@ -125,7 +126,7 @@ def node_from_api(item: Mapping[str, Any]) -> SeenNode:
         item["metadata"].get("annotations", {}).get(VERIFIED_NETWORK, ""),
         tuple(item.get("spec", {}).get("podCIDRs", ())),
         item["metadata"].get("creationTimestamp", ""),
-        next((a["address"] for a in item.get("status", {}).get("addresses", ()) if a["type"] == "InternalIP"), ""),
+        next(iter(api_object.internal_ips(item)), ""),
         item.get("status", {}).get("nodeInfo", {}).get("operatingSystem") != "windows",
     )
 
@@ -162,11 +163,11 @@ def _pressures(node: Mapping[str, Any]) -> Iterator[str]:
 
 
 def _condition(item: Mapping[str, Any], otherwise: str) -> Condition:
-    for entry in item.get("status", {}).get("conditions", []):
-        if entry["type"] == "Ready":
-            words = (entry.get("reason", ""), entry.get("message", ""))
-            return Condition(entry["status"] == "True", ": ".join(word for word in words if word) or entry["status"])
-    return Condition(False, otherwise)
+    entry = api_object.ready_condition(item)
+    if not entry:
+        return Condition(False, otherwise)
+    words = (entry.get("reason", ""), entry.get("message", ""))
+    return Condition(entry["status"] == "True", ": ".join(word for word in words if word) or entry["status"])
 
 
 def _container_reasons(pod: Mapping[str, Any]) -> Iterable[str]:

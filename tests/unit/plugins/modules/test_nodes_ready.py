@@ -42,6 +42,7 @@ class Client:
 
     url = "https://192.0.2.1:6443"
     require_healthy = ApiClient.require_healthy
+    items = ApiClient.items
 
     def __init__(self, *answers: list[dict[str, Any]] | None) -> None:
         self.answers = list(answers)

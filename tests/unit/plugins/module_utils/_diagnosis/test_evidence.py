@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._diagnosis import cluster, containers, logs, network, node
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.api import ApiClient
 
 JOURNAL = """\
 1798001600.100000 w1 kubelet[293]: I1223 04:53:20.1 1 server.go:1] "Started kubelet"
@@ -105,6 +106,8 @@ def part(name: str, ready: bool | None) -> dict[str, Any]:
 
 class Api:
     """Answers of an API server by the beginning of the path; it refuses all others."""
+
+    items = ApiClient.items
 
     def __init__(self, **answers: list[dict[str, Any]]) -> None:
         self.answers = answers

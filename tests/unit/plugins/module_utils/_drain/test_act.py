@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._drain import act
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.api import ApiClient
 
 START_SECONDS, END_SECONDS = 5.0, 2.0
 
@@ -28,6 +29,7 @@ class Simulated:
     least: int = 99
     refuses_until: float = 0.0
     pods: dict[str, dict[str, Any]] = field(default_factory=dict)
+    items = ApiClient.items
 
     def __post_init__(self) -> None:
         for number, node in enumerate(self.where):

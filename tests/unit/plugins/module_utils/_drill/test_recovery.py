@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 from ansible_collections.kubeops.cluster.plugins.module_utils._drill import recovery
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.api import ApiClient
 
 START = datetime(2026, 11, 21, 1, tzinfo=timezone.utc)
 
@@ -25,6 +26,8 @@ def a_pod(name: str, node: str, began: int = 0) -> dict[str, Any]:
 
 class Cluster:
     """By seconds since the loss: who leads, and where the pods are."""
+
+    items = ApiClient.items
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, moments: dict[int, tuple[str, list[dict[str, Any]]]]) -> None:
         self.now, self.moments = 0, moments
@@ -64,7 +67,7 @@ def test_a_control_plane_is_back_with_its_components() -> None:
         etcd = a_pod("etcd", "cp1")
         etcd["spec"]["containers"] = [{"image": "etcd:3.6.8-0"}]
         etcd["status"]["conditions"][0]["status"] = ready
-        return SimpleNamespace(get=lambda path: {"items": [node] if "/nodes" in path else [etcd]})
+        return SimpleNamespace(items=lambda path: [node] if "/nodes" in path else [etcd])
 
     assert recovery.is_back(answers("True"), "cp1")
     assert not recovery.is_back(answers("False"), "cp1")

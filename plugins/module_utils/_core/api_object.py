@@ -1,0 +1,36 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads lists, Nodes and Pods as the Kubernetes API sends them (pure). None stands for one that is not there.
+
+https://kubernetes.io/docs/reference/node/node-status/
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+
+def items(listing: Mapping[str, Any] | None) -> list[dict[str, Any]]:
+    """The objects of a list."""
+    return list((listing or {}).get("items") or ())
+
+
+def internal_ips(node: Mapping[str, Any] | None) -> list[str]:
+    """Addresses of a Node in the cluster's network, the primary one first."""
+    return [entry["address"] for entry in _status(node, "addresses") if entry["type"] == "InternalIP"]
+
+
+def ready_condition(found: Mapping[str, Any] | None) -> Mapping[str, Any]:
+    """Of a Node or Pod; empty where it has reported none yet."""
+    return next((entry for entry in _status(found, "conditions") if entry["type"] == "Ready"), {})
+
+
+def is_ready(found: Mapping[str, Any] | None) -> bool:
+    """Whether a Node or Pod is Ready."""
+    return ready_condition(found).get("status") == "True"
+
+
+def _status(found: Mapping[str, Any] | None, name: str) -> list[Mapping[str, Any]]:
+    return ((found or {}).get("status") or {}).get(name) or []
