@@ -11,10 +11,10 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
-    playbook_needs: "{{ ['etcd'] if groups['etcd'] | default([]) else ['control_plane'] }}"
+    playbook_needs: ["{{ groups | kubeops.cluster.etcd_group }}"]
 
 - name: Backup - a verified snapshot of etcd
-  hosts: "{{ 'etcd' if groups['etcd'] | default([]) else 'control_plane' }}"
+  hosts: "{{ groups | kubeops.cluster.etcd_group }}"
   gather_facts: false
   pre_tasks:
     - name: See who answers

@@ -22,7 +22,7 @@
       ansible.builtin.fail:
         msg: >-
           There is no such member to rescue. Seen: member is {{ member | to_json }}, which is no host of the inventory. Fix: name
-          one of {{ (groups['etcd'] | default([]) or groups['control_plane'] | default([])) | join(', ') }} with -e member=HOST.
+          one of {{ groups[groups | kubeops.cluster.etcd_group] | default([]) | join(', ') }} with -e member=HOST.
 
 - name: Rescue - replace the named member
   hosts: "{{ [member] if member is defined else [] }}"

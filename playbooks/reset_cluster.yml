@@ -48,7 +48,7 @@
         results: {reset_node: __reset_node}
 
 - name: Reset - bring a last snapshot to the controller
-  hosts: "{{ 'etcd' if groups['etcd'] | default([]) else 'control_plane' }}"
+  hosts: "{{ groups | kubeops.cluster.etcd_group }}"
   gather_facts: false
   tasks:
     - name: Find out whether there is data to save

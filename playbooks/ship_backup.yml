@@ -9,10 +9,10 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
-    playbook_needs: "{{ ['etcd'] if groups['etcd'] | default([]) else ['control_plane'] }}"
+    playbook_needs: ["{{ groups | kubeops.cluster.etcd_group }}"]
 
 - name: Backup - send a snapshot to other places
-  hosts: "{{ kubeops_backup_result.host | default('etcd' if groups['etcd'] | default([]) else 'control_plane') }}"
+  hosts: "{{ kubeops_backup_result.host | default(groups | kubeops.cluster.etcd_group) }}"
   gather_facts: false
   tasks:
     - name: Ship the snapshot

@@ -73,7 +73,7 @@ def planned(here: host.Host, playbook: str, changes: Iterable[Change]) -> docume
     hosts = tuple(here["ansible_play_hosts"])
     return document.Document(
         playbook=playbook,
-        cluster=str(here.get("kubeops_cluster_name", "kubernetes")),
+        cluster=str(here.setting("kubeops_cluster_name")),
         made_at=f"{clock.now():%Y-%m-%dT%H:%M:%SZ}",
         hosts=hosts,
         changes=tuple(changes),

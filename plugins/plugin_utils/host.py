@@ -16,7 +16,7 @@ from ansible.plugins.action import ActionBase
 
 from ..module_utils._core import saved_text
 from ..module_utils._inventory import reading
-from ..module_utils._inventory.schema import LEFT_ALONE
+from ..module_utils._inventory.schema import BY_NAME, LEFT_ALONE
 from . import observed
 
 ROLES = Path(__file__).parents[2] / "roles"
@@ -55,6 +55,10 @@ class Host:
     def get(self, name: str, default: Any = None) -> Any:
         """The variable, or the default where nobody set it."""
         return self.variables.get(name, default)
+
+    def setting(self, name: str) -> Any:
+        """A variable of the whole collection, or its default where it is empty or nobody set it."""
+        return self.variables.get(name) or BY_NAME[name].default
 
     def yes(self, name: str) -> bool:
         """A variable that is true or false, also as text."""

@@ -16,6 +16,7 @@ from ansible.utils.display import Display
 
 from ..module_utils._core import files
 from ..module_utils._core.errors import KubeopsError
+from .host import Host
 
 VARIABLE = "kubeops_output_directory"
 MOUNTS = Path("/proc/self/mountinfo")
@@ -31,7 +32,7 @@ display = Display()
 def output_path(variables: Mapping[str, Any], name: str) -> str:
     """The place of a file below kubeops_output_directory; empty where that is not set."""
     directory = variables.get(VARIABLE)
-    cluster = str(variables.get("kubeops_cluster_name") or "kubernetes")
+    cluster = str(Host(variables).setting("kubeops_cluster_name"))
     return str(Path(str(directory), cluster, name).expanduser()) if directory else ""
 
 

@@ -2,7 +2,8 @@
 """Role variables stand in defaults and argument specs with equal defaults, are used, and are declared.
 
 Also: a default that reads a collection-wide variable, ``{{ kubeops_x | default(literal) }}``, has the default that
-the schema gives, and no role or playbook reads a ``kubeops_*`` variable that the schema does not know.
+the schema gives, and no role or playbook reads a ``kubeops_*`` variable that the schema does not know. A role that
+falls back on a literal for a variable of another role has the default of that role.
 """
 
 from __future__ import annotations
@@ -123,6 +124,14 @@ def schema_findings(role: roles.Role, defaults: dict[str, Any]) -> Iterator[str]
             yield f"roles/{role.name}: {name} reads {read[0]} with {read[1]!r}, the schema says {defaults[read[0]]!r}"
 
 
+def borrowed_findings(role: roles.Role, defaults: dict[str, Any]) -> Iterator[str]:
+    """Fallbacks of the role for variables of roles that differ from their plain defaults."""
+    for path in sorted([*role.directory.glob("defaults/*.yml"), *role.directory.glob("vars/*.yml")]):
+        for name, literal in re.findall(r"\b(\w+) \| default\(('[^']+'|\d+)[,)]", path.read_text()):
+            if name in defaults and "{{" not in str(defaults[name]) and defaults[name] != yaml.safe_load(literal):
+                yield f"roles/{role.name}: reads {name} with {literal}, its role says {defaults[name]!r}"
+
+
 def unknown_findings(known: set[str]) -> Iterator[str]:
     """``kubeops_*`` variables in roles and playbooks that the schema does not have."""
     used: list[tuple[str, Path]] = []
@@ -139,8 +148,10 @@ def main() -> int:
     every = roles.all_roles()
     defaults = {variable.name: variable.default for variable in collection_data.variables()}
     findings = [*unknown_findings({*defaults, *collection_data.facts()})]
+    of_roles = {name: value for role in every for name, value in role.defaults.items()}
     for role in every:
         findings += [*spec_findings(role), *name_findings(role), *schema_findings(role, defaults)]
+        findings += borrowed_findings(role, of_roles)
     return report(findings, f"{len(every)} roles")
 
 

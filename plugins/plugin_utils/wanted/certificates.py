@@ -22,7 +22,7 @@ def checked(host: Host) -> dict[str, Any]:
     data = {name: value for name, value in report.items() if name != "table"}
     outcome = reported(
         "certificates",
-        cluster=str(host.get("kubeops_cluster_name", "kubernetes")),
+        cluster=str(host.setting("kubeops_cluster_name")),
         verdict=report["verdict"],
         due=len(report["due"]),
         first_end=min(

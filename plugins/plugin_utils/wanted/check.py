@@ -20,7 +20,7 @@ from ...module_utils._core.errors import Refusal
 from ...module_utils._plan.decide import Change
 from ..host import Host, unique
 from ..run_result import reported
-from . import cluster, diagnosis
+from . import cluster, diagnosis, etcd
 
 CLUSTER, HEALTH, PLAN = "__check_cluster_whole", "__check_cluster_node", "__cluster_plan"
 
@@ -70,7 +70,7 @@ def node(host: Host) -> dict[str, Any]:
             "served": True,
         },
         "backup_directory": host["check_cluster_backup_directory"],
-        "cluster_name": str(host.get("kubeops_cluster_name") or "kubernetes"),
+        "cluster_name": str(host.setting("kubeops_cluster_name")),
         "paths": diagnosis.path_options(host, told.get("targets"), members) or {},
     }
 
@@ -91,10 +91,10 @@ def report(host: Host) -> dict[str, Any]:
         names={name: cluster_nodes([name], host.hostvars)[0]["name"] for name in took_part},
         changes=[Change(**change) for change in plan["changes"]] if "changes" in plan else None,
         not_reached=[name for name, answer in answers.items() if "health" not in answer],
-        etcd_hosts=host.group("etcd") or ([] if host.get("kubeops_external_etcd") else host.group("control_plane")),
+        etcd_hosts=etcd.hosts(host) if etcd.stacked(host) else host.group("etcd"),
     )
     made = document.Document(
-        cluster=str(host.get("kubeops_cluster_name") or "kubernetes"),
+        cluster=str(host.setting("kubeops_cluster_name")),
         checked_at=f"{now:%Y-%m-%dT%H:%M:%SZ}",
         seconds=round(now.timestamp() - host["__check_cluster_begin"]["began"], 1),
         hosts=tuple(seen.nodes),

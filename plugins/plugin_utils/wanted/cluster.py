@@ -27,6 +27,11 @@ def in_run(host: Host) -> list[str]:
     return [name for name in host["ansible_play_hosts"] if name in wanted]
 
 
+def has_control_plane(host: Host) -> bool:
+    """Whether one takes part in this run. A run for workers alone leaves what runs in the cluster as it is."""
+    return not set(host.group("control_plane")).isdisjoint(host["ansible_play_hosts"])
+
+
 def looked_at(host: Host) -> list[str]:
     """Nodes that a verification is about: all of the inventory, or new ones, with every control plane if one is new."""
     control_planes, joining = host.group("control_plane"), host.joining
@@ -112,7 +117,7 @@ def windows(host: Host) -> dict[str, Any]:
 
 def pod_network(host: Host) -> dict[str, Any] | None:
     """Its manifest; None where nobody applies one, or where this run is for new nodes alone."""
-    if host["cni_plugin"] in ("bridge", "none") or host.joining is not None:
+    if host["cni_plugin"] in ("bridge", "none") or host.joining is not None or not has_control_plane(host):
         return None
     source, digest = manifest_source(host)
     options = {
@@ -137,7 +142,8 @@ def windows_pods(host: Host) -> dict[str, Any] | None:
 
 def unneeded_windows(host: Host) -> dict[str, Any] | None:
     """What runs flannel and kube-proxy on Windows nodes, after the last of them; None where there is nothing."""
-    if host.group(WINDOWS) or not (host.get("__preflight_live") or {}).get("idle_windows"):
+    idle = (host.get("__preflight_live") or {}).get("idle_windows")
+    if host.group(WINDOWS) or not idle or not has_control_plane(host):
         return None
     return {"content": only_for_windows(), "state": "absent"}
 
@@ -149,7 +155,7 @@ def unreachable_pods(host: Host) -> dict[str, Any]:
 
 def dns(host: Host) -> dict[str, Any] | None:
     """Replicas of the cluster's DNS on more than one node."""
-    if host["cni_plugin"] == "none":
+    if host["cni_plugin"] == "none" or not has_control_plane(host):
         return None
     return {"nodes": [node["name"] for node in cluster_nodes(linux(host, in_run(host)), host.hostvars)]}
 

@@ -243,7 +243,7 @@ def confirmed(host: Host, role: str) -> dict[str, Any]:
     return {
         "on_partial": host[f"{role}_on_partial"],
         "confirm": host.get("kubeops_confirm") or "",
-        "cluster_name": host.get("kubeops_cluster_name") or "kubernetes",
+        "cluster_name": host.setting("kubeops_cluster_name"),
     }
 
 
@@ -294,7 +294,7 @@ def settle_etcd(host: Host) -> dict[str, Any]:
 
 def balancers(host: Host) -> list[str]:
     """Hosts whose haproxy sends clients to the API servers."""
-    ours = (host.get("kubeops_load_balancer") or "haproxy") == "haproxy"
+    ours = host.setting("kubeops_load_balancer") == "haproxy"
     return (host.group("load_balancers") or host.group("control_plane")) if ours else []
 
 

@@ -17,10 +17,10 @@ from ...module_utils._etcd import access
 from ..host import Host, unique
 from ..output_path import as_json
 from ..run_result import reported
+from . import etcd
 from .cluster import node_name
 
 EVIDENCE, PATHS = "__diagnose_cluster_evidence", "__diagnose_cluster_paths"
-API_PORT = 6443
 
 
 def evidence(host: Host) -> dict[str, Any]:
@@ -34,8 +34,8 @@ def _peers(host: Host) -> Iterator[dict[str, Any]]:
     if address and port.isdigit():
         yield {"host": ENDPOINT, "address": address.strip("[]"), "ports": [int(port)]}
     control_planes = host.group("control_plane")
-    stacked = host.name in control_planes and not host.group("etcd") and not host.get("kubeops_external_etcd")
-    ports = [int(host.get("kubeops_api_port") or API_PORT), *(access.PORTS if stacked else ())]
+    stacked = host.name in control_planes and etcd.stacked(host)
+    ports = [int(host.setting("kubeops_api_port")), *(access.PORTS if stacked else ())]
     for node in cluster_nodes(control_planes, host.hostvars):
         if node["host"] != host.name:
             yield {"host": node["host"], "address": node["address"], "ports": ports}
@@ -104,7 +104,7 @@ def conclude(host: Host) -> dict[str, Any]:
     return {
         **reported(
             "diagnosis",
-            cluster=str(host.get("kubeops_cluster_name") or "kubernetes"),
+            cluster=str(host.setting("kubeops_cluster_name")),
             causes=[cause.rule for cause in causes],
             file=host["diagnose_cluster_dest"],
         ),

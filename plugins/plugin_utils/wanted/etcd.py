@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible_collections.kubeops.cluster.plugins.filter.environment_file import environment_file
+from ansible_collections.kubeops.cluster.plugins.filter.etcd_group import etcd_group
 from ansible_collections.kubeops.cluster.plugins.filter.etcd_members import etcd_members
 
 from ...module_utils._core.errors import KubeopsError, Refusal
@@ -26,9 +27,14 @@ def external(host: Host) -> bool:
     return bool(host.group("etcd"))
 
 
+def stacked(host: Host) -> bool:
+    """Whether kubeadm runs it on the control planes: it has no hosts of its own, and is not that of others."""
+    return not external(host) and not etcd_of_others(host)
+
+
 def hosts(host: Host) -> list[str]:
     """Those that have a member."""
-    return host.group("etcd") or host.group("control_plane")
+    return host.group(etcd_group(host["groups"]))
 
 
 def members(host: Host) -> list[dict[str, Any]]:

@@ -77,7 +77,7 @@ def _own_flags(host: Host) -> dict[str, Any]:
 
 def node(host: Host) -> dict[str, Any]:
     """Options of node_hardening."""
-    plugin = host.get("cni_plugin") or host.get("kubeops_cni") or "flannel"
+    plugin = host.get("cni_plugin") or host.setting("kubeops_cni")
     return {"profile": name(host), "network": HOST_LOCAL.get(plugin, "")}
 
 

@@ -37,7 +37,7 @@ def chosen(host: Host) -> dict[str, Any]:
         "kubeadm": f"{paths.RELEASES}/v{version}/kubeadm",
         "patches": patches_directory(_patches(host)),
         "directory": PATCHES,
-        "socket": RUNTIMES[host.get("kubeops_container_runtime") or "containerd"].socket,
+        "socket": RUNTIMES[host.setting("kubeops_container_runtime")].socket,
     }
 
 

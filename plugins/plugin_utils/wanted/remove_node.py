@@ -209,7 +209,7 @@ def _members(host: Host, found: removal.Cluster) -> list[str]:
 def _balancers(host: Host) -> list[str]:
     """Hosts that may have a haproxy of ours. One that stays knows what the cluster has."""
     asked = host.hostvars[host["__remove_node_cluster"]["control_plane"]]
-    kind = asked.get("kubeops_load_balancer") or host.get("kubeops_load_balancer") or "haproxy"
+    kind = asked.get("kubeops_load_balancer") or host.setting("kubeops_load_balancer")
     return (host.group("load_balancers") or host.group(CONTROL_PLANE)) if kind == "haproxy" else []
 
 

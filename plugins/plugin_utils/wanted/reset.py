@@ -28,7 +28,7 @@ STILL_THE_LAST = timedelta(days=1)
 
 def cluster_name(host: Host) -> str:
     """As its inventory has it."""
-    return str(host.get("kubeops_cluster_name") or "kubernetes")
+    return str(host.setting("kubeops_cluster_name"))
 
 
 def _refuse_unconfirmed(host: Host, what: str) -> None:

@@ -275,7 +275,7 @@ def api_seen(host: Host) -> dict[str, Any]:
     account = probe.get("account") or {}
     outcome = reported(
         "upgrade",
-        cluster=str(host.get("kubeops_cluster_name", "kubernetes")),
+        cluster=str(host.setting("kubeops_cluster_name")),
         version=str(host["plan_upgrade_result"]["road"].get("target", "")),
         **{name: account[key] for name, key in COUNTED.items() if key in account},
     )

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
-from operator import itemgetter
-from pathlib import PurePosixPath
 from typing import Any
 
 import yaml
@@ -80,7 +78,7 @@ def planned(host: Host) -> dict[str, Any]:
     return reported(
         "plan",
         playbook="plan_upgrade",
-        cluster=str(host.get("kubeops_cluster_name", "kubernetes")),
+        cluster=str(host.setting("kubeops_cluster_name")),
         changes=sum(len(hop["steps"]) for hop in found["road"]["hops"]),
         seconds=found["disruption"]["seconds"],
         file=host["plan_upgrade_dest"],
@@ -230,14 +228,11 @@ def snapshot_choice(host: Host) -> dict[str, Any]:
 
 
 def snapshot(host: Host) -> dict[str, Any]:
-    """Taken, verified and tested with the programs installed last: an external etcd keeps those of each release."""
-    programs = (host.get("__upgrade_cluster_etcdutl") or {}).get("files") or []
-    newest = [str(PurePosixPath(file["path"]).parent) for file in sorted(programs, key=itemgetter("mtime"))][-1:]
+    """Taken, verified and tested with the programs of the etcd that runs."""
     return {
         **snapshot_choice(host),
         "member": host["__upgrade_cluster_choice"]["member"]["name"],
         "prove": host["upgrade_cluster_snapshot_prove"],
-        **({"bin_dir": newest[0]} if newest else {}),
     }
 
 

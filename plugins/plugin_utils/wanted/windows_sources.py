@@ -35,7 +35,7 @@ def containerd_version(host: Host) -> str:
     """The one asked for here, else that of Linux nodes, if it is new enough for Windows; empty where nobody asks."""
     own = str(host["windows_worker_containerd_version"] or "").removeprefix("v")
     shared = str(host.get("kubeops_container_runtime_version") or "").removeprefix("v")
-    same = (host.get("kubeops_container_runtime") or "containerd") == "containerd"
+    same = host.setting("kubeops_container_runtime") == "containerd"
     return own or (shared if same and numbers(shared) >= numbers(support.OLDEST_CONTAINERD) else "")
 
 
@@ -46,7 +46,7 @@ def _published(host: Host, version: str, runtime: bool) -> Sources:
         Program(name, f"{layout.PROGRAMS}\\{name}.exe", f"{base}/{name}.exe", f"{base}/{name}.exe.sha256")
         for name in state.PROGRAMS
     ]
-    others = network.programs() if (host.get("kubeops_cni") or "flannel") == "flannel" else ()
+    others = network.programs() if host.setting("kubeops_cni") == "flannel" else ()
     singles = [Program(one.name, one.path, one.url, "", one.sha256) for one in others if not one.member]
     archives = [_plugins(one) for one in others if one.member][-1:]  # one archive has them all
     archives += [_containerd(host)] if runtime else []

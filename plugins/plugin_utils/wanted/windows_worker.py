@@ -62,7 +62,7 @@ def worker(host: Host) -> Worker:
 
 def _sandbox(host: Host, version: str) -> str:
     """kubeadm's, or the first for all supported servers where that is older."""
-    repository = host.get("kubeops_image_repository") or "registry.k8s.io"
+    repository = host.setting("kubeops_image_repository")
     tag = max(PAUSE.get(".".join(version.split(".")[:2]), support.PAUSE), support.PAUSE, key=numbers)
     return sandbox_image(repository, version).rpartition(":")[0] + f":{tag}"
 

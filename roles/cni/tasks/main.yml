@@ -4,23 +4,16 @@
   kubeops.cluster.node_step:
     name: pod_network
   register: __cni_result
-  when:
-    - cni_plugin in ['flannel', 'calico', 'cilium', 'manifest']
-    - groups['control_plane'] | select('in', ansible_play_hosts) | list | length > 0
   run_once: true
 
 - name: Apply what Windows workers need that join
   kubeops.cluster.node_step:
     name: windows_pods
-  when: kubeops_joining is defined
   run_once: true
 
 - name: Remove what only Windows nodes needed
   kubeops.cluster.node_step:
     name: unneeded_windows
-  when:
-    - __preflight_live.idle_windows | default(false)
-    - groups['control_plane'] | select('in', ansible_play_hosts) | list | length > 0
   run_once: true
 
 - name: Bridge and routes
@@ -42,5 +35,4 @@
 - name: Replicas of the cluster's DNS on more than one node
   kubeops.cluster.node_step:
     name: dns
-  when: groups['control_plane'] | select('in', ansible_play_hosts) | list | length > 0
   run_once: true

@@ -9,6 +9,6 @@
 
 - name: Upgrade the kubelets of control planes
   ansible.builtin.include_tasks: batch.yml
-  loop: "{{ plan_upgrade_result.order.kubelets | map('split') }}"
+  loop: "{{ plan_upgrade_result.order.kubelets | batch(1) | list }}"
   loop_control:
     loop_var: __upgrade_cluster_batch

@@ -13,16 +13,6 @@
   run_once: true
   register: __upgrade_cluster_snapshot
 
-- name: Find the programs of an external etcd
-  ansible.builtin.find:
-    paths: /usr/local/lib/etcd
-    patterns: etcdutl
-    recurse: true
-  delegate_to: "{{ __upgrade_cluster_snapshot.host }}"
-  run_once: true
-  register: __upgrade_cluster_etcdutl
-  when: groups['etcd'] | default([]) | length > 0
-
 # On the member's own host, a follower where there is one: proving it must not slow the leader down.
 - name: Take, verify and test a snapshot
   kubeops.cluster.node_step: {name: upgrade_snapshot}

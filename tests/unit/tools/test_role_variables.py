@@ -100,3 +100,10 @@ def test_a_missing_file_is_found(role: Role):
 )
 def test_schema_default(template: object, expected: object):
     assert role_variables.schema_default(template) == expected
+
+
+@pytest.mark.parametrize(("theirs", "found"), [("3.6.8", False), ("3.6.9", True), ("{{ computed }}", False)])
+def test_a_fallback_for_the_variable_of_another_role_is_its_default(role: Role, theirs: str, found: bool) -> None:
+    replace(role, "defaults/main.yml", "demo_port: 1", "demo_port: \"{{ etcd_version | default('3.6.8') }}\"")
+    expected = ["roles/demo: reads etcd_version with '3.6.8', its role says '3.6.9'"] if found else []
+    assert list(role_variables.borrowed_findings(role, {"etcd_version": theirs})) == expected

@@ -114,3 +114,22 @@ def test_what_runs_on_windows_workers(
         for name, options in found.items()
         if options
     } == {name: expected[system] for name, system in steps.items()}
+
+
+@pytest.mark.parametrize(("in_run", "applied"), [(["cp1", "w1"], True), (["w1"], False)])
+def test_a_run_for_workers_alone_leaves_what_runs_in_the_cluster(
+    tmp_path: Path, in_run: list[str], applied: bool
+) -> None:
+    """The plan and the role ask the same functions, so neither names a change that the other leaves out."""
+    (tmp_path / "own.yml").write_text(FLANNEL)
+    here = host(
+        "cni",
+        cni_manifest=str(tmp_path / "own.yml"),
+        cni_bundle="",
+        groups={"control_plane": ["cp1"], "workers": ["w1"]},
+        hostvars={"cp1": {"ansible_host": "10.0.0.1"}, "w1": {"ansible_host": "10.0.0.2"}},
+        ansible_play_hosts=in_run,
+        __preflight_live={"idle_windows": True},
+    )
+    steps = (cluster.pod_network, cluster.unneeded_windows, cluster.dns)
+    assert [step(here) is not None for step in steps] == [applied] * 3

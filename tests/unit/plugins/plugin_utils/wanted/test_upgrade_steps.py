@@ -112,12 +112,8 @@ def test_how_etcd_is_asked_for_a_snapshot() -> None:
 
 
 def test_a_snapshot_is_tested_with_the_programs_that_run() -> None:
-    installed = {"b": 2.5, "a": 1.5}
-    files = [{"path": f"/usr/local/lib/etcd/{name}/etcdutl", "mtime": mtime} for name, mtime in installed.items()]
-    choice = {"__upgrade_cluster_choice": {"member": {"name": "cp1"}}}
-    found = steps.snapshot(host(**choice, __upgrade_cluster_etcdutl={"files": files}))
-    assert (found["member"], found["bin_dir"]) == ("cp1", "/usr/local/lib/etcd/b")
-    assert "bin_dir" not in steps.snapshot(host(**choice, __upgrade_cluster_etcdutl={"skipped": True}))
+    found = steps.snapshot(host(__upgrade_cluster_choice={"member": {"name": "cp1"}}))
+    assert (found["member"], "bin_dir" in found) == ("cp1", False)
 
 
 def test_what_the_plan_gets(tmp_path: Path) -> None:

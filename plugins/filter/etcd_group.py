@@ -1,0 +1,48 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The group whose hosts have the members of etcd."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+name: etcd_group
+short_description: Name of the group whose hosts have the members of etcd
+version_added: 1.0.0
+description:
+  - It is C(etcd) where that group has hosts, and C(control_plane) otherwise.
+author:
+  - kubeops.cluster contributors (@kubeops)
+options:
+  _input:
+    description: Ansible's variable C(groups).
+    type: dict
+    required: true
+"""
+
+EXAMPLES = r"""
+- name: Members of etcd
+  hosts: "{{ groups | kubeops.cluster.etcd_group }}"
+"""
+
+RETURN = r"""
+_value:
+  description: V(etcd) or V(control_plane).
+  type: str
+"""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, Callable
+
+
+def etcd_group(groups: Mapping[str, Sequence[str]]) -> str:
+    """See DOCUMENTATION."""
+    return "etcd" if groups.get("etcd") else "control_plane"
+
+
+class FilterModule:
+    """Filters of this file."""
+
+    def filters(self) -> dict[str, Callable[..., Any]]:
+        """Return them by name."""
+        return {"etcd_group": etcd_group}
