@@ -604,3 +604,17 @@ def test_on_a_busy_machine_with_an_etcd_of_its_own(make_cluster: Callable[[str, 
     run = done.run()
     assert run.rc == 0, run.tail()
     assert "imageTag" not in done.kubectl("cp1", "-n kube-system get configmap kubeadm-config -o yaml")
+
+
+@FULL_ONLY
+def test_with_etcd_on_a_host_of_its_own(make_cluster: Callable[[str, str, str], Cluster]) -> None:
+    """The snapshot is tested with the programs that run there, whatever an interrupted installation has left."""
+    made = make_cluster(LAB, bundle_versions()[-2], "e1:etcd,cp1:control_plane,w1:workers").created()
+    left = "/usr/local/lib/etcd/next.partial/programs"
+    made.sh("e1", f"mkdir -p {left} && cp /bin/false {left}/etcdutl")
+    run = upgrade(made)
+    print(f"{made.version} to {target()} with an external etcd in {run.seconds:.0f} s")
+    assert run.rc == 0, run.tail()
+    assert made.sh("e1", "find /var/lib/kubeops/etcd-snapshots -name '*.db'").split()
+    Cluster(LAB, target(), made.extra_vars).assert_healthy(("cp1", "w1"))
+    assert upgrade(made).changed_hosts == {}
