@@ -19,6 +19,8 @@ import pytest
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 Inventory = dict[str, Any]
+# Not 127.0.0.1, where tests that run at the same time ask ports that they take for closed.
+DOOR = "127.0.0.77"
 
 
 @dataclass
@@ -31,7 +33,7 @@ class Door:
 
 @pytest.fixture
 def door() -> Iterator[Door]:
-    with socket.create_server(("127.0.0.1", 0)) as server:
+    with socket.create_server((DOOR, 0)) as server:
         found = Door(server.getsockname()[1])
 
         def count() -> None:
@@ -54,7 +56,7 @@ def right(port: int) -> Inventory:
     hosts = {name: {"kubeops_node_ip": f"192.0.2.{number}"} for name, number in addresses.items()}
     return {
         "vars": {
-            "ansible_host": "127.0.0.1",
+            "ansible_host": DOOR,
             "ansible_port": port,
             "ansible_connection": "ssh",
             "kubeops_version": "1.36.3",

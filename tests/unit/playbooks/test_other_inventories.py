@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 import yaml
+from ansible_collections.kubeops.cluster.plugins.filter.etcd_group import etcd_group
 from ansible_collections.kubeops.cluster.plugins.module_utils._inventory import groups, rules_playbook
 from ansible_collections.kubeops.cluster.plugins.module_utils._inventory.model import Inventory
 from jinja2.nativetypes import NativeEnvironment
@@ -26,12 +27,17 @@ KUBESPRAY = {
 }
 
 
+def rendered(value: Any, given: dict[str, list[str]]) -> Any:
+    if isinstance(value, list):
+        return [rendered(item, given) for item in value]
+    jinja = NativeEnvironment()
+    jinja.filters["kubeops.cluster.etcd_group"] = etcd_group
+    return jinja.from_string(value).render(groups=given) if isinstance(value, str) else value
+
+
 def refusals(playbook: Path, given: dict[str, list[str]]) -> list[str]:
     """Rules that stop the playbook before it asks any host."""
-    asked: dict[str, Any] = {
-        name: NativeEnvironment().from_string(value).render(groups=given) if isinstance(value, str) else value
-        for name, value in yaml.safe_load(playbook.read_text())[0]["vars"].items()
-    }
+    asked = {name: rendered(value, given) for name, value in yaml.safe_load(playbook.read_text())[0]["vars"].items()}
     run = rules_playbook.Run(
         needs=asked["playbook_needs"], requires=asked.get("playbook_requires", ()), hosts=given["all"]
     )

@@ -18,7 +18,7 @@ def text(node: ast.AST) -> str:
     if isinstance(node, ast.JoinedStr):
         return "".join(map(text, node.values))
     if isinstance(node, ast.FormattedValue):
-        module, _, name = ast.unparse(node.value).partition(".")
+        module, __, name = ast.unparse(node.value).partition(".")
         return str(getattr(paths, name, "?")) if module == "paths" else "?"
     return str(node.value) if isinstance(node, ast.Constant) else "?"
 
@@ -32,6 +32,6 @@ def test_no_other_file_spells_one_of_them() -> None:
         for node in ast.walk(ast.parse(file.read_text(encoding="utf-8")))
         if not isinstance(node, ast.FormattedValue) and text(node) in known
     ]
-    assert DEFINITIONS in {file for file, _ in spelled}
+    assert DEFINITIONS in {file for file, __ in spelled}
     others = [f"{file.relative_to(PLUGINS)}: {ast.unparse(node)}" for file, node in spelled if file != DEFINITIONS]
     assert not others, "\n".join(others)

@@ -10,7 +10,7 @@ import sys
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._runtime.toml import dumps
-from hypothesis import given
+from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 if sys.version_info >= (3, 11):
@@ -25,6 +25,7 @@ VALUES = st.recursive(
 )
 
 
+@settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])  # on a busy machine, time says nothing
 @given(st.dictionaries(TEXT, VALUES, max_size=6))
 def test_what_is_written_reads_back(document):
     assert tomllib.loads(dumps(document)) == document
