@@ -75,7 +75,7 @@ class ActionModule(ActionBase):
         clock.until(lambda: all(self._turns.begun(node["host"]) for node in before), BEGIN_SECONDS, PAUSE_SECONDS)
 
         def ask() -> tuple[str, dict[str, Any]]:
-            joining = [node for node in before if self._turns.is_at_it(node["host"])]
+            joining = [node for node in before if self._turns.running(node["host"])]
             arguments = {**request, "state": "present", "after": joining}
             host, answer = self._control_planes.run(TOKEN_MODULE, arguments, patience=PATIENCE_SECONDS)
             # While etcd grows from one member to two, it has no quorum until the new one answers.

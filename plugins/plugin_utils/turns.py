@@ -15,7 +15,7 @@ from ansible.playbook.task import Task
 
 @dataclass(frozen=True)
 class Turns:
-    """Each host has a process of its own on the controller, so each is noted in a file."""
+    """Each host has a process of its own on the controller, so what it does is noted in files."""
 
     directory: Path
 
@@ -36,7 +36,7 @@ class Turns:
         """Whether that was noted."""
         return self._note(name, "begun").exists()
 
-    def is_at_it(self, name: str) -> bool:
+    def running(self, name: str) -> bool:
         """Whether this one has begun, and not ended."""
         return self.begun(name) and not self._note(name, "ended").exists()
 

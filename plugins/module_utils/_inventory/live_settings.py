@@ -21,7 +21,6 @@ from .schema import BY_NAME
 
 Given = Mapping[str, Any]
 
-OUR_ENCRYPTION = paths.ENCRYPTION
 FEATURE_GATES = "kubeops_feature_gates"
 AUDIT = "kubeops_audit_policy"
 # The role control_plane looks itself at what the API servers have.
@@ -228,7 +227,7 @@ def _scalars(live: LiveCluster) -> dict[str, Any]:
         "kubeops_cni": live.network,
         "kubeops_flannel_vxlan": live.vxlan,
         "kubeops_load_balancer": "external" if live.other_balancer else None,
-        "kubeops_encryption_at_rest": _encrypts(live) == OUR_ENCRYPTION,
+        "kubeops_encryption_at_rest": _encrypts(live) == paths.ENCRYPTION,
         "kubeops_external_etcd": None if live.etcd_hosts else _etcd_of_others(live),
     }
     found = {name: value for name, value in found.items() if value not in (None, "")}
@@ -282,7 +281,7 @@ def _with_others(
     keep: also its live part where it is given. What was set by hand became a setting of the cluster.
     """
     others = {name: value for name, value in live.items() if name in owners and owners[name] not in given}
-    if live.get("encryption-provider-config") == OUR_ENCRYPTION:
+    if live.get("encryption-provider-config") == paths.ENCRYPTION:
         others.pop("encryption-provider-config", None)
     mine = {name: value for name, value in live.items() if name not in owners}
     return {**others, **(mine if keep or variable not in given else {}), **(given.get(variable) or {})}

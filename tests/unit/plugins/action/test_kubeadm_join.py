@@ -152,5 +152,5 @@ def test_a_host_that_is_lost_has_ended_its_turn(tmp_path: Path, monkeypatch: pyt
     with pytest.raises(ConnectionError):
         action.run(None, {"inventory_hostname": "cp3", "groups": {}})
     turns, later = Turns.of(action._task), Turns.of(cast(Any, SimpleNamespace(_uuid="another task")))
-    assert (turns.begun("cp3"), turns.is_at_it("cp3")) == (True, False)
+    assert (turns.begun("cp3"), turns.running("cp3")) == (True, False)
     assert not turns.begun("cp2") and not later.begun("cp3")

@@ -150,7 +150,7 @@ SETTINGS = config.Cluster(
     service_subnet="10.96.0.0/12",
     dns_domain="cluster.local",
     audit_policy_file="/etc/kubernetes/kubeops/api-server/audit-policy-1.yaml",
-    encryption_file=live_settings.OUR_ENCRYPTION,
+    encryption_file=live_settings.paths.ENCRYPTION,
     api_server=config.Component({"event-ttl": "3h"}),
     feature_gates={"A": True},
 )
