@@ -32,7 +32,7 @@ def diagnose(case: Data) -> Data:
     hosts = case.get("limit", names)
     hostvars: dict[str, Data] = {name: {"ansible_host": name} for name in names}
     for name in hosts:
-        hostvars[name][diagnosis.EVIDENCE] = _result(case, name)
+        hostvars[name][diagnosis.EVIDENCE] = result(case, name)
         hostvars[name][diagnosis.PATHS] = {"paths": case.get("paths", {}).get(name, [])}
     variables = {
         "inventory_hostname": hosts[0],
@@ -49,9 +49,9 @@ def diagnose(case: Data) -> Data:
 
 def mistakes(case: Data) -> list[str]:
     """How the diagnosis differs from what the case expects."""
-    result, expect = diagnose(case), case["expect"]
-    first = next(iter(result["causes"]), {"rule": None, "evidence": [], "fix": ""})
-    output = " ".join(" ".join(result["shown"]).split())
+    found, expect = diagnose(case), case["expect"]
+    first = next(iter(found["causes"]), {"rule": None, "evidence": [], "fix": ""})
+    output = " ".join(" ".join(found["shown"]).split())
     never = [*expect.get("never", ()), "crictl", *(() if expect.get("destructive") else DESTRUCTIVE)]
     never += ["Nothing wrong"] if expect["rule"] else []
     checks = {
@@ -69,9 +69,11 @@ def _merged(healthy: Any, given: Any) -> Any:
     return {**healthy, **{key: _merged(healthy.get(key), value) for key, value in given.items()}}
 
 
-def _result(case: Data, name: str) -> Data:
+def result(case: Data, name: str) -> Data:
     """What node_evidence returns on a host."""
     given = case["nodes"][name] or {}
+    if case.get("recorded"):
+        return {"evidence": given}
     if "unreachable" in given:
         return {"unreachable": True, "msg": given["unreachable"]}
     found = _merged(_healthy_node(case, name), given)
@@ -118,15 +120,18 @@ def _healthy_node(case: Data, name: str) -> Data:
 
 def _containers(given: Data, now: float) -> Data:
     """Write the logs as a runtime does, and read them as the module does."""
+    given = {name: one for name, one in given.items() if one is not None}
     listed = {
-        name: {"pod": one.get("pod", name), "running": one.get("running", True), "attempt": 0}
+        name: {"pod": one.get("pod", name), "running": one.get("running", True), "attempt": 1}
         for name, one in given.items()
     }
     with tempfile.TemporaryDirectory() as root:
         for name, one in given.items():
-            file = Path(root, f"kube-system_{name}_uid", name, "0.log")
-            file.parent.mkdir(parents=True)
-            file.write_text("".join(f"2026-01-05T07:00:01Z stderr F {x}\n" for x in one.get("log", "").splitlines()))
+            directory = Path(root, f"kube-system_{name}_uid", name)
+            directory.mkdir(parents=True)
+            for attempt, text in enumerate((one.get("previous_log", ""), one.get("log", ""))):
+                lines = (f"2026-01-05T07:00:01Z stderr F {line}\n" for line in text.splitlines())
+                (directory / f"{attempt}.log").write_text("".join(lines))
         with mock.patch.multiple(containers, LOGS=root, _listed=lambda: listed):
             return containers.collect(now)
 

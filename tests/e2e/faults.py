@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import shlex
+import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
@@ -22,6 +23,7 @@ EVERYBODY = (*CONTROL_PLANES, "w1", "w2")
 SPARE = "s1"
 LOG = "/root/kubeadm.log"
 SYSTEM = "-n kube-system"
+KUBELET_LOG = "journalctl --unit kubelet --since -30s"
 KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
 
 Steps = Callable[[Cluster], Iterator[float]]
@@ -81,6 +83,14 @@ def edited(cluster: Cluster, nodes: tuple[str, ...], component: str, script: str
     """Change a manifest with sed, and keep it as it was."""
     file = f"{MANIFESTS}/{component}.yaml"
     everywhere(cluster, nodes, f"mkdir -p {ASIDE}; cp {file} {ASIDE}/; sed {script} {ASIDE}/{component}.yaml > {file}")
+
+
+def wait_for_log(cluster: Cluster, nodes: tuple[str, ...], command: str, text: str) -> None:
+    """Wait until the fault shows on one of the nodes. After an API outage, a kubelet can take a minute to act."""
+    deadline = time.monotonic() + 120
+    while not any(text in cluster.sh(node, command, check=False) for node in nodes):
+        assert time.monotonic() < deadline, f"{command} does not show {text}"
+        time.sleep(1)
 
 
 # kubeadm init or an upgrade hangs
@@ -497,14 +507,12 @@ def no_scheduler(cluster: Cluster) -> Iterator[float]:
 @two_node_fault("start.container", quotes="invalid database")
 def etcd_panics(cluster: Cluster) -> Iterator[float]:
     database = f"{DATA}/member/snap/db"
-    stop = "timeout 90 sh -c 'while pgrep -x etcd; do sleep 0.5; done'"
-    away(cluster, "cp1", "etcd")
-    cluster.sh("cp1", f"{stop} && cp -p {database} {ASIDE}/db && head -c 65536 /dev/urandom > {database}")
-    back(cluster, "cp1", "etcd")
-    yield 10
-    away(cluster, "cp1", "etcd")
-    cluster.sh("cp1", f"sleep 3; {stop}; mv {ASIDE}/db {database}")
-    back(cluster, "cp1", "etcd")
+    # The running etcd keeps its open file, so the database that is put back is complete.
+    cluster.sh("cp1", f"mv {database} {DATA}/db && head -c 65536 /dev/urandom > {database}")
+    cluster.stop_container("cp1", "etcd")
+    wait_for_log(cluster, ("cp1",), "tail -n 50 /var/log/pods/kube-system_etcd-*/etcd/*.log", "panic")
+    yield 0
+    cluster.sh("cp1", f"mv {DATA}/db {database}; systemctl restart kubelet")  # this also resets the back-off
 
 
 @two_node_fault("kubelet.stopped", quotes="maxPods")
@@ -526,7 +534,8 @@ def bridge_has_an_old_address(cluster: Cluster) -> Iterator[float]:
     stale = "ip link del $b; ip link add $b type bridge; ip address add 10.244.255.1/24 dev $b"
     everywhere(cluster, ("cp1", "w1"), f"{name}; {stale}")
     new_dns_pods(cluster)
-    yield 15
+    wait_for_log(cluster, ("cp1", "w1"), KUBELET_LOG, "failed to set bridge addr")
+    yield 0
     everywhere(cluster, ("cp1", "w1"), f"{name}; ip link del $b")
     new_dns_pods(cluster)
 
@@ -538,5 +547,6 @@ def cgroup_drivers_differ(cluster: Cluster) -> Iterator[float]:
     switch = f"sed -i 's/SystemdCgroup = false/SystemdCgroup = true/' {config}"
     cluster.sh("cp1", f"mkdir -p {ASIDE}; cp {config} {ASIDE}/; {switch}; systemctl restart containerd")
     cluster.remove_pods("cp1", "etcd")
-    yield 15
+    wait_for_log(cluster, ("cp1",), KUBELET_LOG, "cgroupsPath")
+    yield 0
     cluster.sh("cp1", f"cp {ASIDE}/config.toml {config}; systemctl restart containerd kubelet")

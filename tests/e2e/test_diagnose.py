@@ -4,19 +4,23 @@
 from __future__ import annotations
 
 import json
+import re
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from . import faults
-from .cluster import FIVE_NODES, FULL_ONLY, Cluster
+from .cluster import FIVE_NODES, FULL_ONLY, Cluster, PlaybookRun
 from .conftest import own_lab, pod_network
 from .etcd_gateway import STACKED, ask
 
 HEALTHY_SECONDS = 180
+JSON_RESULTS = {"ANSIBLE_CALLBACK_RESULT_FORMAT": "json"}
 
 
 @pytest.fixture(scope="module")
@@ -46,10 +50,38 @@ def diagnosed(cluster: Cluster, tmp_path: Path, fault: faults.Fault | None) -> l
     if fault and fault.output:
         output.write_text(cluster.sh(faults.SPARE, f"cat {fault.output}"))
         extra["diagnose_cluster_kubeadm_output"] = str(output)
-    run = cluster.run(*limit(cluster, fault), playbook="diagnose_cluster", extra=extra)
+    verbose = replace(cluster, extra_environment={**cluster.extra_environment, **JSON_RESULTS})
+    run = verbose.run("-v", *limit(cluster, fault), playbook="diagnose_cluster", extra=extra)
+    (tmp_path / "evidence.json").write_text(json.dumps(as_case(run.output), indent=1))
     assert run.rc == 0 and not run.changed_hosts, run.tail()
     found: list[dict[str, Any]] = json.loads(dest.read_text())
     return found
+
+
+def as_case(output: str) -> dict[str, Any]:
+    """The evidence as a case for tests/diagnosis_cases.py, to repeat the diagnosis without a cluster."""
+    results = [
+        (host, json.loads(text)) for host, text in re.findall(r"^ok: \[(\S+)\] => (\{.*\})$", output, re.MULTILINE)
+    ]
+    return {
+        "recorded": True,
+        "nodes": {host: result["evidence"] for host, result in results if "evidence" in result},
+        "paths": {host: result["paths"] for host, result in results if "paths" in result},
+    }
+
+
+def reported(cluster: Cluster, tmp_path: Path, fault: faults.Fault) -> str:
+    """The report of the checks, which may fail because of the fault."""
+    report = tmp_path / "report.html"
+
+    def check(playbook: str) -> PlaybookRun:
+        extra, log = {"kubeops_report": str(report)}, tmp_path / f"{playbook}.log"
+        return cluster.run(*limit(cluster, fault), playbook=playbook, extra=extra, log=log)
+
+    with ThreadPoolExecutor() as pool:
+        for run in pool.map(check, ("check_cluster", "check_certificates")):
+            assert f"Report: {report}" in run.output and "Failure using method" not in run.output, run.tail()
+    return report.read_text()
 
 
 def is_healthy(item: dict[str, Any]) -> bool:
@@ -85,20 +117,19 @@ def test_a_healthy_cluster_has_no_finding(with_spare: Cluster, tmp_path: Path) -
 
 def check_fault(cluster: Cluster, tmp_path: Path, fault: faults.Fault) -> list[dict[str, Any]]:
     """While the fault lasts, its cause is named first and the report is written. Returns the causes."""
-    report, steps = tmp_path / "report.html", fault.steps(cluster)
+    steps = fault.steps(cluster)
     try:
         time.sleep(next(steps))
         causes = diagnosed(cluster, tmp_path, fault)
-        # This run may fail because of the fault.
-        run = cluster.run(*limit(cluster, fault), playbook="check_certificates", extra={"kubeops_report": str(report)})
+        report = reported(cluster, tmp_path, fault)
     finally:
         next(steps, None)
         wait_until_healthy(cluster)
-    shown = json.dumps(causes, indent=2)
+    shown = f"{json.dumps(causes, indent=2)}\nThe evidence is in {tmp_path / 'evidence.json'}"
     assert [cause["rule"] for cause in causes][:1] == [fault.rule], shown
     assert causes[0]["evidence"] and causes[0]["fix"], shown
     assert fault.quotes in " ".join(causes[0]["evidence"]), shown
-    assert report.exists() and "</html>" in report.read_text(), run.tail()
+    assert "</html>" in report and "could not be shown" not in report, tmp_path
     return causes
 
 
@@ -119,3 +150,4 @@ def test_two_nodes_without_a_fault_have_no_finding(two_nodes: Cluster, tmp_path:
 def test_two_nodes_show_the_cause_before_its_effects(two_nodes: Cluster, tmp_path: Path, fault: faults.Fault) -> None:
     effects = check_fault(two_nodes, tmp_path, fault)[1:]
     assert not [cause for cause in effects if "rescue_etcd" in cause["fix"] or "restore_etcd" in cause["fix"]]
+    assert "attention now" in (tmp_path / "report.html").read_text(), tmp_path

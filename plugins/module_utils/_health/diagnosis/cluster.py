@@ -192,7 +192,9 @@ def _is_stopped(workload: Mapping[str, Any], selector: Mapping[str, str]) -> boo
 
 def targets(api: ApiClient) -> dict[str, Any]:
     """The targets for node_paths, and for each node a pod to probe from."""
-    pods = _items(api, object_path("pods", ""), "fieldSelector=status.phase%3DRunning%2Cspec.hostNetwork%3Dfalse")
+    running = _items(api, object_path("pods", ""), "fieldSelector=status.phase%3DRunning%2Cspec.hostNetwork%3Dfalse")
+    # A terminating pod stays Ready for a while after it has stopped responding.
+    pods = [pod for pod in running if "deletionTimestamp" not in pod["metadata"]]
     policies = _items(api, "/apis/networking.k8s.io/v1/networkpolicies")
     dns = api.get(object_path("services", probe.DNS_SERVICE, "kube-system")) or {}
     service = api.get(object_path("services", "kubernetes", "default")) or {}

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -25,19 +26,31 @@ _POD = re.compile(rf"^({'|'.join(NAMESPACES)})_(?P<pod>[^_]+)_")
 
 
 def collect(now: float) -> dict[str, dict[str, Any]]:
-    """By container name: pod, running (None if the runtime is down), attempt and log."""
+    """By container name: pod, running (None if the runtime is down), attempt and log.
+
+    A running container also has crash: the line with which its previous attempt exited, if there is one.
+    """
     listed = _listed()
     found = {name: {**entry, "log": []} for name, entry in (listed or {}).items()}
     for name, path in newest_logs(Path(LOGS)).items():
         entry = found.setdefault(
             name, {"pod": "", "running": None if listed is None else False, "attempt": 0, "log": []}
         )
-        age = now - path.stat().st_mtime
         if entry["running"]:
-            entry["log"] = logs.errors(logs.from_container(cri.log_tail(path), age), LOG_LINES)
+            entry["log"] = logs.errors(_lines(path, now, cri.log_tail), LOG_LINES)
+            previous = _lines(path.with_name(f"{entry['attempt'] - 1}.log"), now, _crash_tail)
+            reason = logs.exit_reason([line["text"] for line in previous])
+            entry["crash"] = [line for line in previous if line["text"] == reason][-1:]
         else:
-            entry["log"] = logs.ending(logs.from_container(_crash_tail(path), age), LOG_LINES)
+            entry["log"] = logs.ending(_lines(path, now, _crash_tail), LOG_LINES)
     return found
+
+
+def _lines(path: Path, now: float, tail: Callable[[Path], str]) -> list[dict[str, Any]]:
+    try:
+        return logs.from_container(tail(path), now - path.stat().st_mtime)
+    except FileNotFoundError:
+        return []  # the kubelet removes the logs of old containers at any time
 
 
 def _crash_tail(path: Path) -> str:
@@ -70,11 +83,9 @@ def parse(listed: Iterable[cri.Container]) -> dict[str, dict[str, Any]]:
 
 def newest_logs(root: Path) -> dict[str, Path]:
     """The most recently written log file, by container name."""
-    found: dict[str, Path] = {}
+    written: list[tuple[float, Path]] = []
     for pod in root.iterdir() if root.is_dir() else ():
-        if _POD.match(pod.name):
-            for path in pod.glob("*/*.log"):
-                name = path.parent.name
-                if name not in found or path.stat().st_mtime > found[name].stat().st_mtime:
-                    found[name] = path
-    return found
+        for path in pod.glob("*/*.log") if _POD.match(pod.name) else ():
+            with suppress(FileNotFoundError):  # just removed, or a link to the log of a removed Docker container
+                written.append((path.stat().st_mtime, path))
+    return {path.parent.name: path for _time, path in sorted(written)}

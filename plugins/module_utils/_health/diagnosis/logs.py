@@ -103,13 +103,18 @@ def errors(lines: Iterable[dict[str, Any]], limit: int = LINES) -> list[dict[str
     return list(newest.values())[-limit:]
 
 
+def exit_reason(lines: Sequence[str]) -> str:
+    """The line in which a program says why it exits; empty if there is none."""
+    newest_first = [line for line in reversed(lines) if _is_message(line)]
+    return next((line for pattern in _EXIT_REASONS for line in newest_first if pattern.search(line)), "")
+
+
 def failure_reason(lines: Sequence[str]) -> str:
     """The line that best explains a failure: the reason for an exit, else the last error, else the last line."""
     newest_first = [line for line in reversed(lines) if _is_message(line)]
-    exits = (line for pattern in _EXIT_REASONS for line in newest_first if pattern.search(line))
     messages = [line for line in newest_first if not _INFO.search(line)]
     others = (line for pattern in (_SEVERE, _ERROR, _WARNING) for line in messages if pattern.search(line))
-    return next(exits, "") or next(others, "") or next(iter(newest_first), "")
+    return exit_reason(lines) or next(others, "") or next(iter(newest_first), "")
 
 
 def ending(lines: Sequence[dict[str, Any]], limit: int) -> list[dict[str, Any]]:

@@ -106,7 +106,7 @@ def _etcd() -> dict[str, Any]:
         client, __ = first_answer(gateways)
         members = client.members_with_health()
     except KubeopsError as error:
-        return {"members": [], "alarms": [], "error": redact(str(error))}
+        return {"members": [], "alarms": [], "error": redact(error.seen or error.what).partition(" Fix: ")[0]}
     found = {"members": [member.as_dict() for member in members], "alarms": [], "error": ""}
     with suppress(KubeopsError):  # alarms cannot be read without a quorum
         found["alarms"] = client.alarms()

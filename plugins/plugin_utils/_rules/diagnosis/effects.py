@@ -74,7 +74,7 @@ ANY_HOST: Mapping[str, tuple[str, ...]] = {
     "pods.kube_proxy": _API,
     "pods.services": _API,
     "pods.firewall": ("pods.forwarding",),
-    "pods.unreachable": (*_POD_NETWORK, *_TRAFFIC),
+    "pods.unreachable": (*_POD_NETWORK, *_TRAFFIC, "pods.sandbox"),
     "dns.failing": _API,
     "dns.missing": (*_STORAGE, "kubelet.controller_manager"),
     "unhealthy.node": _API,

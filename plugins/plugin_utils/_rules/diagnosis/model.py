@@ -31,6 +31,7 @@ ENDPOINT = "endpoint"
 HOSTS = "{hosts}"
 # The systemd units of each container runtime.
 RUNTIME_UNITS = {"containerd": ("containerd",), "crio": ("crio",), "docker": ("docker", "cri-docker")}
+NOT_STARTED = "its manifest exists, but the kubelet has not started its container"
 Row = Mapping[str, Any]
 
 
@@ -146,9 +147,23 @@ class Node:
         """Whether the newest container with this name has exited."""
         return self.container(name).get("running") is False
 
+    def not_started(self, component: str) -> bool:
+        """Whether a static pod has a manifest, but no container."""
+        return self.has_manifest(component) and bool(self.part("containers")) and not self.container(component)
+
+    def restarting(self, name: str) -> bool:
+        """Whether etcd or the API server has crashed recently, and has been started again but does not work."""
+        works = {ETCD: not self.part("etcd").get("error"), API_SERVER: self.api_ready}.get(name, True)
+        return not works and any(line["age"] <= RECENT_SECONDS for line in self.container(name).get("crash") or ())
+
+    def crashed(self, name: str) -> bool:
+        """Whether the container has exited, or is between two crashes."""
+        return self.exited(name) or self.restarting(name)
+
     def log(self, source: str, within: float = RECENT_SECONDS) -> list[str]:
         """The recent errors of a systemd unit, and the log of a container with that name; oldest first."""
         lines = [line for line in self.part("logs").get(source) or () if line["age"] <= within]
+        lines += self.container(source)["crash"] if self.restarting(source) else ()
         return [line["text"] for line in (*lines, *(self.container(source).get("log") or ()))]
 
     def search(self, source: str, *signs: str, within: float = RECENT_SECONDS, about: str = "") -> str:
@@ -242,6 +257,7 @@ class Evidence:
             not node.joined
             or node.kubernetes.get("kubelet_healthy") is False
             or (node.control_plane and (not node.api_ready or any(map(node.exited, COMPONENTS))))
+            or any(map(node.not_started, COMPONENTS))
             or (found is not None and not found["ready"])
             or any(not pod["ready"] for pod in self.pods_on(node))
         )

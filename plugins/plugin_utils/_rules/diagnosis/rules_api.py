@@ -46,7 +46,7 @@ def expired_certificates(seen: Evidence) -> Iterator[Cause]:
 
 def rejected_flag(node: Node, component: str) -> str:
     """The log line in which an exited component rejects its command line."""
-    lines = node.log(component) if node.exited(component) else []
+    lines = node.log(component) if node.crashed(component) else []
     return next((line for line in reversed(lines) if refused.read(line)), "")
 
 

@@ -8,11 +8,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from . import known_errors
-from .model import CLUSTER, LIKELY, Cause, Evidence, quote_pod
+from .model import CLUSTER, LIKELY, Cause, Evidence, Row, quote_pod
 
 DNS, CONTAINER = "kube-dns", "coredns"
 LOOPBACK = ("127.", "::1")
 LOOP_SIGN = "plugin/loop"
+# A pod in these states has no container yet, so a log on its node belongs to another pod.
+BEFORE_START = ("ContainerCreating", "PodInitializing", "phase Pending")
+
+
+def _fails(pod: Row) -> bool:
+    """Whether the pod has started, but is not ready."""
+    return not pod["ready"] and not any(state in pod["reason"] for state in BEFORE_START)
 
 
 def loop(seen: Evidence) -> Iterator[Cause]:
@@ -21,7 +28,7 @@ def loop(seen: Evidence) -> Iterator[Cause]:
         line = node.search(CONTAINER, LOOP_SIGN)
         pods = seen.pods_on(node, DNS)
         # The log of a pod that has moved to another node stays behind for a while.
-        if line and (any(not pod["ready"] for pod in pods) or (node.exited(CONTAINER) and not seen.pods(DNS))):
+        if line and (any(map(_fails, pods)) or (node.exited(CONTAINER) and not seen.pods(DNS))):
             local = [server for server in node.part("network").get("nameservers") or () if server.startswith(LOOPBACK)]
             servers = node.quote("nameservers for pods", ", ".join(local)) if local else ""
             fix = (
@@ -49,7 +56,7 @@ def unscheduled(seen: Evidence) -> Iterator[Cause]:
 def failing(seen: Evidence) -> Iterator[Cause]:
     """CoreDNS has started, but exits or does not become ready."""
     for node in seen.reachable:
-        pods = [p for p in seen.pods_on(node, DNS) if not p["ready"] and "ContainerCreating" not in p["reason"]]
+        pods = [pod for pod in seen.pods_on(node, DNS) if _fails(pod)]
         if not pods or not node.container(CONTAINER) or seen.status_unknown(node.name):
             continue
         if not node.search(CONTAINER, LOOP_SIGN):

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from ....module_utils._core import paths
 from ....module_utils._etcd.alarms import FULL
 from ....module_utils._etcd.quorum import quorum
-from .model import API_SERVER, CLUSTER, ETCD, LIKELY, Cause, Evidence, Node
+from .model import API_SERVER, CLUSTER, ETCD, LIKELY, NOT_STARTED, Cause, Evidence, Node
 
 PEER_SIGNS = ("cluster ID mismatch", "tls: bad certificate", "x509: ")
 SPACE_SIGN = "database space exceeded"
@@ -118,7 +118,9 @@ def why_down(node: Node) -> str:
     error = node.part("etcd").get("error")
     if node.control_plane and not error and not node.has_manifest(ETCD):
         return node.quote(paths.MANIFESTS, "etcd.yaml is missing")
-    logged = node.last_error(ETCD) if node.exited(ETCD) or not error else ""
+    if node.not_started(ETCD):
+        return node.quote(ETCD, NOT_STARTED)
+    logged = node.last_error(ETCD) if node.crashed(ETCD) or not error else ""
     return logged or node.quote(ETCD, error or "the member is not responding")
 
 

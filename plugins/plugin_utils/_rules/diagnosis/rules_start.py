@@ -111,7 +111,7 @@ def missing_image(seen: Evidence) -> Iterator[Cause]:
 def failing_container(seen: Evidence) -> Iterator[Cause]:
     """The first control plane component that has exited. Those after it in COMPONENTS depend on it."""
     for node in seen.control_planes:
-        component = next((name for name in COMPONENTS if node.has_manifest(name) and node.exited(name)), "")
+        component = next((name for name in COMPONENTS if node.has_manifest(name) and node.crashed(name)), "")
         if not component or rejected_flag(node, component):
             continue
         line = node.last_error(component) or node.quote(component, "the container has exited, and logged no error")

@@ -13,7 +13,19 @@ from collections.abc import Iterator
 from ....module_utils._core.paths import MANIFESTS
 from ....module_utils._etcd.alarms import FULL
 from . import known_errors, rules_etcd
-from .model import API_SERVER, CLUSTER, COMPONENTS, ETCD, POSSIBLE, Cause, Evidence, quote_path, quote_peer, quote_pod
+from .model import (
+    API_SERVER,
+    CLUSTER,
+    COMPONENTS,
+    ETCD,
+    NOT_STARTED,
+    POSSIBLE,
+    Cause,
+    Evidence,
+    quote_path,
+    quote_peer,
+    quote_pod,
+)
 from .rules_api import BALANCER_UNITS
 from .rules_join import unjoined
 from .rules_kubelet import LINK
@@ -57,7 +69,11 @@ def _control_planes(seen: Evidence) -> Iterator[Cause]:
             line = node.quote(MANIFESTS, f"{name}.yaml is missing")
             fix = "restore the file, or run create_cluster"
             yield _finding("control_plane", node.host, f"{name} has no static pod manifest", fix, line)
-        if not node.api_ready and node.has_manifest(API_SERVER):
+        for name in filter(node.not_started, COMPONENTS[1:]):
+            fix = f"read journalctl -u kubelet, and check {MANIFESTS}/{name}.yaml and the kubelet's staticPodPath"
+            evidence = (node.quote(name, NOT_STARTED), node.search("kubelet", name))
+            yield _finding("control_plane", node.host, f"{name} is not running", fix, *evidence)
+        if not node.api_ready and node.has_manifest(API_SERVER) and not node.not_started(API_SERVER):
             state = node.quote(API_SERVER, node.part("cluster").get("seen") or "/readyz fails")
             lines = (state, node.last_error(API_SERVER) or node.last_error("kubelet"), node.last_error(ETCD))
             fix = known_errors.fix_for(" ".join(lines), (), "read the logs of kube-apiserver and etcd in /var/log/pods")

@@ -212,3 +212,11 @@ def test_the_cgroup_driver_of_containerd(top: dict[str, str], options: dict[str,
     config = {**top, "containerd": {"defaultRuntimeName": "runc", "runtimes": runtimes}}
     assert node.containerd_driver(json.dumps(config)) == driver
     assert node.containerd_driver("") == ""
+
+
+def test_a_log_that_is_gone_does_not_hide_the_others(tmp_path: Path) -> None:
+    directory = tmp_path / "kube-system_etcd-cp1_a" / "etcd"
+    directory.mkdir(parents=True)
+    (directory / "0.log").symlink_to(tmp_path / "removed")
+    (directory / "1.log").write_text("x")
+    assert containers.newest_logs(tmp_path) == {"etcd": directory / "1.log"}
