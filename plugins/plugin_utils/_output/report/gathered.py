@@ -96,7 +96,9 @@ def _api(found: Gathered, told: Told) -> None:
 
 
 def _certificates(found: Gathered, told: Told) -> None:
-    data = told.result["data"]
+    data = told.result.get("data")
+    if not data:
+        return
     rows = [
         {
             **{name: row[name] for name in OF_A_CERTIFICATE},
@@ -109,7 +111,7 @@ def _certificates(found: Gathered, told: Told) -> None:
 
 
 def _check(found: Gathered, told: Told) -> None:
-    found.check = dict(told.result["data"])
+    found.check = dict(told.result.get("data") or found.check)
 
 
 def _kubelet(found: Gathered, told: Told) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.registry import PLANS, STEPS
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report.gathered import SOURCES, Gathered, Told
 
@@ -36,6 +37,12 @@ def test_results_without_anything_to_tell() -> None:
     assert gathered(("managed_files", "cp1", {"plan": []}), ("submit_plan", "cp1", {"failed": True})) == nothing
     assert gathered(("node_step etcd_backup_snapshot", "cp1", {"member": {}})) == nothing
     assert gathered(("api_probe stopped", "cp1", {"account": {}, "blind": "it died"})) == nothing
+
+
+@pytest.mark.parametrize("task", SOURCES)
+def test_a_failed_task_has_no_data(task: str) -> None:
+    """An error here would keep the failure out of the report."""
+    assert gathered((task, "cp1", {"failed": True, "msg": "timed out"})) == Gathered()
 
 
 def test_settings_of_a_plan_stay_out() -> None:
