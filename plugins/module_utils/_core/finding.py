@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from .errors import way_out
@@ -25,6 +25,7 @@ class Finding:
     """One problem: the affected hosts, the variable and its value, and the fix.
 
     level is error or warning. variable and value are empty where no variable is at fault.
+    related: other variables whose values lead to the finding; not part of a result.
     """
 
     rule: str
@@ -34,13 +35,16 @@ class Finding:
     hosts: tuple[str, ...] = ()
     variable: str = ""
     value: str = ""
+    related: tuple[str, ...] = field(default=(), compare=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "fix", way_out(self.fix))
 
     def as_dict(self) -> dict[str, Any]:
         """Plain data for a module's result."""
-        return {**asdict(self), "hosts": list(self.hosts)}
+        found = {**asdict(self), "hosts": list(self.hosts)}
+        del found["related"]
+        return found
 
 
 def shown(value: Any) -> str:

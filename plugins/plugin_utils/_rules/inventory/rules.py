@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-import re
-
 from ....module_utils._core.finding import Finding
 from ..._inventory.model import Inventory, Surroundings
 from ..._inventory.schema import BY_NAME
@@ -26,8 +24,6 @@ from . import (
     rules_version,
     rules_windows,
 )
-
-NAME = re.compile(r"kubeops_\w+")
 
 RULES = (
     *rules_groups.RULES,
@@ -54,5 +50,5 @@ def check(inventory: Inventory, around: Surroundings) -> list[Finding]:
 
 def left_to_the_cluster(inventory: Inventory, finding: Finding) -> bool:
     """Whether the finding concerns only unset variables, for which a running cluster may supply other values."""
-    about = {finding.variable, *NAME.findall(finding.message)} & {*BY_NAME}
+    about = {finding.variable, *finding.related} & {*BY_NAME}
     return bool(about) and not any(BY_NAME[name].required or inventory.is_given(name) for name in about)

@@ -77,6 +77,7 @@ def subnets_overlap(inventory: Inventory, __: Surroundings) -> Iterator[Finding]
                     f"choose two networks that do not overlap: {other_subnet(inventory, 'kubeops_pod_subnet', pod)}",
                     variable="kubeops_pod_subnet",
                     value=str(pod),
+                    related=SUBNETS,
                 )
 
 
@@ -114,6 +115,7 @@ def dual_stack(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
             + write("kubeops_service_subnet", suggestions.subnets(inventory, "kubeops_service_subnet")),
             variable="kubeops_service_subnet",
             value=shown(inventory.value("kubeops_service_subnet")),
+            related=SUBNETS,
         )
     for host in inventory.nodes if pods else ():
         families = [address.version for ip in inventory.node_ips(host) if (address := as_address(ip))]
@@ -200,16 +202,16 @@ def endpoint_given(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
         yield _endpoint("endpoint.malformed", given, "is not in the form host:port", _endpoint_hint(inventory, given))
     elif not given and len(inventory.control_planes) > 1:
         message = f"is required with {len(inventory.control_planes)} control plane nodes, as their shared address"
-        if inventory.value("kubeops_vip"):  # naming a variable that is set lets preflight refuse before it connects
+        if inventory.value("kubeops_vip"):
             message += " (for example the one in kubeops_vip)"
-        yield _endpoint("endpoint.missing", "", message, _endpoint_hint(inventory, ""))
+        yield _endpoint("endpoint.missing", "", message, _endpoint_hint(inventory, ""), "kubeops_vip")
     elif not given and inventory.balanced:
         message = "is required when haproxy is used (kubeops_load_balancer), because haproxy listens on its port"
-        yield _endpoint("endpoint.missing", "", message, _endpoint_hint(inventory, ""))
+        yield _endpoint("endpoint.missing", "", message, _endpoint_hint(inventory, ""), "kubeops_load_balancer")
 
 
-def _endpoint(rule: str, value: str, message: str, fix: str) -> Finding:
-    return Finding(rule, ERROR, message, fix, variable="kubeops_endpoint", value=value)
+def _endpoint(rule: str, value: str, message: str, fix: str, *related: str) -> Finding:
+    return Finding(rule, ERROR, message, fix, variable="kubeops_endpoint", value=value, related=related)
 
 
 def _endpoint_hint(inventory: Inventory, given: str) -> str:

@@ -6,6 +6,7 @@ Whole runs with the real ansible-playbook: tests/integration/test_wrong_inventor
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import date
 from typing import Any
 
@@ -444,3 +445,26 @@ def test_secrets_stay_out_of_findings() -> None:
 )
 def test_endpoint(text: str, expected: tuple[str, int] | None) -> None:
     assert parse_endpoint(text) == expected
+
+
+@pytest.mark.parametrize(
+    ("given", "rule", "waits"),
+    [
+        (inventory(kubeops_endpoint=None), "endpoint.missing", False),
+        (inventory(kubeops_endpoint=None, kubeops_vip=None), "endpoint.missing", True),
+        (inventory(kubeops_vip=None), "vip.missing", True),
+        (inventory(1, kubeops_vip="192.0.2.100"), "endpoint.missing", True),
+        (inventory(1, kubeops_vip="192.0.2.100", kubeops_load_balancer="haproxy"), "endpoint.missing", False),
+        (inventory(kubeops_service_subnet="10.244.0.0/20"), "network.overlap", False),
+        (inventory(kubeops_pod_subnet="10.244.0.0/16,fd00:1::/56"), "network.dual_stack", False),
+        (inventory(kubeops_version=None), "version.missing", False),
+    ],
+)
+def test_an_error_waits_for_the_cluster_only_if_its_variables_are_unset(
+    given: Inventory, rule: str, waits: bool
+) -> None:
+    """The wording of the message has no influence."""
+    (finding,) = (one for one in rules.check(given, Surroundings(TODAY)) if one.rule == rule)
+    assert rules.left_to_the_cluster(given, replace(finding, message="see kubeops_version")) is waits
+    assert rules.left_to_the_cluster(given, replace(finding, message="")) is waits
+    assert "related" not in finding.as_dict()
