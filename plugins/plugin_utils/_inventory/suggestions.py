@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from ipaddress import ip_network
 from itertools import islice
 from typing import Any
@@ -47,24 +47,28 @@ def endpoint(host: str, port: int) -> str:
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
 
-def subnets(inventory: Inventory, variable: str, instead_of: Network | None = None) -> str:
+def subnets(
+    inventory: Inventory, variable: str, instead_of: Network | None = None, avoid: Sequence[Network] = ()
+) -> str:
     """A value for the pod or service subnet in which one network, or else all, are replaced with suitable ones."""
     given = networks_or_none(inventory.value(variable))
     if instead_of is not None:
-        return ",".join(str(subnet(inventory, variable, one.version) if one == instead_of else one) for one in given)
+        return ",".join(
+            str(subnet(inventory, variable, one.version, avoid) if one == instead_of else one) for one in given
+        )
     families = dict.fromkeys(one.version for one in networks_or_none(inventory.value(_other(variable))))
     kept: dict[int, Network] = {one.version: one for one in reversed(given)}
     return ",".join(str(kept.get(family) or subnet(inventory, variable, family)) for family in families or (4,))
 
 
-def subnet(inventory: Inventory, variable: str, family: int) -> Network:
+def subnet(inventory: Inventory, variable: str, family: int, avoid: Sequence[Network] = ()) -> Network:
     """A private network with room for all nodes that overlaps neither the other subnet nor an address in use."""
     usual = ip_network(USUAL[variable, family])
     prefix = usual.prefixlen
     if variable == POD_SUBNET:
         prefix = max(0, min(prefix, _node_prefix(inventory, family) - len(inventory.nodes).bit_length()))
     used = [ip for host in inventory.hosts for ip in inventory.node_ips(host)] + [str(inventory.value("kubeops_vip"))]
-    taken = networks_or_none(inventory.value(_other(variable)))
+    taken = [*avoid, *networks_or_none(inventory.value(_other(variable)))]
     taken += [ip_network(address) for address in map(as_address, used) if address]
     first = usual.supernet(new_prefix=prefix)
     candidates = (first, *_private(family, prefix))

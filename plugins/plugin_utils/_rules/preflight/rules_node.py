@@ -6,7 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import replace
+from functools import reduce
 from ipaddress import ip_interface
 from typing import Any
 
@@ -21,8 +23,8 @@ from ....module_utils._version.releases import (
     CONTAINERD_2_WANTED_SINCE,
 )
 from ....module_utils._version.version import KubeVersion, numbers
-from ..._inventory import bundled_runtime
-from ..._inventory.model import Inventory, as_address, as_int, networks_or_none, overlap, parse_endpoint
+from ..._inventory import bundled_runtime, suggestions
+from ..._inventory.model import Inventory, Network, as_address, as_int, networks_or_none, overlap, parse_endpoint
 from ..inventory.rules_version import bundle_architectures, line, wanted
 from . import rules_kernel
 from .model import Facts, Observed, Thresholds, section
@@ -42,6 +44,18 @@ KUBERNETES_PROCESSES = (
 # https://kubernetes.io/docs/reference/networking/ports-and-protocols/
 CONTROL_PLANE_PORTS = (10257, 10259)
 KUBELET_PORT = 10250
+# For each immutable setting, the variables and keys that _wanted prefers to it.
+_CLUSTER = ("kubeops_kubeadm_extra", "ClusterConfiguration")
+OVERRIDES: Mapping[str, tuple[tuple[str, ...], ...]] = {
+    "kubeops_service_subnet": ((*_CLUSTER, "networking", "serviceSubnet"),),
+    "kubeops_pod_subnet": (
+        (*_CLUSTER, "networking", "podSubnet"),
+        ("kubeops_controller_manager_extra_args", "cluster-cidr"),
+    ),
+    "kubeops_dns_domain": ((*_CLUSTER, "networking", "dnsDomain"),),
+    "kubeops_endpoint": ((*_CLUSTER, "controlPlaneEndpoint"),),
+    "kubeops_cgroup_driver": (("kubeops_kubelet_config", "cgroupDriver"),),
+}
 TRUE = ("true", "yes", "on", "1")
 
 
@@ -86,22 +100,20 @@ def own_address(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 
 def node_networks(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Pods and services must not shadow a network that nodes are in."""
+    hosts: dict[Network, list[str]] = {}
     for host, facts in observed.nodes():
-        own = set(observed.inventory.node_ips(host))
         for entry in facts.get("addresses") or ():
-            network = ip_interface(f"{entry['address']}/{entry['prefix']}").network
-            for variable in ("kubeops_pod_subnet", "kubeops_service_subnet"):
-                for subnet in networks_or_none(observed.inventory.value(variable)):
-                    if entry["address"] in own and overlap(subnet, network):
-                        yield Finding(
-                            "node.network_overlap",
-                            ERROR,
-                            f"the subnet {subnet} overlaps with the node network {network}",
-                            f"choose another subnet for {variable}",
-                            hosts=(host,),
-                            variable=variable,
-                            value=str(subnet),
-                        )
+            if entry["address"] in observed.inventory.node_ips(host):
+                hosts.setdefault(ip_interface(f"{entry['address']}/{entry['prefix']}").network, []).append(host)
+    for variable in ("kubeops_pod_subnet", "kubeops_service_subnet"):
+        for subnet in networks_or_none(observed.inventory.value(variable)):
+            for network in (network for network in hosts if overlap(subnet, network)):
+                fix = f"choose another subnet for {variable}"
+                if not observed.cluster_exists:  # a running cluster cannot change its subnets
+                    other = suggestions.subnets(observed.inventory, variable, subnet, list(hosts))
+                    fix = f"choose another subnet: {suggestions.write(variable, other)}"
+                message = f"the subnet {subnet} overlaps with the node network {network}"
+                yield Finding("node.network_overlap", ERROR, message, fix, tuple(hosts[network]), variable, str(subnet))
 
 
 def vip_network(observed: Observed, __: Thresholds) -> Iterator[Finding]:
@@ -448,28 +460,32 @@ def _host(server: str) -> str:
 
 def running_version(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Only an upgrade changes the version of a joined node. For a worker, the kubelet's version counts."""
-    version = wanted(observed.inventory)
-    for host, facts in observed.nodes():
-        what, seen = "control plane", section(section(observed.kubernetes(host), "components"), "kube-apiserver")
-        if not observed.is_control_plane(host):
-            what, seen = "worker", section(section(facts, "binaries"), "kubelet")
-        text = seen.get("version")
-        if version is None or observed.state(host) != COMPLETE or not text:
-            continue
-        try:
-            runs = KubeVersion.parse(text)
-        except ValueError:
-            continue  # a custom image tag does not tell the version
-        if runs != version:
+    version, running = wanted(observed.inventory), dict(_running_versions(observed))
+    mixed = len(set(running.values())) > 1
+    for host, runs in running.items():
+        if version is not None and runs != version:
+            what = "control plane" if observed.is_control_plane(host) else "worker"
             yield Finding(
                 "node.version",
                 ERROR,
                 f"the {what} runs Kubernetes {runs}, not {version}, and this playbook does not upgrade",
-                f"set kubeops_version to {runs}, or run upgrade_cluster first",
+                "the nodes run different versions: run upgrade_cluster first, or skip this node with --limit"
+                if mixed
+                else f"set kubeops_version to {runs}, or run upgrade_cluster first",
                 hosts=(host,),
                 variable="kubeops_version",
                 value=shown(observed.inventory.value("kubeops_version")),
             )
+
+
+def _running_versions(observed: Observed) -> Iterator[tuple[str, KubeVersion]]:
+    for host, facts in observed.nodes():
+        seen = section(section(facts, "binaries"), "kubelet")
+        if observed.is_control_plane(host):
+            seen = section(section(observed.kubernetes(host), "components"), "kube-apiserver")
+        if observed.state(host) == COMPLETE and seen.get("version"):
+            with suppress(ValueError):  # a custom image tag does not tell the version
+                yield host, KubeVersion.parse(seen["version"])
 
 
 def immutable_settings(observed: Observed, __: Thresholds) -> Iterator[Finding]:
@@ -481,15 +497,25 @@ def immutable_settings(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         own = next((ip for ip in observed.inventory.node_ips(host) if as_address(ip)), "")
         wanted_here = replace(_wanted(observed.inventory), address=own)
         for refused in made_with.refusals(wanted_here, made_with.MadeWith(**live)):
+            override = _override(observed.inventory, refused.variable)
             yield Finding(
                 "node.made_with",
                 ERROR,
                 refused.evidence,
-                refused.fix,
+                f"remove {override}, which takes precedence, and {refused.fix}" if override else refused.fix,
                 hosts=(host,),
                 variable=refused.variable,
                 value=shown(observed.inventory.value(refused.variable) or ""),
             )
+
+
+def _override(inventory: Inventory, variable: str) -> str:
+    """The settings that would keep a change of the variable from having an effect."""
+    return " and ".join(
+        f"{key} from {name}"
+        for name, *sections, key in OVERRIDES.get(variable, ())
+        if key in reduce(section, sections, inventory.value(name) or {})
+    )
 
 
 def _wanted(inventory: Inventory) -> made_with.MadeWith:
