@@ -21,7 +21,8 @@ from .._rules.inventory import rules_environment
 from . import settings_fingerprint
 from .host import Host
 
-AWX_USERS = ("awx_user_name", "tower_user_name")
+# Allowed signers are usually listed by email address, which need not resemble the user name.
+AWX_USERS = ("awx_user_name", "tower_user_name", "awx_user_email", "tower_user_email")
 FINGERPRINT = "kubeops_plan_fingerprint"
 APPROVERS = "kubeops_approvers"
 # These remove nodes or data.

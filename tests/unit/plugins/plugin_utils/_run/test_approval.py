@@ -281,6 +281,7 @@ def test_a_plan_is_needed(people: Path) -> None:
     [
         ({"kubeops_run_by": "carol"}, {"SUDO_USER": "dave"}, 0, "carol dave"),
         ({"awx_user_name": "erin", "kubeops_run_by": "carol"}, {}, 1, "erin"),
+        ({"awx_user_name": "e17", "awx_user_email": "erin@example.com"}, {}, 1, "e17 erin@example.com"),
         ({}, {"SUDO_USER": "dave"}, 0, "dave"),
         ({}, {}, 0, ""),
         ({"kubeops_run_by": "carol"}, {}, 4294967290, "carol"),
