@@ -13,6 +13,7 @@ from ...module_utils._core.errors import Refusal
 from ...module_utils._core.finding import some
 from .decide import Change
 from .document import Document
+from .wording import readable
 
 LONGEST = timedelta(days=1)
 # Clocks of two controllers may differ by this much.
@@ -95,7 +96,7 @@ def _without(words: str, changes: Iterable[Change], others: Iterable[Change]) ->
     """The changes that are not in others. Reasons and estimates are ignored, because they vary over time."""
     known = {(other.stage, other.host, other.change) for other in others}
     return [
-        f"{words}: {change.change} on {change.host}"
+        f"{words}: {readable(change.change)} on {change.host}"
         for change in changes
         if (change.stage, change.host, change.change) not in known
     ]

@@ -9,12 +9,18 @@ import textwrap
 from collections.abc import Sequence
 from itertools import zip_longest
 
+# A column grows beyond its limit so that a path up to this length is not split.
+LONGEST_WORD = 60
+
 
 def aligned(rows: Sequence[Sequence[str]], limits: Sequence[int] = ()) -> list[str]:
     """Return the lines of the table. limits: the maximum width of each column; longer cells wrap."""
     widths = [max(map(len, column)) for column in zip(*rows)]
     if limits:
-        widths = [max(1, min(pair)) for pair in zip(widths, limits)]
+        words = [max(len(word) for cell in column for word in cell.split(" ")) for column in zip(*rows)]
+        widths = [
+            max(1, min(word, LONGEST_WORD), min(width, limit)) for word, width, limit in zip(words, widths, limits)
+        ]
         rows = [line for row in rows for line in _wrapped(row, widths)]
     return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
 

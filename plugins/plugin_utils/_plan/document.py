@@ -15,6 +15,7 @@ from ...module_utils._core import prometheus
 from ...module_utils._core.finding import some
 from . import columns, typical
 from .decide import HOUSEKEEPING, MEMBERSHIP, Change
+from .wording import readable
 
 FORMAT = 1
 HEADINGS = ("STAGE", "HOST", "CHANGE", "REASON", "TIME")
@@ -119,4 +120,5 @@ def metrics(plan: Document, checked_at: float) -> str:
 def _cells(changes: Sequence[Change]) -> tuple[str, ...]:
     one = changes[0]
     seconds = typical.total((change.stage, change.seconds) for change in changes)
-    return one.stage, some([change.host for change in changes]), one.change, one.reason, typical.about(seconds)
+    hosts = some([change.host for change in changes])
+    return one.stage, hosts, readable(one.change), one.reason, typical.about(seconds)

@@ -10,6 +10,7 @@ import shlex
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ..._plan.wording import readable
 from .text import harmless, indented
 
 ASSERTION_FAILED = "Assertion failed"
@@ -51,7 +52,7 @@ def _steps(result: Mapping[str, Any], host: str) -> list[str]:
         steps = [
             step for step in plan if isinstance(step, Mapping) and step.get("action") and step.get("target") != host
         ]
-        return [f"{step['action']} {step.get('target') or ''}".strip() for step in steps]
+        return [readable(f"{step['action']} {step.get('target') or ''}".strip()) for step in steps]
     diffs = result.get("diff") or []
     files = [diff.get("before_header") for diff in ([diffs] if isinstance(diffs, Mapping) else diffs)]
     return [str(file) for file in files if file]

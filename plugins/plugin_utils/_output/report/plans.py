@@ -12,6 +12,7 @@ from datetime import datetime
 from ....module_utils._core.finding import some
 from ..._plan import typical
 from ..._plan.decide import MEMBERSHIP
+from ..._plan.wording import readable
 from ..._rules.upgrade.plan import disruption_lines
 from . import words
 from .model import ERROR, OK, WARNING, Concern, Part, Topic
@@ -102,7 +103,7 @@ def changes(found: Iterable[Part]) -> tuple[Change, ...]:
     same: dict[tuple[str, str, str], list[str]] = {}
     for change in found:
         same.setdefault((change["stage"], change["change"], change["reason"]), []).append(change["host"])
-    return tuple(Change(stage, some(hosts), what, why) for (stage, what, why), hosts in same.items())
+    return tuple(Change(stage, some(hosts), readable(what), why) for (stage, what, why), hosts in same.items())
 
 
 def _disruption(road: Part) -> tuple[str, ...]:

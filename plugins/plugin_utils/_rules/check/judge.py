@@ -16,6 +16,7 @@ from ....module_utils._health.verify.paths import API_SERVICE, DNS_POD, DNS_SERV
 from ....module_utils._pki.policy import WARNING as SOON
 from ....module_utils._version.judge import judge as judge_versions
 from ..._plan.decide import NOT_CHECKED
+from ..._plan.wording import readable
 from .model import Check, Limits, Measure, Seen
 
 DAY, HOUR = 86400, 3600
@@ -183,7 +184,13 @@ def drift(seen: Seen, __: Limits) -> Check:
     fix = "review create_cluster --check --diff; then run create_cluster, or correct the inventory"
     fixes = {NOT_CHECKED: "follow the fix in the message, then run check_cluster again"}
     findings = merge(
-        Finding(f"drift.{one.stage}", WARNING, f"{one.change}: {one.reason}", fixes.get(one.change, fix), (one.host,))
+        Finding(
+            f"drift.{one.stage}",
+            WARNING,
+            f"{readable(one.change)}: {one.reason}",
+            fixes.get(one.change, fix),
+            (one.host,),
+        )
         for one in changes
     )
     number = f"{len(changes)} difference{'s'[: len(changes) != 1]}"
