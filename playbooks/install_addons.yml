@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Installs the add-ons in kubeops_extra_addons, or updates them to their current versions.
+# Installs, updates or removes the add-ons and Helm charts in kubeops_extra_addons.
 #
 #   ansible-playbook -i inventory/ha kubeops.cluster.install_addons -e '{"kubeops_extra_addons": ["metrics-server"]}'
 ---
@@ -12,7 +12,7 @@
 - name: Lock
   ansible.builtin.import_playbook: common/lock.yml
 
-- name: Add-ons - apply the manifests, and wait for their pods
+- name: Add-ons - apply manifests and charts, and wait for their pods
   hosts: control_plane
   gather_facts: false
   roles:

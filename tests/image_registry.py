@@ -61,6 +61,14 @@ class Images:
         config = {"architecture": machine, "os": "linux", "rootfs": {"type": "layers", "diff_ids": [digest]}}
         self.tags[name] = self._keep(self._manifest(json.dumps(config).encode(), [digest]))
 
+    def add_artifact(self, name: str, config: tuple[str, bytes], layer: tuple[str, bytes]) -> None:
+        """An artifact such as a Helm chart. config, layer: media type and content."""
+        head, body = (
+            {"mediaType": kind, "digest": self._keep(data), "size": len(data)} for kind, data in (config, layer)
+        )
+        manifest = {"schemaVersion": 2, "mediaType": MANIFEST, "config": head, "layers": [body]}
+        self.tags[name] = self._keep(json.dumps(manifest).encode())
+
     def _add(self, archive: Path) -> str:
         """The digest of the image's manifest."""
         with tarfile.open(archive) as tar:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Install the programs that tests need besides Python packages. ``make test`` does this first.
 
-Debian packages are installed on the machine, which needs root. promtool and PowerShell go into .build/tools, whose
+Debian packages are installed on the machine, which needs root. Other tools go into .build/tools, whose
 programs conftest.py adds to PATH. What cannot be installed is reported, and its tests are skipped.
 """
 
@@ -42,6 +42,7 @@ POWERSHELL = {
     "libstdcxx-16.2.0-h934c35e_7.conda": "fa7018298629fc429971fffd6ecba3d27a7b02e4e890d6a93ea01ffebe8cb745",
     "powershell-7.6.6-hfc2019e_0.conda": "16d4f1c76bfb085a4671962883d5e0758d6e7bc89dfe5aeac6ca3d7382d1c763",
 }
+HELM = {"kubernetes-helm-4.2.0-h519d9b9_0.conda": "3ffe57d53a8e727ac8c896efad0c2cd334bda2aa9d79332a0b63beccbbff693b"}
 
 
 def installed(program: str) -> bool:
@@ -82,6 +83,18 @@ def pwsh(directory: Path) -> Path:
     return packages.from_conda_forge(POWERSHELL, directory / "root") / "bin/pwsh"
 
 
+def helm(directory: Path) -> Path:
+    """From conda-forge."""
+    return packages.from_conda_forge(HELM, directory / "root") / "bin/helm"
+
+
+def prometheus(directory: Path) -> Path:
+    """From Debian 13, without its service. Only a long test needs it, and installs it itself."""
+    with tempfile.TemporaryDirectory() as state:
+        packages.DebianRelease("trixie", Path(state)).unpack(["prometheus"], directory / "root", dependencies=False)
+    return directory / "root/usr/bin/prometheus"
+
+
 def local_program(name: str, install: Callable[[Path], Path]) -> None:
     """Install a missing program into .build/tools. The launcher comes last: an interrupted run is repeated."""
     if installed(name):
@@ -104,6 +117,7 @@ def install_all() -> bool:
         "Debian packages": debian_packages,
         "promtool": lambda: local_program("promtool", promtool),
         "pwsh": lambda: local_program("pwsh", pwsh),
+        "helm": lambda: local_program("helm", helm),
     }
     failed = [what for what, step in steps.items() if not attempt(what, step)]
     return not failed

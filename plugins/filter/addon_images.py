@@ -11,7 +11,7 @@ short_description: Images of the add-ons that come with this collection (interna
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
-  - Fails for an unknown name. Skips add-ons with your own manifest.
+  - Fails for an unknown name. Skips charts, your own manifests, and add-ons that are to be removed.
 options:
   _input:
     description: Add-ons, as in C(kubeops_extra_addons).
@@ -47,6 +47,8 @@ def addon_images(addons: Sequence[Any]) -> list[str]:
     """See RETURN."""
     listed = [addons] if isinstance(addons, str) else addons
     names = [str(addon) for addon in listed if not isinstance(addon, Mapping)]
+    mappings = [addon for addon in listed if isinstance(addon, Mapping) and set(addon) <= {"name", "state"}]
+    names += [one["name"] for one in mappings if one.get("name") in IMAGES and one.get("state") != "absent"]
     for name in names:
         if name not in IMAGES:
             raise AnsibleFilterError(f"{name!r} is not a known add-on. Fix: use one of {', '.join(sorted(IMAGES))}.")

@@ -9,6 +9,7 @@ is needed, and no control plane is special.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Any
@@ -121,6 +122,23 @@ class ControlPlanes:
         if done["rc"]:
             raise KubeopsError(f"a command failed on {host}", seen=(done["stderr"] or done["stdout"]).strip())
         return str(done["stdout"])
+
+    @property
+    def check_mode(self) -> bool:
+        """Whether the task runs in check mode."""
+        return bool(self._action._task.check_mode)
+
+    def ssh_command(self, host: str, command: str) -> list[str]:
+        """Arguments that run a command on a host with Ansible's ssh options; empty for other connection plugins."""
+        with self._connected(host, self._vars["hostvars"][host]):
+            ssh = self._action._connection
+            if ssh.transport != "ssh" or not hasattr(ssh, "_build_command"):
+                return []
+            ssh.host = ssh.get_option("host") or self._action._play_context.remote_addr
+            program = ssh.get_option("ssh_executable")
+            words = [os.fsdecode(word) for word in ssh._build_command(program, "ssh", "-T", ssh.host, command)]
+        # Without sshpass: a login with a password uses the master connection that earlier tasks have opened.
+        return [program, "-o", "BatchMode=yes", *words[words.index(program) + 1 :]]
 
     @contextmanager
     def _connected(self, host: str, variables: Mapping[str, Any]) -> Iterator[None]:

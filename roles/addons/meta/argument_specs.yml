@@ -2,15 +2,16 @@
 ---
 argument_specs:
   main:
-    short_description: Common add-ons at pinned versions
+    short_description: Add-ons from manifests and Helm charts
     description:
-      - Applies the manifests of the add-ons that O(addons_wanted) names, and waits until their pods are ready.
+      - Installs the add-ons in O(addons_wanted) in their order, and waits until their pods are ready. Charts need
+        C(helm) on the controller.
       - C(metrics-server) serves C(kubectl top) and the HorizontalPodAutoscaler. Without
         C(kubeops_kubelet_serving_certificates), it does not verify kubelet certificates.
       - C(kube-state-metrics) exports the state of objects to Prometheus. It reads no Secrets.
       - C(node-problem-detector) reports problems that the kernel logs, as conditions and events of the node.
       - C(dns-autoscaler) scales the number of CoreDNS replicas with the size of the cluster.
-      - An add-on that is no longer in the list stays in the cluster.
+      - An add-on that is no longer in the list stays in the cluster. To remove it, set its C(state) to C(absent).
     author: kubeops.cluster contributors
     options:
       addons_wanted:
@@ -20,11 +21,14 @@ argument_specs:
         description:
           - Names of add-ons, C([metrics-server, dns-autoscaler]). The default is C(kubeops_extra_addons).
           - For a manifest of your own, a mapping of C(name), C(manifest) (an C(https) URL, a path on the controller, or
-            C(bundle:NAME)) and C(sha256), which a URL requires.
+            C(bundle:NAME)) and C(sha256), which a URL requires. Or a mapping of C(name) and C(objects), a list of
+            Kubernetes objects.
+          - For a Helm chart, a mapping of C(name), C(namespace), C(chart), C(repository), C(version), C(sha256) and
+            C(values). C(docs/addons.md) describes all keys.
       addons_bundle:
         type: path
         default: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
-        description: Bundle directory on the controller, for manifests named C(bundle:NAME).
+        description: Bundle directory on the controller, for charts, and for manifests named C(bundle:NAME).
       addons_image_repository:
         type: str
         default: "{{ kubeops_image_repository | default('registry.k8s.io') }}"
@@ -41,4 +45,4 @@ argument_specs:
       addons_timeout:
         type: int
         default: 300
-        description: Seconds to wait for the pods.
+        description: Seconds to wait for the pods of each add-on.

@@ -2,7 +2,7 @@
 ---
 galaxy_info:
   author: kubeops.cluster contributors
-  description: Common add-ons at pinned versions
+  description: Add-ons from manifests and Helm charts
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

@@ -3,28 +3,16 @@
 - name: Contact the control planes
   ansible.builtin.ping:
 
-- name: Apply the manifests
-  kubeops.cluster.node_step: {name: addons}
-  run_once: true
-
-- name: List the add-on workloads
+- name: Load and verify the add-ons
   kubeops.cluster.role_plan: {role: addons}
   register: __addons
   run_once: true
 
-- name: Wait for the add-ons to roll out
-  ansible.builtin.command:
-    argv:
-      - kubectl
-      - --kubeconfig=/etc/kubernetes/admin.conf
-      - --namespace={{ item.namespace }}
-      - rollout
-      - status
-      - "{{ item.kind }}/{{ item.name }}"
-      - --timeout={{ addons_timeout }}s
-  loop: "{{ __addons.workloads }}"
+- name: Process the add-ons in order
+  ansible.builtin.include_tasks: batch.yml
+  loop: "{{ __addons.batches }}"
   loop_control:
-    label: "{{ item.name }}"
-  changed_when: false
+    loop_var: __addons_batch
+    index_var: __addons_index
+    label: "{{ __addons_batch.label }}"
   run_once: true
-  when: not ansible_check_mode

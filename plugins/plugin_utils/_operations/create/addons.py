@@ -1,23 +1,39 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Add-on manifests: built-in ones with pinned images, or the user's own with a checksum."""
+"""Add-ons: built-in manifests with pinned images, and the user's own manifests, objects and Helm charts."""
 
 from __future__ import annotations
 
+import re
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 import yaml
 
 from ....module_utils._core.errors import KubeopsError, Refusal
-from ....module_utils._kube.apply.objects import as_list
+from ....module_utils._core.plan import Plan
+from ....module_utils._kube.apply import plan as apply_plan
+from ....module_utils._kube.apply.objects import as_list, key
+from ..._run.control_plane import PATIENCE_SECONDS, ControlPlanes
 from ..._run.host import ROLES, Host
-from ..._run.step import Plans, Steps, cluster_step_on_demand
+from ..._run.step import COLLECTION, Plans, Steps, procedure
+from ..charts import chart as charts
+from ..charts import deploy, helm, source
+from ..charts.chart import ABSENT, PRESENT, Chart
+from ..charts.release import Package
 from . import hardening
 from .pod_network_manifest import load, parse
 
+VARIABLE = "kubeops_extra_addons"
+APPLY = f"{COLLECTION}kube_apply"
+SOURCES = ("chart", "manifest", "objects")
+# Removing a manifest leaves these, because deleting them would delete other objects or data.
+KEPT = ("Namespace", "CustomResourceDefinition", "PersistentVolume", "PersistentVolumeClaim")
+UNKNOWN_NAMESPACE = re.compile(r'namespaces "([^"]+)" not found')
 FILES = ROLES / "addons" / "files"
 # By the image name in the built-in manifests: registry path, tag, and digest of the multi-platform image.
 # https://github.com/kubernetes/k8s.io/tree/main/registry.k8s.io/images
@@ -43,50 +59,142 @@ UNVERIFIED = "--kubelet-insecure-tls"
 WORKLOADS = ("DaemonSet", "Deployment", "StatefulSet")
 
 
-def manifests(host: Host) -> dict[str, Any] | None:
-    """Options of kube_apply; None without any add-on."""
-    found = objects(host)
-    return {"content": as_list(found), "force_conflicts": host["addons_force_conflicts"]} if found else None
+@dataclass(frozen=True)
+class Batch:
+    """What one step applies or removes: a chart, or the objects of consecutive manifests."""
+
+    names: tuple[str, ...]
+    absent: bool
+    chart: Chart | None = None
+    entries: tuple[Mapping[str, Any], ...] = ()
 
 
-def workloads(host: Host) -> dict[str, Any]:
-    """The workloads that must become ready."""
-    return {
-        "workloads": [
-            {
-                "kind": one["kind"].lower(),
-                "name": one["metadata"]["name"],
-                "namespace": one["metadata"].get("namespace", "default"),
-            }
-            for one in objects(host)
-            if one["kind"] in WORKLOADS
-        ]
-    }
+def batches(wanted: Any) -> list[Batch]:
+    """Removals in reverse order, then the other add-ons in order. Raises Refusal for an invalid entry."""
+    single = [_batch(entry) for entry in ([wanted] if isinstance(wanted, (str, Mapping)) else wanted or ())]
+    releases = Counter(one.chart.release for one in single if one.chart)
+    for name in (name for name, count in releases.items() if count > 1):
+        raise Refusal(f"{VARIABLE} lists the {name} twice", fix="keep one entry for each release", rule="addons")
+    found = [one for one in reversed(single) if one.absent]
+    for one in (one for one in single if not one.absent):
+        if found and not (one.chart or found[-1].chart or found[-1].absent):
+            found[-1] = Batch((*found[-1].names, *one.names), False, entries=(*found[-1].entries, *one.entries))
+        else:
+            found.append(one)
+    return found
 
 
-def objects(host: Host) -> list[dict[str, Any]]:
-    """The objects of all requested add-ons."""
-    return [one for wanted in host["addons_wanted"] or () for one in _of(host, wanted)]
-
-
-def _of(host: Host, wanted: Any) -> Iterable[dict[str, Any]]:
-    if isinstance(wanted, str) and wanted in IMAGES:
-        return pinned(host, yaml.safe_load((FILES / f"{wanted}.yml").read_text(encoding="utf-8"))["items"])
-    given = wanted if isinstance(wanted, Mapping) else {}
-    if not given.get("name") or not given.get("manifest"):
+def _batch(wanted: Any) -> Batch:
+    entry = wanted if isinstance(wanted, Mapping) else {"name": wanted}
+    name, sources = str(entry.get("name") or ""), [one for one in SOURCES if entry.get(one)]
+    if sources == ["chart"] or (entry.get("state") == ABSENT and entry.get("namespace") and not sources):
+        chart = charts.parse(entry, f"{VARIABLE}, {name}")
+        return Batch((name,), chart.state == ABSENT, chart)
+    built_in = name in IMAGES and set(entry) <= {"name", "state"}
+    if not name or not (len(sources) == 1 or built_in):
+        # The values of an entry may be secret.
+        keys = f" with the keys {', '.join(map(str, entry))}" if isinstance(wanted, Mapping) else ""
         raise Refusal(
             "Unknown or incomplete add-on",
-            f"kubeops_extra_addons contains {wanted}",
-            f"use one of {', '.join(sorted(IMAGES))}, or set name, manifest and sha256 for your own manifest",
+            f"{VARIABLE} contains {name or 'an entry'}{keys}",
+            f"use one of {', '.join(sorted(IMAGES))}, or set name and exactly one of {', '.join(SOURCES)}",
             rule="addons",
         )
-    source = str(given["manifest"])
+    if entry.get("state", PRESENT) not in (PRESENT, ABSENT):
+        seen = f"state is {entry['state']!r}"
+        raise Refusal(f"Invalid add-on in {VARIABLE}, {name}", seen, f"use {PRESENT} or {ABSENT}", rule="addons")
+    return Batch((name,), entry.get("state") == ABSENT, entries=(entry,))
+
+
+def plan(host: Host) -> dict[str, Any]:
+    """Load and verify every add-on before the first change. Return the batches, with the workloads to wait for."""
+    found = []
+    for batch in batches(host["addons_wanted"]):
+        if batch.chart:
+            helm.major()
+            _package(host, batch.chart)
+        items = objects(host, batch)
+        found.append({"label": ", ".join(batch.names), "workloads": [] if batch.absent else workloads(items)})
+    return {"batches": found}
+
+
+def workloads(items: Iterable[Mapping[str, Any]]) -> list[dict[str, str]]:
+    """The workloads that must become ready."""
+    return [
+        {"kind": one["kind"].lower(), "name": key(one).name, "namespace": key(one).namespace}
+        for one in items
+        if one["kind"] in WORKLOADS
+    ]
+
+
+def apply(planes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> dict[str, Any]:
+    """Apply or remove the batch whose index is in the options."""
+    index = int(options["batch"])
+    batch = batches(host["addons_wanted"])[index]
+    if batch.chart:
+        settings = deploy.Options(int(host["addons_timeout"]), host.yes("addons_force_conflicts"), planes.check_mode)
+        return deploy.ensure(planes, batch.chart, _package(host, batch.chart), settings)
+    items = [one for one in objects(host, batch) if not (batch.absent and one["kind"] in KEPT)]
+    arguments = {"state": ABSENT if batch.absent else PRESENT, "force_conflicts": host["addons_force_conflicts"]}
+    # In check mode, earlier batches have not created their definitions and namespaces.
+    return _apply_objects(planes, items, arguments, lenient=batch.absent or (planes.check_mode and index > 0))
+
+
+def _apply_objects(
+    planes: ControlPlanes, items: list[dict[str, Any]], arguments: Mapping[str, Any], lenient: bool
+) -> dict[str, Any]:
+    """lenient: objects of an unknown kind or in a missing namespace are not an error; they just do not exist."""
+    if not items:
+        return Plan().as_result()
+    name, result = planes.run(APPLY, {**arguments, "content": as_list(items)}, patience=PATIENCE_SECONDS)
+    seen = str(result.get("seen", "")) if lenient and result.get("failed") else ""
+    kinds, namespaces = deploy.UNKNOWN_KIND.findall(seen), UNKNOWN_NAMESPACE.findall(seen)
+    missing = [one for one in items if one["kind"] in kinds or key(one).namespace in namespaces]
+    if not missing:
+        return {**result, "control_plane": name}
+    result = _apply_objects(planes, [one for one in items if one not in missing], arguments, lenient)
+    if result.get("failed") or arguments["state"] == ABSENT:
+        return result
+    new = apply_plan.make(missing, {}, {}).as_result()
+    diff = {side: result["diff"][side] + new["diff"][side] for side in ("before", "after")}
+    return {**result, "changed": True, "plan": [*result["plan"], *new["plan"]], "diff": diff}
+
+
+def _package(host: Host, chart: Chart) -> Package | None:
+    offline = host.get("kubeops_package_source") == "bundle"
+    return None if chart.state == ABSENT else source.package(chart, host["addons_bundle"], host.find, offline)
+
+
+def objects(host: Host, batch: Batch) -> list[dict[str, Any]]:
+    """The objects of a batch's manifests."""
+    return [one for entry in batch.entries for one in _of(host, entry)]
+
+
+def _of(host: Host, given: Mapping[str, Any]) -> Iterable[dict[str, Any]]:
+    if given.get("objects"):
+        return _inline(given)
+    if not given.get("manifest"):
+        return pinned(host, yaml.safe_load((FILES / f"{given['name']}.yml").read_text(encoding="utf-8"))["items"])
+    origin = str(given["manifest"])
     bundle = Path(host["addons_bundle"]).expanduser()
     try:
-        return parse(load(source, str(given.get("sha256") or ""), bundle), source)
+        return parse(load(origin, str(given.get("sha256") or ""), bundle), origin)
     except KubeopsError as error:
-        what = f"kubeops_extra_addons, {given['name']}: {error.what}"
+        what = f"{VARIABLE}, {given['name']}: {error.what}"
         raise KubeopsError(what, _named(error.seen), _named(error.fix), error.details) from error
+
+
+def _inline(given: Mapping[str, Any]) -> list[dict[str, Any]]:
+    found = charts.plain(given["objects"])
+    if not isinstance(found, list) or not all(map(_is_object, found)):
+        fix = "write a list of Kubernetes objects, each with apiVersion, kind and metadata.name"
+        raise Refusal(f"Invalid objects in {VARIABLE}, {given['name']}", fix=fix, rule="addons")
+    return found
+
+
+def _is_object(item: Any) -> bool:
+    named = isinstance(item, dict) and isinstance(item.get("metadata"), dict) and item["metadata"].get("name")
+    return bool(named and item.get("apiVersion") and item.get("kind"))
 
 
 def _named(text: str) -> str:
@@ -114,8 +222,8 @@ def image(host: Host, name: str) -> str:
 
 
 STEPS: Steps = {
-    "addons": cluster_step_on_demand("addons", "kube_apply", manifests),
+    "addons": procedure("addons", apply),
 }
 PLANS: Plans = {
-    "addons": workloads,
+    "addons": plan,
 }

@@ -24,11 +24,11 @@ CACHE = Path("~/.cache/kubeops/manifests")
 
 
 class _Loader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]  # a base known when it runs
-    """Reads timestamps as strings, as Kubernetes does."""
+    """Reads timestamps and a lone = as strings, as Kubernetes does."""
 
 
 _Loader.yaml_implicit_resolvers = {
-    first: [entry for entry in entries if entry[0] != "tag:yaml.org,2002:timestamp"]
+    first: [entry for entry in entries if not entry[0].endswith((":timestamp", ":value"))]
     for first, entries in _Loader.yaml_implicit_resolvers.items()
 }
 

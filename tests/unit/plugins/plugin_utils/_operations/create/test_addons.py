@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import hashlib
-import json
 from pathlib import Path
 from typing import Any
 
@@ -31,6 +30,11 @@ def host(*wanted: Any, **given: Any) -> Host:
     return Host({**variables, **given})
 
 
+def objects(given: Host) -> list[dict[str, Any]]:
+    (batch,) = addons.batches(given["addons_wanted"])
+    return addons.objects(given, batch)
+
+
 def containers(found: list[dict[str, Any]]) -> list[dict[str, Any]]:
     return [
         container
@@ -42,11 +46,11 @@ def containers(found: list[dict[str, Any]]) -> list[dict[str, Any]]:
 
 @pytest.mark.parametrize("name", addons.IMAGES)
 def test_every_image_is_pinned_and_every_role_exists(name: str) -> None:
-    found = addons.objects(host(name))
+    found = objects(host(name))
     (container,) = containers(found)
     path, digest = addons.IMAGES[name]
     assert container["image"] == f"registry.k8s.io/{path}@{digest}"
-    assert [one["name"] for one in addons.workloads(host(name))["workloads"]] == [name]
+    assert [one["name"] for one in addons.plan(host(name))["batches"][0]["workloads"]] == [name]
     accounts = {one["metadata"]["name"] for one in found if one["kind"] == "ServiceAccount"}
     for one in found:
         if one["kind"].endswith("RoleBinding"):
@@ -54,7 +58,7 @@ def test_every_image_is_pinned_and_every_role_exists(name: str) -> None:
 
 
 def test_kube_state_metrics_may_read_what_it_exports_and_no_more() -> None:
-    found = addons.objects(host("kube-state-metrics"))
+    found = objects(host("kube-state-metrics"))
     exported = next(arg for arg in containers(found)[0]["args"] if arg.startswith("--resources="))
     role = next(one for one in found if one["kind"] == "ClusterRole")
     allowed = {name for rule in role["rules"] for name in rule["resources"]}
@@ -64,14 +68,14 @@ def test_kube_state_metrics_may_read_what_it_exports_and_no_more() -> None:
 
 def test_images_of_a_mirror_or_a_bundle() -> None:
     mirror = host("dns-autoscaler", addons_image_repository="mirror.example.com/k8s", addons_image_digests=False)
-    assert containers(addons.objects(mirror))[0]["image"] == (
+    assert containers(objects(mirror))[0]["image"] == (
         "mirror.example.com/k8s/cpa/cluster-proportional-autoscaler:1.8.6"
     )
 
 
 @pytest.mark.parametrize("signed", [True, False])
 def test_certificates_that_nobody_signed_are_not_verified(signed: bool) -> None:
-    found = addons.objects(host("metrics-server", kubeops_kubelet_serving_certificates=signed))
+    found = objects(host("metrics-server", kubeops_kubelet_serving_certificates=signed))
     assert (addons.UNVERIFIED in containers(found)[0]["args"]) is not signed
 
 
@@ -79,23 +83,21 @@ def test_a_manifest_of_the_user(tmp_path: Path) -> None:
     path = tmp_path / "own.yml"
     path.write_text(OWN)
     given = {"name": "own", "manifest": str(path), "sha256": hashlib.sha256(OWN.encode()).hexdigest()}
-    options = addons.manifests(host(given))
-    assert options is not None
-    assert [one["metadata"]["name"] for one in json.loads(options["content"])["items"]] == ["own"]
+    assert [one["metadata"]["name"] for one in objects(host(given))] == ["own"]
     with pytest.raises(KubeopsError, match=r"kubeops_extra_addons, own: .*has the wrong checksum"):
-        addons.manifests(host({**given, "sha256": "0" * 64}))
+        addons.plan(host({**given, "sha256": "0" * 64}))
     with pytest.raises(KubeopsError, match="set its sha256 to its SHA-256"):
-        addons.manifests(host({"name": "own", "manifest": "https://example.com/own.yml"}))
+        addons.plan(host({"name": "own", "manifest": "https://example.com/own.yml"}))
 
 
 @pytest.mark.parametrize("wanted", ["metric-server", {"name": "own"}, {"manifest": "/own.yml"}, 3])
 def test_what_is_no_addon(wanted: Any) -> None:
     with pytest.raises(KubeopsError, match="Unknown or incomplete add-on"):
-        addons.manifests(host(wanted))
+        addons.plan(host(wanted))
 
 
 def test_a_bundle_gets_the_images_that_pods_ask_for() -> None:
-    asked = containers(addons.objects(host(*addons.IMAGES, addons_image_digests=False)))
+    asked = containers(objects(host(*addons.IMAGES, addons_image_digests=False)))
     assert addon_images([*addons.IMAGES, {"name": "own"}]) == [container["image"] for container in asked]
 
 
@@ -108,9 +110,66 @@ def test_a_bundle_of_what_is_no_addon(wanted: Any) -> None:
 
 
 def test_nothing_without_addons() -> None:
-    assert addons.manifests(host()) is None
+    assert addons.plan(host()) == {"batches": []}
 
 
 @pytest.mark.parametrize(("source", "pinned"), [("repository", True), ("preinstalled", True), ("bundle", False)])
 def test_images_are_pinned_unless_they_come_from_a_bundle(source: str, pinned: bool) -> None:
     assert Variables("addons", kubeops_package_source=source)["addons_image_digests"] is pinned
+
+
+CHART = {"name": "web", "namespace": "web", "chart": "web", "repository": "https://example.com", "version": "1.2.3"}
+
+
+def test_removals_come_first_in_reverse_and_charts_keep_their_place() -> None:
+    wanted = [
+        "metrics-server",
+        {"name": "old", "namespace": "web", "state": "absent"},
+        {"name": "own", "manifest": "/own.yml"},
+        CHART,
+        {"name": "dns-autoscaler", "state": "absent"},
+        {"name": "pool", "objects": [{}]},
+    ]
+    assert [(one.names, one.absent, bool(one.chart)) for one in addons.batches(wanted)] == [
+        (("dns-autoscaler",), True, False),
+        (("old",), True, True),
+        (("metrics-server", "own"), False, False),
+        (("web",), False, True),
+        (("pool",), False, False),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("changed", "message"),
+    [
+        ({"version": 1.1}, "version is not a string"),
+        ({"version": "^1.2"}, "exact chart version"),
+        ({"version": None}, "exact chart version"),
+        ({"namespace": ""}, "set namespace"),
+        ({"name": "Web"}, "lowercase"),
+        ({"value": {}}, "unknown key value"),
+        ({"values": "login: hunter2"}, "not a mapping"),
+        ({"state": "gone"}, "use present or absent"),
+        ({"chart": "alias/web"}, "without a repository alias"),
+        ({"repository": "oci://example.com"}, "write chart: oci://"),
+        ({"repository": "https://me:hunter2@example.com"}, "move them to username and password"),
+        ({"sha256": "abc"}, "64 hexadecimal"),
+        ({"manifest": "/own.yml"}, "exactly one of chart, manifest, objects"),
+        ({"chart": None}, "exactly one of chart, manifest, objects"),
+    ],
+)
+def test_invalid_charts_are_refused_without_their_secrets(changed: dict[str, Any], message: str) -> None:
+    with pytest.raises(KubeopsError, match=message) as refused:
+        addons.batches([{**CHART, "values": {"login": "hunter2"}, **changed}])
+    assert "hunter2" not in str(refused.value)
+
+
+def test_a_release_is_listed_once() -> None:
+    with pytest.raises(KubeopsError, match="lists the Helm release web/web twice"):
+        addons.batches([CHART, {**CHART, "state": "absent"}])
+
+
+@pytest.mark.parametrize("given", ["kind: Pod", [{"kind": "Pod"}], {"kind": "Pod"}])
+def test_invalid_objects(given: Any) -> None:
+    with pytest.raises(KubeopsError, match="Invalid objects"):
+        addons.plan(host({"name": "own", "objects": given}))

@@ -1,0 +1,190 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Observes a Helm release, plans its change, carries it out and verifies it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from ....module_utils._core.errors import KubeopsError
+from ....module_utils._core.plan import Plan, Step, named_diff
+from ....module_utils._kube.api import object_path
+from ....module_utils._kube.apply.objects import Object, key
+from ..._run import api_session
+from ..._run.api_session import Session
+from ..._run.control_plane import ControlPlanes
+from ..create.pod_network_manifest import parse
+from . import diff, helm, release
+from .chart import Chart
+from .redact import Redactor
+from .release import Package, Release
+
+METADATA = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1,application/json"
+# They are deleted when they have finished.
+TRANSIENT = ("Job", "Pod")
+UNKNOWN_KIND = re.compile(r'no matches for kind \\?"(\w+)')
+# Parts of helm's messages, and what to do about them.
+FIXES = {
+    "invalid ownership metadata": "these objects were installed without this release. Delete them, or adopt them "
+    "once with helm upgrade --install --take-ownership",
+    "conflict with": "another field manager owns these fields. Put its settings into values, or overwrite them with "
+    "addons_force_conflicts (for Cilium, cni_force_conflicts)",
+    "no matches for kind": "install the CustomResourceDefinitions first, with an earlier entry of kubeops_extra_addons",
+}
+
+
+@dataclass(frozen=True)
+class Options:
+    """timeout: seconds to wait for pods. force: overwrite fields of other field managers.
+
+    guard: raises a Refusal if the installed release must not be changed.
+    """
+
+    timeout: int
+    force: bool = False
+    check_mode: bool = False
+    guard: Callable[[Release], None] | None = None
+
+
+def ensure(planes: ControlPlanes, chart: Chart, package: Package | None, options: Options) -> dict[str, Any]:
+    """Return a module's result. Without a package, the release is removed."""
+    with api_session.opened(planes, helm.longest(options.timeout) + helm.SECONDS) as session:
+        return Deployment(session, chart, options).ensure(package).as_result()
+
+
+class Deployment:
+    """One release in one cluster."""
+
+    def __init__(self, session: Session, chart: Chart, options: Options) -> None:
+        self._session, self._chart, self._options = session, chart, options
+        self._live = self._observe()
+        self._redact = Redactor(chart.values, self._live.values if self._live else {})
+        self._helm = helm.Helm(session, chart, self._redact, options.timeout, options.force)
+
+    def ensure(self, package: Package | None) -> Plan:
+        """Plan, and act unless in check mode."""
+        plan = self._plan(package) if package else self._plan_removal()
+        if plan.changed and not self._options.check_mode:
+            try:
+                self._act(package)
+            except KubeopsError as error:
+                where = f"--namespace {self._chart.namespace}"
+                fix = (
+                    f"kubectl {where} get pods,events shows what is not ready. Correct the cause and run again, or "
+                    f"restore the previous revision with helm {where} rollback {self._chart.name}"
+                )
+                raise _with_fix(error, fix) from error
+        return plan
+
+    def _observe(self) -> Release | None:
+        secrets = object_path("secrets", "", self._chart.namespace)
+        selected = f"{secrets}?labelSelector=owner%3Dhelm,name%3D{self._chart.name}"
+        listed = (self._session.request(selected, accept=METADATA.format("List")) or {}).get("items") or ()
+        newest = max((int(one["metadata"]["labels"]["version"]) for one in listed), default=0)
+        secret = self._session.request(self._record(newest)) if newest else None
+        return release.from_secret(secret) if secret else None
+
+    def _record(self, revision: int) -> str:
+        return object_path("secrets", f"sh.helm.release.v1.{self._chart.name}.v{revision}", self._chart.namespace)
+
+    def _installed(self) -> Release | None:
+        """helm uninstall --keep-history leaves a record."""
+        return self._live if self._live and self._live.status != release.UNINSTALLED else None
+
+    def _plan_removal(self) -> Plan:
+        live = self._installed()
+        if live is None:
+            return Plan()
+        kept = [one for one in self._objects(live.manifest) if _annotation(one, "helm.sh/resource-policy") == "keep"]
+        diffs = diff.between(self._chart.release, self._objects(live.manifest), kept, self._redact)
+        return Plan((Step("uninstall", self._chart.release, "its state is absent"),), diffs=tuple(diffs))
+
+    def _plan(self, package: Package) -> Plan:
+        chart, live = self._chart, self._installed()
+        if live is None:
+            diffs = diff.between(chart.release, [], self._render(package), self._redact)
+            reason = f"{package.name} {package.version} is not installed"
+            return Plan((Step("install", chart.release, reason),), diffs=tuple(diffs))
+        release.refuse_unsafe(chart, package, live)
+        before = self._objects(live.manifest)
+        reason = release.difference(chart, package, live)
+        missing = [] if reason else list(self._missing(before))
+        if not reason and not missing and live.ours:
+            return Plan()
+        if (reason or missing) and self._options.guard:
+            self._options.guard(live)
+        diffs = diff.between(
+            chart.release, [one for one in before if one not in missing], self._render(package), self._redact
+        )
+        if missing:
+            reason = f"objects are missing: {', '.join(str(key(one)) for one in missing)}"
+        elif not reason and diffs:  # a revision from helm itself has no checksum to compare
+            reason = "the rendered objects differ"
+        values = diff.fields(live.values, chart.values, self._redact)
+        diffs += [named_diff(f"{chart.release}, values", *values)] if any(values) else []
+        return Plan((Step("upgrade", chart.release, reason),), diffs=tuple(diffs)) if reason else Plan()
+
+    def _render(self, package: Package) -> list[Object]:
+        """A dry run fails for a pending release, and for kinds whose definitions are not installed yet."""
+        try:
+            if not (self._live and self._live.pending):
+                return self._objects(self._helm.dry_run(package))
+        except KubeopsError as error:
+            if not UNKNOWN_KIND.search(error.seen):
+                raise _with_fix(error, "correct the chart's values") from error
+        version = (self._session.request("/version") or {})["gitVersion"]
+        groups = (self._session.request("/apis") or {})["groups"]
+        served = ",".join(one["groupVersion"] for group in groups for one in group["versions"])
+        return self._objects(helm.template(self._chart, package, version, "--no-hooks", f"--api-versions={served}"))
+
+    def _objects(self, manifest: str) -> list[Object]:
+        try:
+            return list(parse(manifest.encode(), self._chart.release))
+        except KubeopsError as error:  # the parser quotes the text, which may be a Secret
+            raise KubeopsError(error.what, fix="inspect the output of helm template") from None
+
+    def _missing(self, objects: list[Object]) -> Iterator[Object]:
+        """The release's objects that somebody has deleted."""
+        served: dict[str, Mapping[str, Any]] = {}
+        for one in (one for one in objects if one["kind"] not in TRANSIENT):
+            version = one["apiVersion"]
+            group = "" if version == "v1" else version
+            if version not in served:
+                listed = (self._session.request(f"/apis/{group}" if group else "/api/v1") or {}).get("resources") or ()
+                served[version] = {each["kind"]: each for each in listed if "/" not in each["name"]}
+            resource = served[version].get(one["kind"])
+            if resource is None:
+                yield one
+                continue
+            namespace = (one["metadata"].get("namespace") or self._chart.namespace) if resource["namespaced"] else ""
+            path = object_path(resource["name"], key(one).name, namespace, group)
+            if self._session.request(path, accept=METADATA.format("")) is None:
+                yield one
+
+    def _act(self, package: Package | None) -> None:
+        if package is None:
+            self._helm.uninstall()
+            return
+        revision = self._live.revision + 1 if self._live else 1
+        if self._live and self._live.pending:
+            # An interrupted run left this record, and helm refuses to continue. The objects stay, and are reused.
+            revision = self._live.revision
+            self._session.request(self._record(revision), "DELETE")
+        self._helm.upgrade(package, release.labels(package, revision))
+        after = self._observe()
+        left = release.difference(self._chart, package, after) if after else "the release does not exist"
+        if left:
+            raise KubeopsError(f"{self._chart.release} differs from the inventory right after its deployment", left)
+
+
+def _annotation(item: Object, name: str) -> str:
+    return str(((item.get("metadata") or {}).get("annotations") or {}).get(name, ""))
+
+
+def _with_fix(error: KubeopsError, default: str) -> KubeopsError:
+    fix = next((fix for sign, fix in FIXES.items() if sign in error.seen), default)
+    return KubeopsError(error.what, error.seen, error.fix or fix)

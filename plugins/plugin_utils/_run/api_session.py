@@ -1,0 +1,134 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Gives programs on the controller short-lived access to the Kubernetes API, through SSH to a control plane node."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import socket
+import ssl
+import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, closing, contextmanager
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlsplit
+
+from ...module_utils._core.errors import KubeopsError
+from ...module_utils._pki import issue
+from ...module_utils._pki.access.helm_user import HELM_USER
+from . import relay
+from .control_plane import PATIENCE_SECONDS, ControlPlanes
+from .maintenance import error_of
+
+MODULE = "kubeops.cluster.admin_certificate"
+# kubeadm puts this name into every API server certificate.
+SERVER_NAME = "kubernetes"
+CONNECT_SECONDS, REQUEST_SECONDS = 20, 70
+CA, IDENTITY = "ca.crt", "identity.pem"
+
+
+class _Connection(http.client.HTTPConnection):
+    """Verifies the API server by SERVER_NAME, whichever address leads to it."""
+
+    def __init__(self, address: str, port: int, context: ssl.SSLContext) -> None:
+        super().__init__(address, port)
+        self._tls = context
+
+    def connect(self) -> None:
+        plain = socket.create_connection((self.host, self.port), CONNECT_SECONDS)
+        self.sock = self._tls.wrap_socket(plain, server_hostname=SERVER_NAME)
+        self.sock.settimeout(REQUEST_SECONDS)
+
+
+class Session:
+    """One API server. directory is private, and contains the files CA and IDENTITY."""
+
+    def __init__(self, address: str, port: int, directory: Path) -> None:
+        self.address, self.port, self.directory = address, port, directory
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.load_verify_locations(directory / CA)
+        context.load_cert_chain(directory / IDENTITY)
+        self._connection = _Connection(address, port, context)
+
+    def close(self) -> None:
+        """Close the connection. The next request opens a new one."""
+        self._connection.close()
+
+    def request(self, path: str, method: str = "GET", accept: str = "application/json") -> dict[str, Any] | None:
+        """Return the decoded response; None for HTTP 404."""
+        try:
+            self._connection.request(method, path, headers={"Accept": accept})
+            response = self._connection.getresponse()
+            body = response.read()
+        except (OSError, http.client.HTTPException) as error:
+            self.close()
+            raise KubeopsError("the API server is unreachable", f"{type(error).__name__}: {error}") from error
+        if response.status == http.HTTPStatus.NOT_FOUND:
+            return None
+        if response.status >= http.HTTPStatus.MULTIPLE_CHOICES:
+            seen = f"HTTP {response.status}: {body[:300].decode(errors='replace')}"
+            raise KubeopsError(f"the API server refused {method} {path}", seen)
+        decoded: dict[str, Any] = json.loads(body)
+        return decoded
+
+    def kubeconfig(self) -> Path:
+        """Write a kubeconfig for this session, and return its path."""
+        host = f"[{self.address}]" if ":" in self.address else self.address
+        cluster = {"server": f"https://{host}:{self.port}", "tls-server-name": SERVER_NAME, "certificate-authority": CA}
+        document = {
+            "apiVersion": "v1",
+            "kind": "Config",
+            "current-context": "kubeops",
+            "contexts": [{"name": "kubeops", "context": {"cluster": "kubeops", "user": "kubeops"}}],
+            "clusters": [{"name": "kubeops", "cluster": cluster}],
+            "users": [{"name": "kubeops", "user": {"client-certificate": IDENTITY, "client-key": IDENTITY}}],
+        }
+        return write_private(self.directory / "kubeconfig", json.dumps(document))
+
+
+def write_private(path: Path, text: str) -> Path:
+    """Write a temporary file with mode 0600."""
+    path.touch(mode=0o600)
+    path.write_text(text, encoding="utf-8")
+    return path
+
+
+@contextmanager
+def opened(planes: ControlPlanes, seconds: int) -> Iterator[Session]:
+    """Yield a session whose certificate expires after so many seconds. Its key is deleted at the end."""
+    key = issue.make_key("ecdsa-p256")
+    request = {"csr": issue.make_csr(key, HELM_USER).decode("ascii"), "seconds": seconds}
+    host, signed = planes.run(MODULE, request, patience=PATIENCE_SECONDS)
+    if signed.get("failed"):
+        raise error_of(signed)
+    with tempfile.TemporaryDirectory(prefix="kubeops-") as name, ExitStack() as stack:
+        directory = Path(name)
+        write_private(directory / CA, signed["ca"])
+        write_private(directory / IDENTITY, signed["certificate"] + key.decode("ascii"))
+        yield stack.enter_context(closing(_connect(planes, host, signed, directory, stack)))
+
+
+def _connect(planes: ControlPlanes, host: str, signed: Mapping[str, Any], directory: Path, stack: ExitStack) -> Session:
+    """Try SSH first. Other connection plugins, and passwords without ControlPersist, need a direct route."""
+    url = urlsplit(signed["server"])
+    address, port, log = str(url.hostname), url.port or 443, write_private(directory / "ssh.log", "")
+    argv = planes.ssh_command(host, relay.remote_command(signed["python"], address, port))
+    routes = {"through SSH": (relay.LOOPBACK, stack.enter_context(relay.forwarded(argv, log)))} if argv else {}
+    failures = []
+    for route, target in {**routes, "directly": (address, port)}.items():
+        session = Session(*target, directory)
+        try:
+            session.request("/version")
+        except KubeopsError as error:
+            failures.append(f"{route}: {error.seen}")
+        else:
+            return session
+    raise KubeopsError(
+        f"the controller cannot reach the API server {signed['server']} of {host}",
+        "; ".join([*failures, *log.read_text(encoding="utf-8", errors="replace").strip().splitlines()[-1:]]),
+        "connect to the control plane nodes with Ansible's ssh plugin and a key or ControlPersist, or allow "
+        "connections from the controller to this port",
+    )

@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Apply or remove {{ __addons_batch.label }}
+  kubeops.cluster.node_step:
+    name: addons
+    options: {batch: "{{ __addons_index }}"}
+  run_once: true
+
+- name: Wait for the add-ons to roll out
+  ansible.builtin.command:
+    argv:
+      - kubectl
+      - --kubeconfig=/etc/kubernetes/admin.conf
+      - --namespace={{ item.namespace }}
+      - rollout
+      - status
+      - "{{ item.kind }}/{{ item.name }}"
+      - --timeout={{ addons_timeout }}s
+  loop: "{{ __addons_batch.workloads }}"
+  loop_control:
+    label: "{{ item.name }}"
+  changed_when: false
+  run_once: true
+  when: not ansible_check_mode
