@@ -96,6 +96,7 @@
 - name: Control plane - initialize the first node, join the others
   hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due }}"
   gather_facts: false
+  vars: {__cluster_verify_follows: true}
   roles:
     - kubeops.cluster.control_plane
 
@@ -112,12 +113,14 @@
 - name: Workers - join in parallel
   hosts: "{{ ['workers'] | kubeops.cluster.hosts_due }}"
   gather_facts: false
+  vars: {__cluster_verify_follows: true}
   roles:
     - kubeops.cluster.worker
 
 - name: Windows workers - install and join
   hosts: "{{ ['windows_workers'] | kubeops.cluster.hosts_due }}"
   gather_facts: false
+  vars: {__cluster_verify_follows: true}
   roles:
     - kubeops.cluster.windows_worker
 
@@ -148,6 +151,11 @@
   gather_facts: false
   roles:
     - kubeops.cluster.cluster_verify
+  tasks:
+    - name: Spread CoreDNS replicas onto the verified nodes
+      kubeops.cluster.node_step: {name: dns}
+      run_once: true
+      when: __cluster_verify_passed.untainted | default([]) | length > 0
 
 - name: Kubeconfig - save the admin kubeconfig if requested
   hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('all') }}"

@@ -33,6 +33,7 @@ PREFIXES = ("kubeops_", "control_plane_")
 TOLD = (
     "pod_subnets",
     "idle_windows",
+    "in_service",
     "runtime_version",
     "runtime_repository",
     "hardening",

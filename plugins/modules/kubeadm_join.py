@@ -194,7 +194,9 @@ def _act(
     if plan.keeps_etcd(observed, planned, known):
         document = act.without_etcd(runner, document)
     phases += act.join(runner, document, params["role"])
-    return {"phases": act.describe(phases), "kubernetes": act.verify(runner, params["role"])}
+    joined = act.verify(runner, params["role"])
+    act.remove_startup_flag()
+    return {"phases": act.describe(phases), "kubernetes": joined}
 
 
 if __name__ == "__main__":

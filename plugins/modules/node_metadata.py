@@ -23,6 +23,7 @@ options:
   nodes:
     description:
       - Node name to C(labels) (name to value) and C(taints) (list of C(key), C(value), C(effect)).
+      - C(unverified=true) adds the taint C(kubeops.io/unverified), which only the role C(cluster_verify) removes.
       - Nodes that are not named are not touched.
     type: dict
     required: true

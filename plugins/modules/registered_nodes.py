@@ -34,7 +34,8 @@ nodes:
 unfinished:
   description:
     - Nodes that an interrupted run may have left. They joined within the last day, after a node that was verified, and
-      were never verified themselves. Unverified Windows nodes without a pod network are included at any age.
+      were never verified themselves. Unverified Windows nodes without a pod network are included at any age,
+      as are nodes with the taint C(kubeops.io/unverified).
   returned: success
   type: list
   elements: str

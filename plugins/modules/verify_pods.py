@@ -17,6 +17,7 @@ description:
   - With O(state=absent), removes the namespace and waits until it is gone.
   - With O(state=verified), notes O(network) in the annotation C(kubeops.io/verified-network) of the Nodes, where
     M(kubeops.cluster.cluster_verify) finds it. So if a verification fails or is killed, the next run repeats it.
+    It also removes their taint C(kubeops.io/unverified).
   - No change is reported for these temporary objects. Does nothing in check mode.
 author:
   - kubeops.cluster contributors (@kubeops)
@@ -99,6 +100,12 @@ pods:
   elements: dict
   sample:
     - {name: echo-x7k2p, node: w1, address: 10.244.1.2}
+untainted:
+  description: Nodes whose taint C(kubeops.io/unverified) was removed.
+  returned: with O(state=verified), except in check mode
+  type: list
+  elements: str
+  version_added: 1.1.0
 """
 
 from typing import Any
@@ -151,9 +158,10 @@ def run(module: AnsibleModule) -> dict[str, Any]:
         if module.params["state"] == "present":
             return present(client, Runner(module), module.params)
         if module.params["state"] == "verified":
-            pods.remember(client, [Node(**node) for node in module.params["nodes"]], module.params["network"])
-        else:
-            pods.remove(client)
+            nodes = [Node(**node) for node in module.params["nodes"]]
+            untainted = pods.remember(client, nodes, module.params["network"])
+            return {"changed": False, "pods": [], "findings": [], "untainted": untainted}
+        pods.remove(client)
     return {"changed": False, "pods": [], "findings": []}
 
 

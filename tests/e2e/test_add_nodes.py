@@ -100,3 +100,20 @@ def test_five_hundred_nodes_more_are_no_task_more(tmp_path: Path) -> None:
     """With hosts that answer what those of such a cluster would."""
     few, many = (scale.create(tmp_path, size, new=True) for size in (4, 504))
     assert few.tasks == many.tasks
+
+
+def test_a_node_that_fails_its_verification_stays_tainted(
+    make_cluster: Callable[[str, str, str], Cluster], version: str
+) -> None:
+    cluster = make_cluster(own_lab("tainted"), version, "cp1:control_plane").created()
+    cluster.up("cp1:control_plane,w1:workers")
+    taints = "get node w1 -o jsonpath={.spec.taints[*].key}"
+    broken = {"cluster_verify_image": "localhost/missing:1", "cluster_verify_timeout": 60}
+    failed = cluster.run(playbook="add_nodes", extra=broken)
+    assert "the test pod on this node is not ready" in failed.refusals, failed.tail()
+    assert cluster.kubectl("cp1", taints).split() == ["kubeops.io/unverified"]
+    assert "register-with-taints" not in cluster.sh("w1", "cat /var/lib/kubelet/kubeadm-flags.env")
+    assert "--register-with-taints=kubeops.io/unverified" in cluster.sh("w1", "pgrep -ax kubelet")
+    again = cluster.run(playbook="add_nodes")
+    assert again.rc == 0, again.tail()
+    assert cluster.kubectl("cp1", taints).split() == []

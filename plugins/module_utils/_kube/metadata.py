@@ -23,15 +23,20 @@ CONTROL_PLANE_TAINT = "node-role.kubernetes.io/control-plane:NoSchedule"
 
 
 def patch(
-    node: Mapping[str, Any], labels: Mapping[str, Any], taints: Sequence[Mapping[str, str]] | None
+    node: Mapping[str, Any],
+    labels: Mapping[str, Any],
+    taints: Sequence[Mapping[str, str]] | None,
+    unmanaged: Sequence[Mapping[str, str]] = (),
 ) -> dict[str, Any]:
     """Return a JSON merge patch that gives the Node the desired metadata; empty if it already has it.
 
-    A Node that already got all of it from elsewhere is not annotated.
+    A Node that already got all of it from elsewhere is not annotated. unmanaged: taints to add without recording them,
+    so that a later call does not remove them.
     """
     taints = None if taints is None else [_clean(taint) for taint in taints]
     metadata = _metadata_patch(node, {name: _text(name, value) for name, value in labels.items()}, taints or [])
     wanted = _taints(node, taints)
+    wanted += [taint for taint in unmanaged if _key(taint) not in _by_key(wanted)]
     spec = {"taints": wanted} if _by_key(wanted) != _by_key(_present(node)) else {}
     if not spec and "labels" not in metadata and not _managed(node, LABELS_ANNOTATION, TAINTS_ANNOTATION):
         return {}

@@ -15,8 +15,8 @@ from .._core import clock, files, paths
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import service_data
-from .._kube import static_pod
-from . import command, config, journal, output, plan, probe, state
+from .._kube import startup_taint, static_pod
+from . import command, config, journal, kubelet_flags, output, plan, probe, state
 
 # kubeadm's own timeouts are much shorter; this one only prevents a run from hanging forever.
 TIMEOUT_SECONDS = 1200.0
@@ -56,6 +56,17 @@ def init(runner: Runner, documents: Sequence[config.Document]) -> list[output.Ph
 def join(runner: Runner, document: config.Document, role: str) -> list[output.Phase]:
     """Run kubeadm join with this document."""
     return _kubeadm(runner, plan.JOIN, role, [document])
+
+
+def remove_startup_flag() -> None:
+    """Remove the startup taint from the kubelet's flags, once it has registered its Node.
+
+    Otherwise the taint would return whenever the Node is created again, as after an etcd restore.
+    """
+    text = files.read_text(paths.KUBELET_FLAGS) or ""
+    if f"--{startup_taint.FLAG}={startup_taint.FLAG_VALUE}" in text.replace('"', " ").split():
+        mode = Path(paths.KUBELET_FLAGS).stat().st_mode & 0o777
+        files.write_atomic(paths.KUBELET_FLAGS, kubelet_flags.without(text, [startup_taint.FLAG]), mode=mode)
 
 
 def without_etcd(runner: Runner, document: config.Document) -> config.Document:

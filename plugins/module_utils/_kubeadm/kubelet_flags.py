@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Flags in the file that kubeadm keeps for a kubelet, kubeadm-flags.env, which a later kubelet refuses (pure)."""
+"""Removes flags from kubeadm-flags.env, such as those that a later kubelet refuses (pure)."""
 
 from __future__ import annotations
 

@@ -42,6 +42,7 @@ def probe(runner: Runner) -> dict[str, Any]:
         daemon_sets = api.items(DAEMON_SETS)
         pods = api.items(STATIC_PODS)
         flannel = _config_map(api, "kube-flannel-cfg", "kube-flannel")
+        coredns = api.get(object_path("deployments", "coredns", NAMESPACE, "apps/v1"))
     if journal.unfinished() or not texts["kubeadm-config"]:
         return {}
     nodes = [node_summary(item) for item in items]
@@ -59,6 +60,7 @@ def probe(runner: Runner) -> dict[str, Any]:
         "runtime_repository": _runtime_repository(),
         "runtime": RUNTIMES.get(node["runtime_version"].partition(":")[0], ""),
         "network": network(daemon_sets, node["ready"]),
+        "in_service": node["ready"] and (coredns is None or bool(coredns.get("status", {}).get("availableReplicas"))),
         "vxlan": vxlan.of_network(flannel.get("net-conf.json", "")),
         "idle_windows": windows_manifest.idle(daemon_sets, items),
         "hardening": hardening.recorded(),

@@ -11,7 +11,7 @@ from typing import Any
 from .._core import clock
 from .._core.edge import Call
 from .._core.errors import KubeopsError
-from .._kube import api, metadata
+from .._kube import api, metadata, startup_taint
 
 # kubeadm join exits shortly before the kubelet registers its Node.
 REGISTRATION_SECONDS = 30.0
@@ -25,7 +25,8 @@ def run(module: Call) -> dict[str, Any]:
         client.require_healthy()
         for name, wanted in sorted(module.params["nodes"].items()):
             node = _node(client, name, wanted, module.check_mode)
-            change = metadata.patch(node, wanted.get("labels") or {}, wanted.get("taints"))
+            startup = [startup_taint.TAINT] if wanted.get("unverified") else []
+            change = metadata.patch(node, wanted.get("labels") or {}, wanted.get("taints"), startup)
             if not change:
                 continue
             patched.append(name)
@@ -36,7 +37,7 @@ def run(module: Call) -> dict[str, Any]:
 
 
 def _node(client: api.ApiClient, name: str, wanted: Mapping[str, Any], check_mode: bool) -> dict[str, Any]:
-    needed = not check_mode and (wanted.get("labels") or wanted.get("taints"))
+    needed = not check_mode and (wanted.get("labels") or wanted.get("taints") or wanted.get("unverified"))
     path = api.object_path("nodes", name)
     node = clock.watch(lambda: client.get(path), bool, REGISTRATION_SECONDS if needed else 0.0)
     if node or not needed:

@@ -11,6 +11,7 @@ argument_specs:
         cluster DNS.
       - Lists all findings with their evidence, and fails. Nodes that are not part of the run (outside C(--limit), or
         unreachable) cause only warnings. Never reports a change.
+      - Removes the taint C(kubeops.io/unverified) from new nodes that pass the full check.
       - With C(kubeops_cni) set to C(none), nodes and CoreDNS cause only warnings while they wait for a pod network,
         and the pod test is skipped.
     author: kubeops.cluster contributors

@@ -23,3 +23,4 @@
     name: test_pods
     options: {state: verified}
   run_once: true
+  register: __cluster_verify_passed

@@ -31,7 +31,14 @@ def judge(expected: Expected, observed: Observed) -> list[Finding]:
 
 
 def awaits_network(expected: Expected, observed: Observed) -> bool:
-    """Nodes have no pod network yet, and this collection does not install it."""
+    """Nodes have no pod network yet, and this collection does not install it.
+
+    A node with the startup taint has joined a working network. It must be tested, or it would keep the taint.
+    """
+    if any(
+        node.required and observed.nodes[node.name].tainted for node in expected.nodes if node.name in observed.nodes
+    ):
+        return False
     return not expected.pod_network and any(_lacks_network(seen) for seen in observed.nodes.values())
 
 
@@ -78,7 +85,7 @@ def _node(node: Node, seen: SeenNode | None, expected: Expected) -> Iterator[Fin
         fix = f"run add_nodes -e node={node.name}, or remove it from the inventory"
         yield finding(MISSING, node, "the host is in the inventory, but has not joined the cluster", fix)
         return
-    if _lacks_network(seen) and not expected.pod_network:
+    if _lacks_network(seen) and not expected.pod_network and not seen.tainted:
         message = "the node is not Ready: it has no pod network yet, and kubeops_cni is none"
         yield Finding("node_not_ready", WARNING, message, "install a CNI plugin", (node.name,))
     elif not seen.ready.ready:

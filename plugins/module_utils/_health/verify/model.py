@@ -11,7 +11,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from ..._etcd.model import Member
-from ..._kube import api_object
+from ..._kube import api_object, startup_taint
 
 COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 ETCD = "etcd"
@@ -74,7 +74,7 @@ class SeenNode:
     """The Node object, as far as it matters.
 
     ranges: of its pods' addresses. made_at: ISO 8601. address: InternalIP. testable: whether the pods of a
-    verification run there, which are made for Linux.
+    verification run there, which are made for Linux. tainted: it has the startup taint.
     """
 
     ready: Condition
@@ -85,6 +85,7 @@ class SeenNode:
     made_at: str = ""
     address: str = ""
     testable: bool = True
+    tainted: bool = False
 
 
 @dataclass(frozen=True)
@@ -123,20 +124,25 @@ def node_from_api(item: Mapping[str, Any]) -> SeenNode:
         _condition(item, "the kubelet has not reported a status"),
         item.get("status", {}).get("nodeInfo", {}).get("kubeletVersion", ""),
         tuple(_pressures(item)),
-        item["metadata"].get("annotations", {}).get(VERIFIED_NETWORK, ""),
+        # A Node that joined again keeps its annotation.
+        "" if startup_taint.is_on(item) else item["metadata"].get("annotations", {}).get(VERIFIED_NETWORK, ""),
         tuple(item.get("spec", {}).get("podCIDRs", ())),
         item["metadata"].get("creationTimestamp", ""),
         next(iter(api_object.internal_ips(item)), ""),
         item.get("status", {}).get("nodeInfo", {}).get("operatingSystem") != "windows",
+        startup_taint.is_on(item),
     )
 
 
 def unfinished(nodes: Mapping[str, SeenNode], now: datetime) -> list[str]:
-    """Names of nodes that an interrupted run may have left: new, never verified, and younger than one that was."""
+    """Names of nodes that an interrupted run may have left.
+
+    They have the startup taint, or they are new, were never verified, and are younger than a verified node.
+    """
     verified = [node.made_at for node in nodes.values() if node.verified_network]
     since = max([f"{now - RECENT:%Y-%m-%dT%H:%M:%SZ}", min(verified, default="")])
     never = [name for name, node in nodes.items() if node.testable and not node.verified_network]
-    return [name for name in never if verified and nodes[name].made_at > since]
+    return [name for name in never if nodes[name].tainted or (verified and nodes[name].made_at > since)]
 
 
 def static_pods_from_api(answer: Mapping[str, Any]) -> dict[tuple[str, str], Condition]:

@@ -12,6 +12,7 @@ from typing import Any
 from ..._core import clock
 from ..._core.errors import KubeopsError
 from ..._core.finding import Finding
+from ..._kube import startup_taint
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
 from .judge import finding
 from .model import VERIFIED_NETWORK, Condition, Node, pod_condition
@@ -101,12 +102,15 @@ def _require_gone(client: ApiClient, timeout: float) -> None:
         )
 
 
-def remember(client: ApiClient, nodes: Iterable[Node], network: str) -> None:
-    """Note on the Nodes that their pods answered in this pod network."""
+def remember(client: ApiClient, nodes: Iterable[Node], network: str) -> list[str]:
+    """Annotate the Nodes as verified in this pod network. Returns those whose startup taint was removed."""
+    untainted = []
     for node in nodes:
         if node.required:
             note = {"metadata": {"annotations": {VERIFIED_NETWORK: network}}}
-            client.patch(object_path("nodes", node.name), note, MERGE_PATCH)
+            if startup_taint.remove(client, client.patch(object_path("nodes", node.name), note, MERGE_PATCH)):
+                untainted.append(node.name)
+    return untainted
 
 
 def wait(

@@ -18,7 +18,7 @@ from ..._rules.preflight.rules_cni import other_family_first
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.step import Plans, Step, Steps, cluster_step, cluster_step_on_demand, on_demand
 from ..windows import windows_worker
-from . import hardening
+from . import hardening, new_nodes
 from .pod_network_manifest import fitted, only_for_windows
 
 # Their nodes get pods of one range each.
@@ -64,7 +64,10 @@ def nodes(host: Host, wanted: Sequence[str] | None = None) -> list[dict[str, Any
 
 def metadata(host: Host) -> dict[str, Any]:
     """Labels and taints."""
-    return {"nodes": {**node_metadata(in_run(host), host.hostvars), **windows_worker.metadata(host, in_run(host))}}
+    wanted = {**node_metadata(in_run(host), host.hostvars), **windows_worker.metadata(host, in_run(host))}
+    for name in new_nodes.unverified(host, in_run(host)):
+        wanted[name]["unverified"] = True
+    return {"nodes": wanted}
 
 
 def _approves(host: Host) -> bool:

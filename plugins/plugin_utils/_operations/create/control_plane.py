@@ -23,7 +23,7 @@ from ..._run.host import ROLES, Host, unique
 from ..._run.maintenance import ETCD, Disruption, DryRun, of_plan
 from ..._run.step import Plans, Step, Steps, on_demand
 from ..nodes import endpoint
-from . import hardening
+from . import hardening, new_nodes
 from .api_server_defaults import api_server_defaults
 from .audit_policies import audit_policies
 from .choose_init_host import choose_init_host
@@ -270,7 +270,7 @@ def join(host: Host) -> dict[str, Any]:
         **confirmed(host, "control_plane"),
         "role": "control_plane",
         "cluster_name": host["control_plane_cluster_name"],
-        "node": node(host),
+        "node": new_nodes.registration(host, "control_plane", node(host), patches(host, "control_plane")),
         "encryption_file": encryption_file(host),
         "extra": host["control_plane_kubeadm_extra"],
         "after": cluster_nodes([name for name in ahead if name in planned], host.hostvars),

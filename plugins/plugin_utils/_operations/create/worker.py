@@ -9,6 +9,7 @@ from typing import Any
 
 from ..._run.host import Host
 from ..._run.step import Step, Steps, on_demand
+from . import new_nodes
 from .control_plane import confirmed, node_of, patches
 
 
@@ -23,7 +24,7 @@ def join(host: Host) -> dict[str, Any]:
     return {
         **confirmed(host, "worker"),
         "role": "worker",
-        "node": node_of(host, "worker"),
+        "node": new_nodes.registration(host, "worker", node_of(host, "worker"), patches(host, "worker")),
         "extra": host["worker_kubeadm_extra"],
     }
 

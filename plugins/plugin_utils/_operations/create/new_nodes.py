@@ -1,0 +1,51 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decides which nodes join with the startup taint, and how they get it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ....module_utils._kube import startup_taint
+from ....module_utils._kubeadm.state import COMPLETE
+from ..._inventory.cluster_nodes import cluster_nodes
+from ..._run.host import Host
+
+# Set by plays after which cluster_verify runs. Without that role, nothing would remove the taint.
+VERIFIED_LATER = "__cluster_verify_follows"
+OWN_TAINTS = (startup_taint.FLAG, "registerWithTaints", "'taints'")
+
+
+def are_tainted(host: Host) -> bool:
+    """Whether nodes that join in this play get the taint.
+
+    Not while the cluster lacks a pod network or DNS: their pods may need the new nodes, and verification needs them.
+    """
+    in_service = (host.get("__preflight_live") or {}).get("in_service")
+    return bool(host.get(VERIFIED_LATER) and in_service and host.get("cluster_verify_depth") != "quick")
+
+
+def registration(
+    host: Host, role: str, node: Mapping[str, Any], patches: Sequence[Mapping[str, str]]
+) -> dict[str, Any]:
+    """The option node of kubeadm_join, with the kubelet flag that registers the taint.
+
+    The flag would override the user's own registration taints. Such a node is tainted right after its join instead.
+    """
+    if not are_tainted(host):
+        return dict(node)
+    names = ("kubeops_kubelet_config", "control_plane_kubelet_config", f"{role}_kubeadm_extra")
+    settings = str([node["kubelet_extra_args"], patches, *map(host.get, names)])
+    if any(word in settings for word in OWN_TAINTS):
+        return dict(node)
+    return {**node, "kubelet_extra_args": {**node["kubelet_extra_args"], startup_taint.FLAG: startup_taint.FLAG_VALUE}}
+
+
+def unverified(host: Host, names: Sequence[str]) -> list[str]:
+    """The Nodes of those hosts that have just joined, if they must have the taint."""
+    if not are_tainted(host) or host.get("ansible_check_mode"):
+        return []
+    joined = [name for name in names if host.node_of(name).get("kubernetes", {}).get("state", COMPLETE) != COMPLETE]
+    return [node["name"] for node in cluster_nodes(joined, host.hostvars)]
