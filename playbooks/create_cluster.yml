@@ -53,7 +53,7 @@
       ansible.builtin.import_role: {name: kubeops.cluster.cni, tasks_from: validate}
 
 - name: Nodes - kernel, container runtime, Kubernetes packages
-  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due }}"
+  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('setup') }}"
   gather_facts: false
   roles:
     - kubeops.cluster.node_prep
@@ -81,7 +81,7 @@
 - name: Load balancer - configure the control plane endpoint
   hosts: >-
     {{ ['load_balancers' if groups['load_balancers'] | default([]) else 'control_plane']
-       | kubeops.cluster.hosts_due }}
+       | kubeops.cluster.hosts_due('setup') }}
   gather_facts: false
   roles:
     - kubeops.cluster.load_balancer

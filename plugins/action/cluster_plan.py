@@ -47,6 +47,7 @@ class ActionModule(ActionBase):
             "changed": False,
             "changes": [change.as_dict() for change in plan.changes],
             "due": list(plan.due),
+            "setup": list(plan.setup),
             "whole": plan.whole,
             **beside,
         }

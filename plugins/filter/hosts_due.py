@@ -25,12 +25,13 @@ options:
   which:
     description:
       - V(due) selects the hosts with planned changes.
+      - V(setup) selects those of them whose kernel, container runtime, packages or load balancer may have to change.
       - V(whole) selects all hosts if the plan has any change.
       - V(all) always selects all hosts.
       - V(balancers) and V(alone) select existing hosts that must be updated when a control plane node joins.
         V(balancers) are the load balancers, and V(alone) is the formerly single control plane node.
     type: str
-    choices: [due, whole, all, balancers, alone]
+    choices: [due, setup, whole, all, balancers, alone]
     default: due
 """
 
@@ -69,7 +70,10 @@ def hosts_due(context: Mapping[str, Any], names: Sequence[str], which: str = "du
         return list(plan.get(which, ()))
     if not plan:
         return hosts
-    return (hosts if plan["whole"] else []) if which == "whole" else [host for host in hosts if host in plan["due"]]
+    if which == "whole":
+        return hosts if plan["whole"] else []
+    due = set(plan.get(which, plan["due"]))
+    return [host for host in hosts if host in due]
 
 
 def planned(hosts: Sequence[str], hostvars: Mapping[str, Any]) -> Mapping[str, Any]:

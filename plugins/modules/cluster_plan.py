@@ -49,6 +49,12 @@ due:
   returned: success
   type: list
   elements: str
+setup:
+  description: The due hosts whose kernel, container runtime, packages or load balancer may have to change.
+  returned: success
+  type: list
+  elements: str
+  version_added: 1.1.0
 whole:
   description: Whether the cluster-wide steps and the verification must run.
   returned: success

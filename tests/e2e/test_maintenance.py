@@ -23,7 +23,7 @@ import pytest
 
 from .background import in_background
 from .cluster import BUNDLE, FULL_ONLY, Cluster, PlaybookRun, Probe
-from .conftest import bundle_versions, own_lab
+from .conftest import bundle_versions, own_lab, pod_network
 
 pytestmark = FULL_ONLY
 
@@ -40,6 +40,7 @@ Served = Callable[..., PlaybookRun]
 @pytest.fixture(scope="module")
 def cluster(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
     made = make_cluster(own_lab("maintenance"), bundle_versions()[0], NODES)
+    made.extra_vars["kubeops_cni"] = pod_network()
     if not made.sh("w1", "ls /etc/kubernetes/kubelet.conf", check=False):
         return made.created()
     made.version = made.nodes()["cp1"]["version"].lstrip("v")  # a lab that was kept

@@ -24,6 +24,8 @@ MEMBERSHIP_RULES = ("node_unknown", "node_missing")
 # Results that need action although the module reports no change: verification findings, unreachable pods, and services
 # that an interrupted run did not restart.
 FINDINGS = ("findings", "pods", "unverified", "restarts_due")
+# Stages that configure a node of the cluster. No role before them depends on what they change.
+AFTER_SETUP = ("control_plane", "worker", "cni", VERIFY, *HOUSEKEEPING)
 
 
 @dataclass(frozen=True)
@@ -65,12 +67,16 @@ class Node:
 
 @dataclass(frozen=True)
 class Plan:
-    """due: hosts with changes; whole: whether the cluster-wide steps and the verification must run."""
+    """due: hosts with changes; whole: whether the cluster-wide steps and the verification must run.
+
+    setup: the due hosts whose kernel, runtime, packages or load balancer may have to change.
+    """
 
     changes: tuple[Change, ...] = ()
     due: tuple[str, ...] = ()
     whole: bool = False
     roles: Mapping[str, str] = field(default_factory=dict)
+    setup: tuple[str, ...] = ()
 
 
 def decide(
@@ -89,13 +95,22 @@ def decide(
     follow = _followers(nodes)
     changes += follow
     due = {change.host for change in changes}
+    early = {change.host for change in changes if change.stage not in AFTER_SETUP}
+    setup = tuple(node.host for node in nodes if node.host in early or (node.host in due and not _is_compared(node)))
     changes += [change for name, part in (cluster or {}).items() for change in _of_part(CLUSTER, roles[name], part)]
     if cluster is None and not changes:
         reason = "full verification was requested, or cluster-wide drift could not be checked"
         changes.append(Change(VERIFY, CLUSTER, "verify the cluster", reason, typical.seconds(VERIFY), drift=False))
     whole = bool(changes)
     changes = sorted([*changes, *membership], key=lambda change: typical.place(change.stage))
-    return Plan(tuple(changes), tuple(node.host for node in nodes if node.host in due), whole)
+    return Plan(tuple(changes), tuple(node.host for node in nodes if node.host in due), whole, setup=setup)
+
+
+def _is_compared(node: Node) -> bool:
+    """Whether the node is complete, and its comparison shows everything that its roles would change."""
+    parts = (node.parts or {}).values()
+    sound = bool(parts) and not any(part.get("failed") for part in parts)
+    return sound and node.state == COMPLETE and not node.lacks and not node.unsure
 
 
 def unlisted_nodes(nodes: Iterable[str]) -> Iterator[Change]:

@@ -19,6 +19,7 @@ NOTHING = {"due": [], "whole": False, "balancers": [], "alone": []}
     [
         (None, "due", None, ["a", "b", "c"]),
         (ONE, "due", None, ["c"]),
+        ({**ONE, "setup": []}, "setup", None, []),
         (ONE, "whole", None, ["a", "b", "c"]),
         (NOTHING, "whole", None, []),
         (NOTHING, "all", None, ["a", "b", "c"]),

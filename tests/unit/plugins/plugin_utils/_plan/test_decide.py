@@ -115,3 +115,20 @@ def test_a_part(part: dict[str, Any], reason: str) -> None:
     plan = decide([node], {}, {"files": "worker"})
     assert plan.due == (("w1",) if reason else ())
     assert [change.reason for change in plan.changes] == ([reason] if reason else [])
+
+
+@pytest.mark.parametrize(
+    ("changed", "setup"),
+    [
+        (node("cp1", {"kernel": SAME, "settings": WRITE}), False),
+        (node("cp1", {"kernel": WRITE, "settings": WRITE}), True),
+        (node("cp1", {"kernel": SAME, "settings": {"changed": True, "failed": True, "msg": "no kubeadm"}}), True),
+        (node("cp1", lacks=["no admin.conf"]), True),
+        (node("cp1", unsure=["the runtime is too old"]), True),
+        (Node("cp1", "control_plane", "absent"), True),
+    ],
+    ids=["a flag", "a flag and a sysctl", "not comparable", "a missing file", "not compared", "a new node"],
+)
+def test_only_a_fully_compared_node_skips_the_setup(changed: Node, setup: bool) -> None:
+    plan = decide([changed, node("w1")], {}, ROLES)
+    assert (plan.due, plan.setup) == (("cp1",), ("cp1",) if setup else ())
