@@ -58,6 +58,7 @@
   tasks:
     - name: Read settings that the inventory does not have
       ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: live_settings}
+      vars: {__preflight_live_quiet: true}
 
 - name: CAs - renew the kubelets' certificates
   hosts: control_plane:workers

@@ -28,6 +28,8 @@ MODULE = "kubeops.cluster.live_settings"
 IDENTITY = "kubeops.cluster.cluster_identity"
 MANUAL = live_settings.MANUAL
 REFUSE = "refuse"
+# Set by a playbook that applies no settings, and has edited the manifests itself.
+QUIET = "__preflight_live_quiet"
 PREFIXES = ("kubeops_", "control_plane_")
 # Facts about the running cluster that roles need, and that have no variable.
 TOLD = (
@@ -72,7 +74,8 @@ class ActionModule(ActionBase):
         kept = {host: facts(values, extra_vars.current()) for host, values in found.kept.items()}
         show(kept)
         # add_nodes leaves the other nodes as they are.
-        for warning in found.warnings("the next create_cluster" if "kubeops_joining" in variables else "this run"):
+        warnings = found.warnings("the next create_cluster" if "kubeops_joining" in variables else "this run")
+        for warning in () if variables.get(QUIET) else warnings:
             display.warning(warning)
         self._warn_of_rename(cluster_configuration.cluster_name(answer["live"]["cluster"]), variables)
         told = {name: answer["live"].get(name) for name in TOLD}
