@@ -10,6 +10,7 @@ minor_changes:
   - node_prep - excludes the pod network's interfaces from NetworkManager, and loads ``vxlan`` for flannel and Cilium.
   - preflight - refuses a node that lacks kernel modules or cgroup controllers, and names the command that fixes it.
 bugfixes:
+  - patch_nodes - refuse to reboot a node whose kubelet would not start because swap comes back.
   - >-
     node_prep - swap on a GPT partition, zram or dphys-swapfile came back at the next boot and stopped the kubelet.
     Run ``create_cluster`` before you reboot existing nodes. ``check_cluster`` reports affected nodes as drift.

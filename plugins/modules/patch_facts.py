@@ -58,17 +58,27 @@ reboot:
   type: list
   elements: str
   sample: ["kernel 6.1.0-28-amd64 was installed since the last boot"]
+swap:
+  description: Swap that the next boot would turn on, if the kubelet does not start with swap.
+  returned: success
+  type: list
+  elements: str
+  version_added: 1.1.0
 """
 
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._core import files, paths
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._host import reboot
+from ..module_utils._host.kernel import probe, swap
 from ..module_utils._host.packages import lists, newest, repositories
 from ..module_utils._host.packages.fetch import through
+
+KUBELET_ENVIRONMENT = ("/etc/default/kubelet", "/etc/sysconfig/kubelet")
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
@@ -78,7 +88,13 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     if params["packages"]:
         with through(params["proxies"]):
             found = packages(runner, params["keep"], params["keep_minor"])
-    return {"changed": False, "reboot": reboot.reasons(runner), **found}
+    return {"changed": False, "reboot": reboot.reasons(runner), "swap": swap_after_reboot(), **found}
+
+
+def swap_after_reboot() -> list[str]:
+    """Swap that would keep the kubelet from starting."""
+    settings = (paths.KUBELET_CONFIG, f"{paths.KUBELET}/kubeadm-flags.env", *KUBELET_ENVIRONMENT)
+    return list(swap.stops_kubelet(probe.read_swap(), "\n".join(files.read_text(path) or "" for path in settings)))
 
 
 def packages(runner: Runner, keep: list[str], keep_minor: list[str]) -> dict[str, Any]:

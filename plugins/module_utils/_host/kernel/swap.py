@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -23,6 +24,8 @@ SERVICES = ("dphys-swapfile.service", "zramswap.service", "zram-config.service",
 DROP_IN = "/etc/systemd/system/kubelet.service.d/15-kubeops-swap.conf"
 DROP_IN_TEXT = "# Managed by kubeops.cluster\n[Service]\nExecStartPre=-/sbin/swapoff --all\n"
 AT_BOOT = "would turn swap on at the next boot, and the kubelet does not start with swap"
+# In the kubelet's configuration, or among its flags.
+TOLERATED = re.compile(r"""^\s*"?failSwapOn"?: *false|^[^#\n]*--fail-swap-on=false""", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -62,6 +65,13 @@ def turn_off(seen: Swap) -> Iterator[Step]:
         yield Step(SWAPOFF, name, "swap is active")
 
 
+def stops_kubelet(seen: Swap, kubelet_config: str) -> tuple[str, ...]:
+    """The swap that would keep a kubelet with this configuration and these flags from starting after a reboot."""
+    if seen.drop_in is not None or TOLERATED.search(kubelet_config):
+        return ()
+    return (*(() if seen.target_masked else fstab_swaps(seen.fstab, at_boot=True)), *seen.at_boot)
+
+
 def tolerate(seen: Swap) -> Iterator[Step]:
     """Undo what would block the operator's swap. The drop-in shows that the mask is ours, so it is removed last."""
     if seen.drop_in is None:
@@ -76,9 +86,10 @@ def parse_swaps(text: str) -> tuple[str, ...]:
     return tuple(line.split()[0].replace("\\040", " ") for line in text.splitlines()[1:] if line.strip())
 
 
-def fstab_swaps(text: str) -> tuple[str, ...]:
-    """First fields of the swap lines in fstab(5)."""
-    return tuple(line.split()[0] for line in text.splitlines() if _is_swap(line))
+def fstab_swaps(text: str, *, at_boot: bool = False) -> tuple[str, ...]:
+    """First fields of the swap lines in fstab(5). at_boot: without those that have the option noauto."""
+    lines = [line.split() for line in text.splitlines() if _is_swap(line)]
+    return tuple(fields[0] for fields in lines if not (at_boot and "noauto" in "".join(fields[3:4]).split(",")))
 
 
 def without_swap(text: str) -> str:

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
@@ -76,12 +76,26 @@ def runtimes(host: Host) -> set[str]:
 def plan(host: Host) -> dict[str, Any]:
     """What was observed, what each host needs, and the pace."""
     seen = host["__plan_upgrade_seen"]
+    refuse_swap({name: host.hostvars[name] for name in host["ansible_play_hosts"]}, chosen(host))
     return {
         "cluster": seen.get("cluster") or {},
         "cluster_error": seen.get("msg") or "",
         "work": {name: _work(host.hostvars[name]) for name in host["ansible_play_hosts"]},
         **{name: host[f"plan_upgrade_{name}"] for name in PLAN},
     }
+
+
+def refuse_swap(hosts: Mapping[str, Mapping[str, Any]], kinds: Collection[str]) -> None:
+    """Raise Refusal if a kubelet would not start after a reboot. New packages can make a reboot necessary."""
+    rebooting = [name for name in hosts if {PACKAGES, REBOOTS} & set(hosts[name]["__plan_upgrade_needs"]["due"])]
+    swap = {name: hosts[name]["__plan_upgrade_pending"].get("swap") for name in rebooting if REBOOTS in kinds}
+    if found := [f"{name}: {', '.join(sources)}" for name, sources in swap.items() if sources]:
+        raise Refusal(
+            "a reboot would turn swap on, and the kubelet does not start with swap",
+            seen=some(found, SHOWN),
+            fix="run create_cluster, which keeps swap off across reboots, then run patch_nodes again",
+            rule="swap_after_reboot",
+        )
 
 
 def _work(variables: Mapping[str, Any]) -> list[dict[str, Any]]:

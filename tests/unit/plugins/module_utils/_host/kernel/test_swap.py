@@ -70,3 +70,19 @@ def test_proc_swaps():
     header = "Filename\t\t\t\tType\t\tSize\t\tUsed\t\tPriority\n"
     assert parse_swaps(header) == ()
     assert parse_swaps(header + "/dev/sda2   partition\t100\t0\t-2\n/a\\040b  file 1 0 -3\n") == ("/dev/sda2", "/a b")
+
+
+@pytest.mark.parametrize(
+    ("seen", "kubelet", "expected"),
+    [
+        (swap.Swap(generated=("dev-vda2.swap",)), "kind: KubeletConfiguration\n", ("dev-vda2.swap",)),
+        (swap.Swap(fstab="/swapfile none swap sw 0 0\n"), "failSwapOn: true\n", ("/swapfile",)),
+        (swap.Swap(fstab="/swapfile none swap sw,noauto 0 0\n"), "", ()),
+        (swap.Swap(generated=("dev-vda2.swap",)), "a: b\nfailSwapOn: false\n", ()),
+        (swap.Swap(generated=("dev-vda2.swap",)), "KUBELET_EXTRA_ARGS=--fail-swap-on=false\n", ()),
+        (swap.Swap(enabled=("zramswap.service",)), "#KUBELET_EXTRA_ARGS=--fail-swap-on=false\n", ("zramswap.service",)),
+        (swap.Swap(enabled=("zramswap.service",), drop_in=swap.DROP_IN_TEXT), "", ()),
+    ],
+)
+def test_swap_that_stops_the_kubelet_after_a_reboot(seen: swap.Swap, kubelet: str, expected: tuple[str, ...]) -> None:
+    assert swap.stops_kubelet(seen, kubelet) == expected

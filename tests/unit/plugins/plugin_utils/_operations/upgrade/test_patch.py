@@ -78,3 +78,15 @@ def test_kubernetes_is_kept_from_updates() -> None:
     asked = patch.facts(host(patch_nodes_only="packages", kubeops_container_runtime_version="2.2.5"))
     assert asked["packages"] and {"kubelet", "kubeadm", "containerd*"} <= set(asked["keep"])
     assert not patch.facts(host(patch_nodes_only=["reboots"]))["packages"]
+
+
+def with_swap(*due: str) -> dict[str, Any]:
+    return {"w1": {"__plan_upgrade_needs": {"due": due}, "__plan_upgrade_pending": {"swap": ["dev-vda2.swap"]}}}
+
+
+@pytest.mark.parametrize("due", ["packages", "reboots"])
+def test_a_reboot_that_turns_swap_on_is_refused(due: str) -> None:
+    with pytest.raises(Refusal, match=r"w1: dev-vda2\.swap"):
+        patch.refuse_swap(with_swap(due), patch.KINDS)
+    patch.refuse_swap(with_swap("packages"), ["packages"])
+    patch.refuse_swap(with_swap("runtime"), patch.KINDS)
