@@ -15,6 +15,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._host.kernel.swap 
     TARGET,
     Swap,
     parse_swaps,
+    stops_kubelet,
     tolerate,
     turn_off,
     without_swap,
@@ -75,14 +76,14 @@ def test_proc_swaps():
 @pytest.mark.parametrize(
     ("seen", "kubelet", "expected"),
     [
-        (swap.Swap(generated=("dev-vda2.swap",)), "kind: KubeletConfiguration\n", ("dev-vda2.swap",)),
-        (swap.Swap(fstab="/swapfile none swap sw 0 0\n"), "failSwapOn: true\n", ("/swapfile",)),
-        (swap.Swap(fstab="/swapfile none swap sw,noauto 0 0\n"), "", ()),
-        (swap.Swap(generated=("dev-vda2.swap",)), "a: b\nfailSwapOn: false\n", ()),
-        (swap.Swap(generated=("dev-vda2.swap",)), "KUBELET_EXTRA_ARGS=--fail-swap-on=false\n", ()),
-        (swap.Swap(enabled=("zramswap.service",)), "#KUBELET_EXTRA_ARGS=--fail-swap-on=false\n", ("zramswap.service",)),
-        (swap.Swap(enabled=("zramswap.service",), drop_in=swap.DROP_IN_TEXT), "", ()),
+        (Swap(generated=("dev-vda2.swap",)), "kind: KubeletConfiguration\n", ("dev-vda2.swap",)),
+        (Swap(fstab="/swapfile none swap sw 0 0\n"), "failSwapOn: true\n", ("/swapfile",)),
+        (Swap(fstab="/swapfile none swap sw,noauto 0 0\n"), "", ()),
+        (Swap(generated=("dev-vda2.swap",)), "a: b\nfailSwapOn: false\n", ()),
+        (Swap(generated=("dev-vda2.swap",)), "KUBELET_EXTRA_ARGS=--fail-swap-on=false\n", ()),
+        (Swap(enabled=("zramswap.service",)), "#KUBELET_EXTRA_ARGS=--fail-swap-on=false\n", ("zramswap.service",)),
+        (Swap(enabled=("zramswap.service",), drop_in=DROP_IN_TEXT), "", ()),
     ],
 )
-def test_swap_that_stops_the_kubelet_after_a_reboot(seen: swap.Swap, kubelet: str, expected: tuple[str, ...]) -> None:
-    assert swap.stops_kubelet(seen, kubelet) == expected
+def test_swap_that_stops_the_kubelet_after_a_reboot(seen: Swap, kubelet: str, expected: tuple[str, ...]) -> None:
+    assert stops_kubelet(seen, kubelet) == expected
