@@ -56,9 +56,10 @@ def question(name: str, needed: bool) -> dict[str, Any]:
     kind, choices = option.get("type", "str"), [str(choice) for choice in option.get("choices") or ()]
     choices = ["true", "false"] if kind == "bool" else choices
     text = MARKUP.sub("", markdown.cell(option["description"]))
+    secret = option.get("secret") and kind != "list"  # a survey's list has only names
     prefix = str(option.get("role", "kubeops"))
     return {
-        "type": "multiplechoice" if choices else "password" if option.get("secret") else TYPES.get(kind, "text"),
+        "type": "multiplechoice" if choices else "password" if secret else TYPES.get(kind, "text"),
         "question_name": title(name, prefix),
         "question_description": f"{text} {FORMS.get(kind, '')}".strip(),
         "variable": name,

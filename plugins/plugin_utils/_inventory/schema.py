@@ -253,8 +253,25 @@ VARIABLES: tuple[Variable, ...] = (
         "list",
         [],
         "Add-ons that the playbook C(install_addons) installs: C(metrics-server), C(kube-state-metrics), "
-        "C(node-problem-detector), C(dns-autoscaler), or your own manifests.",
+        "C(node-problem-detector), C(dns-autoscaler), your own manifests, or Helm charts.",
         same=True,
+        secret=True,
+    ),
+    Variable(
+        "kubeops_cilium",
+        "dict",
+        {},
+        "Settings of Cilium's Helm chart: C(values), and C(version) with C(sha256) to replace the pinned version.",
+        same=True,
+        secret=True,
+    ),
+    Variable(
+        "kubeops_cloud_provider",
+        "str",
+        "",
+        "C(external) starts kubelets with C(--cloud-provider=external). Their nodes are tainted until your cloud "
+        "controller manager initializes them. Set it before the nodes join.",
+        choices=("", "external"),
     ),
     # The control plane
     Variable(
@@ -270,6 +287,15 @@ VARIABLES: tuple[Variable, ...] = (
         {},
         "Extra kube-apiserver flags, without leading dashes.",
         control_plane_same=True,
+    ),
+    Variable(
+        "kubeops_api_server_files",
+        "dict",
+        {},
+        "Files for kube-apiserver, by flag: C({oidc-ca-file: files/ca.pem}). A value is a path on the controller, or "
+        "the document itself as a mapping.",
+        control_plane_same=True,
+        secret=True,
     ),
     Variable(
         "kubeops_controller_manager_extra_args",

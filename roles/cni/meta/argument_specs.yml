@@ -9,9 +9,8 @@ argument_specs:
       - Both send traffic between nodes from the node IP (C(kubeops_node_ip)), unless the manifest chooses an interface
         with flannel's C(--iface) flags or Calico's C(IP_AUTODETECTION_METHOD). A method that was set on the live
         DaemonSet of Calico is kept, too.
-      - C(cilium) is published as a Helm chart. Render it (C(helm template cilium cilium/cilium --namespace kube-system
-        --set ipam.mode=kubernetes --set hubble.tls.auto.method=cronJob)), read it, and name the file in
-        O(cni_manifest). Avoid random values in the chart, because each run would see a change.
+      - C(cilium) comes from its Helm chart at a pinned version, and needs C(helm) on the controller. See
+        C(kubeops_cilium). A manifest in O(cni_manifest) or in the bundle is used instead of the chart.
       - C(manifest) applies a manifest of your own.
       - C(bridge) uses the CNI reference plugins and a static route to every other node, for nodes in one layer 2
         network. Nodes outside C(--limit) get the routes to new nodes with the next run that includes them.
@@ -55,7 +54,7 @@ argument_specs:
           - Where the manifest comes from. An C(https) URL (of your mirror, say), a path on the controller, or
             C(bundle:NAME) or C(bundle:NAME@VERSION) for one in the bundle.
           - If empty, the manifest comes from the bundle, or else from the project, at a pinned version. Required for
-            C(cilium) and C(manifest) without a bundle.
+            C(manifest) without a bundle.
       cni_manifest_sha256:
         type: str
         default: ""

@@ -6,6 +6,13 @@
   register: __cni_result
   run_once: true
 
+- name: Deploy Cilium's chart
+  kubeops.cluster.node_step:
+    name: cilium
+  register: __cni_chart
+  run_once: true
+  when: cni_plugin == 'cilium'
+
 - name: Apply network manifests for joining Windows workers
   kubeops.cluster.node_step:
     name: windows_pods

@@ -5,3 +5,9 @@
   kubeops.cluster.role_plan:
     role: pod_network_manifest
   run_once: true
+
+- name: Load and render Cilium's chart
+  kubeops.cluster.role_plan:
+    role: cilium
+  run_once: true
+  when: cni_plugin == 'cilium'

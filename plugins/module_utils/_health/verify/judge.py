@@ -39,6 +39,9 @@ def awaits_network(expected: Expected, observed: Observed) -> bool:
         node.required and observed.nodes[node.name].tainted for node in expected.nodes if node.name in observed.nodes
     ):
         return False
+    # Without a cloud controller manager, CoreDNS cannot be scheduled either.
+    if observed.nodes and all(seen.uninitialized for seen in observed.nodes.values()):
+        return True
     return not expected.pod_network and any(_lacks_network(seen) for seen in observed.nodes.values())
 
 
@@ -91,6 +94,10 @@ def _node(node: Node, seen: SeenNode | None, expected: Expected) -> Iterator[Fin
     elif not seen.ready.ready:
         fix = "run journalctl -u kubelet on the node, and check that its CNI plugin is running"
         yield finding("node_not_ready", node, f"the node is not Ready: {seen.ready.reason}", fix)
+    if seen.uninitialized:
+        message = "the node accepts no ordinary pods until a cloud controller manager has initialized it"
+        fix = "install your cloud's controller manager with install_addons, or check its log"
+        yield Finding("node_uninitialized", WARNING, message, fix, (node.name,))
     for pressure in seen.pressures:
         yield Finding(
             "node_pressure",

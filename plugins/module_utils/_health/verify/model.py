@@ -17,6 +17,8 @@ COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 ETCD = "etcd"
 # On Nodes whose pods were seen to answer: the pod network they did so in.
 VERIFIED_NETWORK = "kubeops.io/verified-network"
+# A kubelet with --cloud-provider=external registers with this taint, and the cloud controller manager removes it.
+UNINITIALIZED = "node.cloudprovider.kubernetes.io/uninitialized"
 # An interrupted run is repeated soon. What is older was left unverified by choice, or comes from another tool.
 RECENT = timedelta(days=1)
 
@@ -86,6 +88,7 @@ class SeenNode:
     address: str = ""
     testable: bool = True
     tainted: bool = False
+    uninitialized: bool = False
 
 
 @dataclass(frozen=True)
@@ -131,6 +134,7 @@ def node_from_api(item: Mapping[str, Any]) -> SeenNode:
         next(iter(api_object.internal_ips(item)), ""),
         item.get("status", {}).get("nodeInfo", {}).get("operatingSystem") != "windows",
         startup_taint.is_on(item),
+        any(taint["key"] == UNINITIALIZED for taint in item.get("spec", {}).get("taints") or ()),
     )
 
 

@@ -17,7 +17,6 @@ from ....module_utils._kube.apply.objects import Object, key
 from ..._run import api_session
 from ..._run.api_session import Session
 from ..._run.control_plane import ControlPlanes
-from ..create.pod_network_manifest import parse
 from . import diff, helm, release
 from .chart import Chart
 from .redact import Redactor
@@ -54,6 +53,12 @@ def ensure(planes: ControlPlanes, chart: Chart, package: Package | None, options
     """Return a module's result. Without a package, the release is removed."""
     with api_session.opened(planes, helm.longest(options.timeout) + helm.SECONDS) as session:
         return Deployment(session, chart, options).ensure(package).as_result()
+
+
+def installation(chart: Chart, package: Package, objects: list[Object]) -> Plan:
+    """The plan for a new release. Its diff has only the names of the objects."""
+    step = Step("install", chart.release, f"{package.name} {package.version} is not installed")
+    return Plan((step,), diffs=tuple(diff.between(chart.release, [], objects, str)))
 
 
 class Deployment:
@@ -99,24 +104,24 @@ class Deployment:
         live = self._installed()
         if live is None:
             return Plan()
-        kept = [one for one in self._objects(live.manifest) if _annotation(one, "helm.sh/resource-policy") == "keep"]
-        diffs = diff.between(self._chart.release, self._objects(live.manifest), kept, self._redact)
+        kept = [
+            one
+            for one in helm.objects(self._chart, live.manifest)
+            if _annotation(one, "helm.sh/resource-policy") == "keep"
+        ]
+        diffs = diff.between(self._chart.release, helm.objects(self._chart, live.manifest), kept, self._redact)
         return Plan((Step("uninstall", self._chart.release, "its state is absent"),), diffs=tuple(diffs))
 
     def _plan(self, package: Package) -> Plan:
         chart, live = self._chart, self._installed()
         if live is None:
-            diffs = diff.between(chart.release, [], self._render(package), self._redact)
-            reason = f"{package.name} {package.version} is not installed"
-            return Plan((Step("install", chart.release, reason),), diffs=tuple(diffs))
+            return installation(chart, package, self._render(package))
         release.refuse_unsafe(chart, package, live)
-        before = self._objects(live.manifest)
+        before = helm.objects(self._chart, live.manifest)
         reason = release.difference(chart, package, live)
         missing = [] if reason else list(self._missing(before))
         if not reason and not missing and live.ours:
             return Plan()
-        if (reason or missing) and self._options.guard:
-            self._options.guard(live)
         diffs = diff.between(
             chart.release, [one for one in before if one not in missing], self._render(package), self._redact
         )
@@ -124,6 +129,8 @@ class Deployment:
             reason = f"objects are missing: {', '.join(str(key(one)) for one in missing)}"
         elif not reason and diffs:  # a revision from helm itself has no checksum to compare
             reason = "the rendered objects differ"
+        if reason and self._options.guard:
+            self._options.guard(live)
         values = diff.fields(live.values, chart.values, self._redact)
         diffs += [named_diff(f"{chart.release}, values", *values)] if any(values) else []
         return Plan((Step("upgrade", chart.release, reason),), diffs=tuple(diffs)) if reason else Plan()
@@ -132,20 +139,16 @@ class Deployment:
         """A dry run fails for a pending release, and for kinds whose definitions are not installed yet."""
         try:
             if not (self._live and self._live.pending):
-                return self._objects(self._helm.dry_run(package))
+                return helm.objects(self._chart, self._helm.dry_run(package))
         except KubeopsError as error:
             if not UNKNOWN_KIND.search(error.seen):
                 raise _with_fix(error, "correct the chart's values") from error
         version = (self._session.request("/version") or {})["gitVersion"]
         groups = (self._session.request("/apis") or {})["groups"]
         served = ",".join(one["groupVersion"] for group in groups for one in group["versions"])
-        return self._objects(helm.template(self._chart, package, version, "--no-hooks", f"--api-versions={served}"))
-
-    def _objects(self, manifest: str) -> list[Object]:
-        try:
-            return list(parse(manifest.encode(), self._chart.release))
-        except KubeopsError as error:  # the parser quotes the text, which may be a Secret
-            raise KubeopsError(error.what, fix="inspect the output of helm template") from None
+        return helm.objects(
+            self._chart, helm.template(self._chart, package, version, "--no-hooks", f"--api-versions={served}")
+        )
 
     def _missing(self, objects: list[Object]) -> Iterator[Object]:
         """The release's objects that somebody has deleted."""

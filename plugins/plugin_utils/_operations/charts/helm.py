@@ -12,7 +12,9 @@ from typing import Any
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.runner import Programs, Runner
+from ....module_utils._kube.apply.objects import Object
 from ..._run.api_session import Session
+from ..create.pod_network_manifest import parse
 from .chart import Chart, numbers
 from .redact import Redactor
 from .release import Package
@@ -21,6 +23,8 @@ from .release import Package
 OLDEST = (3, 14)
 SECONDS = 300
 SHOWN_CHARACTERS = 3000
+# For rendering without a cluster: charts fail if their values enable objects of an API that seems to be missing.
+OPTIONAL_APIS = ("--api-versions=monitoring.coreos.com/v1,cert-manager.io/v1,gateway.networking.k8s.io/v1",)
 # The user's own settings must not send helm to another cluster or storage, or make it print values (pkg/cli).
 NEUTRAL = {
     **{
@@ -80,6 +84,14 @@ def template(chart: Chart, package: Package, kubernetes: str, *options: str) -> 
         redact=Redactor(chart.values),
         values=chart.values,
     )
+
+
+def objects(chart: Chart, manifest: str) -> list[Object]:
+    """The objects in helm's output."""
+    try:
+        return list(parse(manifest.encode(), chart.release))
+    except KubeopsError as error:  # the parser quotes the text, which may be a Secret
+        raise KubeopsError(error.what, fix="inspect the output of helm template") from None
 
 
 class Helm:

@@ -56,6 +56,7 @@ def _locate(chart: Chart, bundle: Path, find: Find, offline: bool) -> tuple[Path
     if chart.chart.startswith(BUNDLE):
         wanted = chart.chart.removeprefix(BUNDLE)
         found = [one for one in bundled if one["name"] == wanted and chart.version in ("", one["version"])]
+        found = [one for one in found if chart.sha256 in ("", one["sha256"])]
     elif chart.remote:
         found = [one for one in bundled if one["sha256"] == chart.sha256][:1]
         if not found and not (offline and chart.sha256):

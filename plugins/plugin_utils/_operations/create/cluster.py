@@ -17,6 +17,7 @@ from ..._inventory.node_metadata import node_metadata
 from ..._rules.preflight.rules_cni import other_family_first
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.step import Plans, Step, Steps, cluster_step, cluster_step_on_demand, on_demand
+from ..charts import cilium
 from ..windows import windows_worker
 from . import hardening, new_nodes
 from .pod_network_manifest import fitted, only_for_windows
@@ -125,6 +126,8 @@ def windows(host: Host) -> dict[str, Any]:
 def pod_network(host: Host) -> dict[str, Any] | None:
     """Its manifest; None where nobody applies one, or where this run is for new nodes alone."""
     if host["cni_plugin"] in ("bridge", "none") or host.joining is not None or not has_control_plane(host):
+        return None
+    if cilium.from_chart(host):
         return None
     source, digest = manifest_source(host)
     options = {
@@ -284,6 +287,7 @@ def verification_plan(host: Host) -> dict[str, Any]:
     """Whether pods are tested: if requested, the network changed, or a node never passed."""
     seen, depth = host["__cluster_verify_cluster"], host["cluster_verify_depth"]
     changed = any((host.hostvars[name].get("__cni_result") or {}).get("changed") for name in host["ansible_play_hosts"])
+    changed = changed or bool((host.get("__cni_chart") or {}).get("changed"))
     due = depth == "full" or (depth == "auto" and (changed or bool(seen["unverified"])))
     return {"pods": due and not seen["awaits_network"]}
 

@@ -23,7 +23,7 @@ from ..._run.host import ROLES, Host, unique
 from ..._run.maintenance import ETCD, Disruption, DryRun, of_plan
 from ..._run.step import Plans, Step, Steps, on_demand
 from ..nodes import endpoint
-from . import hardening, new_nodes
+from . import api_server_files, hardening, new_nodes
 from .api_server_defaults import api_server_defaults
 from .audit_policies import audit_policies
 from .choose_init_host import choose_init_host
@@ -143,6 +143,7 @@ def files(host: Host) -> dict[str, Any] | None:
     found = list(audit(host)["files"])
     found += [{"path": path, "content": content, "mode": "0644"}] if path else []
     found += patches(host, "control_plane")
+    found += api_server_files.files(host)
     given = etcd_of_others(host)
     for name, path in ({} if given.get("on_nodes") else client_files(given)).items():
         mode, text = ETCD_CLIENT[name][1], host.read(str(given[name]))
@@ -209,7 +210,7 @@ def cluster(host: Host) -> dict[str, Any]:
         "dns_domain": host["control_plane_dns_domain"],
         "image_repository": host["control_plane_image_repository"],
         "extra_sans": with_hosts(host["control_plane_api_server_extra_sans"], endpoint.old(host)),
-        "api_server": api_server(host),
+        "api_server": api_server_files.added_to(host, api_server(host)),
         "controller_manager": controller_manager(host),
         "scheduler": scheduler(host),
         "etcd": {"extra_args": host["control_plane_etcd_extra_args"]},
@@ -236,10 +237,15 @@ def node_of(host: Host, role: str) -> dict[str, Any]:
         "name": host[f"{role}_node_name"],
         "ip": host[f"{role}_node_ip"],
         "cri_socket": CRI_SOCKETS[host[f"{role}_container_runtime"]],
-        "kubelet_extra_args": host[f"{role}_kubelet_extra_args"],
+        "kubelet_extra_args": {**cloud_provider(host), **host[f"{role}_kubelet_extra_args"]},
         "ignore_preflight": host[f"{role}_ignore_preflight"],
         "patches": patches_directory(patches(host, role)),
     }
+
+
+def cloud_provider(host: Host) -> dict[str, str]:
+    """The kubelet flag with which a node registers as uninitialized."""
+    return {"cloud-provider": "external"} if host.get("kubeops_cloud_provider") == "external" else {}
 
 
 def documents(host: Host) -> dict[str, Any]:

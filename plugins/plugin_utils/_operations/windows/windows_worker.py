@@ -16,6 +16,7 @@ from ..._run.host import Host
 from ..._run.step import Plans
 from ..._windows import layout, plan, state, support
 from ..._windows.model import Worker
+from ..create.control_plane import cloud_provider
 from ..create.worker import config_pending
 from .windows_sources import sources, staged
 
@@ -52,7 +53,7 @@ def worker(host: Host) -> Worker:
         auth=host.get("kubeops_registry_auth") or {},
         proxies=proxies(host),
         containerd_config=host["windows_worker_containerd_config"],
-        kubelet_flags=host["windows_worker_kubelet_extra_args"],
+        kubelet_flags={**cloud_provider(host), **host["windows_worker_kubelet_extra_args"]},
         kubelet_config=host["windows_worker_kubelet_config"],
         # An interrupted upgrade may have left the new kubelet with the old configuration.
         config_changes=config_pending(host) or host["windows_worker_step"] == "install",

@@ -9,6 +9,7 @@ from ....module_utils._core.finding import Finding
 from ..._inventory.model import Inventory, Surroundings
 from ..._inventory.schema import BY_NAME
 from . import (
+    rules_addons,
     rules_groups,
     rules_health,
     rules_kubeadm,
@@ -40,6 +41,7 @@ RULES = (
     *rules_pem.RULES,
     *rules_patches.RULES,
     *rules_windows.RULES,
+    *rules_addons.RULES,
 )
 
 

@@ -44,7 +44,7 @@ def named_manifest(inventory: Inventory, around: Surroundings) -> Iterator[Findi
 def some_manifest(inventory: Inventory, around: Surroundings) -> Iterator[Finding]:
     """A manifest must be available: upstream at a pinned version, in the bundle, or in cni_manifest."""
     plugin = str(inventory.value("kubeops_cni"))
-    if plugin not in MANIFEST_PLUGINS or _role_variable(inventory, "cni_manifest"):
+    if plugin not in MANIFEST_PLUGINS or plugin == "cilium" or _role_variable(inventory, "cni_manifest"):
         return
     if inventory.value("kubeops_package_source") != "bundle":
         if plugin not in PUBLISHED:

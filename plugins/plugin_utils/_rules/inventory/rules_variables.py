@@ -152,6 +152,7 @@ def differing(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
             values = {host: inventory.value(variable.name, host) for host in hosts}
             first = {_shared_part(variable, values[host]): host for host in reversed(hosts)}
             if len(first) > 1:
+                values = dict.fromkeys(values, "(hidden)") if variable.secret else values
                 listed = ", ".join(f"{shown(values[host]) or 'empty'} on {host}" for __, host in sorted(first.items()))
                 yield Finding(
                     "variables.differ",

@@ -341,7 +341,7 @@ def test_pod_network_of_a_bundle(variables: dict[str, str], expected: set[tuple[
     ("variables", "rule"),
     [
         ({"kubeops_cni": "flannel"}, ""),
-        ({"kubeops_cni": "cilium"}, "network.manifest_needed"),
+        ({"kubeops_cni": "cilium"}, ""),
         ({"kubeops_cni": "manifest"}, "network.manifest_needed"),
         ({"kubeops_cni": "cilium", "cni_manifest": "/srv/cilium.yml"}, ""),
         ({"kubeops_cni": "cilium", "cni_manifest": "/gone/cilium.yml"}, "network.manifest_missing"),

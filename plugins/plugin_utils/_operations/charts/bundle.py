@@ -1,0 +1,62 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The charts that build_bundle adds to a bundle, and their images."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ..._run.host import Host
+from ..._run.step import Plans
+from ..create import addons
+from . import cilium, helm, source
+from .chart import BUNDLE, Chart
+
+
+def plan(host: Host) -> dict[str, Any]:
+    """Download the inventory's charts, and render them for each Kubernetes version. Returns options of bundle_build."""
+    archives, images = [], []
+    for chart in _charts(host):
+        package = source.package(chart, host["__bundle_directory"], host.find)
+        if package.path.is_file() and not chart.chart.startswith(BUNDLE):
+            described = {"name": package.name, "version": package.version, "sha256": package.sha256}
+            archives.append({**described, "url": package.path.absolute().as_uri()})
+        for version in host["__bundle_versions"]:
+            rendered = helm.objects(chart, helm.template(chart, package, str(version), *helm.OPTIONAL_APIS))
+            images += [image for one in rendered if one["kind"] != "CustomResourceDefinition" for image in _images(one)]
+        images += chart.images
+    return {"charts": archives, "images": sorted(set(map(qualified, images)))}
+
+
+def _charts(host: Host) -> Iterator[Chart]:
+    manifests = [one.get("name") for one in host.get("bundle_manifests") or ()]
+    if host.get("kubeops_cni") == cilium.NAME and not host.get("cni_manifest") and cilium.NAME not in manifests:
+        yield cilium.chart(host.get(cilium.VARIABLE), {})
+    yield from (one.chart for one in addons.batches(host.get(addons.VARIABLE)) if one.chart and not one.absent)
+
+
+def _images(value: Any) -> Iterator[str]:
+    """Every field named image: operators take theirs from custom resources."""
+    if isinstance(value, Mapping):
+        image = value.get("image")
+        yield from [image] if isinstance(image, str) and len(image.split()) == 1 else []
+        value = list(value.values())
+    for inner in value if isinstance(value, list) else ():
+        yield from _images(inner)
+
+
+def qualified(image: str) -> str:
+    """The reference with the registry and tag that a container runtime assumes (github.com/distribution/reference)."""
+    first, slash, rest = image.partition("/")
+    registry, path = (
+        (first, rest) if slash and (first == "localhost" or {".", ":"} & set(first)) else ("docker.io", image)
+    )
+    library = "library/" if registry == "docker.io" and "/" not in path else ""
+    return f"{registry}/{library}{path}{'' if ':' in path else ':latest'}"
+
+
+PLANS: Plans = {
+    "bundle_charts": plan,
+}

@@ -1,0 +1,176 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Cilium as the pod network, from its Helm chart."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from functools import partial
+from typing import Any
+
+from ....module_utils._core.edge import failure
+from ....module_utils._core.errors import KubeopsError, Refusal
+from ....module_utils._health.verify.model import UNINITIALIZED
+from ....module_utils._kube import startup_taint
+from ....module_utils._kubeadm.config import merge
+from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.model import networks_or_none, parse_endpoint
+from ..._run.control_plane import ControlPlanes
+from ..._run.host import Host, unique
+from ..._run.step import Plans, Step, Steps
+from ..create import bundle_files
+from . import chart as charts
+from . import deploy, helm, release, source
+from .chart import Chart
+from .release import Package, Release
+
+NAME, VARIABLE = "cilium", "kubeops_cilium"
+# The digest is that of https://helm.cilium.io/index.yaml.
+PUBLISHED = {
+    "chart": NAME,
+    "repository": "https://helm.cilium.io",
+    "version": "1.20.0",
+    "sha256": "c5f013912360d1a334f44ef25f36da59ba3414cdb48f466ee12d0c4fdff27883",
+}
+SECONDS, SECONDS_PER_NODE = 300, 60
+_ONE_BY_ONE = {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 1}}
+_NEW_NODE_TAINTS = (
+    "node-role.kubernetes.io/control-plane",
+    "node.kubernetes.io/not-ready",
+    UNINITIALIZED,
+    startup_taint.KEY,
+)
+# The agent reads its ConfigMap only when it starts, so changed values must restart the pods.
+VALUES = {
+    "ipam": {"mode": "kubernetes"},
+    "rollOutCiliumPods": True,
+    "updateStrategy": _ONE_BY_ONE,
+    "envoy": {"rollOutPods": True, "updateStrategy": _ONE_BY_ONE},
+    "operator": {"rollOutPods": True, "tolerations": [{"key": key, "operator": "Exists"} for key in _NEW_NODE_TAINTS]},
+}
+
+
+def from_chart(host: Host) -> bool:
+    """Whether the pod network is Cilium's chart. A manifest in cni_manifest or in the bundle takes precedence."""
+    if host["cni_plugin"] != NAME or host["cni_manifest"]:
+        return False
+    files = bundle_files.manifest(host["cni_bundle"]).get("files", ()) if _offline(host) else ()
+    return not any((one.get("kind"), one.get("name")) == ("manifest", NAME) for one in files)
+
+
+def _offline(host: Host) -> bool:
+    return bool(host.get("kubeops_package_source") == "bundle")
+
+
+def chart(given: Any, values: Mapping[str, Any]) -> Chart:
+    """The pinned chart with these values, and the user's settings on top."""
+    own = charts.plain(given or {})
+    fixed = sorted({"name", "namespace", "state"} & set(own)) if isinstance(own, dict) else []
+    if fixed or not isinstance(own, dict):
+        seen = f"it sets {', '.join(fixed)}" if fixed else "it is not a mapping"
+        raise Refusal(f"Invalid {VARIABLE}", seen, "set values, or version and sha256", rule="network.cilium")
+    published = {} if "chart" in own else dict(PUBLISHED)
+    if own.get("version", PUBLISHED["version"]) != PUBLISHED["version"]:
+        published.pop("sha256", None)
+    if isinstance(own.get("values") or {}, dict):  # parse reports other types
+        own["values"] = merge(merge(VALUES, values), own.get("values") or {})
+    return charts.parse({"name": NAME, "namespace": "kube-system", **published, **own}, VARIABLE)
+
+
+def cluster_values(host: Host) -> dict[str, Any]:
+    """The values that follow from the inventory."""
+    families = {network.version for network in networks_or_none(host["cni_pod_subnet"])}
+    replaces_proxy = "kube-proxy" not in host.get("kubeops_addons", ["kube-proxy"])
+    return {
+        "ipv4": {"enabled": 4 in families},
+        "ipv6": {"enabled": 6 in families},
+        # Two replicas never share a node, and workers may have any taint.
+        "operator": {"replicas": min(2, len(host.group("control_plane")))},
+        "kubeProxyReplacement": replaces_proxy,
+        # Without kube-proxy, the Service kubernetes works only after Cilium has started.
+        **(dict(zip(("k8sServiceHost", "k8sServicePort"), _endpoint(host))) if replaces_proxy else {}),
+    }
+
+
+def _nodes(host: Host) -> list[str]:
+    return unique(host.group("control_plane"), host.group("workers"))
+
+
+def _endpoint(host: Host) -> tuple[str, int]:
+    address, port = parse_endpoint(str(host.get("kubeops_endpoint") or "")) or (
+        cluster_nodes(host.group("control_plane")[:1], host.hostvars)[0]["address"],
+        int(host.setting("kubeops_api_port")),
+    )
+    return "127.0.0.1" if host.get("kubeops_load_balancer") == "local" else address, port
+
+
+def wanted(host: Host) -> dict[str, Any] | None:
+    """None unless this run deploys the chart: runs for workers or joining nodes leave the pod network as it is."""
+    has_control_plane = not set(host.group("control_plane")).isdisjoint(host["ansible_play_hosts"])
+    return {} if from_chart(host) and host.joining is None and has_control_plane else None
+
+
+def _load(host: Host) -> tuple[Chart, Package]:
+    described = chart(host.get(VARIABLE), cluster_values(host))
+    helm.major()
+    return described, source.package(described, host["cni_bundle"], host.find, _offline(host))
+
+
+def validate(host: Host) -> None:
+    """Raise KubeopsError unless the controller can load and render the chart."""
+    if wanted(host) is not None:
+        version = str(host.get("kubeops_version") or "")
+        helm.template(*_load(host), version, *helm.OPTIONAL_APIS)
+
+
+def refuse_unsafe(package: Package, force: bool, live: Release) -> None:
+    """Raise Refusal for a change that would interrupt the pod network."""
+    if release.REVISION not in live.labels and not force:
+        raise Refusal(
+            "Cilium was installed with helm by somebody else, and its settings differ from the inventory",
+            f"revision {live.revision} has version {live.version}, and the inventory has {package.version}",
+            f"set kubeops_cni to none to leave it alone. To manage it, copy its version and values, including "
+            f"ipam.mode, into {VARIABLE}, and review --check --diff with cni_force_conflicts=true",
+            rule="network.cilium_unmanaged",
+        )
+    # https://docs.cilium.io/en/stable/operations/upgrade/
+    old, new = charts.numbers(live.version), charts.numbers(package.version)
+    if old and new and (old[0] != new[0] or abs(old[1] - new[1]) > 1):
+        raise Refusal(
+            "Cilium can change only by one minor version at a time",
+            f"the cluster has {live.version}, and the inventory has {package.version}",
+            f"set version and sha256 in {VARIABLE} to each minor version in between, and run create_cluster",
+            rule="network.cilium_skew",
+        )
+
+
+def _deploy(planes: ControlPlanes, host: Host, check_mode: bool) -> dict[str, Any]:
+    described, package = _load(host)
+    force, timeout = host.yes("cni_force_conflicts"), SECONDS + SECONDS_PER_NODE * len(_nodes(host))
+    options = deploy.Options(timeout, force, check_mode, partial(refuse_unsafe, package, force))
+    return deploy.ensure(planes, described, package, options)
+
+
+def apply(planes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[str, Any]:
+    """Install or upgrade the release. In check mode, the cluster may not exist yet."""
+    states = {host.node_of(name).get("kubernetes", {}).get("state") for name in host.group("control_plane")}
+    if planes.check_mode and states == {"absent"}:
+        return deploy.installation(*_load(host), []).as_result()
+    return _deploy(planes, host, planes.check_mode)
+
+
+def compared(planes: ControlPlanes, host: Host) -> dict[str, Any]:
+    """The part of create_cluster's plan, which no node can compute: helm runs on the controller."""
+    try:
+        return {} if wanted(host) is None else {NAME: _deploy(planes, host, check_mode=True)}
+    except KubeopsError as error:
+        return {NAME: {"changed": True, "failed": True, **failure(error)}}
+
+
+STEPS: Steps = {
+    NAME: Step("cni", "", wanted, compared=False, whole_cluster=True, procedure=apply),
+}
+PLANS: Plans = {
+    NAME: validate,
+}

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Cilium's chart: when it is used, its values, and the changes that are refused."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.charts import bundle, cilium, release
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import cluster
+
+from tests.role_variables import host
+
+
+def test_a_manifest_takes_precedence(tmp_path: Path) -> None:
+    assert cilium.wanted(host("cni")) is None
+    assert cilium.wanted(host("cni", kubeops_cni="cilium", kubeops_joining=["w1"])) is None
+    assert cilium.wanted(host("cni", kubeops_cni="cilium", cni_manifest="/cilium.yml")) is None
+    offline = {"kubeops_cni": "cilium", "kubeops_package_source": "bundle", "cni_bundle": str(tmp_path)}
+    assert (cilium.wanted(host("cni", **offline)), cluster.pod_network(host("cni", **offline))) == ({}, None)
+    (tmp_path / "manifest.json").write_text(json.dumps({"files": [{"kind": "manifest", "name": "cilium"}]}))
+    assert cilium.wanted(host("cni", **offline)) is None
+
+
+@pytest.mark.parametrize(
+    ("given", "server"),
+    [
+        ({"kubeops_endpoint": "api.example.com:8443"}, ("api.example.com", 8443)),
+        ({"kubeops_endpoint": "[2001:db8::1]:8443"}, ("2001:db8::1", 8443)),
+        ({"kubeops_endpoint": "192.0.2.11:6443", "kubeops_load_balancer": "local"}, ("127.0.0.1", 6443)),
+        ({"kubeops_node_ip": "192.0.2.11"}, ("192.0.2.11", 6443)),
+    ],
+)
+def test_without_kube_proxy_the_agent_gets_the_endpoint(given: dict[str, Any], server: tuple[str, int]) -> None:
+    assert cilium.cluster_values(host("cni", **given))["kubeProxyReplacement"] is False
+    values = cilium.cluster_values(host("cni", kubeops_addons=["coredns"], **given))
+    assert (values["kubeProxyReplacement"], values["k8sServiceHost"], values["k8sServicePort"]) == (True, *server)
+
+
+def test_the_users_settings_win() -> None:
+    chart = cilium.chart({"values": {"operator": {"replicas": 3}}}, {"operator": {"replicas": 1}})
+    assert (chart.values["operator"]["replicas"], chart.values["operator"]["rollOutPods"]) == (3, True)
+    assert chart.sha256 and not cilium.chart({"version": "1.19.6"}, {}).sha256
+    assert cilium.chart({"repository": "https://mirror.example.com"}, {}).sha256 == chart.sha256
+    assert not cilium.chart({"chart": "/srv/cilium.tgz"}, {}).remote
+    with pytest.raises(Refusal, match="it sets state"):
+        cilium.chart({"state": "absent"}, {})
+
+
+@pytest.mark.parametrize(
+    ("version", "labels", "force", "rule"),
+    [
+        ("1.19.6", {release.REVISION: "1"}, False, ""),
+        ("1.18.4", {release.REVISION: "1"}, True, "network.cilium_skew"),
+        ("1.20.0", {}, False, "network.cilium_unmanaged"),
+        ("1.20.0", {}, True, ""),
+    ],
+)
+def test_unsafe_changes(version: str, labels: dict[str, str], force: bool, rule: str) -> None:
+    live, refused = release.Release(1, "deployed", "cilium", version, labels), ""
+    try:
+        cilium.refuse_unsafe(release.Package(Path(), "cilium", "1.20.0", ""), force, live)
+    except Refusal as refusal:
+        refused = refusal.rule
+    assert refused == rule
+
+
+@pytest.mark.parametrize(
+    ("image", "full"),
+    [
+        ("busybox", "docker.io/library/busybox:latest"),
+        ("docker.io/traefik:v3", "docker.io/library/traefik:v3"),
+        ("rook/ceph:v1", "docker.io/rook/ceph:v1"),
+        ("localhost:5000/web", "localhost:5000/web:latest"),
+        ("quay.io/cilium/cilium:v1@sha256:ab", "quay.io/cilium/cilium:v1@sha256:ab"),
+    ],
+)
+def test_bundles_get_complete_image_references(image: str, full: str) -> None:
+    assert bundle.qualified(image) == full
