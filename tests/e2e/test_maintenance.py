@@ -182,7 +182,8 @@ def together(cluster: Cluster, runs: Mapping[str, Mapping[str, object]]) -> dict
         while not over.wait(0.5):
             line = cluster.sh("cp3", f"cat {LOCK}", check=False)
             if line.startswith("{") and line != earlier:
-                os.killpg(int(json.loads(line)["run"].split()[1]), signal.SIGSTOP)
+                with contextlib.suppress(ProcessLookupError):  # the other run was refused meanwhile
+                    os.killpg(int(json.loads(line)["run"].split()[1]), signal.SIGSTOP)
                 break
         return {name: future.result() for name, future in started.items()}
 
