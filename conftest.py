@@ -3,9 +3,12 @@
 
 from __future__ import annotations
 
+import contextlib
+import gc
 import os
 from pathlib import Path
 
+from tests import quiet
 from tools import prerequisites
 from tools.lab_bundle import cache
 
@@ -21,7 +24,27 @@ def _link_collection() -> None:
         link.symlink_to("../../../..")
 
 
+def _cache_callback() -> Path:
+    """A directory with the callback that caches code between runs, for plays that are not next to the playbooks."""
+    link = REPOSITORY / ".build" / "callback_plugins" / "kubeops_cache.py"
+    link.parent.mkdir(exist_ok=True)
+    with contextlib.suppress(FileExistsError):
+        link.symlink_to("../../playbooks/callback_plugins/kubeops_cache.py")
+    return link.parent
+
+
+def pytest_collection_finish() -> None:
+    """What was collected lives to the end, so the garbage collector need not look at it again."""
+    gc.freeze()
+
+
+def pytest_runtest_logfinish() -> None:
+    """Let the linters continue."""
+    quiet.release()
+
+
 _link_collection()
+os.environ.setdefault("ANSIBLE_CALLBACK_PLUGINS", str(_cache_callback()))
 os.environ["ANSIBLE_COLLECTIONS_PATH"] = str(COLLECTIONS)
 os.environ.setdefault("ANSIBLE_CONFIG", str(REPOSITORY / "ansible.cfg"))
 os.environ["PATH"] = f"{os.environ.get('PATH', os.defpath)}{os.pathsep}{prerequisites.TOOLS / 'bin'}"

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps measurements of time and of lost requests apart from the linters and unit tests of the same `make test`."""
+"""Keeps measurements of time and of lost requests apart from the linters and unit tests of the same `make test`.
+
+A measurement waits for the end of the unit tests, which have time limits of their own. The linters are paused for it.
+"""
 
 from __future__ import annotations
 
@@ -9,8 +12,10 @@ import os
 from collections.abc import Iterator
 from pathlib import Path
 
-# Names a file that is locked while other suites use the processor.
+# Names a file that is locked while the unit tests run. The same name with MEASURING is locked during measurements.
 VARIABLE = "KUBEOPS_TEST_BUSY"
+MEASURING = ".measuring"
+_locks = contextlib.ExitStack()
 
 
 @contextlib.contextmanager
@@ -21,8 +26,32 @@ def busy(file: Path) -> Iterator[None]:
         yield
 
 
-def wait() -> None:
-    """Call this before a measurement. It returns when the other suites have ended, and at once outside `make test`."""
+def wait_while_busy() -> None:
+    """Return when the unit tests have ended, and at once outside `make test`."""
     if name := os.environ.get(VARIABLE):
         with Path(name).open("a") as lock:
             fcntl.flock(lock, fcntl.LOCK_SH)
+
+
+def wait() -> None:
+    """Call this before a measurement. It waits for the unit tests, and pauses the linters until the test ends."""
+    wait_while_busy()
+    if name := os.environ.get(VARIABLE):
+        fcntl.flock(_locks.enter_context(Path(name + MEASURING).open("a")), fcntl.LOCK_SH)  # noqa: SIM115 - see release
+
+
+def release() -> None:
+    """End the measurements of this process. conftest.py calls it after each test."""
+    _locks.close()
+
+
+def measuring() -> bool:
+    """Whether any process has called `wait`, and not yet `release`."""
+    if not (name := os.environ.get(VARIABLE)):
+        return False
+    with Path(name + MEASURING).open("a") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return True
+    return False

@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from copy import deepcopy
+from functools import cache
 from typing import Any
 
 import yaml
@@ -12,6 +14,7 @@ from ansible.plugins.test import core as test_core
 from ansible_collections.kubeops.cluster.plugins.filter.proxy_environment import proxy_environment
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.output_path import output_path
+from jinja2 import Template
 from jinja2.filters import do_default
 from jinja2.nativetypes import NativeEnvironment
 
@@ -19,22 +22,37 @@ from tools import paths
 from tools.roles import Role
 
 
+@cache
+def _of_role(name: str) -> dict[str, Any]:
+    role = Role(name, paths.ROOT / "roles" / name)
+    internal = role.directory / "vars/main.yml"
+    written = (yaml.safe_load(internal.read_text()) if internal.exists() else None) or {}
+    return {**role.defaults, **written}
+
+
+@cache
+def _environment() -> NativeEnvironment:
+    environment = NativeEnvironment()
+    for module in (core, mathstuff):
+        environment.filters.update(module.FilterModule().filters())
+    # Ansible's own knows undefined variables of its own kind.
+    environment.filters["default"] = do_default
+    environment.tests.update(test_core.TestModule().tests())
+    environment.filters["kubeops.cluster.proxy_environment"] = proxy_environment
+    return environment
+
+
+@cache
+def _template(text: str) -> Template:
+    # Ansible takes a backslash in a string for itself.
+    return _environment().from_string(text.replace("\\", "\\\\"))
+
+
 class Variables(dict[str, Any]):
     """Defaults and internal variables of the role, rendered when they are read, as Ansible does."""
 
     def __init__(self, name: str, **given: Any) -> None:
-        role = Role(name, paths.ROOT / "roles" / name)
-        internal = role.directory / "vars/main.yml"
-        written = (yaml.safe_load(internal.read_text()) if internal.exists() else None) or {}
-        super().__init__({**role.defaults, **written, **given})
-        self.environment = NativeEnvironment()
-        for module in (core, mathstuff):
-            self.environment.filters.update(module.FilterModule().filters())
-        # Ansible's own knows undefined variables of its own kind.
-        self.environment.filters["default"] = do_default
-        self.environment.tests.update(test_core.TestModule().tests())
-        self.environment.filters["kubeops.cluster.proxy_environment"] = proxy_environment
-        self.environment.globals["lookup"] = self._lookup
+        super().__init__({**deepcopy(_of_role(name)), **given})
 
     def __getitem__(self, name: str) -> Any:
         return self.rendered(super().__getitem__(name))
@@ -54,10 +72,8 @@ class Variables(dict[str, Any]):
             return [self.rendered(inner) for inner in value]
         if not isinstance(value, str) or "{{" not in value:
             return value
-        # Ansible takes a backslash in a string for itself.
-        template = self.environment.from_string(value.replace("\\", "\\\\"))
         names = [name for name in self if name in value and super(Variables, self).__getitem__(name) is not value]
-        made = template.render({name: self[name] for name in names})
+        made = _template(value).render({name: self[name] for name in names}, lookup=self._lookup)
         return list(made) if isinstance(made, Iterator) else made
 
 

@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Literal
 
+from tests import quiet
 from tools import paths, processes
 from tools.checks.report import SKIPPED
 
@@ -27,6 +28,7 @@ LIMIT = 3600  # seconds; a check that takes longer has failed: it may get little
 TOTAL_LIMIT = 3600  # seconds for all of them
 TYPED_TESTS = ("tests/lab", "tests/windows", "tests/integration_lab", "tests/e2e", "tests/benchmarks")
 SILENCE = 60  # seconds without a line, after which those that still run are named
+POLL = 0.2  # seconds until a measurement is noticed
 
 
 @dataclass(frozen=True)
@@ -58,7 +60,7 @@ def own(name: str, module: str, *arguments: str) -> Check:
 CHECKS = (
     own("sanity-newest", "tools.checks.sanity", "newest"),
     own("sanity-oldest", "tools.checks.sanity", "oldest"),
-    Check("ansible-lint", (str(BIN / "ansible-lint"), "--nocolor")),
+    Check("ansible-lint", (str(BIN / "python"), "-m", "tools.checks.ansible_lint", "--nocolor")),
     own("artifact-newest", "tools.checks.artifact", "newest"),
     own("artifact-oldest", "tools.checks.artifact", "oldest"),
     Check(
@@ -122,13 +124,20 @@ def run(check: Check, running: dict[str, processes.Process], deadline: float) ->
 def announce_as_they_end(
     pending: set[Future[Outcome]], running: dict[str, processes.Process], announce: Callable[[Outcome], None]
 ) -> None:
-    """Announce each check as it ends; when none did for a while, name those that run."""
+    """Announce each check as it ends; when none did for a while, name those that run. Pause them for measurements."""
+    spoke = time.monotonic()
     while pending:
-        done, pending = wait(pending, timeout=SILENCE, return_when=FIRST_COMPLETED)
+        done, pending = wait(pending, timeout=POLL, return_when=FIRST_COMPLETED)
+        measuring = quiet.measuring()
+        for process in list(running.values()):
+            processes.pause(process, measuring)
         for future in done:
             announce(future.result())
-        if not done:
+        if done or measuring:
+            spoke = time.monotonic()
+        elif time.monotonic() - spoke > SILENCE:
             print(f"...   {', '.join(sorted(running))}", flush=True)
+            spoke = time.monotonic()
 
 
 def run_all(checks: list[Check], announce: Callable[[Outcome], None], limit: float = TOTAL_LIMIT) -> list[Outcome]:

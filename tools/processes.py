@@ -62,6 +62,12 @@ def set_niceness(pid: int, niceness: int) -> None:
         Path(f"/proc/{pid}/autogroup").write_text(str(niceness))
 
 
+def pause(process: Process, paused: bool) -> None:
+    """Stop the program with its group, or let it continue."""
+    with contextlib.suppress(ProcessLookupError):  # it has just ended
+        os.killpg(process.pid, signal.SIGSTOP if paused else signal.SIGCONT)
+
+
 def end(process: Process, grace: float = 0) -> None:
     """Interrupt the program and give it so many seconds to clean up; then kill what is left of its group."""
     if grace and process.poll() is None:

@@ -21,7 +21,7 @@ DECLARING_MAPPINGS = frozenset({"vars", "set_fact", "ansible.builtin.set_fact"})
 DECLARING_VALUES = frozenset({"register", "loop_var", "index_var"})
 
 
-class AnsibleYaml(yaml.SafeLoader):
+class AnsibleYaml(yaml.CSafeLoader):
     """With the tag for text that is no template."""
 
 

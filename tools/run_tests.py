@@ -4,8 +4,9 @@
 Arguments select suites by name; `make check` runs the two quick ones.
 What a suite needs and this machine has not makes its tests skip with a reason.
 It first installs the programs that tests need, and assembles the package bundle if there is no other.
-Tests on machines wait a lot. Meanwhile the other suites run beside them, in a second process that takes only the
-processor time they leave; what it prints comes after theirs. Tests that measure time or lost requests wait for its end.
+Tests on machines wait a lot. Meanwhile the unit tests and then the linters run beside them, with only the processor
+time they leave; what those print comes last. Tests that measure time or lost requests wait for the end of the unit
+tests, and pause the linters.
 Everything together takes at most ``--minutes``: a suite whose time is over is interrupted, and has failed.
 The table at the end names what failed, since of a long log often only the end is kept.
 The last line sums everything up: ``N passed, N failed, N skipped``.
@@ -55,7 +56,8 @@ class Result:
 class Suite:
     """A named set of tests. limit is in seconds; a suite that takes longer has failed.
 
-    measures: most of its tests measure time, so it starts when nothing runs beside it any more.
+    measures: most of its tests measure time, so nothing runs beside it.
+    pauses: it can be paused for a measurement, so none waits for its end.
     """
 
     name: str
@@ -65,6 +67,7 @@ class Suite:
     limit: float = 3600
     uses_lab: bool = False
     measures: bool = False
+    pauses: bool = False
 
 
 def run_lint(_suite: Suite, limit: float, without: Sequence[str] = ()) -> Result:
@@ -161,10 +164,14 @@ def run_molecule(suite: Suite, limit: float) -> Result:
     return result
 
 
+# The other unit tests run promtool and PowerShell, or test the tools: they do not depend on ansible-core.
+ANSIBLE_FOLDERS = ("tests/unit/playbooks", "tests/unit/roles", "tests/unit/plugins")
 SUITES = (
-    Suite("lint", run_lint, limit=lint.TOTAL_LIMIT),
+    Suite("lint", run_lint, limit=lint.TOTAL_LIMIT, pauses=True),
     Suite("unit-newest", run_pytest, ("tests/unit",)),
-    Suite("unit-oldest", run_pytest, ("tests/unit",), venv=paths.VENV_OLDEST),
+    Suite(
+        "unit-oldest", run_pytest, ("tests/unit",) if os.environ.get(FULL) else ANSIBLE_FOLDERS, venv=paths.VENV_OLDEST
+    ),
     Suite("integration", run_pytest, ("tests/integration",), uses_lab=True),
     Suite("e2e", run_pytest, ("tests/e2e",), limit=float("inf"), uses_lab=True),
     Suite("integration-lab", run_pytest, ("tests/integration_lab",), uses_lab=True, measures=True),
@@ -206,8 +213,11 @@ def run(suite: Suite, deadline: float) -> Result:
     print(f"\n=== {suite.name}", flush=True)
     if suite.measures:
         quiet.wait()
+    elif suite.pauses:
+        quiet.wait_while_busy()  # the sooner the unit tests end, the sooner measurements can begin
     started = time.monotonic()
     result = suite.run(suite, max(0.0, min(suite.limit, deadline - started)))
+    quiet.release()
     result.seconds = time.monotonic() - started
     return result
 
@@ -218,14 +228,15 @@ def run_all(suites: Sequence[Suite], deadline: float) -> dict[str, Result]:
 
 
 @contextlib.contextmanager
-def busy_while(process: processes.Process) -> Iterator[None]:
+def busy_while(process: processes.Process | None) -> Iterator[None]:
     """Inside the block, `quiet.wait` blocks here and in child processes for as long as this process runs."""
     file, held = REPORTS / "busy.lock", contextlib.ExitStack()
     held.enter_context(quiet.busy(file))
 
     def release_at_its_end() -> None:
         with held:
-            process.wait()
+            if process:
+                process.wait()
 
     threading.Thread(target=release_at_its_end, daemon=True).start()
     os.environ[quiet.VARIABLE] = str(file)
@@ -235,24 +246,36 @@ def busy_while(process: processes.Process) -> Iterator[None]:
         del os.environ[quiet.VARIABLE]
 
 
-def run_beside(beside: Sequence[Suite], suites: Sequence[Suite], deadline: float) -> dict[str, Result]:
-    """Run some suites in a process of their own, at the lowest priority, while the others run here."""
-    results, log = REPORTS / "beside.json", REPORTS / "beside.log"
-    results.unlink(missing_ok=True)
+@contextlib.contextmanager
+def in_background(suites: Sequence[Suite], deadline: float, results: dict[str, Result]) -> Iterator[processes.Process]:
+    """Run suites in a process of their own, at the lowest priority. The end of the block waits, and adds to results."""
+    file, log = (REPORTS / f"beside-{suites[0].name}.{ending}" for ending in ("json", "log"))
+    file.unlink(missing_ok=True)
     minutes = (deadline - time.monotonic()) / 60
-    command = [sys.executable, "-m", "tools.run_tests", f"--minutes={minutes}", f"--results={results}"]
+    command = [sys.executable, "-m", "tools.run_tests", f"--minutes={minutes}", f"--results={file}"]
     with log.open("wb") as output:
         process = processes.start(
-            [*command, *(suite.name for suite in beside)], paths.ROOT, os.environ, output, LOWEST_PRIORITY
+            [*command, *(suite.name for suite in suites)], paths.ROOT, os.environ, output, LOWEST_PRIORITY
         )
         try:
-            with busy_while(process):
-                here = run_all(suites, deadline)
+            yield process
             processes.wait(process, max(0.0, deadline - time.monotonic()) + INTERRUPT_GRACE)
         finally:
             processes.end(process, INTERRUPT_GRACE)
     print(log.read_text(errors="replace"), flush=True)
-    return {**read_results(results, beside), **here}
+    results.update(read_results(file, suites))
+
+
+def run_beside(beside: Sequence[Suite], suites: Sequence[Suite], deadline: float) -> dict[str, Result]:
+    """Run some suites in the background while the others run here."""
+    results: dict[str, Result] = {}
+    with contextlib.ExitStack() as stack:
+        first = [suite for suite in beside if not suite.pauses]
+        stack.enter_context(busy_while(stack.enter_context(in_background(first, deadline, results)) if first else None))
+        if then := [suite for suite in beside if suite.pauses]:
+            stack.enter_context(in_background(then, deadline, results))
+        here = run_all(suites, deadline)
+    return {**results, **here}
 
 
 def read_results(file: Path, suites: Sequence[Suite]) -> dict[str, Result]:

@@ -8,11 +8,13 @@ and nothing keeps them from making the same environment at the same time.
 
 from __future__ import annotations
 
+import ast
 import os
 import re
 import shutil
 import subprocess
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
 from tools import paths
@@ -22,6 +24,19 @@ SANITY = paths.BUILD / "sanity"
 CORES = {"newest": paths.VENV_NEWEST, "oldest": paths.VENV_OLDEST}
 NODE_PYTHONS = ("3.9", "3.10", "3.11")
 STYLE_TESTS = ("pylint", "pep8", "yamllint", "shellcheck")
+FULL = "KUBEOPS_E2E_FULL"
+NODE_FOLDERS = ("modules", "module_utils")
+ABSOLUTE = "ansible_collections.kubeops.cluster."
+
+# ansible-test puts the directory with this file on pylint's PYTHONPATH. pylint keeps nearly all that it allocates, so
+# the garbage collector would spend a third of the time in vain.
+SITE_CUSTOMIZE = """\
+import atexit
+import gc
+
+gc.set_threshold(200_000, 50, 100)
+atexit.register(gc.freeze)
+"""
 
 # ansible-test fetches this script from a host of its own to put pip into the environments it makes, and takes the
 # script from its cache where one is found. Our own pip does the same from PyPI.
@@ -43,6 +58,7 @@ def copy_collection(core: str) -> Path:
     for path in paths.collection_files():
         (target / path).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy2(paths.ROOT / path, target / path)
+    (SANITY / core / "sitecustomize.py").write_text(SITE_CUSTOMIZE)
     # A repository of its own: ansible-test would find the one around it, which ignores all of .build.
     subprocess.run(["git", "init", "--quiet"], cwd=target, check=True)
     subprocess.run(["git", "add", "--all"], cwd=target, check=True)
@@ -75,23 +91,42 @@ def environment(home: Path, venv: Path) -> dict[str, str]:
     return {**outside, "HOME": str(home), "PATH": path}
 
 
-def pythons(core: str, venv: Path) -> list[str]:
-    """Who imports the code: the core's own Python, and under the newest core also the oldest one that nodes may have.
+def imported_files(file: Path, root: Path) -> Iterator[Path]:
+    """The files that may be loaded by the unconditional imports of this one. All paths are relative to root."""
+    for node in ast.parse((root / file).read_bytes()).body:
+        if isinstance(node, ast.ImportFrom):
+            parent = file.parents[node.level - 1] if node.level else Path()
+            base = parent.joinpath(*(node.module or "").removeprefix(ABSOLUTE).split("."))
+            yield from (base.with_suffix(".py"), *(base / f"{alias.name}.py" for alias in node.names))
 
-    Each takes more than a minute. In a full run, those in between do it too.
+
+def entry_files(files: list[Path], root: Path) -> list[str]:
+    """The files that none of the others imports. Importing them imports all."""
+    imported = {found for file in files for found in imported_files(file, root)}
+    return [str(file) for file in files if file not in imported]
+
+
+def runs(core: str, venv: Path, root: Path) -> list[list[str]]:
+    """The arguments for each run of ansible-test.
+
+    Its import test compiles a file with all that it imports, and unloads everything for the next file. So except in a
+    full run, it gets only the entry files: those of nodes on the oldest Python that nodes may have, the others on ours.
+    The oldest core leaves imports to its unit tests and to validate-modules, and style to the newest core.
     """
     own = next(venv.glob("lib/python*")).name.removeprefix("python")
+    if os.environ.get(FULL):
+        return [["--python", own] if core == "oldest" else []]
     if core == "oldest":
-        return ["--python", own]
+        return [["--python", own, *(f"--skip-test={name}" for name in (*STYLE_TESTS, "import"))]]
     oldest = next((version for version in NODE_PYTHONS if paths.find_python(version)), own)
-    versions = () if os.environ.get("KUBEOPS_E2E_FULL") else dict.fromkeys((oldest, own))
-    return [word for version in versions for word in ("--target-python", version)]
-
-
-def repeated_tests(core: str) -> list[str]:
-    """Arguments that leave the style checks to the newest core, except in a full run."""
-    names = STYLE_TESTS if core == "oldest" and not os.environ.get("KUBEOPS_E2E_FULL") else ()
-    return [word for name in names for word in ("--skip-test", name)]
+    files = sorted(file.relative_to(root) for file in root.glob("plugins/**/[a-z]*.py"))
+    node = [file for file in files if file.parts[1] in NODE_FOLDERS]
+    controller = [file for file in files if file.parts[1] not in NODE_FOLDERS]
+    return [
+        [*(f"--target-python={version}" for version in dict.fromkeys((oldest, own))), "--skip-test=import"],
+        [f"--target-python={oldest}", "--test=import", *entry_files(node, root)],
+        [f"--target-python={own}", "--test=import", *entry_files(controller, root)],
+    ]
 
 
 def powershell_modules() -> list[str]:
@@ -110,17 +145,21 @@ def main(core: str) -> int:
     target = copy_collection(core)
     command = [str(venv / "bin" / "ansible-test"), "sanity", "--color", "no", "--lint"]
     with (SANITY / f"{core}.log").open("w") as log:
-        done = subprocess.run(
-            [*command, *pythons(core, venv), *repeated_tests(core), *powershell_modules()],
-            cwd=target,
-            env=environment(home, venv),
-            check=False,
-            text=True,
-            stdout=subprocess.PIPE,
-            stderr=log,
-        )
-    print(done.stdout if done.stdout.strip() or not done.returncode else (SANITY / f"{core}.log").read_text())
-    return done.returncode
+        done = [
+            subprocess.run(
+                [*command, *powershell_modules(), *arguments],
+                cwd=target,
+                env=environment(home, venv),
+                check=False,
+                text=True,
+                stdout=subprocess.PIPE,
+                stderr=log,
+            )
+            for arguments in runs(core, venv, target)
+        ]
+    code, output = next((one.returncode for one in done if one.returncode), 0), "".join(one.stdout for one in done)
+    print(output if output.strip() or not code else (SANITY / f"{core}.log").read_text())
+    return code
 
 
 if __name__ == "__main__":

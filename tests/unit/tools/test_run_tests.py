@@ -2,9 +2,11 @@
 from __future__ import annotations
 
 import os
+import subprocess
 import sys
 import time
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -159,3 +161,25 @@ def test_a_suite_that_measures_waits_for_what_runs_beside_it(monkeypatch: pytest
     with run_tests.busy_while(process):
         results = run_tests.run_all([Suite("any", look), Suite("timed", look, measures=True)], time.monotonic() + 30)
     assert {name: result.passed for name, result in results.items()} == {"any": 0, "timed": 1}
+
+
+def test_linters_pause_during_a_measurement(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
+    monkeypatch.setattr(lint, "LOGS", tmp_path)
+    monkeypatch.setenv(run_tests.quiet.VARIABLE, str(tmp_path / "busy.lock"))
+    script = 'echo $$ > "$0.part"; mv "$0.part" "$0"; until [ -e "$1" ]; do sleep 0.05; done'
+    pid, go = tmp_path / "pid", tmp_path / "go"
+    check = lint.Check("slow", ("sh", "-c", script, str(pid), str(go)))
+    with ThreadPoolExecutor() as pool:
+        outcomes = pool.submit(lint.run_all, [check], lambda _outcome: None, 60)
+        run_tests.quiet.wait()
+        while not outcomes.done() and not (pid.exists() and stopped(pid.read_text().strip())):
+            time.sleep(0.05)
+        go.touch()
+        time.sleep(0.5)
+        assert not outcomes.done()
+        run_tests.quiet.release()
+        assert [outcome.verdict for outcome in outcomes.result()] == ["ok"]
+
+
+def stopped(pid: str) -> bool:
+    return subprocess.run(["ps", "-ostat=", "-p", pid], capture_output=True, check=False).stdout.startswith(b"T")
