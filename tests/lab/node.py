@@ -31,13 +31,18 @@ PLAIN_DIRECTORIES = {
 # The shell joins the node's cgroups first, so that a killed `up` leaves nothing
 # outside them, and mounts the root in a mount namespace that dies with the node.
 # systemd-nspawn ends with 133 where the node reboots: somebody has to start it again.
+# The pods' cgroups must go, as in a real boot: a kubelet waits 6 s for each one that has no container.
 LAUNCH = """\
 set -e
 for procs in $LAUNCH_CGROUPS; do echo $$ > "$procs"; done
 mount -t overlay overlay -o "lowerdir=$NODE_BASE,upperdir=upper,workdir=work" root
 until sh -c 'for procs in $NODE_CGROUPS; do echo $$ > "$procs"; done; exec systemd-nspawn "$@"' sh "$@" ||
   [ $? -ne 133 ]
-do :; done
+do
+  for procs in $NODE_CGROUPS; do
+    find "${procs%/*}" -depth -type d -path '*/kubepods*' -delete || :
+  done
+done
 """
 
 
