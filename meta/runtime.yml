@@ -26,6 +26,7 @@ action_groups:
     - cni_bridge
     - cni_manifest
     - control_plane_copy
+    - control_plane_version
     - coredns_spread
     - etcd_data_facts
     - etcd_instance

@@ -17,6 +17,7 @@ from ansible.utils.display import Display
 from ..module_utils._core import clock
 from ..module_utils._health.upgrade.assemble import Seen
 from ..module_utils._kube.drain.predict import Accepted
+from ..module_utils._version import etcd
 from ..module_utils._version.model import component_version
 from ..module_utils._version.releases import KNOWN
 from ..module_utils._version.road import Bundled, UpgradeRequest
@@ -79,6 +80,8 @@ SPEC: dict[str, Any] = {
     "evict_unmanaged": {"type": "bool", "default": False},
     "release_data": {"type": "dict", "default": {}},
     "etcd_upgrade": {"type": "bool", "default": True},
+    "unpin_etcd": {"type": "bool", "default": False},
+    "trial": {"type": "bool", "default": False},
     "end_of_life": {"type": "str", "choices": ["warning", "error"], "default": "warning"},
     "skip": {"type": "dict", "default": {}},
     "disk_free_mib": {"type": "dict", "default": {}},
@@ -166,7 +169,7 @@ def options(given: Mapping[str, Any], batches: Callable[[Hop], Batches]) -> Opti
     """The module's options; raises ValueError where one is malformed."""
     require_reasons(given["skip"])
     catalogue = KNOWN.with_overrides(given["release_data"])
-    images = (entry for entry in given["bundle"].get("files", ()) if entry.get("kind") == "image")
+    images = [entry for entry in given["bundle"].get("files", ()) if entry.get("kind") == "image"]
     wishes = UpgradeRequest(
         target=KubeVersion.parse(given["target"] or ""),
         available=tuple(map(KubeVersion.parse, given["available"] or bundle_versions(given["bundle"]))),
@@ -174,8 +177,25 @@ def options(given: Mapping[str, Any], batches: Callable[[Hop], Batches]) -> Opti
         bundled=bundled(images),
         catalogue=catalogue,
         etcd=given["etcd_upgrade"],
+        etcd_patches=etcd_patches(images),
+        trial=given["trial"],
     )
-    return Options(wishes, limits(given), given["skip"], Pace(), batches, accepted(given), given["end_of_life"])
+    return Options(
+        wishes,
+        limits(given),
+        given["skip"],
+        Pace(),
+        batches,
+        accepted(given),
+        given["end_of_life"],
+        given["unpin_etcd"],
+    )
+
+
+def etcd_patches(images: Iterable[Mapping[str, Any]]) -> tuple[etcd.Version, ...]:
+    """The intermediate etcd releases that can be installed. images: of the bundle; without any, nodes pull."""
+    names = {image["name"].rpartition("/")[2] for image in images}
+    return tuple(one for one in etcd.OLDEST_BEFORE.values() if not names or f"etcd:{etcd.image_tag(one)}" in names)
 
 
 def require_reasons(skip: Mapping[str, Any]) -> None:
@@ -202,13 +222,21 @@ def bundle_versions(manifest: Mapping[str, Any]) -> list[str]:
 
 
 def bundled(images: Any) -> dict[KubeVersion, Bundled]:
-    """etcd and CoreDNS that the bundle has for each Kubernetes version."""
-    found: dict[str, dict[str, KubeVersion]] = {}
+    """etcd and CoreDNS that the bundle has for each Kubernetes version, without etcd's intermediate patch."""
+    found: dict[str, dict[str, list[KubeVersion]]] = {}
     for image in images:
         name, _colon, tag = image["name"].rpartition("/")[2].partition(":")
         for version in image.get("kubernetes", ()) if name in ("etcd", "coredns") else ():
-            found.setdefault(version, {})[name] = component_version(tag)
-    return {KubeVersion.parse(version): Bundled(**parts) for version, parts in found.items()}
+            found.setdefault(version, {}).setdefault(name, []).append(component_version(tag))
+    return {
+        KubeVersion.parse(version): Bundled(**{name: _kubeadms(tags) for name, tags in parts.items()})
+        for version, parts in found.items()
+    }
+
+
+def _kubeadms(tags: list[KubeVersion]) -> KubeVersion:
+    """An intermediate patch is either of an older minor version than kubeadm's image, or newer within the same."""
+    return min(tag for tag in tags if tag.line == max(tags).line)
 
 
 def concluded(result: dict[str, Any], made: Made, fail: bool) -> dict[str, Any]:

@@ -40,6 +40,8 @@ cluster:
     - C(nodes), C(components), C(api_servers) (version by node), C(deprecated_apis), C(kube_proxies) (version by
       node), C(proxy_gates) (kube-proxy's feature gates), C(coredns) (version), C(customisations) (C(object),
       C(manager) and C(fields) that it wrote), C(cloud_controllers) (C(node) and C(image)), C(webhooks), C(etcd),
+      C(configured) (the version in kubeadm's configuration), C(ingress_nginx) (its namespaces),
+      C(selinux_conflicts) (by claim, the pods that use different SELinux labels),
       C(etcd_pinned) and C(coredns_pinned) (kubeadm's configuration names an image tag of its own), C(run) (C(holder)
       of the Lease that M(kubeops.cluster.api_probe) writes, and for how many seconds it has been C(silent)),
       C(evicted_pods) (how many pods a drain would take from each node), and C(drain) (nodes, disruption budgets, the

@@ -58,7 +58,9 @@ ansible_facts:
           component, C(local) (components that speak to this node's own API server), C(disk) (MiB by path),
           C(etcd_data_mib), C(certificates) (C(name), C(path), C(verdict), C(seconds_left)), C(drift) (a diff by
           component), C(kubelet_drift) (a diff of the kubelet's configuration with what kubeadm would write from the
-          cluster's, of every node), C(duplicate_manifests) (static pods with more than one manifest).
+          cluster's, of every node), C(duplicate_manifests) (static pods with more than one manifest), C(manifests) (by
+          component, its C(version), and in a trial upgrade the C(previous) one), C(selinux) (enabled),
+          C(subordinate_ids) (by file, the last ID of the user kubelet).
         - C(certificates_note), C(drift_note) and C(kubelet_drift_note) say why these could not be read. C(drift_passes)
           is true if a retry may succeed.
         - During an upgrade, manifests are compared with the output of both the previous kubeadm, which the role

@@ -83,6 +83,16 @@ options:
     description: Whether kubeadm upgrades a stacked etcd too.
     type: bool
     default: true
+  unpin_etcd:
+    description: Whether the upgrade removes etcd's image tag from the cluster's configuration.
+    type: bool
+    default: false
+    version_added: 1.1.0
+  trial:
+    description: Plan a trial of O(target), which changes only API servers, controller managers and schedulers.
+    type: bool
+    default: false
+    version_added: 1.1.0
   skip:
     description:
       - Rules to skip (V(gate.webhooks)), or families of them (V(gate)), each with the reason.

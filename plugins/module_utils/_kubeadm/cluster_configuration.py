@@ -11,6 +11,9 @@ from urllib.parse import urlsplit
 
 _ENDPOINT = re.compile(r"^controlPlaneEndpoint:[ \t]*(.*)\n?", re.MULTILINE)
 _CLUSTER_NAME = re.compile(r"^clusterName:[ \t]*(.*)", re.MULTILINE)
+_VERSION = re.compile(r"^kubernetesVersion:[ \t]*[\"']?([^\s\"']+)", re.MULTILINE)
+_LOCAL_ETCD = re.compile(r"^etcd:\n  local:\n(?:    .*\n)*", re.MULTILINE)
+_IMAGE_TAG = re.compile(r"^    imageTag:.*\n", re.MULTILINE)
 _NAMES = re.compile(r"^  certSANs:\n(?:  +- .*\n?)+", re.MULTILINE)
 _API_SERVER = re.compile(r"^apiServer:(?: \{\})?\n?", re.MULTILINE)
 _CERTIFICATES = re.compile(r"^certificatesDir:.*$", re.MULTILINE)
@@ -29,6 +32,18 @@ def cluster_name(text: str) -> str:
     """Return the cluster's name; empty if the text has none."""
     found = _CLUSTER_NAME.search(text)
     return found[1].strip().strip("\"'") if found else ""
+
+
+def version(text: str) -> str:
+    """Return the Kubernetes version; empty if the text has none."""
+    found = _VERSION.search(text)
+    return found[1] if found else ""
+
+
+def with_etcd_tag(text: str, tag: str) -> str:
+    """Return the text with this image tag for a stacked etcd, or without any if the tag is empty."""
+    line = f'    imageTag: "{tag}"\n' if tag else ""
+    return _LOCAL_ETCD.sub(lambda local: _IMAGE_TAG.sub("", local[0]) + line, text)
 
 
 def names(text: str) -> list[str]:

@@ -13,7 +13,7 @@ from .._core import paths
 from .._core.plan import Plan, Refused, Step, named_diff
 from .._etcd import initial_flags
 from .._kube import static_pod
-from . import by_hand, cluster_configuration, kubelet_flags, made_with
+from . import by_hand, cluster_configuration, kubelet_flags, made_with, upgrade_trial
 from .generate import FLAGS_FILE, Generated, without_found_resolver
 from .identity import Identity
 
@@ -117,6 +117,13 @@ def refuse_version(wanted: str, version: str) -> tuple[Refused, ...]:
     )
 
 
+def refuse_trial(manifest: str) -> tuple[Refused, ...]:
+    """Manifests that are generated during a trial would end it on this node alone."""
+    found = upgrade_trial.versions(manifest)
+    evidence = f"a trial upgrade from {found['previous']} to {found['version']} is in progress"
+    return (Refused("version_change", evidence, "kubeops_version", upgrade_trial.FINISH),) if found["previous"] else ()
+
+
 def refuse_remaking(wanted: Generated, live: Live) -> tuple[Refused, ...]:
     """Refuse changes to settings that are fixed when a cluster is created."""
     return made_with.refusals(_made_with(wanted), _made_with(live))
@@ -218,6 +225,17 @@ def _name(flag: str) -> str:
     return flag.lstrip("-").partition("=")[0]
 
 
+def _same_after_upgrade(generated: str, live: str) -> bool:
+    """Whether the kubelet flags differ only in what kubeadm upgrade leaves behind, and the kubelet does not need.
+
+    The sandbox image comes from the runtime. Since 1.34, kubeadm writes the runtime's socket to the configuration.
+    """
+    unused = set(kubelet_flags.WRITTEN_BY_KUBEADM) & set(map(_name, _flags(generated))) & set(map(_name, _flags(live)))
+    unused |= {"container-runtime-endpoint"} - set(map(_name, _flags(generated)))
+    wanted, found = (sorted(flag for flag in _flags(text) if _name(flag) not in unused) for text in (generated, live))
+    return wanted == found
+
+
 def _as_terse(generated: str, live: str) -> str:
     """Omit the kubelet's default failSwapOn from the generated configuration if the live one omits it."""
     return generated if _SWAP.search(live) else _SWAP.sub("", generated)
@@ -276,7 +294,7 @@ def _kubelet(wanted: Generated, live: Live) -> list[Change]:
     for name, generated in wanted.kubelet.items():
         old = live.kubelet.get(name, "")
         text = _as_terse(generated, old)
-        if old.strip() != text.strip():
+        if old.strip() != text.strip() and not (name == FLAGS_FILE and _same_after_upgrade(text, old)):
             what = (
                 "the kubelet flags differ"
                 if name == FLAGS_FILE

@@ -18,7 +18,7 @@ from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._kube import kubeconfig, static_pod
 from .._kube.api import admin, ready_url
-from . import command, config, output, stored_configuration
+from . import cluster_configuration, command, config, output, stored_configuration
 from .probe import own_node_name
 
 # All phases but those that write what a running control plane reads. An addon is skipped only
@@ -75,12 +75,16 @@ def without_api(runner: Runner, documents: Sequence[config.Document]) -> Generat
 
 
 def from_cluster(
-    runner: Runner, kubeadm: str, version: str, apiserver: static_pod.StaticPod, patches: str
+    runner: Runner, kubeadm: str, version: str, apiserver: static_pod.StaticPod, patches: str, etcd_tag: str = ""
 ) -> dict[str, str]:
-    """Let a kubeadm, of this version, generate the static pods from the cluster's own configuration, by component."""
+    """Let a kubeadm, of this version, generate the static pods from the cluster's own configuration, by component.
+
+    etcd_tag: replaces etcd's image tag, on which its flags depend.
+    """
     with admin() as api:
         # In the middle of an upgrade the cluster's version is not this node's.
         cluster = _VERSION.sub(rf"\g<1>{version}", stored_configuration.read(api))
+    cluster = cluster_configuration.with_etcd_tag(cluster, etcd_tag) if etcd_tag else cluster
     port = int(apiserver.argument("secure-port", "6443"))
     document = dict(config.upload_certs_document("", apiserver.argument("advertise-address"), port))
     del document["certificateKey"]

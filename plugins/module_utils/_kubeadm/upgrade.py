@@ -46,6 +46,8 @@ class Observed:
         kubelet_config_differs: kubeadm would write another kubelet configuration on this node.
         unknown_flags: in kubeadm's file of flags for the kubelet, but unknown to the kubelet of the target.
         kubelet_server: which API server a run that was killed left the kubelet with, in place of its own node's.
+
+    A static pod in a trial counts as its previous version, here and on the other control planes.
     """
 
     kubeadm: str
@@ -96,13 +98,15 @@ def is_last(target: str, seen: Observed) -> bool:
     return all(version == target for version in seen.others.values())
 
 
-def document(target: str, settings: Settings) -> config.Document:
-    """The UpgradeConfiguration for both commands."""
+def document(target: str, settings: Settings, *, addons: bool = True) -> config.Document:
+    """The UpgradeConfiguration for both commands. addons: kubeadm may upgrade them if it finds that they are due."""
     common: config.Document = {
         "certificateRenewal": settings.certificate_renewal,
         "etcdUpgrade": settings.etcd_upgrade,
         "ignorePreflightErrors": list(settings.ignore_preflight),
     }
+    if not addons:
+        common["skipPhases"] = ["addon"]
     if settings.patches:
         common["patches"] = {"directory": settings.patches}
     return {

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import operator
-import re
 import shutil
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
@@ -25,6 +24,7 @@ from .._kube import static_pod
 from .._kube.api import ApiClient, admin, object_path
 from .._version.version import KubeVersion
 from . import (
+    cluster_configuration,
     cluster_probe,
     command,
     component,
@@ -39,9 +39,11 @@ from . import (
     local_health,
     output,
     own_etcd,
+    probe,
     reconfigure,
     stored_configuration,
     upgrade,
+    upgrade_trial,
 )
 
 # kubeadm's own timeouts (upgradeManifests for each static pod) are much shorter.
@@ -56,13 +58,11 @@ ETCD_BACKUPS = "kubeadm-backup-etcd-*"
 # kubeadm applies patches in the order of their names, so this one has the last word on etcd's command.
 INITIAL_FLAGS_PATCH = "etcd~birth+strategic.yaml"
 
-_STORED = re.compile(r"^kubernetesVersion:\s*[\"']?([^\s\"']+)", re.MULTILINE)
-
 
 def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: str) -> upgrade.Observed:
     """Inspect this node and, on a control plane, the cluster."""
     kubeadm = runner.run(["kubeadm", "version", "--output", "short"], timeout=30).stdout.strip()
-    components = {name: pod.version for name, pod in static_pods().items()}
+    components = {name: _committed_version(name) for name in static_pods()}
     flags = files.read_text(paths.KUBELET_FLAGS) or ""
     unknown = tuple(kubelet_flags.unknown(flags, KubeVersion.parse(target).line))
     seen: dict[str, Any] = {"kubeadm": kubeadm, "components": components, "unknown_flags": unknown}
@@ -75,20 +75,24 @@ def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: 
         clock.until(api.ready, READY_SECONDS)
         api.require_healthy()
         configuration = stored_configuration.read(api)
-        stored = _STORED.search(configuration)
         pods, nodes = _control_plane_pods(api), api.items(cluster_probe.CONTROL_PLANE_NODES)
         others = [node["metadata"]["name"] for node in nodes if node["metadata"]["name"] != node_name]
         listed = _images(runner, target) if kubeadm == target else ""
         return upgrade.Observed(
             **seen,
             kubelet_server=kubelet_server.left(),
-            stored=stored[1] if stored else "",
+            stored=cluster_configuration.version(configuration),
             kube_proxy=_addon(api, "daemonsets", "kube-proxy"),
             coredns=_addon(api, "deployments", "coredns"),
             etcd=_brought(listed, "etcd", configuration, "etcd") if settings.etcd_upgrade else "",
             new_coredns=_brought(listed, "coredns", configuration, "dns"),
             others={node: _oldest(pods.get(node, {})) for node in others},
         )
+
+
+def _committed_version(name: str) -> str:
+    text = files.read_text(f"{paths.MANIFESTS}/{name}.yaml") or ""
+    return upgrade_trial.previous(text) or static_pod.parse(text).version
 
 
 def _images(runner: Runner, target: str) -> str:
@@ -116,9 +120,22 @@ def prepare() -> str:
 
 def act(runner: Runner, target: str, action: str, settings: upgrade.Settings) -> list[output.Phase]:
     """Run kubeadm upgrade apply or node; raises KubeopsError with cause and evidence."""
-    with command.config_file(config.dump([upgrade.document(target, settings)])) as path:
+    with command.config_file(config.dump([upgrade.document(target, settings, addons=not _others_in_trial())])) as path:
         argv = ["upgrade", action, "--config", path, *(["--yes"] if action == upgrade.APPLY else [])]
         return command.run(runner, argv, TIMEOUT_SECONDS)
+
+
+def _others_in_trial() -> bool:
+    """kubeadm compares only image tags, so it would upgrade the add-ons while other API servers still emulate.
+
+    See UnupgradedControlPlaneInstances in cmd/kubeadm/app/phases/upgrade/postupgrade.go.
+    """
+    if not static_pods():
+        return False
+    with admin() as api:
+        pods = _control_plane_pods(api)
+    pods.pop(probe.own_node_name(), None)
+    return any(pod["previous"] for node in pods.values() for pod in node.values())
 
 
 def drop_flags(flags: Sequence[str]) -> None:
@@ -260,13 +277,14 @@ def _control_plane_pods(api: ApiClient) -> dict[str, dict[str, Mapping[str, Any]
     """Mirror pods of the control plane: node to component to summary."""
     found: dict[str, dict[str, Mapping[str, Any]]] = {}
     for item in api.items(cluster_probe.STATIC_PODS):
-        pod = cluster_probe.component_summary(item)
+        pod = {**cluster_probe.component_summary(item), "previous": upgrade_trial.previous_of_pod(item)}
         found.setdefault(pod["node"], {})[pod["component"]] = pod
     return found
 
 
 def _oldest(pods: Mapping[str, Mapping[str, Any]]) -> str:
-    versions = [static_pod.StaticPod(pods[name]["image"]).version for name in static_pod.KUBERNETES if name in pods]
+    found = [pods[name] for name in static_pod.KUBERNETES if name in pods]
+    versions = [pod["previous"] or static_pod.StaticPod(pod["image"]).version for pod in found]
     return min(versions, key=KubeVersion.parse, default="")
 
 

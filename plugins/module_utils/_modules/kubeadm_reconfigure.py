@@ -74,6 +74,7 @@ def _worker(module: Call, node: config.Node) -> dict[str, Any]:
 
 def _control_plane(module: Call, cluster: config.Cluster, node: config.Node) -> dict[str, Any]:
     with api.admin() as client:
+        safety.refuse(drift.refuse_trial(files.read_text(f"{paths.MANIFESTS}/kube-apiserver.yaml") or ""))
         safety.refuse(drift.refuse_version(cluster.version, reconfigure.own_version()))
         if cluster.encryption_file:
             encryption.require(cluster.encryption_file)

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from .release_data import DATA
 from .version import numbers
@@ -40,3 +40,17 @@ def needed_before(running: Version, wanted: Version) -> Version:
     """The release that every member has to run first; () where the step may be taken."""
     oldest = OLDEST_BEFORE.get(wanted[:2], ())
     return oldest if running[:2] == oldest[:2] and running < oldest else ()
+
+
+def image_tag(version: Version) -> str:
+    """The tag of a release in Kubernetes' registry, whose suffix is the image's build number."""
+    return f"{shown(version)}-0"
+
+
+def with_intermediate(images: Iterable[str]) -> list[str]:
+    """kubeadm's image references, and the etcd patch release that an upgrade to its etcd installs first."""
+    found = list(images)
+    for name, __, tag in [image.rpartition(":") for image in found]:
+        if name.endswith("/etcd") and (needed := OLDEST_BEFORE.get(numbers(tag)[:2])):
+            found.append(f"{name}:{image_tag(needed)}")
+    return found

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from datetime import date
 
 from .._core.finding import ERROR, WARNING, Finding
@@ -30,8 +30,7 @@ RUNTIME_KEP = "https://kep.k8s.io/4033"
 # Minor of Kubernetes -> version of the etcd that its kubeadm runs.
 Brings = Mapping[Minor, etcd.Version]
 ETCD_FIRST = (
-    "upgrade etcd to {version} first: set etcd.local.imageTag to {version}-0 in kubeops_kubeadm_extra, run "
-    "create_cluster, then upgrade (docs/upgrades.md)"
+    "upgrade_cluster installs it if the image etcd:{tag} is available; with a bundle, run build_bundle again to add it"
 )
 # The first version of each runtime that reports its cgroup driver to the kubelet (RUNTIME_KEP).
 ANSWERS_RUNTIME_CONFIG = {"containerd": (2, 0), "crio": (1, 28)}
@@ -45,11 +44,13 @@ def verdicts(
     end_of_life: str = WARNING,
     etcd_stays: bool = False,
     etcd_brought: Brings | None = None,
+    etcd_patches: Collection[etcd.Version] = (),
 ) -> list[Verdict]:
     """One verdict for each rule, about the target version on the running cluster.
 
     end_of_life is the level (warning or error) of a version without support. etcd_stays: a stacked
-    etcd is not upgraded. etcd_brought: what is known better than the catalogue.
+    etcd is not upgraded. etcd_brought: what is known better than the catalogue. etcd_patches: intermediate
+    releases that the upgrade can install.
     """
     line = target.line
     return [
@@ -58,7 +59,7 @@ def verdicts(
             "floor.etcd",
             "etcd can be upgraded, and is new enough",
             ETCD_UPGRADE,
-            _etcd(observed, line, catalogue, etcd_brought or {}, etcd_stays or observed.etcd_pinned),
+            _etcd(observed, line, catalogue, etcd_brought or {}, etcd_stays or observed.etcd_pinned, etcd_patches),
         ),
         verdict(
             "floor.container_runtime",
@@ -101,14 +102,21 @@ def _about(rule: str, level: str, message: str, fix: str) -> Finding:
     return Finding(rule, level, message, fix, variable="kubeops_version")
 
 
-def _etcd(observed: Observation, line: Minor, catalogue: Catalogue, brings: Brings, stays: bool) -> Iterator[Finding]:
+def _etcd(
+    observed: Observation,
+    line: Minor,
+    catalogue: Catalogue,
+    brings: Brings,
+    stays: bool,
+    patches: Collection[etcd.Version],
+) -> Iterator[Finding]:
     """kubeadm's minimum for an external etcd, and etcd's own requirements for each upgrade step."""
     least = catalogue.floors(line).etcd
     for place, version in observed.external_etcd.items():
         yield from _member(place, version, lambda running: too_old(running, least))
     hops = [] if stays else _etcd_versions_on_path(observed, line, catalogue, brings)
     for node, version in observed.running(ETCD):
-        yield from _member(node.name, version, lambda running: stops(running, hops))
+        yield from _member(node.name, version, lambda running: stops(running, hops, patches))
 
 
 def _etcd_versions_on_path(
@@ -140,20 +148,20 @@ def too_old(running: etcd.Version, least: etcd.Version) -> tuple[str, str]:
     return message, f"upgrade etcd to {etcd.shown(least)} or newer first"
 
 
-def stops(running: etcd.Version, hops: Iterable[etcd.Version]) -> tuple[str, str]:
-    """Why etcd cannot be upgraded through these versions, and the fix."""
+def stops(running: etcd.Version, hops: Iterable[etcd.Version], patches: Collection[etcd.Version]) -> tuple[str, str]:
+    """Why etcd cannot be upgraded through these versions, and the fix. patches: those that can be installed first."""
     for brought in (version for version in hops if version > running):
         seen = f"etcd {etcd.shown(running)}"
         if etcd.skips_minor(running, brought):
             message = f"{seen} is more than one minor version behind {etcd.shown(brought)}"
             return message, f"upgrade etcd one minor version at a time, through {running[0]}.{running[1] + 1}"
         needed = etcd.needed_before(running, brought)
-        if needed:
+        if needed and needed not in patches:
             message = (
                 f"{seen} cannot be upgraded directly to {etcd.shown(brought)}, which this upgrade installs; it must "
                 f"run {etcd.shown(needed)} or newer first"
             )
-            return message, ETCD_FIRST.format(version=etcd.shown(needed))
+            return message, ETCD_FIRST.format(tag=etcd.image_tag(needed))
         running = brought
     return "", ""
 

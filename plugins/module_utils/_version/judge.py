@@ -70,7 +70,8 @@ def judge(
     if target is not None:
         etcd_stays = wishes is not None and not wishes.etcd
         brought = _etcd_brought(wishes) if wishes else {}
-        rules += floors.verdicts(observed, target, today, catalogue, end_of_life, etcd_stays, brought)
+        patches = wishes.etcd_patches if wishes else ()
+        rules += floors.verdicts(observed, target, today, catalogue, end_of_life, etcd_stays, brought, patches)
     support = catalogue.support(target.line, today) if target is not None else {}
     if wishes is None:
         return Judgement(tuple(rules), support=support)
@@ -143,7 +144,7 @@ def road_lines(found: road.UpgradePath) -> list[str]:
         return [f"Upgrade path to {found.target}: no steps"]
     lines = [f"Upgrade path to {found.target}: {len(found.hops)} step{'s'[: len(found.hops) != 1]}"]
     for number, hop in enumerate(found.hops, 1):
-        lines.append(f"  {number}. {hop.kind} {hop.origin} -> {hop.to}")
+        lines.append(f"  {number}. {hop.kind} {hop.origin} -> {hop.to}{' as a trial' if hop.trial else ''}")
         lines += [f"     {text}" for text in _stages(hop.steps)]
     return lines
 

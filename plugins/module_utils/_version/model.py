@@ -23,6 +23,7 @@ KUBECTL = "kubectl"
 KUBEADM = "kubeadm"
 ETCD = "etcd"
 COREDNS = "coredns"
+KUBEADM_CONFIG = "kubeadm-config"
 
 # Those that kubeadm runs as static pods, in the order in which it replaces them.
 STATIC_PODS = (ETCD, APISERVER, CONTROLLER_MANAGER, SCHEDULER)
@@ -45,6 +46,7 @@ class Node:
         gates: feature gates given, by component.
         etcd_leader: the leader of a stacked etcd runs here.
         local: components that speak to this node's own API server instead of any of them.
+        trial: by component, the version that it runs as a trial. components then has the previous version.
     """
 
     name: str
@@ -58,6 +60,7 @@ class Node:
     gates: Mapping[str, Mapping[str, bool]] = field(default_factory=dict)
     etcd_leader: bool = False
     local: frozenset[str] = frozenset()
+    trial: Mapping[str, KubeVersion] = field(default_factory=dict)
 
     def at(self, component: str, version: KubeVersion) -> Node:
         """The same node after a step."""
@@ -75,6 +78,7 @@ class Observation:
         external_etcd: version by endpoint of an etcd that kubeadm does not run.
         etcd_pinned: kubeadm's configuration names an etcd image of its own, which upgrades leave alone.
         coredns_pinned: likewise an image of CoreDNS.
+        configured: the version in kubeadm's ClusterConfiguration; None if it is not known.
     """
 
     nodes: tuple[Node, ...]
@@ -83,6 +87,7 @@ class Observation:
     external_etcd: Mapping[str, KubeVersion] = field(default_factory=dict)
     etcd_pinned: bool = False
     coredns_pinned: bool = False
+    configured: KubeVersion | None = None
 
     @property
     def control_planes(self) -> tuple[Node, ...]:

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from .._core.finding import ERROR, Finding
+from . import etcd
 from .model import (
     APISERVER,
     CONTROLLER_MANAGER,
@@ -21,6 +22,7 @@ from .model import (
     ETCD,
     KUBE_PROXY,
     KUBEADM,
+    KUBEADM_CONFIG,
     KUBECTL,
     KUBELET,
     SCHEDULER,
@@ -29,13 +31,14 @@ from .model import (
 )
 from .releases import KNOWN, Catalogue
 from .skew import behind_allowed, minors_behind
-from .version import KubeVersion, Minor
+from .version import KubeVersion, Minor, numbers
 
 MINOR = "minor"
 PATCH = "patch"
 CATCH_UP = "catch_up"
 
 # Stages of a hop, in their order.
+ETCD_PATCH = "etcd_patch"
 CONTROL_PLANE = "control_plane"
 ADDONS = "addons"
 KUBELETS = "kubelets"
@@ -43,6 +46,8 @@ KUBELETS = "kubelets"
 # When workers are drained: at every hop, or as late as the skew policy lets them wait.
 EVERY_HOP = "every_hop"
 LAST_HOP = "last_hop"
+
+IN_TRIAL = (APISERVER, CONTROLLER_MANAGER, SCHEDULER)
 
 
 @dataclass(frozen=True)
@@ -81,20 +86,24 @@ class Hop:
         origin: oldest API server before it.
         to: what every node has after it (with LAST_HOP, kubelets of workers may stay behind).
         steps: in order. Steps of one stage and node belong together.
+        trial: only the components IN_TRIAL get the version, and they can be rolled back.
     """
 
     kind: str
     origin: KubeVersion
     to: KubeVersion
     steps: tuple[Step, ...] = ()
+    trial: bool = False
 
     def nodes(self, stage: str) -> tuple[str, ...]:
         """Nodes with something to do in a stage, in order; the first control plane runs kubeadm upgrade apply."""
         return tuple(dict.fromkeys(step.node for step in self.steps if step.stage == stage and step.node))
 
     def as_dict(self) -> dict[str, Any]:
-        """Plain data, with the nodes of each stage."""
+        """Plain data, with the nodes of each stage, and etcd_patch: the image tag of that stage, if there is one."""
+        patches = [etcd.image_tag(numbers(str(step.to))) for step in self.steps if step.stage == ETCD_PATCH]
         return {
+            **({ETCD_PATCH: patches[0]} if patches else {}),
             "kind": self.kind,
             "from": str(self.origin),
             "to": str(self.to),
@@ -135,6 +144,8 @@ class UpgradeRequest:
         bundled: exact versions beside Kubernetes by version of it, where known better than the catalogue.
         catalogue: release data.
         etcd: kubeadm upgrades a stacked etcd too.
+        etcd_patches: the releases that can be installed before a minor upgrade of etcd.
+        trial: plan a trial of the target instead of the whole upgrade.
     """
 
     target: KubeVersion
@@ -143,12 +154,17 @@ class UpgradeRequest:
     bundled: Mapping[KubeVersion, Bundled] = field(default_factory=dict)
     catalogue: Catalogue = KNOWN
     etcd: bool = True
+    etcd_patches: tuple[tuple[int, ...], ...] = ()
+    trial: bool = False
 
 
 def build(observed: Observation, wishes: UpgradeRequest) -> UpgradePath:
     """The upgrade path from the running versions; it has no hops if why_not() has findings."""
     if why_not(observed, wishes):
         return UpgradePath(wishes.target)
+    if wishes.trial:
+        trial = _trial(observed, wishes.target)
+        return UpgradePath(wishes.target, (trial,) if trial.steps else ())
     hops: list[Hop] = []
     for version in _stops(observed, wishes):
         hop = _hop(observed, version, wishes)
@@ -165,7 +181,8 @@ def why_not(observed: Observation, wishes: UpgradeRequest) -> list[Finding]:
         return [
             _refusal("road.no_api_server", "no API server version is known", "restore at least one control plane node")
         ]
-    return [
+    return list(_other_trial(observed, wishes.target)) or [
+        *(_no_trial(observed, wishes.target) if wishes.trial else ()),
         *_downgrade(observed, wishes.target),
         *_unavailable(observed, wishes),
         *_begun_unavailable(observed, wishes),
@@ -176,15 +193,15 @@ def why_not(observed: Observation, wishes: UpgradeRequest) -> list[Finding]:
 def after(observed: Observation, hop: Hop) -> Observation:
     """The cluster after the hop."""
     nodes = {node.name: node for node in observed.nodes}
-    coredns = observed.coredns
+    coredns, configured = observed.coredns, observed.configured and max(observed.configured, hop.to)
     for step in hop.steps:
         if step.node:
             nodes[step.node] = nodes[step.node].at(step.component, step.to)
         elif step.component == COREDNS:
             coredns = step.to
-        else:
+        elif step.component == KUBE_PROXY:
             nodes = {name: _with_proxy(node, step.to) for name, node in nodes.items()}
-    return replace(observed, nodes=tuple(nodes.values()), coredns=coredns)
+    return replace(observed, nodes=tuple(nodes.values()), coredns=coredns, configured=configured)
 
 
 def _with_proxy(node: Node, version: KubeVersion) -> Node:
@@ -193,6 +210,45 @@ def _with_proxy(node: Node, version: KubeVersion) -> Node:
 
 def _refusal(rule: str, message: str, fix: str, hosts: tuple[str, ...] = ()) -> Finding:
     return Finding(rule, ERROR, message, fix, hosts, variable="kubeops_version")
+
+
+def _other_trial(observed: Observation, target: KubeVersion) -> Iterator[Finding]:
+    for node in observed.control_planes:
+        for tried in set(node.trial.values()) - {target}:
+            message = f"a trial of {tried} is in progress, but the target version is {target}"
+            fix = f"commit it with kubeops_version: {tried}, or roll it back with -e upgrade_cluster_mode=rollback"
+            yield _refusal("road.trial", message, fix, (node.name,))
+
+
+def _no_trial(observed: Observation, target: KubeVersion) -> Iterator[Finding]:
+    """A rollback returns to one version, at most one minor version back."""
+    running = sorted({version for part in IN_TRIAL for version in observed.versions(part)})
+    if len(running) > 1:
+        message = f"a trial cannot start during an upgrade: the control plane runs {', '.join(map(str, running))}"
+        yield _refusal("road.trial", message, "finish the upgrade first, without upgrade_cluster_mode")
+    elif target.line > running[0].line.plus(1):
+        message = (
+            f"a trial covers one minor version, but the control plane runs {running[0]} and the target is {target}"
+        )
+        yield _refusal("road.trial", message, f"set kubeops_version to a {running[0].line.plus(1)} release")
+    for node in observed.control_planes:
+        if any("emulated-version" in node.flags.get(part, ()) and part not in node.trial for part in IN_TRIAL):
+            message = "a trial sets --emulated-version, but the control plane already has this flag"
+            yield _refusal("road.trial", message, "remove the flag, and run create_cluster first", (node.name,))
+
+
+def _trial(observed: Observation, version: KubeVersion) -> Hop:
+    origin = observed.versions(APISERVER)[0]
+    minor = origin.line < version.line
+    why = f"a trial that emulates {origin.line}" if minor else "a trial"
+    steps = (
+        step
+        for node in order(observed.control_planes, version)
+        for component in IN_TRIAL
+        if component not in node.trial
+        for step in _upgraded(CONTROL_PLANE, node, component, version, why)
+    )
+    return Hop(MINOR if minor else PATCH, origin, version, tuple(steps), trial=True)
 
 
 def _downgrade(observed: Observation, target: KubeVersion) -> Iterator[Finding]:
@@ -282,17 +338,22 @@ def _lags(observed: Observation, newest: KubeVersion, wishes: UpgradeRequest) ->
     parts = (APISERVER, CONTROLLER_MANAGER, SCHEDULER, *((KUBELET,) if wishes.workers == EVERY_HOP else ()))
     if any(version.line < newest.line for part in parts for version in observed.versions(part)):
         return True
+    if observed.configured is not None and observed.configured.line < newest.line:
+        return True
     # With the next minor these kubelets would be further behind than they may.
     return any(minors_behind(version, newest) + 1 > behind_allowed(version) for version in observed.versions(KUBELET))
 
 
 def _hop(observed: Observation, version: KubeVersion, wishes: UpgradeRequest) -> Hop:
     origin = observed.versions(APISERVER)[0]
-    bundled = _touched(_bundled(version, wishes), observed, wishes)
-    control_plane = tuple(_control_plane(observed, version, bundled))
+    bundled = _touched(_with_etcd_minor(_bundled(version, wishes), observed, version, wishes), observed, wishes)
+    patches = tuple(_etcd_patches(observed, version, bundled, wishes))
+    control_plane = tuple(_control_plane(after(observed, Hop(PATCH, origin, origin, patches)), version, bundled))
     has_kubeadm = {step.node for step in control_plane}
     steps = (
+        *patches,
         *control_plane,
+        *(() if control_plane else _configuration(observed, version)),
         *_addons(observed, version, bundled),
         *(step for step in _kubelets(observed, version, wishes) if not _again(step, has_kubeadm)),
     )
@@ -315,6 +376,38 @@ def _bundled(version: KubeVersion, wishes: UpgradeRequest) -> Bundled:
         return Bundled()
     texts = (release.bundled_etcd, release.coredns)
     return Bundled(*(KubeVersion.parse(text) if text else None for text in texts))
+
+
+def default_etcd(version: KubeVersion, wishes: UpgradeRequest) -> KubeVersion | None:
+    """The etcd of this version's kubeadm. Its patch number may be that of the newest kubeadm of the minor version."""
+    release = wishes.catalogue.release(version.line)
+    known = KubeVersion.parse(release.bundled_etcd) if release and release.bundled_etcd else None
+    return _bundled(version, wishes).etcd or known
+
+
+def _with_etcd_minor(bundled: Bundled, observed: Observation, version: KubeVersion, wishes: UpgradeRequest) -> Bundled:
+    """A minor upgrade of etcd is planned even if the exact patch release is not known."""
+    default = default_etcd(version, wishes)
+    behind = default is not None and any(running.line < default.line for running in observed.versions(ETCD))
+    return replace(bundled, etcd=default) if behind else bundled
+
+
+def _etcd_patches(
+    observed: Observation, version: KubeVersion, bundled: Bundled, wishes: UpgradeRequest
+) -> Iterator[Step]:
+    """Every member needs the patch before the first one gets the next minor version."""
+    for node in order(observed.control_planes, version):
+        running = node.components.get(ETCD)
+        needed = etcd.needed_before(numbers(str(running)), numbers(str(bundled.etcd))) if running else ()
+        if needed in wishes.etcd_patches:
+            why = f"etcd requires it before an upgrade to {bundled.etcd}"
+            yield Step(ETCD_PATCH, node.name, ETCD, running, KubeVersion.parse(etcd.shown(needed)), why)
+
+
+def _configuration(observed: Observation, version: KubeVersion) -> Iterator[Step]:
+    if observed.configured is not None and observed.configured < version:
+        why = "it is older than the control plane, as after the restore of an older snapshot"
+        yield Step(ADDONS, "", KUBEADM_CONFIG, observed.configured, version, why)
 
 
 def _touched(bundled: Bundled, observed: Observation, wishes: UpgradeRequest) -> Bundled:

@@ -37,6 +37,16 @@
     msg: "{{ __etcd_aftermath_left.line }}"
   run_once: true
 
+- name: Read the versions of the control plane and of the restored data
+  kubeops.cluster.control_plane_version:
+  register: __etcd_aftermath_versions
+  delegate_to: "{{ __etcd_aftermath.asked | default(inventory_hostname) }}"
+  run_once: true
+
+- name: Warn if the data is from another Kubernetes version
+  kubeops.cluster.role_plan: {role: etcd_aftermath_versions}
+  run_once: true
+
 - name: Fail if a kubelet is not reporting
   ansible.builtin.assert:
     that: __etcd_aftermath_left.absent | length == 0

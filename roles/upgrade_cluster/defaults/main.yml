@@ -12,10 +12,12 @@ upgrade_cluster_load_balancer: "{{ kubeops_load_balancer | default('haproxy') }}
 # An etcd beside the API servers has no quorum while one of two restarts.
 upgrade_cluster_error_budget: >-
   {{ 10 if groups['control_plane'] | length > (1 if groups['etcd'] | default([]) or kubeops_external_etcd | default({}, true) else 2) else -1 }}
+upgrade_cluster_mode: upgrade
 upgrade_cluster_hops: 0
 upgrade_cluster_ignore_preflight: "{{ kubeops_ignore_preflight | default([]) }}"
 upgrade_cluster_patches: "{{ kubeops_patches | default('') }}"
 upgrade_cluster_etcd: true
+upgrade_cluster_unpin_etcd: false
 upgrade_cluster_certificate_renewal: true
 upgrade_cluster_manifests_timeout: 300
 upgrade_cluster_snapshot: true

@@ -54,6 +54,14 @@ argument_specs:
         description: >-
           Number of failed API requests after which the run stops. The test client sends ten a second. A negative value
           only counts them.
+      upgrade_cluster_mode:
+        type: str
+        choices: [upgrade, trial, rollback]
+        default: upgrade
+        version_added: 1.1.0
+        description: >-
+          C(trial) upgrades only the API servers, controller managers and schedulers, which emulate the previous minor
+          version. C(rollback) undoes a trial. C(upgrade) upgrades everything, and so commits a trial.
       upgrade_cluster_hops:
         type: int
         default: 0
@@ -71,6 +79,13 @@ argument_specs:
         type: bool
         default: true
         description: Whether etcd on the control planes is upgraded too.
+      upgrade_cluster_unpin_etcd:
+        type: bool
+        default: false
+        version_added: 1.1.0
+        description: >-
+          Remove C(etcd.local.imageTag) from the cluster's kubeadm configuration, and upgrade etcd to kubeadm's own
+          version.
       upgrade_cluster_certificate_renewal:
         type: bool
         default: true
@@ -215,4 +230,4 @@ argument_specs:
           C(drained_node) and C(after_node). Other keys, files that are not on the controller, and files that Ansible
           could not read, are refused before the first change. They see C(upgrade_cluster_hop) and, within a group,
           C(upgrade_cluster_group). A control plane is upgraded in two steps, for its API server and for its kubelet, so
-          C(before_node) and C(after_node) run twice there.
+          C(before_node) and C(after_node) run twice there, and once more for an etcd patch release.

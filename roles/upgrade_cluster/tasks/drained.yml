@@ -10,6 +10,10 @@
     container_runtime_kubernetes_version: "{{ __upgrade_cluster_version }}"
   when: upgrade_cluster_runtime | bool
 
+- name: Update the sandbox image
+  ansible.builtin.include_tasks: sandbox_image.yml
+  when: upgrade_cluster_hop.to | length > 0 and not upgrade_cluster_runtime | bool
+
 - name: Install the new kubelet
   ansible.builtin.include_tasks: new_kubelet.yml
   when: upgrade_cluster_hop.to | length > 0

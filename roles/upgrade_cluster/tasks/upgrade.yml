@@ -12,7 +12,8 @@
       run_once: true
 
     - name: Upgrade one minor version after the other
-      ansible.builtin.include_tasks: hop.yml
+      ansible.builtin.include_tasks:
+        file: "{{ 'trial' if __upgrade_cluster_mode == 'trial' else 'hop' }}.yml"
       loop: "{{ __upgrade_cluster_run.stops }}"
       loop_control:
         loop_var: __upgrade_cluster_stop

@@ -8,6 +8,7 @@ __upgrade_cluster_version: >-
   {{ upgrade_cluster_hop.to or ansible_facts.kubeops_upgrade.binaries.kubelet | regex_replace('^v', '') }}
 __upgrade_cluster_reboots: >-
   {{ upgrade_cluster_reboot | bool or __upgrade_cluster_pending.reboot | default([]) | length > 0 }}
+__upgrade_cluster_mode: "{{ upgrade_cluster_mode if __upgrade_cluster_playbook == 'upgrade_cluster' else 'upgrade' }}"
 # patch_nodes overrides these.
 __upgrade_cluster_playbook: upgrade_cluster
 __upgrade_cluster_plan: main

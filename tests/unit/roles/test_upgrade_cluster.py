@@ -53,6 +53,7 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
         f"{crictl} pull registry.k8s.io/kube-proxy:v1.36.3 via {PROXY}",
         f"{crictl} pull registry.k8s.io/coredns/coredns:v1.14.2 via {PROXY}",
         f"{crictl} pull mirror.example.com:5000/k8s/coredns:v1.14.2 via {PROXY}",
+        f"{crictl} pull registry.k8s.io/pause:3.10.1 via {PROXY}",
     ]
 
 

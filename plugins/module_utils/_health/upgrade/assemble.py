@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..._kubeadm.cluster_probe import absent
@@ -19,7 +19,9 @@ from ..._version.model import (
     KUBECTL,
     KUBELET,
     SCHEDULER,
+    Node,
     Observation,
+    component_version,
     observation_from_mapping,
 )
 from .cluster import image_version
@@ -85,7 +87,7 @@ def observation(seen: Seen, clients: Mapping[str, str]) -> Observation:
     """The running versions. Raises ValueError for an invalid version."""
     cluster = seen.cluster
     leaders = {member["name"] for member in cluster["etcd"]["members"] if member["leader"]}
-    return observation_from_mapping(
+    observed = observation_from_mapping(
         {
             "nodes": [
                 {
@@ -103,6 +105,23 @@ def observation(seen: Seen, clients: Mapping[str, str]) -> Observation:
             "external_etcd": _external(cluster["etcd"]),
             "clients": clients,
         }
+    )
+    configured = component_version(cluster["configured"]) if cluster.get("configured") else None
+    return replace(observed, nodes=tuple(_with_trial(node, seen) for node in observed.nodes), configured=configured)
+
+
+def _with_trial(node: Node, seen: Seen) -> Node:
+    """A component in a trial counts as its previous version. Manifests are preferred, because mirror pods lag."""
+    found = seen.nodes.get(node.name, {}).get("manifests") or {
+        pod["component"]: {"version": image_version(pod["image"]), "previous": pod.get("previous")}
+        for pod in seen.cluster["components"]
+        if pod["node"] == node.name
+    }
+    tried = {name: one for name, one in found.items() if one["previous"]}
+    return replace(
+        node,
+        components={**node.components, **{name: component_version(one["previous"]) for name, one in tried.items()}},
+        trial={name: component_version(one["version"]) for name, one in tried.items()},
     )
 
 

@@ -17,11 +17,12 @@ from ..._etcd.choice import Status, with_health
 from ..._kube.api import ApiClient, object_path
 from ..._kube.drain import facts as drain_facts
 from ..._kube.drain.act import BUDGETS
-from ..._kubeadm import lock_record, output, own_etcd, stored_configuration
+from ..._kubeadm import cluster_configuration, lock_record, output, own_etcd, stored_configuration, upgrade_trial
 from ..._kubeadm.cluster_probe import component_summary, node_summary
 from ..._version.model import component_version
 from .. import state
 from ..api_probe import unit
+from . import breaking
 from .settings import yaml_gates
 from .webhooks import webhook_summary
 
@@ -58,12 +59,17 @@ def summary(api: state.ClusterState) -> dict[str, Any]:
         config = stored_configuration.read(api)
         return {
             "nodes": [node_summary(node) for node in nodes.result()],
-            "components": [component_summary(pod) for pod in static],
+            "components": [
+                {**component_summary(pod), "previous": upgrade_trial.previous_of_pod(pod)} for pod in static
+            ],
+            "configured": cluster_configuration.version(config),
             "api_servers": {server["node"]: server["version"] for server in servers if server["version"]},
             "deprecated_apis": _merged([api for server in servers for api in server["deprecated"] or ()]),
             "deprecated_apis_unread": [server["node"] for server in servers if server["deprecated"] is None],
             "kube_proxies": _proxies(pods.result()),
             "cloud_controllers": cloud_controllers(pods.result()),
+            "ingress_nginx": breaking.ingress_nginx(pods.result()),
+            "selinux_conflicts": _selinux_conflicts(api, pods.result()),
             "proxy_gates": _proxy_gates(api),
             "coredns": _coredns(api),
             "customisations": [entry for addon in ADDONS for entry in _customised(api, *addon)],
@@ -125,6 +131,14 @@ def _proxies(pods: list[dict[str, Any]]) -> dict[str, str]:
     found = [pod for pod in pods if pod["metadata"].get("labels", {}).get("k8s-app") == "kube-proxy"]
     versions = {pod["spec"].get("nodeName", ""): image_version(pod["spec"]["containers"][0]["image"]) for pod in found}
     return {node: version for node, version in versions.items() if version}
+
+
+def _selinux_conflicts(api: ApiClient, pods: list[dict[str, Any]]) -> dict[str, list[str]]:
+    mixed = breaking.mixed_selinux_labels(pods)
+    if not mixed:
+        return {}
+    volumes, drivers = api.items("/api/v1/persistentvolumes"), api.items("/apis/storage.k8s.io/v1/csidrivers")
+    return {claim: mixed[claim] for claim in sorted(breaking.selinux_mount_claims(volumes, drivers) & set(mixed))}
 
 
 def _proxy_gates(api: ApiClient) -> dict[str, bool]:

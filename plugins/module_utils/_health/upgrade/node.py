@@ -8,19 +8,22 @@ from __future__ import annotations
 import contextlib
 import difflib
 import functools
+import pwd
 from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from ..._core import clock, files, paths
+from ..._core import clock, files, paths, selinux
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._host import duplicate_manifests
 from ..._kube import kubeconfig, static_pod
-from ..._kubeadm import drift, generate, state
+from ..._kubeadm import drift, generate, state, upgrade_trial
 from ..._pki import check, load
+from ..._version.version import numbers
 from ..node_facts import disk_space, probe_node
+from . import breaking
 from .settings import (
     environment_files,
     feature_gates,
@@ -77,7 +80,10 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
         "disk": {**(seen.get("disk") or {}), **{path: disk_space(path) for path in disk_paths}},
         "etcd_data_mib": _size_mib(pods["etcd"].argument("data-dir", paths.ETCD_DATA)) if "etcd" in pods else 0,
         **_certificates(),
-        **_drift(runner, pods, patches),
+        **_drift(runner, {name: static_pod.parse(_committed(name)) for name in pods}, patches),
+        "manifests": {name: upgrade_trial.versions(_manifest(name)) for name in pods},
+        "selinux": selinux.enforcing() is not None,
+        "subordinate_ids": _subordinate_ids(runner),
         "kubelet_drift": kubelet_diff(kubelet, wanted),
         "kubelet_drift_note": kubelet_note,
         "duplicate_manifests": [found.as_dict() for found in duplicate_manifests.find()],
@@ -112,6 +118,15 @@ def _static_pods() -> dict[str, static_pod.StaticPod]:
     return {name: static_pod.parse(text) for name, text in texts.items() if text is not None}
 
 
+def _manifest(name: str) -> str:
+    return files.read_text(f"{paths.MANIFESTS}/{name}.yaml") or ""
+
+
+def _committed(name: str) -> str:
+    """The manifest without the changes of a trial, which are not drift."""
+    return upgrade_trial.rolled_back(_manifest(name))
+
+
 def _kubelet_options(runner: Runner) -> str:
     """The flags for the kubelet's next start. Those of the running process may be older than the files."""
     properties = "--property=ExecStart,Environment,EnvironmentFiles"
@@ -133,6 +148,16 @@ def _local(apiserver: static_pod.StaticPod | None) -> list[str]:
     own = urlsplit(static_pod.local_url(apiserver)).netloc
     servers = {name: kubeconfig.server(files.read_text(path) or "") for name, path in CLIENT_CONFIGS.items()}
     return [name for name, server in servers.items() if own and urlsplit(server).netloc == own]
+
+
+def _subordinate_ids(runner: Runner) -> dict[str, int]:
+    """By file, the kubelet's last ID. It uses them only if its user and getsubids exist (getKubeletMappings)."""
+    try:
+        owners = ("kubelet", str(pwd.getpwnam("kubelet").pw_uid))
+    except KeyError:
+        return {}
+    read = ("/etc/subuid", "/etc/subgid") if runner.which("getsubids") else ()
+    return {path: breaking.last_subordinate_id(files.read_text(path) or "", owners) for path in read}
 
 
 def _size_mib(directory: str) -> int:
@@ -162,7 +187,7 @@ def _drift(runner: Runner, pods: Mapping[str, static_pod.StaticPod], patches: st
     if "kube-apiserver" in pods:
         try:
             writers = kubeadms(_versions(pods), _version_of(runner, KUBEADM), functools.partial(_kept, runner))
-            generate_by = functools.partial(_generated, runner, pods["kube-apiserver"], patches)
+            generate_by = functools.partial(_generated, runner, pods, patches)
             diffs = _manifest_diffs([generate_by(*writer) for writer in writers])
             if ETCD in diffs and etcd_left_behind(runner, {version for __, version in writers}, generate_by):
                 del diffs[ETCD]
@@ -174,9 +199,11 @@ def _drift(runner: Runner, pods: Mapping[str, static_pod.StaticPod], patches: st
 
 
 def _generated(
-    runner: Runner, apiserver: static_pod.StaticPod, patches: str, program: str, version: str
+    runner: Runner, pods: Mapping[str, static_pod.StaticPod], patches: str, program: str, version: str
 ) -> dict[str, str]:
-    return generate.from_cluster(runner, program, version, apiserver, patches)
+    """etcd's version is not drift: an upgrade installs an intermediate patch, and never downgrades etcd."""
+    tag = pods[ETCD].image.rpartition("/")[2].partition(":")[2] if ETCD in pods and numbers(pods[ETCD].version) else ""
+    return generate.from_cluster(runner, program, version, pods["kube-apiserver"], patches, tag)
 
 
 def etcd_left_behind(
@@ -248,8 +275,7 @@ def _version_of(runner: Runner, kubeadm: str) -> str:
 
 def _manifest_diffs(generated: Sequence[Mapping[str, str]]) -> dict[str, str]:
     """Diff the manifests that no kubeadm binary would generate against the output of the first binary."""
-    live = {name: files.read_text(f"{paths.MANIFESTS}/{name}.yaml") or "" for name in generated[0]}
-    return manifest_diffs(live, generated)
+    return manifest_diffs({name: _committed(name) for name in generated[0]}, generated)
 
 
 def manifest_diffs(live: Mapping[str, str], generated: Sequence[Mapping[str, str]]) -> dict[str, str]:

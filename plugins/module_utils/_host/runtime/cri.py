@@ -113,6 +113,10 @@ class Client:
         """The id behind a tag, digest or id; empty if the runtime does not have the image."""
         return _image_id(grpc.field(self._call("ImageService/ImageStatus", grpc.with_field(1, _naming(reference))), 1))
 
+    def pull_image(self, reference: str, timeout: float = 600.0) -> None:
+        """Pull an image with the runtime's mirrors and credentials."""
+        self._call("ImageService/PullImage", grpc.with_field(1, _naming(reference)), timeout)
+
     def image_store(self) -> str:
         """The directory in which images are unpacked."""
         return _text(grpc.field(grpc.field(self._call("ImageService/ImageFsInfo"), 1), 2), 1)

@@ -1,16 +1,17 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Finds stale nodes and phantom pods after an etcd restore."""
+"""Finds stale nodes and phantom pods after an etcd restore, and data of another Kubernetes version."""
 
 from __future__ import annotations
 
 from typing import Any
 
+from ....module_utils._version.version import KubeVersion
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.schema import LEFT_ALONE
 from ..._run.host import WINDOWS, Host, unique
-from ..._run.step import Plans
+from ..._run.step import SHOWN, Plans
 from .etcd import listed, result
 
 
@@ -44,6 +45,37 @@ def left(host: Host) -> dict[str, Any]:
     return {"line": line, "absent": [name for name in nodes["silent"] + nodes["missing"] if name in wanted]}
 
 
+def versions(host: Host) -> dict[str, list[str]]:
+    """Compare the restored ClusterConfiguration with the API server. In a trial, its previous version counts."""
+    seen = host["__etcd_aftermath_versions"]
+    server = seen.get("components", {}).get("kube-apiserver", {})
+    return {SHOWN: version_warning(seen.get("configured", ""), server.get("previous") or server.get("version", ""))}
+
+
+def version_warning(data: str, running: str) -> list[str]:
+    """What a snapshot of another Kubernetes version means, and what to run next; nothing for the same (pure)."""
+    try:
+        old, new = KubeVersion.parse(data), KubeVersion.parse(running)
+    except ValueError:
+        return []  # a manifest need not name a version
+    if old == new:
+        return []
+    found = f"WARNING: The snapshot is from Kubernetes {old}, but the cluster's version is {new}."
+    if old > new:
+        unreadable = "The API server may be unable to read objects that the newer version has stored."
+        return [f"{found} {unreadable}", f"  After the restore, run: upgrade_cluster -e kubeops_version={old}"]
+    found += (
+        " A restore does not undo an upgrade: control planes and kubelets keep their version, while kube-proxy, "
+        "CoreDNS and kubeadm's configuration return to the old one."
+    )
+    if old.line.plus(1) < new.line:
+        return [
+            f"{found} Kubernetes does not support data that is more than one minor version old.",
+            f"  Restore a newer snapshot, or create the cluster with {old} and restore this one there.",
+        ]
+    return [found, f"  After the restore, run: upgrade_cluster -e kubeops_version={new}"]
+
+
 def _names(host: Host, hosts: list[str]) -> list[str]:
     return [node["name"] for node in cluster_nodes(hosts, host.hostvars)]
 
@@ -51,4 +83,5 @@ def _names(host: Host, hosts: list[str]) -> list[str]:
 PLANS: Plans = {
     "etcd_aftermath_awaited": awaited,
     "etcd_aftermath_left": left,
+    "etcd_aftermath_versions": versions,
 }

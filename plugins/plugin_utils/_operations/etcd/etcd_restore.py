@@ -15,8 +15,9 @@ from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._etcd import access
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host, unique
-from ..._run.step import Plans, Steps, on_demand
+from ..._run.step import SHOWN, Plans, Steps, on_demand
 from .etcd import bundle, connection, external, hosts, left_out, listed, members, own, result
+from .etcd_aftermath import version_warning
 from .etcd_newer_snapshots import etcd_newer_snapshots
 
 # Holds the snapshot and its key during the restore.
@@ -242,7 +243,13 @@ def refuse_snapshot(host: Host) -> dict[str, Any]:
             "use the newest snapshot, with its manifest next to it, or run with -e etcd_restore_older=true",
             rule="older_snapshot",
         )
-    return {"files": [path, f"{path}.json"] if verified["manifest"] else [path], "taken_at": taken_at}
+    version = (verified["manifest"] or {}).get("kubernetes_version") or ""
+    warning = version_warning(version, str(host.get("kubeops_version") or ""))
+    return {
+        "files": [path, f"{path}.json"] if verified["manifest"] else [path],
+        "taken_at": taken_at,
+        **({SHOWN: warning} if warning else {}),
+    }
 
 
 def above(host: Host) -> int:

@@ -12,6 +12,7 @@ from typing import Any
 
 from ....module_utils._core.errors import KubeopsError
 from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.etcd_pin import etcd_pin
 from ..._run.host import Host, unique
 from ..._run.run_result import reported
 from ..._run.step import Plans
@@ -22,6 +23,8 @@ MOMENTS = ("before_hop", "after_hop", "before_group", "after_group", "before_nod
 CONTROL_PLANE = "control_plane"
 # What a workflow is told of api_probe's account.
 COUNTED = {"requests": "requests", "failed_requests": "failed", "longest_outage": "longest_outage"}
+OTHER_HOST = "another host failed"
+MODES = ("upgrade", "trial", "rollback")
 GO_ON = "then run the same playbook again to resume."
 
 
@@ -48,7 +51,39 @@ def skipped(host: Host) -> list[str]:
 def refuse_request(host: Host) -> None:
     """Validate the hooks and the maintenance window before anything else."""
     refuse_hooks(host)
+    refuse_mode(host)
     maintenance_window.closed(host)
+
+
+def mode(host: Host) -> str:
+    """One of MODES. plan_upgrade reads the variable too, without this role's defaults."""
+    return str(host.get("upgrade_cluster_mode") or MODES[0])
+
+
+def unpins_etcd(host: Host) -> bool:
+    """Whether etcd's image tag is to be removed from the cluster's configuration."""
+    return "upgrade_cluster_unpin_etcd" in host.variables and host.yes("upgrade_cluster_unpin_etcd")
+
+
+def refuse_mode(host: Host) -> None:
+    """Refuse an unknown mode, and a removal of the etcd pin that would not last or would not upgrade etcd."""
+    if mode(host) not in MODES:
+        raise KubeopsError(f"upgrade_cluster_mode is {mode(host)}", fix=f"use one of {', '.join(MODES)}")
+    if not unpins_etcd(host):
+        return
+    if mode(host) != MODES[0] or not host.yes("upgrade_cluster_etcd"):
+        raise KubeopsError(
+            "upgrade_cluster_unpin_etcd is set, but this run does not upgrade etcd",
+            f"upgrade_cluster_mode is {mode(host)}, upgrade_cluster_etcd is {host['upgrade_cluster_etcd']}",
+            "remove the pin in a separate run, without these two variables",
+        )
+    for variable in ("kubeops_kubeadm_extra", "control_plane_kubeadm_extra"):
+        if tag := etcd_pin(host.get(variable)):
+            raise KubeopsError(
+                "upgrade_cluster_unpin_etcd is set, but the next create_cluster would pin etcd again",
+                f"{variable} has etcd.local.imageTag: {tag}",
+                "remove the image tag from that variable first",
+            )
 
 
 def refuse_hooks(host: Host) -> None:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -15,19 +16,20 @@ from ansible.errors import AnsibleActionFail
 from ....module_utils._core.errors import Refusal
 from ....module_utils._etcd.access import EXTERNAL
 from ....module_utils._etcd.choice import taker
-from ....module_utils._host.runtime.model import RUNTIMES
+from ....module_utils._host.runtime.model import PAUSE, RUNTIMES, sandbox_image
+from ....module_utils._host.runtime.ownership import WRITTEN
 from ..._run.host import Host
-from ..._run.maintenance import Disruption
+from ..._run.maintenance import ETCD, Disruption, DryRun
 from ..._run.output_path import as_json, output_path
 from ..._run.run_result import reported
-from ..._run.step import COMMAND, Plans, Steps, on_demand
+from ..._run.step import COMMAND, Plans, Steps, cluster_step_on_demand, on_demand
 from ..create.control_plane import client_files, patches, patches_directory
 from ..nodes import maintenance
-from .upgrade import CONTROL_PLANE, hops, names, order, skipped
+from .upgrade import CONTROL_PLANE, hops, mode, names, order, skipped, unpins_etcd
 
 # For the note on a node that is cordoned.
 REASON = "upgrade_cluster"
-ON_WORKERS = ("kube-proxy", "coredns")
+ON_WORKERS = ("kube-proxy", "coredns", "pause")
 PLAN = (
     "workers", "workers_at_once", "max_unavailable", "canary", "groups", "drain", "delete_empty_dir", "evict_unmanaged",
     "end_of_life", "skip", "disk_free_mib", "certificate_hours",
@@ -64,6 +66,8 @@ def plan(host: Host) -> dict[str, Any]:
         "bundle": _content(host, manifest, json.loads),
         "release_data": _content(host, host["plan_upgrade_release_data"], yaml.safe_load),
         "etcd_upgrade": host["plan_upgrade_etcd"],
+        "unpin_etcd": unpins_etcd(host),
+        "trial": mode(host) == "trial",
         "fail": host.yes("plan_upgrade_fail") and host["plan_upgrade_dest"] in ("", default_dest),
         **{name: host[f"plan_upgrade_{name}"] for name in PLAN},
     }
@@ -153,6 +157,36 @@ def disruption(host: Host) -> Disruption | None:
     if host["upgrade_cluster_group"] != CONTROL_PLANE:
         return None
     return Disruption(load_balancers=host["__upgrade_cluster_run"]["load_balancers"])
+
+
+def etcd_patch(host: Host) -> dict[str, Any]:
+    """The patch release that etcd must run before its next minor version."""
+    return {"state": "etcd_patched", "version": hops(host)[0]["etcd_patch"]}
+
+
+def etcd_disruption(host: Host, _dry_run: DryRun) -> Disruption:
+    """This node's API server has no storage while its etcd restarts."""
+    return Disruption([ETCD], load_balancers=host["__upgrade_cluster_run"]["load_balancers"])
+
+
+def sandbox(host: Host) -> dict[str, Any] | None:
+    """Replace another version's default sandbox image in a managed runtime configuration, and nothing else."""
+    runtime = host["ansible_facts"].get("kubeops_upgrade", {}).get("runtime") or {}
+    if not runtime.get("managed") or host.get("container_runtime_sandbox_image"):
+        return None
+    name, __, tag = sandbox_image(host["upgrade_cluster_image_repository"], hops(host)[0]["to"]).rpartition(":")
+    others = "|".join(map(re.escape, sorted(set(PAUSE.values()) - {tag})))
+    return {
+        "path": WRITTEN[runtime["name"]],
+        "regexp": rf"(?<=[\"=]{re.escape(name)}:)(?:{others})(?=[\"\s])",
+        "replace": tag,
+    }
+
+
+def runtime_restart(host: Host) -> dict[str, Any]:
+    """Containers keep running."""
+    runtime = RUNTIMES[host["upgrade_cluster_container_runtime"]]
+    return {"units": list(runtime.units), "sockets": [runtime.socket]}
 
 
 def _bundle(host: Host) -> dict[str, Any]:
@@ -259,6 +293,12 @@ STEPS: Steps = {
     "upgrade_snapshot_choice": on_demand("upgrade_cluster", "etcd_snapshot", snapshot_choice),
     "upgrade_snapshot": on_demand("upgrade_cluster", "etcd_snapshot", snapshot),
     "upgrade_kubeadm": on_demand("upgrade_cluster", "kubeadm_upgrade", kubeadm),
+    "upgrade_etcd_patch": on_demand("upgrade_cluster", "control_plane_version", etcd_patch, disrupts=etcd_disruption),
+    "upgrade_unpin_etcd": cluster_step_on_demand(
+        "upgrade_cluster", "control_plane_version", lambda _host: {"state": "etcd_unpinned"}
+    ),
+    "upgrade_sandbox_image": on_demand("upgrade_cluster", "ansible.builtin.replace", sandbox),
+    "upgrade_runtime_restart": on_demand("upgrade_cluster", "runtime_restart", runtime_restart),
     "upgrade_drain": on_demand("upgrade_cluster", "node_drain", drain),
     "upgrade_control_plane": on_demand(
         "upgrade_cluster", "kubeadm_upgrade", kubeadm, disrupts=lambda host, _dry_run: disruption(host)

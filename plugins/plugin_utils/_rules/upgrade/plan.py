@@ -16,6 +16,7 @@ from ....module_utils._kube.drain.predict import Accepted
 from ....module_utils._version import judge, road
 from ....module_utils._version.model import ETCD, KUBELET
 from ....module_utils._version.verdict import Verdict
+from . import breaking_changes, etcd_pin
 from .gates import Limits, drain_gate, gates, gates_without_cluster, no_cluster, without_skipped
 
 Batches = Sequence[Sequence[str]]
@@ -29,6 +30,7 @@ class Pace:
 
     control_plane: float = 150.0
     kubelet: float = 60.0
+    etcd_patch: float = 45.0
 
 
 def one_by_one(hop: road.Hop) -> Batches:
@@ -44,6 +46,7 @@ class Options:
         skip: rule or family to the reason why it does not count.
         batches: nodes whose kubelet is upgraded at the same time, of one hop.
         accepted: what a drain may lose; None where nodes are not drained.
+        unpin_etcd: the upgrade removes etcd's image tag from the cluster's configuration.
     """
 
     wishes: road.UpgradeRequest
@@ -53,6 +56,7 @@ class Options:
     batches: Callable[[road.Hop], Batches] = one_by_one
     accepted: Accepted | None = None
     end_of_life: str = "warning"
+    unpin_etcd: bool = False
 
 
 @dataclass(frozen=True)
@@ -87,11 +91,14 @@ def plan(seen: Seen, clients: Mapping[str, str], options: Options, today: date) 
     """Run all rules and gates, and compute the upgrade path. Raises ValueError for an invalid version."""
     observed, wishes = observation(seen, clients), options.wishes
     seen = seen if wishes.etcd else _without_etcd_drift(seen)
+    pin = etcd_pin.gate(observed, wishes, unpin=options.unpin_etcd)
+    observed = replace(observed, etcd_pinned=False) if options.unpin_etcd else observed
     judged = judge.judge(observed, today, wishes, wishes.catalogue, options.end_of_life)
     found = judged.road or road.UpgradePath(wishes.target)
     disturbs = disruption(found, seen, options)
     verdicts = [
         *judged.verdicts,
+        pin,
         *gates(
             seen,
             options.limits.lasting(disturbs["seconds"]),
@@ -99,6 +106,7 @@ def plan(seen: Seen, clients: Mapping[str, str], options: Options, today: date) 
             _etcd_copies(found) if wishes.etcd else 0,
             not found.hops,
         ),
+        *breaking_changes.gates(seen, wishes.target),
         *_drains(found, seen, options),
     ]
     return UpgradePlan(
@@ -157,16 +165,18 @@ def disruption(found: road.UpgradePath, seen: Seen, options: Options) -> dict[st
     servers = sum(len(hop.nodes(road.CONTROL_PLANE)) for hop in found.hops)
     drains = [node for hop in found.hops for node in hop.nodes(road.KUBELETS)]
     kubelets = sum(len(options.batches(hop)) for hop in found.hops) * options.pace.kubelet
+    patches = sum(len(hop.nodes(road.ETCD_PATCH)) for hop in found.hops) * options.pace.etcd_patch
     return {
         "api_server_restarts": servers,
         "nodes_drained": drains,
         "pods_evicted": sum(seen.cluster["evicted_pods"].get(node, 0) for node in drains),
         "workloads_interrupted": _interrupted(seen, drains) if drains else [],
-        "seconds": round(servers * options.pace.control_plane + kubelets),
+        "seconds": round(servers * options.pace.control_plane + kubelets + patches),
         "api_stops": servers > 0 and len(seen.control_planes) < (2 if seen.cluster["etcd"].get("external") else 3),
         "apis_removed": [
             f"{api.kind} {api.group_version}"
             for hop in found.hops
+            if not hop.trial
             for api in options.wishes.catalogue.removals.apis_between(hop.origin.line, hop.to.line)
         ],
     }
@@ -192,7 +202,7 @@ def disruption_lines(found: Mapping[str, Any]) -> Sequence[str]:
         "Estimated disruption",
         f"  API servers restarted, one at a time: {found['api_server_restarts']}{stops}",
         f"  Nodes drained: {drains}, pods evicted: {found['pods_evicted']}",
-        f"  Time: about {max(1, round(found['seconds'] / 60))} min" if drains or stops else "  Time: none",
+        f"  Time: about {max(1, round(found['seconds'] / 60))} min" if found["seconds"] else "  Time: none",
     ]
     if alone := found["workloads_interrupted"]:
         more = f" and {len(alone) - SHOWN} more" if len(alone) > SHOWN else ""

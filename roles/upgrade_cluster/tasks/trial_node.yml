@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# A failure is only noted, so that all hosts stay in the play for the rollback.
+---
+- name: Start the trial on this control plane
+  any_errors_fatal: false
+  when: not __upgrade_cluster_trial.cause | default('') and inventory_hostname == __upgrade_cluster_host
+  block:
+    - name: "Start the trial on {{ __upgrade_cluster_host }}"
+      ansible.builtin.include_tasks: static_pods.yml
+      vars:
+        __upgrade_cluster_step: upgrade_trial
+  rescue:
+    - name: Note the failure of the control plane
+      kubeops.cluster.role_plan: {role: upgrade_cluster_failure}
+      register: __upgrade_cluster_trial_failure
+
+- name: Compare the trial with the error budget
+  kubeops.cluster.api_probe:
+    state: asked
+    budget: "{{ upgrade_cluster_error_budget }}"
+  delegate_to: "{{ __upgrade_cluster_run.probe_host }}"
+  run_once: true
+  register: __upgrade_cluster_trial_budget
+  # The next task turns this failure into a rollback.
+  failed_when: false
+
+- name: Check whether the trial has failed
+  kubeops.cluster.role_plan: {role: upgrade_cluster_trial_failure}
+  run_once: true
+  register: __upgrade_cluster_trial

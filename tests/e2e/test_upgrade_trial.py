@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Kubernetes 1.33 to 1.34 on three control planes under a writing client: trial, rollback, commit, and a restore.
+
+The tests share one cluster, and run in this order.
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from .cluster import BUNDLE, FULL_ONLY, Cluster, PlaybookRun, Probe
+from .conftest import bundle_versions, own_lab
+from .etcd_gateway import STACKED, ask
+
+pytestmark = FULL_ONLY
+
+NAMES = ("cp1", "cp2", "cp3")
+ETCD_PATCH = "3.5.32"
+OLD, NEW = (
+    next((version for version in bundle_versions() if version.startswith(minor)), "") for minor in ("1.33.", "1.34.")
+)
+# An API that 1.34 adds.
+NEW_API = "resource.k8s.io/v1"
+
+
+@pytest.fixture(scope="module")
+def old(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
+    if not (OLD and NEW and f"etcd:{ETCD_PATCH}-0" in (BUNDLE / "manifest.json").read_text()):
+        pytest.skip(f"the bundle needs Kubernetes 1.33 and 1.34, and the image of etcd {ETCD_PATCH}")
+    made = make_cluster(own_lab("trial"), OLD, ",".join(f"{name}:control_plane" for name in NAMES))
+    made.extra_vars["kubeops_node_taints"] = []
+    return made if made.sh("cp1", "ls /etc/kubernetes/admin.conf", check=False) else made.created()
+
+
+def upgrade(cluster: Cluster, log: Path, **variables: object) -> PlaybookRun:
+    """Run upgrade_cluster, during which no request may fail."""
+    host, port = str(cluster.inventory_vars()["kubeops_endpoint"]).rsplit(":", 1)
+    with Probe(host, int(port), of=cluster, writes=True).running() as probe:
+        run = cluster.run(playbook="upgrade_cluster", extra={"kubeops_version": NEW, **variables}, log=log)
+    print(f"{variables}: {run.seconds:.0f} s, {len(probe.failures)} of {probe.requests} requests failed")
+    assert probe.failures == [], run.tail()
+    return run
+
+
+def served(cluster: Cluster) -> set[tuple[str, str, bool]]:
+    """Of every API server: its version, the minor version that it emulates, and whether it serves NEW_API."""
+    found = set()
+    for name in NAMES:
+        server = f"--server https://{cluster.address(name)}:6443"
+        version = json.loads(cluster.kubectl(name, f"{server} get --raw /version"))
+        apis = json.loads(cluster.kubectl(name, f"{server} get --raw /apis"))["groups"]
+        new_api = any(one["groupVersion"] == NEW_API for group in apis for one in group["versions"])
+        found.add((version["gitVersion"].lstrip("v"), version["emulationMinor"], new_api))
+    return found
+
+
+def manifests(cluster: Cluster) -> list[str]:
+    return [cluster.sh(name, "cat /etc/kubernetes/manifests/*.yaml") for name in NAMES]
+
+
+def etcd_versions(cluster: Cluster) -> set[str]:
+    return {str(ask(cluster, name, STACKED, "/v3/maintenance/status")["version"]) for name in NAMES}
+
+
+def proxy_version(cluster: Cluster) -> str:
+    image = "-n kube-system get daemonset kube-proxy -o jsonpath={.spec.template.spec.containers[0].image}"
+    return cluster.kubectl("cp1", image).rpartition(":v")[2]
+
+
+def test_a_failed_trial_rolls_back_by_itself(old: Cluster, tmp_path: Path) -> None:
+    before, hook = manifests(old), tmp_path / "hook.yml"
+    hook.write_text(json.dumps([{"fail": {"msg": "an alert fires"}, "when": "upgrade_cluster_hop.kind != 'rollback'"}]))
+    run = upgrade(old, tmp_path / "log", upgrade_cluster_mode="trial", upgrade_cluster_hooks={"after_node": str(hook)})
+    assert run.rc != 0 and f"was rolled back to {OLD}" in run.refusals, run.tail()
+    assert manifests(old) == before
+
+
+def test_a_rollback_keeps_what_the_trial_has_written(old: Cluster, tmp_path: Path) -> None:
+    before, etcd = manifests(old), [old.containers(name, "etcd") for name in NAMES]
+    run = upgrade(old, tmp_path / "trial.log", upgrade_cluster_mode="trial")
+    assert run.rc == 0 and "To roll back:" in run.output, run.tail()
+    assert served(old) == {(NEW, "33", False)}
+    assert proxy_version(old) == OLD
+    old.assert_healthy(NAMES)
+
+    old.kubectl("cp1", "create namespace written")
+    kinds = ("configmap", "secret generic", "serviceaccount", "service clusterip --tcp=80")
+    for kind in (*kinds, "deployment --image=none --replicas=0", "cronjob --image=none --schedule='0 0 30 2 *'"):
+        old.kubectl("cp1", f"-n written create {kind} object")
+    listing = "-n written get configmaps,secrets,serviceaccounts,services,deployments,cronjobs"
+    listing += " -o jsonpath={.items[*].metadata.uid}"
+    written = old.kubectl("cp1", listing).split()
+
+    run = upgrade(old, tmp_path / "rollback.log", upgrade_cluster_mode="rollback", kubeops_version=OLD)
+    assert run.rc == 0, run.tail()
+    assert served(old) == {(OLD, "33", False)}
+    assert manifests(old) == before
+    assert [old.containers(name, "etcd") for name in NAMES] == etcd
+    assert len(written) >= 6 and old.kubectl("cp1", listing).split() == written
+
+
+def test_a_commit_ends_with_kubeadms_etcd_and_without_drift(old: Cluster, tmp_path: Path) -> None:
+    learner = json.dumps({"peerURLs": [f"https://{old.address('cp1')}:12380"], "isLearner": True})
+    added = ask(old, "cp1", STACKED, "/v3/cluster/member/add", learner)["member"]
+    assert isinstance(added, dict)
+    ask(old, "cp1", STACKED, "/v3/cluster/member/remove", json.dumps({"ID": added["ID"]}))
+    assert etcd_versions(old) != {ETCD_PATCH}
+
+    run = upgrade(old, tmp_path / "trial.log", upgrade_cluster_mode="trial")
+    assert run.rc == 0, run.tail()
+    run = upgrade(old, tmp_path / "commit.log")
+    assert run.rc == 0 and f"-> {ETCD_PATCH}" in run.output, run.tail()
+    old.version = NEW
+    old.assert_healthy(NAMES)
+    assert served(old) == {(NEW, "34", True)}
+    assert proxy_version(old) == NEW
+    (version,) = etcd_versions(old)
+    assert f"/etcd:{version}-" in old.sh("cp1", f"kubeadm config images list --kubernetes-version {NEW}")
+    for name in NAMES:
+        replaced = old.sh(name, "cat /etc/kubernetes/tmp/kubeadm-backup-manifests-*/etcd.yaml")
+        assert f"etcd:{ETCD_PATCH}-0" in replaced, "kubeadm has upgraded etcd from the patch release"
+        members = ask(old, name, STACKED, "/v3/cluster/member/list")["members"]
+        assert isinstance(members, list) and sorted(member.get("name", "") for member in members) == list(NAMES)
+    assert "imageTag" not in old.kubectl("cp1", "-n kube-system get configmap kubeadm-config -o yaml")
+    check = old.run("--check", "--diff", log=tmp_path / "check.log")
+    assert (check.rc, check.changed_hosts) == (0, {}), check.tail()
+
+
+def test_a_committed_upgrade_is_not_rolled_back(old: Cluster) -> None:
+    run = old.run(playbook="upgrade_cluster", extra={"upgrade_cluster_mode": "rollback", "kubeops_version": OLD})
+    assert "no trial is in progress" in run.refusals and run.changed_hosts == {}, run.tail()
+
+
+def test_the_restore_of_a_snapshot_from_before_the_upgrade(old: Cluster, tmp_path: Path) -> None:
+    old.version = NEW
+    for name in NAMES:
+        for file in old.sh(name, "find /var/lib/kubeops/etcd-snapshots -name '*.db*'", check=False).split():
+            (tmp_path / Path(file).name).write_bytes(base64.b64decode(old.sh(name, f"base64 {file}")))
+    restore = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(max(tmp_path.glob("*.db")))}
+    run = old.run(playbook="restore_etcd", extra=restore, log=tmp_path / "restore.log")
+    assert run.rc == 0 and f"The snapshot is from Kubernetes {OLD}" in run.output, run.tail()
+    assert f"upgrade_cluster -e kubeops_version={NEW}" in run.output
+    assert proxy_version(old) == OLD
+    run = old.run(playbook="upgrade_cluster", log=tmp_path / "upgrade.log")
+    assert run.rc == 0, run.tail()
+    assert proxy_version(old) == NEW
+    check = old.run("--check", "--diff", log=tmp_path / "check.log")
+    assert (check.rc, check.changed_hosts) == (0, {}), check.tail()
