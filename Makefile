@@ -47,8 +47,8 @@ cluster: venv ## five systemd nodes on this host and a highly available cluster 
 clean: ## remove the cluster of `make cluster` with every trace of its nodes
 	@$(PYTHON) -m tools.make_cluster down $(ARGS)
 
-bench: venv ## benchmarks against plain shell, as ratios of one run
-	@$(VENV)/python -m tests.benchmarks $(ARGS)
+bench: venv ## ratios of runs to their baselines, with goals; ARGS=--help lists them
+	@PYTHONPATH=$(ANSIBLE_COLLECTIONS_PATH) $(VENV)/python -m tests.benchmarks $(ARGS)
 
 fuzz: venv ## a million mutated certificates, keys and kubeconfigs; ARGS="--inputs 10000 --seed 1"
 	@$(VENV)/python -W ignore -m tests.fuzz $(ARGS)

@@ -8,6 +8,8 @@ import gc
 import os
 from pathlib import Path
 
+import pytest
+
 from tests import quiet
 from tools import prerequisites
 from tools.lab_bundle import cache
@@ -38,9 +40,10 @@ def pytest_collection_finish() -> None:
     gc.freeze()
 
 
-def pytest_runtest_logfinish() -> None:
-    """Let the linters continue."""
-    quiet.release()
+def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> None:
+    """Let the linters continue after the last test of a file. A fixture may measure during all of its tests."""
+    if nextitem is None or nextitem.path != item.path:
+        quiet.release()
 
 
 _link_collection()

@@ -34,14 +34,14 @@ def wait_while_busy() -> None:
 
 
 def wait() -> None:
-    """Call this before a measurement. It waits for the unit tests, and pauses the linters until the test ends."""
+    """Call this before a measurement. It waits for the unit tests, and pauses the linters until the test file ends."""
     wait_while_busy()
     if name := os.environ.get(VARIABLE):
         fcntl.flock(_locks.enter_context(Path(name + MEASURING).open("a")), fcntl.LOCK_SH)  # noqa: SIM115 - see release
 
 
 def release() -> None:
-    """End the measurements of this process. conftest.py calls it after each test."""
+    """End the measurements of this process. conftest.py calls it after each test file."""
     _locks.close()
 
 

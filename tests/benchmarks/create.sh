@@ -8,10 +8,11 @@
 #   VIP_ENDPOINT=host:port  KUBERNETES_VERSION=1.36.3  SSH_KEY=path
 #   CGROUP_DRIVER  FAIL_CGROUP_V1  IGNORE_PREFLIGHT  RESTRICT_OOM (what these nodes need)
 #   KUBE_PROXY  a KubeProxyConfiguration document in JSON
+#   ETCD  the key etcd of the ClusterConfiguration, in JSON
 set -euo pipefail
 
 : "${CGROUP_DRIVER:=systemd}" "${FAIL_CGROUP_V1:=true}"
-: "${IGNORE_PREFLIGHT:=none}" "${RESTRICT_OOM:=false}" "${KUBE_PROXY:?}"
+: "${IGNORE_PREFLIGHT:=none}" "${RESTRICT_OOM:=false}" "${KUBE_PROXY:?}" "${ETCD:?}"
 vip=${VIP_ENDPOINT%:*} vip_port=${VIP_ENDPOINT##*:}
 # shellcheck source=tests/benchmarks/nodes.sh
 source "$(dirname "$0")/nodes.sh"
@@ -52,6 +53,16 @@ version = 2
     [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
       SystemdCgroup = $([[ $CGROUP_DRIVER == systemd ]] && echo true || echo false)
 F
+shopt -s nullglob
+# Like the playbook: the newest runtime of the bundle, or else the one of the node's image.
+newest() { printf '%s\n' "\$@" | sort -V | tail -n 1; }
+if [[ -d $BUNDLE_ON_NODE/runtime/containerd ]]; then
+  tar -xzf "\$(newest $BUNDLE_ON_NODE/runtime/containerd/*/amd64/*.tar.gz)" -C /usr/local
+  install -m 0755 "\$(newest $BUNDLE_ON_NODE/runtime/runc/*/amd64/runc)" /usr/local/bin/
+  mkdir -p /etc/systemd/system/containerd.service.d
+  printf '[Service]\nExecStart=\nExecStart=/usr/local/bin/containerd\n' >/etc/systemd/system/containerd.service.d/bundle.conf
+  systemctl daemon-reload
+fi
 systemctl restart containerd
 install -m 0755 $BUNDLE_ON_NODE/kubernetes/v$KUBERNETES_VERSION/amd64/* $BUNDLE_ON_NODE/tools/crictl/*/amd64/crictl /usr/bin/
 tar -xzf $BUNDLE_ON_NODE/cni/*/amd64/*.tgz -C /opt/cni/bin
@@ -144,6 +155,7 @@ kind: ClusterConfiguration
 kubernetesVersion: v$KUBERNETES_VERSION
 controlPlaneEndpoint: $VIP_ENDPOINT
 networking: {podSubnet: 10.244.0.0/16}
+etcd: $ETCD
 $(component_documents)
 F
 kubeadm init --config /run/init.yaml --upload-certs >/run/init.log

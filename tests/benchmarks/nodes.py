@@ -3,17 +3,21 @@
 
 from __future__ import annotations
 
+import contextlib
+import json
 import os
 import re
 import subprocess
 import time
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
-from tests.e2e.cluster import FIVE_NODES, Cluster
+from tests.e2e.cluster import FIVE_NODES, Cluster, PlaybookRun
+from tests.e2e.conftest import wanted_versions
 
 LAB_ID = "bench"
 FIVE_NAMES = ("cp1", "cp2", "cp3", "w1", "w2")
+ROUNDS = int(os.environ.get("KUBEOPS_BENCH_ROUNDS", "3"))
 
 
 def fresh(version: str, nodes: str = FIVE_NODES) -> Cluster:
@@ -22,6 +26,32 @@ def fresh(version: str, nodes: str = FIVE_NODES) -> Cluster:
     cluster.lab("rm", "--id", LAB_ID, "--all", check=False)
     cluster.up(nodes)
     return cluster
+
+
+@contextlib.contextmanager
+def running() -> Iterator[Cluster]:
+    """The cluster in the lab KUBEOPS_BENCH_LAB, or else a new one of five nodes, which is removed afterwards."""
+    variables = json.loads(os.environ.get("KUBEOPS_BENCH_VARIABLES") or "{}")
+    if lab := os.environ.get("KUBEOPS_BENCH_LAB"):
+        cluster = Cluster(lab, "", variables)
+        cluster.version = cluster.nodes()["cp1"]["version"].removeprefix("v")
+        yield cluster
+        return
+    try:
+        yield fresh(wanted_versions()[-1]).created(**variables)
+    finally:
+        remove()
+
+
+def remove() -> None:
+    """Remove the benchmarks' own lab."""
+    Cluster(LAB_ID, "").lab("down", "--id", LAB_ID, check=False)
+
+
+def passed(run: PlaybookRun) -> PlaybookRun:
+    if run.rc:
+        raise RuntimeError(run.tail())
+    return run
 
 
 def script_nodes(cluster: Cluster) -> dict[str, str]:

@@ -16,7 +16,9 @@ on() { # on ADDRESS: runs the script on standard input there
 
 import_images() { # import_images NAME ADDRESS VERSION
   on "$2" <<NODE
-python3 - <<'F' | xargs -n 1 ctr -n k8s.io images import >/dev/null
+# Like the playbook: without --local, ctr 2 takes twice the processor time. ctr 1.6 has no such flag.
+flag=\$([[ \$(ctr images import --help) == *--local* ]] && echo --local || true)
+python3 - <<'F' | xargs -n 1 ctr -n k8s.io images import \$flag >/dev/null
 import json
 files = json.load(open("$BUNDLE_ON_NODE/manifest.json"))["files"]
 roles = {"node", "test", "control_plane"} if "$1".startswith("cp") else {"node", "test"}

@@ -17,7 +17,7 @@ from typing import Any
 
 from tools import paths
 
-from .table import Row, render
+from .table import Row, render, verdict
 
 SIZES = tuple(int(size) for size in os.environ.get("KUBEOPS_BENCH_HOSTS", "10,100,1000").split(","))
 CONTROL_PLANES = 3
@@ -27,7 +27,7 @@ NEW = "new0"
 # Goals
 PREFLIGHT_SECONDS = 10.0
 PREFLIGHT_MIB = 400
-HOST_SECONDS = 0.5
+PINGS_RATIO = 1.5
 ADDING_RATIO = 2.0
 
 
@@ -68,8 +68,16 @@ def inventory(size: int, new: bool) -> dict[str, Any]:
     return {"all": {"vars": common, "children": groups}}
 
 
-def create(directory: Path, size: int, new: bool = False) -> Run:
-    """Run create_cluster on hosts that are not there; new: add_nodes, for one worker."""
+def pings(directory: Path, size: int) -> Run:
+    """The baseline: a play of two pings."""
+    play = directory / "pings.json"
+    tasks: list[dict[str, Any]] = [{"ansible.builtin.ping": {}}] * 2
+    play.write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": tasks}]), encoding="utf-8")
+    return run(directory, size, str(play))
+
+
+def run(directory: Path, size: int, playbook: str = "kubeops.cluster.create_cluster", new: bool = False) -> Run:
+    """Run a playbook on hosts that are not there; new: with one worker that has not joined."""
     hosts, times = directory / f"{size}.json", directory / "times"
     hosts.write_text(json.dumps(inventory(size, new)), encoding="utf-8")
     environment = {
@@ -83,7 +91,7 @@ def create(directory: Path, size: int, new: bool = False) -> Run:
     program = Path(sys.executable).with_name("ansible-playbook")
     before = used()
     done = subprocess.run(
-        [program, "-i", hosts, f"kubeops.cluster.{'add_nodes' if new else 'create_cluster'}"],
+        [program, "-i", hosts, playbook],
         env=environment, capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL,
     )  # fmt: skip
     if done.returncode:
@@ -106,29 +114,31 @@ def read(text: str, total: float) -> Run:
     return Run(total, seconds, found["mib"], len(found["tasks"]))
 
 
-def verdicts(runs: Mapping[int, Run], adding: Mapping[int, Run]) -> list[str]:
+def verdicts(runs: Mapping[int, Run], adding: Mapping[int, Run], pinged: Run) -> list[str]:
     """What the goals say, for the largest cluster and against the smallest."""
     few, many = min(runs), max(runs)
     largest = runs[many]
     found = [
         (f"preflight of {many} hosts, processor seconds", largest.preflight, PREFLIGHT_SECONDS),
         (f"memory with {many} hosts, MiB", largest.mib, PREFLIGHT_MIB),
-        ("nothing to do, processor seconds for each host", largest.total / many, HOST_SECONDS),
+        (f"nothing to do on {many} hosts, against a play of two pings", largest.total / pinged.total, PINGS_RATIO),
         (f"adding a worker to {many} hosts, against {few}", adding[many].total / adding[few].total, ADDING_RATIO),
     ]
-    return [
-        f"  {name:60} {seen:8.2f}  <= {goal:g}: {'met' if seen <= goal else 'MISSED'}" for name, seen, goal in found
-    ]
+    return [verdict(*figure) for figure in found]
 
 
 def main() -> None:
     """Processor time, so that other work on the machine does not count."""
     with tempfile.TemporaryDirectory() as name:
-        runs = {size: create(Path(name), size) for size in SIZES}
-        adding = {size: create(Path(name), size, new=True) for size in (min(SIZES), max(SIZES))}
+        directory, ends = Path(name), {min(SIZES), max(SIZES)}
+        run(directory, CONTROL_PLANES + 1, "kubeops.cluster.add_nodes", new=True)  # fills the cache
+        runs = {size: run(directory, size) for size in SIZES}
+        adding = {size: run(directory, size, "kubeops.cluster.add_nodes", new=True) for size in ends}
+        pinged = pings(directory, max(SIZES))
     # Growth is linear where a host costs no more than in a smaller cluster.
     hosts = [
-        Row(f"{size} hosts", [run.total / size], goal=1.0 if size > min(SIZES) else None) for size, run in runs.items()
+        Row(f"{size} hosts", [one.total / size], goal=1.0 if size > min(SIZES) else None) for size, one in runs.items()
     ]
+    hosts.append(Row(f"two pings of {max(SIZES)} hosts", [pinged.total / max(SIZES)]))
     print(render("scale (create_cluster with nothing to do, processor seconds of the controller for each host)", hosts))
-    print("\n".join(verdicts(runs, adding)))
+    print("\n".join(verdicts(runs, adding, pinged)))

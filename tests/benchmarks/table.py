@@ -32,3 +32,8 @@ def render(title: str, rows: Sequence[Row]) -> str:
             f"  {row.name:44} {min(row.seconds):7.2f} {row.middle:7.2f} {max(row.seconds):7.2f} {ratio:7.2f}  {goal}"
         )
     return "\n".join(lines)
+
+
+def verdict(name: str, seen: float, goal: float) -> str:
+    """One line for a figure that is no ratio of the table."""
+    return f"  {name:68} {seen:7.2f}  <= {goal:g}: {'met' if seen <= goal else 'MISSED'}"

@@ -11,11 +11,11 @@ from __future__ import annotations
 
 import os
 
-from tests.e2e.cluster import FIVE_NODES, Cluster, PlaybookRun
-from tests.e2e.conftest import bundle_versions, why_not
+from tests.e2e.cluster import FIVE_NODES, Cluster, Probe
+from tests.e2e.conftest import bundle_versions
 
-from .nodes import FIVE_NAMES, fresh, script_nodes, script_seconds
-from .table import Row, render
+from .nodes import FIVE_NAMES, fresh, passed, script_nodes, script_seconds
+from .table import Row, render, verdict
 
 PLANS = 3
 
@@ -26,12 +26,6 @@ def road() -> list[str]:
     return versions[versions.index(os.environ.get("KUBEOPS_E2E_UPGRADE") or versions[0]) :]
 
 
-def passed(run: PlaybookRun) -> PlaybookRun:
-    if run.rc:
-        raise RuntimeError(run.tail())
-    return run
-
-
 def plan_seconds(cluster: Cluster, target: str) -> list[float]:
     return [
         passed(cluster.run(playbook="plan_upgrade", extra={"kubeops_version": target})).seconds for __ in range(PLANS)
@@ -39,9 +33,8 @@ def plan_seconds(cluster: Cluster, target: str) -> list[float]:
 
 
 def main() -> None:
-    reason = why_not() or ("" if len(road()) > 1 else "the bundle has one version only")
-    if reason:
-        print(f"upgrade: skipped, {reason}")
+    if len(road()) < 2:
+        print("upgrade: skipped, the bundle has one version only")
         return
     start, *hops = road()
     single = fresh(start, "cp1:control_plane").created()
@@ -60,15 +53,17 @@ def main() -> None:
     cluster = fresh(start, FIVE_NODES).created()
     # Time is what is measured: what clients saw is printed, and stops nothing.
     wanted = {"kubeops_version": hops[-1], "upgrade_cluster_error_budget": -1}
-    run = passed(cluster.run(playbook="upgrade_cluster", extra=wanted))
-    print("\n".join(line for line in run.output.splitlines() if "The API during this run" in line))
+    host, port = str(cluster.inventory_vars()["kubeops_endpoint"]).rsplit(":", 1)
+    with Probe(host, int(port), of=cluster, writes=True).running() as client:
+        run = passed(cluster.run(playbook="upgrade_cluster", extra=wanted))
     cluster.remove()
     rows = [
         # The measure is what kubeadm, drains and kubelets take; the playbook counts as a whole, with its prefetch.
         Row("shell script, bare steps without images", [script - images]),
         Row("shell script, its images", [images]),
-        Row("upgrade_cluster.yml, planned to verified", [run.seconds], goal=1.3),
+        Row("upgrade_cluster.yml, planned to verified", [run.seconds], goal=1.0),
     ]
     print(render(f"upgrade ({' to '.join([start, *hops])}, 3 control planes + 2 workers, seconds)", rows))
+    print(verdict(f"failed requests, of {client.requests}", len(client.failures), 0))
     rows = [Row("plan_upgrade.yml, one node", plan_of_one), Row("plan_upgrade.yml, five nodes", plan_of_five)]
     print(render(f"plan ({start} to {hops[0]}, seconds)", rows))

@@ -13,7 +13,7 @@ def test_figures_against_goals() -> None:
     many = read(json.dumps({"tasks": tasks, "mib": 401}), 450.0)
     assert many.preflight == 7.0
     few, slow = Run(8.0, {}, 70), Run(17.0, {}, 90)
-    lines = verdicts({10: few, 1000: many}, {10: few, 1000: slow})
+    lines = verdicts({10: few, 1000: many}, {10: few, 1000: slow}, Run(300.0, {}, 90))
     assert [line.rpartition(" ")[2] for line in lines] == ["met", "MISSED", "met", "MISSED"]
 
 
