@@ -37,6 +37,7 @@ action_groups:
     - etcd_snapshot
     - etcd_verify
     - kube_apply
+    - kube_proxy_mode
     - kubeadm_init
     - kubeadm_join
     - kubeadm_reconfigure
@@ -53,6 +54,7 @@ action_groups:
     - load_balancer_server
     - managed_files
     - newest_packages
+    - network_rollout
     - node_address
     - node_compare
     - node_drain
@@ -80,6 +82,7 @@ action_groups:
     - pod_addresses
     - pod_addresses_info
     - pod_cidr_info
+    - pod_network
     - preflight
     - reachability
     - recovery_time

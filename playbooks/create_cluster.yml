@@ -93,6 +93,15 @@
     - name: Connect to the virtual address
       ansible.builtin.import_role: {name: kubeops.cluster.load_balancer, tasks_from: connect}
 
+# Before the control plane nodes store the new mode, which would restart kube-proxy on all nodes.
+- name: Services - change kube-proxy's mode one node at a time
+  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('whole') }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Switch and test each node
+      ansible.builtin.import_role: {name: kubeops.cluster.cni, tasks_from: kube_proxy}
+
 - name: Control plane - initialize the first node, join the others
   hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due }}"
   gather_facts: false

@@ -42,6 +42,7 @@ options:
           - etcd_instance
           - etcd_verify
           - kube_apply
+          - kube_proxy_mode
           - kubeadm_reconfigure
           - kubelet_csr_approve
           - load_balancer
@@ -54,6 +55,7 @@ options:
           - old_copies
           - packages
           - pod_addresses_info
+          - pod_network
           - windows_verify
       options:
         description: Options of that module.

@@ -42,9 +42,9 @@ options:
             type: int
             required: true
           protocol:
-            description: Protocol of the port.
+            description: Protocol of the port. V(ipip) is IP-in-IP, which ignores the port.
             type: str
-            choices: [tcp, udp]
+            choices: [tcp, udp, ipip]
             default: tcp
   names:
     description: Names to resolve.
@@ -174,7 +174,7 @@ from ..module_utils._network.reachability import probe_reachability
 
 PORT_SPEC = {
     "port": {"type": "int", "required": True},
-    "protocol": {"type": "str", "choices": ["tcp", "udp"], "default": "tcp"},
+    "protocol": {"type": "str", "choices": ["tcp", "udp", "ipip"], "default": "tcp"},
 }
 PEER_SPEC = {
     "host": {"type": "str", "required": True},

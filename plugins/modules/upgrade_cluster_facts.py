@@ -46,6 +46,8 @@ cluster:
       of the Lease that M(kubeops.cluster.api_probe) writes, and for how many seconds it has been C(silent)),
       C(evicted_pods) (how many pods a drain would take from each node), and C(drain) (nodes, disruption budgets, the
       pods that could stop a drain, and those that are the only ones of their workloads).
+    - C(proxy_mode) (of kube-proxy), C(proxy_mode_changing) (whether a change of it is unfinished), and C(pod_networks)
+      (C(name) and C(version) of Calico and Cilium).
   returned: success
   type: dict
 control_plane:

@@ -38,7 +38,7 @@ COMMAND_TIMEOUT = 10.0
 SOCKET_TIMEOUT = 1.0
 TIME_ERROR = 5  # adjtimex(2): the clock is not synchronised
 
-MODULES = ("overlay", "br_netfilter", "ip_vs", "ip_vs_rr", "ip_vs_wrr", "ip_vs_sh", "nf_conntrack", "vxlan")
+MODULES = ("overlay", "br_netfilter", "ip_vs", "ip_vs_rr", "ip_vs_wrr", "ip_vs_sh", "nf_conntrack", "vxlan", "ipip")
 SYSCTLS = (
     "net.ipv4.ip_forward",
     "net.ipv6.conf.all.forwarding",

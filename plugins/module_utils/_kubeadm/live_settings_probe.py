@@ -62,6 +62,7 @@ def probe(runner: Runner) -> dict[str, Any]:
         "network": network(daemon_sets, node["ready"]),
         "in_service": node["ready"] and (coredns is None or bool(coredns.get("status", {}).get("availableReplicas"))),
         "vxlan": vxlan.of_network(flannel.get("net-conf.json", "")),
+        "calico_encapsulation": calico.live_encapsulation(daemon_sets),
         "idle_windows": windows_manifest.idle(daemon_sets, items),
         "hardening": hardening.recorded(),
         "etcd_servers": apiserver.argument("etcd-servers"),

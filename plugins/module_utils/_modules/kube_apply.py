@@ -47,6 +47,18 @@ def observed_plan(kubectl: Kubectl, items: list[Object]) -> Plan:
     return plan.make(items, live, kubectl.dry_run(plan.ready_for_dry_run(items, live)))
 
 
+def apply(kubectl: Kubectl, items: list[Object]) -> None:
+    """Apply the objects, and verify that they no longer differ."""
+    kubectl.apply(items)
+    left = observed_plan(kubectl, items)
+    if left.changed:
+        raise KubeopsError(
+            "objects differ from the manifest right after it was applied",
+            seen=", ".join(step.target for step in left.steps),
+            fix="find the operator or admission webhook that changes these objects, and remove the conflict",
+        )
+
+
 def remove(kubectl: Kubectl, items: list[Object], check_mode: bool) -> Plan:
     """Delete those that exist."""
     decided = plan.make_removal(items, kubectl.live(items))
@@ -69,12 +81,5 @@ def run(module: Call) -> dict[str, Any]:
         return {**plan.make(items, {}, {}).as_result(), "objects": len(items)}
     decided = observed_plan(kubectl, items)
     if decided.changed and not module.check_mode:
-        kubectl.apply(items)
-        left = observed_plan(kubectl, items)
-        if left.changed:
-            raise KubeopsError(
-                "objects differ from the manifest right after it was applied",
-                seen=", ".join(step.target for step in left.steps),
-                fix="find the operator or admission webhook that changes these objects, and remove the conflict",
-            )
+        apply(kubectl, items)
     return {**decided.as_result(), "objects": len(items)}

@@ -25,6 +25,7 @@ MODULES = (
     "etcd_instance",
     "etcd_verify",
     "kube_apply",
+    "kube_proxy_mode",
     "kubeadm_reconfigure",
     "kubelet_csr_approve",
     "load_balancer",
@@ -37,6 +38,7 @@ MODULES = (
     "old_copies",
     "packages",
     "pod_addresses_info",
+    "pod_network",
     "windows_verify",
 )
 PART: dict[str, Any] = {
@@ -106,6 +108,7 @@ def sent_along() -> tuple[object, ...]:
         etcd_instance,
         etcd_verify,
         kube_apply,
+        kube_proxy_mode,
         kubeadm_reconfigure,
         kubelet_csr_approve,
         load_balancer,
@@ -118,6 +121,7 @@ def sent_along() -> tuple[object, ...]:
         old_copies,
         packages,
         pod_addresses_info,
+        pod_network,
         windows_verify,
     )
 
@@ -125,4 +129,5 @@ def sent_along() -> tuple[object, ...]:
         bundle_install, cert_issue, cluster_verify, cni_bridge, coredns_spread, etcd_instance, etcd_verify, kube_apply,
         kubeadm_reconfigure, kubelet_csr_approve, load_balancer, managed_files, node_hardening, node_metadata,
         node_firewall, node_settings, node_verify, old_copies, packages, pod_addresses_info, windows_verify,
+        kube_proxy_mode, pod_network,
     )  # fmt: skip

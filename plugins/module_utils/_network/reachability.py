@@ -23,6 +23,7 @@ UNKNOWN = "unknown"  # UDP without an answer can mean anything
 RESULTS = {
     errno.ECONNREFUSED: REFUSED,
     errno.ECONNRESET: REFUSED,
+    errno.ENOPROTOOPT: REFUSED,  # ICMP protocol unreachable
     errno.ETIMEDOUT: FILTERED,
     errno.EHOSTUNREACH: UNREACHABLE,
     errno.ENETUNREACH: UNREACHABLE,
@@ -43,7 +44,7 @@ def probe_reachability(
 
 def _peer(peer: Mapping[str, Any], port: Mapping[str, Any], timeout: float) -> dict[str, Any]:
     protocol = port.get("protocol") or "tcp"
-    attempt = try_udp if protocol == "udp" else try_tcp
+    attempt = {"udp": try_udp, "ipip": try_ipip}.get(protocol, try_tcp)
     result, detail = attempt(peer["address"], int(port["port"]), timeout)
     return {
         "host": peer["host"],
@@ -91,6 +92,23 @@ def try_udp(address: str, port: int, timeout: float) -> tuple[str, str]:
             return OPEN, ""
     except socket.timeout:
         return UNKNOWN, "no answer, as usual for UDP"
+    except OSError as error:
+        return _meaning(error), str(error)
+
+
+def try_ipip(address: str, port: int, timeout: float) -> tuple[str, str]:
+    """Send one empty IP-in-IP packet. As with UDP, only an ICMP error or the peer's own probe is conclusive."""
+    if ":" in address:
+        return UNKNOWN, "IP-in-IP is used only between IPv4 addresses"
+    try:
+        with socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_IPIP) as client:
+            client.settimeout(timeout)
+            client.connect((address, port))
+            client.send(b"")
+            client.recv(1)
+            return OPEN, ""
+    except (socket.timeout, PermissionError) as error:
+        return UNKNOWN, str(error)
     except OSError as error:
         return _meaning(error), str(error)
 

@@ -83,6 +83,7 @@ class LiveCluster:
     runtime: str = "containerd"
     network: str = ""
     vxlan: str = ""
+    calico_encapsulation: str = ""
     other_balancer: bool = False
     etcd_hosts: bool = False
     hardening: str = ""
@@ -234,6 +235,7 @@ def _scalars(live: LiveCluster) -> dict[str, Any]:
         "kubeops_addons": list(live.addons),
         "kubeops_cni": live.network,
         "kubeops_flannel_vxlan": live.vxlan,
+        "kubeops_calico_encapsulation": live.calico_encapsulation,
         "kubeops_load_balancer": "external" if live.other_balancer else None,
         "kubeops_encryption_at_rest": _encrypts(live) == paths.ENCRYPTION,
         "kubeops_external_etcd": None if live.etcd_hosts else _unmanaged_etcd(live),

@@ -228,6 +228,24 @@ VARIABLES: tuple[Variable, ...] = (
         same=True,
     ),
     Variable(
+        "kubeops_calico_encapsulation",
+        "str",
+        "",
+        "How Calico sends traffic between nodes. If empty, a new cluster gets C(vxlan) and an existing one is not "
+        "changed.",
+        choices=("", "vxlan", "vxlan-cross-subnet", "ipip", "ipip-cross-subnet", "none"),
+        same=True,
+    ),
+    Variable("kubeops_calico_mtu", "int", 0, "MTU of Calico's pods and tunnels. C(0) detects it.", same=True),
+    Variable("kubeops_calico_as_number", "int", 64512, "BGP AS number of the nodes, with Calico.", same=True),
+    Variable(
+        "kubeops_calico_bgp_peers",
+        "list",
+        [],
+        "Calico's BGP peers, each with C(address), C(as_number) and optionally C(node_selector).",
+        same=True,
+    ),
+    Variable(
         "kubeops_load_balancer",
         "str",
         "haproxy",

@@ -45,6 +45,7 @@ ORDER = (
     "old_copies",
     "metadata",
     "kubelet_requests",
+    "kube_proxy_mode",
     "pod_network",
     "windows_pods",
     "unneeded_windows",

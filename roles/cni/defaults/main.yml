@@ -9,3 +9,4 @@ cni_manifest: ""
 cni_manifest_sha256: ""
 cni_force_conflicts: false
 cni_bridge_mtu: 0
+cni_service_timeout: 60

@@ -9,6 +9,8 @@ argument_specs:
       - Both send traffic between nodes from the node IP (C(kubeops_node_ip)), unless the manifest chooses an interface
         with flannel's C(--iface) flags or Calico's C(IP_AUTODETECTION_METHOD). A method that was set on the live
         DaemonSet of Calico is kept, too.
+      - Calico also follows C(kubeops_calico_encapsulation), C(kubeops_calico_mtu), C(kubeops_calico_as_number) and
+        C(kubeops_calico_bgp_peers). Its pods are replaced one node at a time, each with a test of the pod traffic.
       - C(cilium) comes from its Helm chart at a pinned version, and needs C(helm) on the controller. See
         C(kubeops_cilium). A manifest in O(cni_manifest) or in the bundle is used instead of the chart.
       - C(manifest) applies a manifest of your own.
@@ -67,3 +69,9 @@ argument_specs:
         type: int
         default: 0
         description: MTU of the bridge and the pods. 0 leaves it to the plugin.
+      cni_service_timeout:
+        type: int
+        default: 60
+        version_added: 1.1.0
+        description: Seconds that a node's Services may take to work in a new kube-proxy mode, before the node returns
+          to its previous mode.

@@ -1,5 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+- name: Variables of the role cluster_verify
+  ansible.builtin.import_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables}
+
+- name: Finish a change of kube-proxy's mode
+  kubeops.cluster.node_step:
+    name: finish_kube_proxy_mode
+  run_once: true
+
 - name: Apply the pod network manifest
   kubeops.cluster.node_step:
     name: pod_network

@@ -19,6 +19,8 @@ from ..._kube.drain import facts as drain_facts
 from ..._kube.drain.act import BUDGETS
 from ..._kubeadm import cluster_configuration, lock_record, output, own_etcd, stored_configuration, upgrade_trial
 from ..._kubeadm.cluster_probe import component_summary, node_summary
+from ..._network import proxy_mode
+from ..._network.cni import compatibility
 from ..._version.model import component_version
 from .. import state
 from ..api_probe import unit
@@ -71,6 +73,8 @@ def summary(api: state.ClusterState) -> dict[str, Any]:
             "ingress_nginx": breaking.ingress_nginx(pods.result()),
             "selinux_conflicts": _selinux_conflicts(api, pods.result()),
             "proxy_gates": _proxy_gates(api),
+            **_proxy_mode(api),
+            "pod_networks": compatibility.installed(pods.result()),
             "coredns": _coredns(api),
             "customisations": [entry for addon in ADDONS for entry in _customised(api, *addon)],
             "webhooks": _webhooks(api),
@@ -144,6 +148,15 @@ def _selinux_conflicts(api: ApiClient, pods: list[dict[str, Any]]) -> dict[str, 
 def _proxy_gates(api: ApiClient) -> dict[str, bool]:
     found = api.get(object_path("configmaps", "kube-proxy", "kube-system")) or {}
     return yaml_gates((found.get("data") or {}).get("config.conf", ""))
+
+
+def _proxy_mode(api: ApiClient) -> dict[str, Any]:
+    item = api.get(object_path("daemonsets", "kube-proxy", "kube-system", "apps/v1"))
+    stored = api.get(object_path("configmaps", "kube-proxy", "kube-system"))
+    if not (item and stored):
+        return {"proxy_mode": "", "proxy_mode_changing": False}
+    mode = proxy_mode.mode_of((stored.get("data") or {}).get(proxy_mode.CONFIG, ""))
+    return {"proxy_mode": mode, "proxy_mode_changing": proxy_mode.is_paused(item)}
 
 
 def _coredns(api: ApiClient) -> str:

@@ -66,10 +66,10 @@ def reach(node: Node, pods: Sequence[Mapping[str, str]], process: int | None = N
 
 def egress(node: Node, targets: Sequence[str], process: int) -> list[Finding]:
     """A finding if the pod that has this process can connect to none of the targets that the node itself reaches."""
-    from_pod = _connection_errors(targets, process)
+    from_pod = connection_errors(targets, process)
     if len(from_pod) < len(targets):
         return []
-    down = _connection_errors(targets, None)
+    down = connection_errors(targets, None)
     seen = "; ".join(f"{target}: {error}" for target, error in from_pod.items() if target not in down)
     if not seen:
         return []
@@ -81,7 +81,8 @@ def _threads(process: int | None) -> ThreadPoolExecutor:
     return ThreadPoolExecutor(THREADS, initializer=None if process is None else partial(pod_paths.enter, process))
 
 
-def _connection_errors(targets: Sequence[str], process: int | None) -> dict[str, str]:
+def connection_errors(targets: Sequence[str], process: int | None) -> dict[str, str]:
+    """The errors of TCP connections to each ADDRESS:PORT, from this node or from the pod that has this process."""
     with _threads(process) as pool:
         results = list(pool.map(_connect, targets))
     return {target: detail for target, (result, detail) in zip(targets, results) if result != OPEN}

@@ -14,7 +14,7 @@ from ..._core.errors import KubeopsError
 from ..._core.finding import Finding
 from ..._kube import startup_taint
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
-from .judge import finding
+from .judge import bracket, finding
 from .model import VERIFIED_NETWORK, Condition, Node, pod_condition
 from .probe import THREADS, get
 
@@ -87,6 +87,13 @@ def create(client: ApiClient, image: str, timeout: float, only: Sequence[str] = 
     client.create(object_path("daemonsets", "", NAMESPACE, "apps/v1"), daemon_set(image, only))
 
 
+def expose(client: ApiClient) -> list[str]:
+    """Create a Service for the test pods, and return its ADDRESS:PORT."""
+    spec = {"selector": {"app.kubernetes.io/name": NAME}, "ports": [{"port": PORT}]}
+    service = client.create(object_path("services", "", NAMESPACE), {"metadata": {"name": NAME}, "spec": spec}) or {}
+    return [f"{bracket(address)}:{PORT}" for address in service.get("spec", {}).get("clusterIPs", ())]
+
+
 def remove(client: ApiClient) -> bool:
     """Have the namespace and all in it removed, without waiting for it; False where there is none."""
     return bool(client.delete(object_path("namespaces", NAMESPACE)))
@@ -132,7 +139,7 @@ def wait(
     if others_timeout:
         clock.until(lambda: all_ready(required=False), others_timeout, POLL_SECONDS)
     ready = [name for name in sorted(wanted) if _condition(found.get(name)).ready]
-    pods = [_pod(found[name]) for name in ready]
+    pods = [summary(found[name]) for name in ready]
     return pods, [_missing(wanted[name], _condition(found.get(name))) for name in sorted(set(wanted) - set(ready))]
 
 
@@ -168,5 +175,6 @@ def _condition(pod: Mapping[str, Any] | None) -> Condition:
     return pod_condition(pod) if pod else Condition(False, "it was not scheduled")
 
 
-def _pod(pod: Mapping[str, Any]) -> dict[str, str]:
+def summary(pod: Mapping[str, Any]) -> dict[str, str]:
+    """The name, node and address of a test pod."""
     return {"name": pod["metadata"]["name"], "node": pod["spec"]["nodeName"], "address": pod["status"]["podIP"]}

@@ -138,6 +138,11 @@ def _delete_interface(runner: Runner, step: Step) -> None:
     runner.run(["ip", "link", "delete", step.target], check=False, timeout=UNIT_SECONDS)
 
 
+def _delete_addresses(runner: Runner, step: Step) -> None:
+    """The kernel deletes an interface's routes with its last address."""
+    runner.run(["ip", "-4", "address", "flush", "dev", step.target], timeout=UNIT_SECONDS)
+
+
 def _delete_routes(runner: Runner, step: Step) -> None:
     """Those of an interface went with it."""
     lines = "".join(f"route delete {route}\n" for route in step.data["routes"])
@@ -207,6 +212,7 @@ _ACTIONS: Mapping[str, Callable[[Runner, Step], None]] = {
     plan.REMOVE: _remove_pods,
     plan.UNMOUNT: _unmount,
     plan.INTERFACE: _delete_interface,
+    plan.ADDRESSES: _delete_addresses,
     plan.ROUTES: _delete_routes,
     plan.RULES: _delete_rules,
     plan.TABLE: _delete_table,

@@ -63,6 +63,17 @@ def removals(saved: str, networks: Collection[str], alone: bool) -> Iterator[Rem
             yield found
 
 
+def of_chains(saved: str, pattern: re.Pattern[str]) -> Iterator[Removal]:
+    """Removals of the chains whose "TABLE CHAIN" matches, and of the rules that jump to them."""
+    for table, lines in _tables(saved):
+        names = (line[1:].split()[0] for line in lines if line.startswith(":"))
+        chains = dict.fromkeys(name for name in names if pattern.fullmatch(f"{table} {name}"))
+        rules = (line[len("-A ") :] for line in lines if line.startswith("-A "))
+        jumps = tuple(rule for rule in rules if rule.split()[0] not in chains and _target(rule) in chains)
+        if chains:
+            yield Removal(table, jumps, tuple(chains))
+
+
 def _goes(rule: str, chains: Collection[str]) -> bool:
     return _target(rule) in chains or ownership.is_rule(rule)
 

@@ -26,6 +26,7 @@ from ..etcd_instance import unit as etcd_unit
 OURS = str(PurePosixPath(files.BACKUP_ROOT).parent)
 CNI_CONFIGURATION = "/etc/cni/net.d"
 CNI_STATE = "/var/lib/cni"
+CALICO_STATE = "/var/lib/calico"
 HOSTS = "/etc/hosts"
 
 # In the order in which they stop: the virtual address leaves first. One with a file is ours where that file is.
@@ -66,10 +67,15 @@ PLACES = (
     Place(f"{CNI_STATE}/flannel"),
     Place("/run/flannel"),
     Place("/run/calico"),
-    Place("/var/lib/calico"),
+    Place(CALICO_STATE),
     Place("/var/log/calico"),
     Place(f"{CNI_CONFIGURATION}/calico-kubeconfig"),
+    Place("/sys/fs/bpf/calico"),
+    Place("/sys/fs/bpf/tc/globals/cali_*"),
     Place("/run/cilium"),
+    # Pinned eBPF links and maps. Deleting a link detaches its program, such as the one that translates Services.
+    Place("/sys/fs/bpf/cilium"),
+    Place("/sys/fs/bpf/tc/globals/cilium_*"),
     Place("/etc/sysctl.d/99-zzz-override_cilium.conf"),
     # The container runtime reads its defaults at its next start. Its settings may have passwords of registries.
     Place("/etc/containerd/config.toml", marked=True),
@@ -114,13 +120,15 @@ TABLES = frozenset(
     f"{family} {name}"
     for names in (("kube-proxy", "kube-proxy"), ("flannel-ipv4", "flannel-ipv6"), ("calico", "calico"))
     for family, name in zip(("ip", "ip6"), names)
-)
+) | {"arp calico-arp"}
 _SET = re.compile(r"KUBE-|cali[46]0|cilium_")
 # Those of pods end with them.
 _INTERFACE = re.compile(
     rf"{bridge.INTERFACE}|kube-ipvs0|nodelocaldns|flannel[.-].+|cilium_.+"
     r"|vxlan(-v6)?\.calico|(wireguard|wg-v6|bpfin|bpfout)\.cali"
 )
+# The kernel's own IP-in-IP interface, which cannot be deleted. Calico gives it an address from the pod subnet.
+IPIP_TUNNEL = "tunl0"
 # flannel's plugin lets the plugin bridge make it. Others may call theirs so, too.
 FLANNEL_BRIDGE = "cni0"
 # Calico's Felix, beside ours: https://docs.tigera.io/calico/latest/reference/felix/configuration (DeviceRouteProtocol)

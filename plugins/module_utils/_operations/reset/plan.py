@@ -18,11 +18,11 @@ from ..etcd_instance import unit as etcd_unit
 from . import firewall, kubelet_root, mounts, ownership
 
 STOP, REMOVE, UNMOUNT, DELETE, EDIT = "stop", "remove", "unmount", "delete", "edit"
-INTERFACE, ROUTES = "delete interface", "delete routes of"
+INTERFACE, ADDRESSES, ROUTES = "delete interface", "delete addresses of", "delete routes of"
 RULES, TABLE, SET = "delete rules of", "delete table", "delete set"
 CLOSE = "remove the cluster's rules from"
 # What may be done together, one after the other.
-STAGES = ((STOP,), (REMOVE,), (UNMOUNT,), (INTERFACE, ROUTES, RULES, TABLE, SET, CLOSE), (DELETE, EDIT))
+STAGES = ((STOP,), (REMOVE,), (UNMOUNT,), (INTERFACE, ADDRESSES, ROUTES, RULES, TABLE, SET, CLOSE), (DELETE, EDIT))
 _RESTART = "reboot the machine when convenient: {} keeps {} in the kernel until then"
 _STATIC = "file"
 # Pods in these namespaces are removed after the others, which need them to release their network.
@@ -51,6 +51,7 @@ class Observed:
         mounts: mount points in the order in which they were mounted.
         saved: output of iptables-save by the name of the program without "-save".
         tables: of nftables, as "ip kube-proxy". sets: names of ipsets. routes: destination by protocol.
+        tunnel_in_use: whether the IP-in-IP interface has an address.
         hosts: content of /etc/hosts.
         opened: for firewalld and ufw, the plan that removes the rules that this collection added.
     """
@@ -59,6 +60,7 @@ class Observed:
     pods: tuple[Pod, ...] = ()
     mounts: tuple[str, ...] = ()
     interfaces: tuple[str, ...] = ()
+    tunnel_in_use: bool = False
     routes: tuple[tuple[str, str], ...] = ()
     saved: Mapping[str, str] = field(default_factory=dict)
     tables: tuple[str, ...] = ()
@@ -142,6 +144,8 @@ def _network(seen: Observed) -> Iterator[Step]:
         found = [ownership.FLANNEL_BRIDGE, *found]
     for name in found:
         yield Step(INTERFACE, name, "created by kube-proxy or the pod network")
+    if seen.tunnel_in_use and ownership.CALICO_STATE in seen.files:
+        yield Step(ADDRESSES, ownership.IPIP_TUNNEL, "set by Calico")
     for protocol in ownership.ROUTE_PROTOCOLS:
         routes = [destination for destination, made_by in seen.routes if made_by == protocol]
         if routes:
@@ -239,10 +243,10 @@ def _warnings(seen: Observed) -> Iterator[str]:
     for root in sorted({path.rpartition("/")[0] for path in seen.kubelet_state}):
         yield f"the kubelet's --root-dir is {root}: its pod volumes and state are removed, other files there stay"
     if any(name.startswith("cilium_") for name in seen.interfaces):
-        yield _RESTART.format("Cilium", "its eBPF programs")
+        yield _RESTART.format("Cilium", "routing rules and some eBPF programs")
     if "kube-ipvs0" in seen.interfaces:
         yield _RESTART.format("kube-proxy", "its IPVS services")
     if any(name.startswith("cali") for name in seen.interfaces) and "tunl0" in seen.interfaces:
-        yield _RESTART.format("Calico", "the address of tunl0 and routes of BIRD")
+        yield _RESTART.format("Calico", "BGP routes that do not use tunl0")
     if _unmanaged_etcd(seen) and seen.etcd_data:
         yield f"etcd.service is externally managed, so it is kept with its data: {', '.join(seen.etcd_data)}"

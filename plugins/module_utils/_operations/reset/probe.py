@@ -47,10 +47,11 @@ def observe(runner: Runner, request: Request) -> Observed:
         units=read_units(runner, tuple(ownership.UNITS)),
         pods=tuple(pods(runner)),
         mounts=mounted(),
-        interfaces=tuple(_interfaces(runner)),
+        interfaces=tuple(interfaces(runner)),
+        tunnel_in_use=bool(_lines(runner, ["ip", "-4", "-oneline", "address", "show", "dev", ownership.IPIP_TUNNEL])),
         routes=tuple(_routes(runner)),
-        saved=_saved(runner),
-        tables=_lines(runner, ["nft", "list", "tables"], "table "),
+        saved=saved_rules(runner),
+        tables=tables(runner),
         sets=_lines(runner, ["ipset", "list", "-name"]) if Path("/sys/module/ip_set").exists() else (),
         files=(*certain, *_metrics(request.metric_dirs), *_places(ownership.PLACES)),
         etcd_data=guessed,
@@ -112,7 +113,13 @@ def pods(runner: Runner) -> Iterator[Pod]:
     yield from (Pod(found.id, found.namespace, found.name, found.source) for found in listed)
 
 
-def _interfaces(runner: Runner) -> list[str]:
+def tables(runner: Runner) -> tuple[str, ...]:
+    """The nftables tables, as "FAMILY NAME"."""
+    return _lines(runner, ["nft", "list", "tables"], "table ")
+
+
+def interfaces(runner: Runner) -> list[str]:
+    """The names of all network interfaces."""
     return [link["ifname"] for link in json.loads(runner.run(["ip", "-json", "link", "show"]).stdout or "[]")]
 
 
@@ -123,7 +130,7 @@ def _routes(runner: Runner) -> Iterator[tuple[str, str]]:
             yield entry["dst"], str(entry.get("protocol", ""))
 
 
-def _saved(runner: Runner) -> dict[str, str]:
+def saved_rules(runner: Runner) -> dict[str, str]:
     """Both of iptables' backends, where a machine has both: a pod network may have taken the other one."""
     found = {}
     for family in ("iptables", "ip6tables"):

@@ -29,6 +29,7 @@ def read(answer: Mapping[str, Any], groups: Mapping[str, Any], known: Collection
         runtime=answer["runtime"],
         network=answer["network"],
         vxlan=_vxlan(answer, groups),
+        calico_encapsulation=answer.get("calico_encapsulation", "") if answer["network"] == "calico" else "",
         other_balancer=len(groups.get(GROUP, [])) > 1 and not own_balancer,
         etcd_hosts=bool(groups.get("etcd")),
         hardening=answer.get("hardening", ""),

@@ -299,7 +299,6 @@ STEPS: Steps = {
     "view_from_node": on_demand("cluster_verify", "node_verify", view_from_node),
     "metadata": cluster_step("control_plane", "node_metadata", metadata),
     "kubelet_requests": cluster_step("kubelet_serving", "kubelet_csr_approve", kubelet_requests),
-    "pod_network": cluster_step("cni", "kube_apply", pod_network),
     "windows_pods": cluster_step("cni", "kube_apply", windows_pods),
     "unneeded_windows": cluster_step("cni", "kube_apply", unneeded_windows),
     "unreachable_pods": cluster_step("cni", "pod_addresses_info", unreachable_pods),

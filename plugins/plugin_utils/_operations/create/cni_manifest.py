@@ -92,21 +92,37 @@ def _share_vxlan(documents: list[Document]) -> None:
 
 def _calico(documents: list[Document], subnets: list[str]) -> None:
     """https://docs.tigera.io/calico/latest/reference/configure-calico-node"""
-    if any(_is_ipv6(subnet) for subnet in subnets):
+    by_family = {_is_ipv6(subnet): subnet for subnet in subnets}
+    if False not in by_family:
         raise KubeopsError(
-            "kubeops_cni=calico supports only an IPv4 pod subnet",
+            "kubeops_cni=calico needs an IPv4 or dual-stack pod subnet",
             seen=f"kubeops_pod_subnet={','.join(subnets)}",
             fix="set kubeops_cni=manifest, and set cni_manifest to a Calico manifest that is configured for IPv6",
         )
     for container in _containers([_find(documents, "calico", "DaemonSet", calico.NODE)], calico.NODE):
         kept = [entry for entry in container["env"] if entry["name"] != "CALICO_IPV4POOL_CIDR"]
-        container["env"] = [*kept, {"name": "CALICO_IPV4POOL_CIDR", "value": subnets[0]}]
+        container["env"] = [*kept, {"name": "CALICO_IPV4POOL_CIDR", "value": by_family[False]}]
+        if True in by_family:
+            _calico_ipv6(documents, container, by_family[True])
+
+
+def _calico_ipv6(documents: list[Document], container: Document, subnet: str) -> None:
+    """https://docs.tigera.io/calico/latest/networking/ipam/ipv6. Only private addresses are masqueraded."""
+    nat = json.dumps(ipaddress.ip_network(subnet, strict=False).is_private)
+    pool = {"CALICO_IPV6POOL_CIDR": subnet, "CALICO_IPV6POOL_NAT_OUTGOING": nat}
+    calico.set_env(container, {"IP6": "autodetect", "FELIX_IPV6SUPPORT": "true", **pool})
+    data = _find(documents, "calico", "ConfigMap", "calico-config")["data"]
+    # The configuration has placeholders, so it is not JSON.
+    if "assign_ipv6" not in data["cni_network_config"]:
+        both = r'\g<0>, "assign_ipv4": "true", "assign_ipv6": "true"'
+        data["cni_network_config"] = re.sub(r'"type":\s*"calico-ipam"', both, data["cni_network_config"])
 
 
 def _calico_node_ip(documents: list[Document]) -> None:
     for container in _containers(documents, calico.NODE):
-        if all(entry["name"] != calico.AUTODETECTION for entry in container["env"]):
-            container["env"].append({"name": calico.AUTODETECTION, "value": calico.INTERNAL_IP})
+        names = {entry["name"] for entry in container["env"]}
+        methods = [calico.AUTODETECTION, *(["IP6_AUTODETECTION_METHOD"] if "CALICO_IPV6POOL_CIDR" in names else [])]
+        calico.set_env(container, {name: calico.INTERNAL_IP for name in methods if name not in names})
 
 
 _SET_SUBNETS: dict[str, Callable[[list[Document], list[str]], None]] = {"flannel": _flannel, "calico": _calico}

@@ -9,11 +9,16 @@ from collections.abc import Iterator, Mapping
 
 from ....module_utils._core.finding import ERROR, Finding
 from ....module_utils._network.cni import vxlan
-from ..._inventory.model import Inventory, Surroundings, networks_or_none
+from ....module_utils._network.proxy_mode import MODES as PROXY_MODES
+from ..._inventory.model import Inventory, Surroundings, as_address, as_int, networks_or_none
 
 PUBLISHED = ("flannel", "calico")
 MANIFEST_PLUGINS = (*PUBLISHED, "cilium", "manifest")
 BUNDLE = "bundle:"
+# By whether pods use IPv6 (RFC 791, RFC 8200).
+MIN_MTU, MAX_MTU = {False: 576, True: 1280}, 65535
+AS_NUMBER = "use a whole number from 1 to 4294967295"
+PEER = "list each peer once, with address (an IP address), as_number (a whole number) and optionally node_selector"
 WITHOUT_WINDOWS = {
     "calico": "on Windows nodes Calico needs the Tigera operator, but this collection installs it without the operator",
     "cilium": "Cilium has no agent for Windows",
@@ -68,14 +73,72 @@ def some_manifest(inventory: Inventory, around: Surroundings) -> Iterator[Findin
 
 
 def calico_family(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
-    """The published manifest supports only IPv4 pod subnets."""
+    """calico-node needs an IPv4 pool, and exits on a node that lacks an address in the family of one of its pools."""
     families = {network.version for network in networks_or_none(inventory.value("kubeops_pod_subnet"))}
-    if inventory.value("kubeops_cni") == "calico" and 6 in families:
-        fix = "set kubeops_cni to manifest and cni_manifest to a Calico manifest that is configured for IPv6"
-        message = (
-            f"its default manifest is IPv4-only, but kubeops_pod_subnet is {inventory.value('kubeops_pod_subnet')}"
-        )
+    if inventory.value("kubeops_cni") != "calico" or 6 not in families:
+        return
+    if 4 not in families:
+        fix = "add an IPv4 subnet, or set kubeops_cni to manifest and cni_manifest to a Calico manifest for IPv6"
+        message = f"needs IPv4 or dual-stack, but kubeops_pod_subnet is {inventory.value('kubeops_pod_subnet')}"
         yield _finding("network.calico_family", message, fix, "kubeops_cni", "calico")
+        return
+    lacking = tuple(
+        host
+        for host in inventory.nodes
+        if {address.version for address in map(as_address, inventory.node_ips(host)) if address} != families
+    )
+    if lacking:
+        message = "needs an IPv4 and an IPv6 address for dual-stack Calico"
+        fix = "list both addresses of the node in kubeops_node_ip, separated by a comma"
+        yield Finding("network.calico_family", ERROR, message, fix, lacking, "kubeops_node_ip")
+
+
+def calico_settings(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
+    """Calico's CRDs accept almost any value, and Calico then ignores an invalid object."""
+    if inventory.value("kubeops_cni") != "calico":
+        return
+    least = MIN_MTU[":" in str(inventory.value("kubeops_pod_subnet"))]
+    mtu, name = as_int(inventory.value("kubeops_calico_mtu"), 0), "kubeops_calico_as_number"
+    if mtu and not least <= mtu <= MAX_MTU:
+        fix = f"use a value from {least} to {MAX_MTU}, or 0 to detect the MTU"
+        yield _finding("network.calico_settings", "is not a valid MTU", fix, "kubeops_calico_mtu", str(mtu))
+    if not _is_as_number(inventory.value(name)):
+        yield _finding("network.calico_settings", "is not an AS number", AS_NUMBER, name, str(inventory.value(name)))
+    peers = inventory.value("kubeops_calico_bgp_peers")
+    seen: set[tuple[object, str]] = set()
+    for peer in peers if isinstance(peers, list) else ():
+        problem = _peer_problem(peer)
+        if not problem:
+            identity = (as_address(peer["address"]), peer.get("node_selector") or "")
+            problem = "lists a peer twice" if identity in seen else ""
+            seen.add(identity)
+        if problem:
+            yield _finding("network.calico_settings", problem, PEER, "kubeops_calico_bgp_peers", str(peer))
+
+
+def _is_as_number(value: object) -> bool:
+    return str(value).isdecimal() and 0 < int(str(value)) < 2**32
+
+
+def _peer_problem(peer: object) -> str:
+    if not isinstance(peer, Mapping):
+        return "has an entry that is not a mapping"
+    if unknown := sorted(map(str, set(peer) - {"address", "as_number", "node_selector"})):
+        return f"has an entry with unknown keys: {', '.join(unknown)}"
+    if not isinstance(peer.get("address"), str) or as_address(peer["address"]) is None:
+        return "has an entry without a valid IP address"
+    if not _is_as_number(peer.get("as_number")):
+        return "has an entry without a valid AS number"
+    return "" if isinstance(peer.get("node_selector") or "", str) else "has a node_selector that is not a string"
+
+
+def proxy_mode(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
+    """kubeadm stores any mode, and kube-proxy then exits on every node."""
+    given = inventory.value("kubeops_kube_proxy_config")
+    mode = given.get("mode") if isinstance(given, Mapping) else None
+    if mode and mode not in PROXY_MODES:
+        fix = f"change the mode to {', '.join(PROXY_MODES[:-1])} or {PROXY_MODES[-1]}"
+        yield _finding("network.proxy_mode", "has an unknown mode", fix, "kubeops_kube_proxy_config", f"mode: {mode}")
 
 
 def _role_variable(inventory: Inventory, name: str) -> str:
@@ -107,4 +170,4 @@ def windows_workers(inventory: Inventory, __: Surroundings) -> Iterator[Finding]
             )
 
 
-RULES = (named_manifest, some_manifest, calico_family, windows_workers)
+RULES = (named_manifest, some_manifest, calico_family, calico_settings, proxy_mode, windows_workers)

@@ -176,7 +176,8 @@ def paths(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         for entry in peers:
             if entry["result"] in CUT_OFF:
                 udp = "/udp" if entry.get("protocol") == "udp" else ""
-                blocked.setdefault((entry["host"], entry["address"]), []).append(f"{entry['port']}{udp}")
+                port = "IP-in-IP (IP protocol 4)" if entry.get("protocol") == "ipip" else f"{entry['port']}{udp}"
+                blocked.setdefault((entry["host"], entry["address"]), []).append(port)
         cut_off_from_all = {peer for peer, _address in blocked} == {entry["host"] for entry in peers}
         for (peer, address), ports in blocked.items():
             opened = observed.opens_firewall(peer)  # a cloud's security group may block the ports too

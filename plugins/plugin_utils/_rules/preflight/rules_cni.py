@@ -11,18 +11,22 @@ from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._kubeadm.state import ABSENT
 from ..._inventory.model import as_address, networks_or_none
 from .model import Facts, Observed, Thresholds, section
+from .targets import calico_uses_bgp
 
+BGP_PORT = 179
 # TCP ports that the upstream manifests listen on in the host's network namespace. flanneld exits if its port is taken
 # (mustRunHealthz in flannel's main.go).
 HOST_PORTS = {
     "flannel": {8081: "flannel's health endpoint"},
-    "calico": {179: "Calico's BGP daemon", 9099: "Calico's health endpoint"},
+    "calico": {BGP_PORT: "Calico's BGP daemon", 9099: "Calico's health endpoint"},
 }
 
 
 def host_ports(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """The ports are free on new nodes. A custom manifest may use other ports, so it gets only a warning."""
     needed = HOST_PORTS.get(str(observed.inventory.value("kubeops_cni")), {})
+    if not calico_uses_bgp(observed.inventory):
+        needed = {port: purpose for port, purpose in needed.items() if port != BGP_PORT}
     level = WARNING if observed.inventory.is_given("cni_manifest") else ERROR
     for host, facts in observed.nodes():
         listening = (facts.get("listening") or ()) if observed.state(host) == ABSENT else ()

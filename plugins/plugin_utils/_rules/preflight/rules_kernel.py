@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding
+from ....module_utils._network.cni import calico
 from ....module_utils._version.releases import CGROUP_V1_REFUSED_SINCE, floors
 from ....module_utils._version.version import Minor, numbers
 from ..inventory.rules_version import line
@@ -117,7 +118,7 @@ def modules(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Cloud images leave modules out. RHEL 10 has br_netfilter in kernel-modules-extra."""
     for host, facts in observed.nodes():
         given = observed.inventory.variables.get(host, {}).get("node_prep_modules", MODULES)
-        tunnels = [] if facts.get("container") else pod_network_modules(observed.inventory.value("kubeops_cni"))
+        tunnels = [] if facts.get("container") else _tunnel_modules(observed)
         missing = [name for name in facts.get("missing_kernel_modules") or () if name in given or name in tunnels]
         if missing:
             yield Finding(
@@ -127,6 +128,13 @@ def modules(observed: Observed, __: Thresholds) -> Iterator[Finding]:
                 _install_modules(facts),
                 hosts=(host,),
             )
+
+
+def _tunnel_modules(observed: Observed) -> list[str]:
+    plugin = observed.inventory.value("kubeops_cni")
+    if plugin == "calico":
+        return [calico.tunnel(str(observed.inventory.value("kubeops_calico_encapsulation")))]
+    return pod_network_modules(plugin)
 
 
 def _install_modules(facts: Facts) -> str:

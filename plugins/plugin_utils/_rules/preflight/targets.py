@@ -17,7 +17,7 @@ from urllib.parse import urlsplit
 
 from ....module_utils._etcd import access
 from ....module_utils._host.runtime import mirrors
-from ....module_utils._network.cni import vxlan
+from ....module_utils._network.cni import calico, vxlan
 from ..._inventory.bundled_runtime import SOURCES
 from ..._inventory.model import Inventory, as_address, as_int
 from .. import runtime_upstream
@@ -91,7 +91,20 @@ def _pod_network(inventory: Inventory) -> tuple[Port, ...]:
     plugin, chosen = str(inventory.value("kubeops_cni")), str(inventory.value("kubeops_flannel_vxlan"))
     if plugin == "flannel" and vxlan.for_windows(chosen, bool(inventory.group("windows_workers"))):
         return ((vxlan.PORT, "udp"),)
-    return POD_NETWORK.get(plugin, ())
+    return _calico(inventory) if plugin == "calico" else POD_NETWORK.get(plugin, ())
+
+
+def _calico(inventory: Inventory) -> tuple[Port, ...]:
+    """BGP if it is used, and the tunnel. IP-in-IP is an IP protocol without ports."""
+    tunnels = {calico.VXLAN: ((4789, "udp"),), calico.IPIP: ((0, "ipip"),)}
+    tunnel = tunnels.get(calico.tunnel(str(inventory.value("kubeops_calico_encapsulation"))), ())
+    return (*(POD_NETWORK["calico"] if calico_uses_bgp(inventory) else ()), *tunnel)
+
+
+def calico_uses_bgp(inventory: Inventory) -> bool:
+    """Whether the inventory's settings make Calico run its BGP daemon."""
+    encapsulation = str(inventory.value("kubeops_calico_encapsulation"))
+    return calico.needs_bgp(encapsulation, inventory.value("kubeops_calico_bgp_peers"))
 
 
 def _api(inventory: Inventory, host: str, peer: str) -> Iterator[int]:

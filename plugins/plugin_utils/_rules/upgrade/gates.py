@@ -18,6 +18,7 @@ from ....module_utils._kube.drain import facts as drain_facts
 from ....module_utils._kube.drain import predict
 from ....module_utils._version.verdict import SKIPPED, Verdict, verdict
 from ....module_utils._version.version import Minor
+from . import network
 
 KUBEADM_UPGRADE = "https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-upgrade/"
 STATIC_PODS = "https://kubernetes.io/docs/tasks/configure-pod-container/static-pod/"
@@ -78,6 +79,7 @@ def gates(seen: Seen, limits: Limits, target: Minor, etcd_copies: int = 1, idle:
             _cloud(seen, target),
         ),
         verdict("gate.customisations", "CoreDNS and kube-proxy have no manual changes", ADDONS, _customisations(seen)),
+        *network.gates(seen.cluster, target),
     ]
 
 

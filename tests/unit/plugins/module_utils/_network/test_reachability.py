@@ -47,7 +47,7 @@ def test_ports(host: str, expected: dict[str, list[int]]) -> None:
     ("plugin", "expected"),
     [
         ("flannel", [(8472, "udp")]),
-        ("calico", [(179, "tcp")]),
+        ("calico", [(4789, "udp")]),
         ("cilium", [(8472, "udp"), (4240, "tcp")]),
         ("none", []),
     ],

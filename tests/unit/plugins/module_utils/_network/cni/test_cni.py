@@ -59,7 +59,7 @@ def test_calico_gets_the_pod_subnet_once(env: tuple[dict[str, str], ...]) -> Non
     [
         (flannel(), "calico", "10.0.0.0/16", "DaemonSet calico-node"),
         (calico(), "flannel", "10.0.0.0/16", "kube-flannel-cfg"),
-        (calico(), "calico", "10.0.0.0/16,fd00::/56", "IPv4"),
+        (calico(), "calico", "fd00::/56", "IPv4"),
     ],
 )
 def test_a_manifest_that_does_not_fit_is_an_error(documents: list[Any], plugin: str, subnet: str, word: str) -> None:

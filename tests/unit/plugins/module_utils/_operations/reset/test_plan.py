@@ -129,6 +129,15 @@ def test_data_of_another_etcd_stays() -> None:
     assert targets(ours, plan.STOP, plan.DELETE) == ["etcd", *data, etcd_unit.SERVICE]
 
 
+@pytest.mark.parametrize(("files", "flushed"), [(("/var/lib/calico",), ["tunl0"]), ((), [])])
+def test_the_ipip_address_is_deleted_only_with_calico(files: tuple[str, ...], flushed: list[str]) -> None:
+    assert targets(plan.make(Observed(tunnel_in_use=True, files=files)), plan.ADDRESSES) == flushed
+
+
+def test_calicos_arp_table_is_deleted() -> None:
+    assert targets(plan.make(Observed(tables=("arp calico-arp", "arp filter"))), plan.TABLE) == ["arp calico-arp"]
+
+
 @pytest.mark.parametrize(
     ("interfaces", "who"),
     [(("cilium_host",), "Cilium"), (("kube-ipvs0",), "kube-proxy"), (("cali1", "tunl0"), "Calico"), (("tunl0",), "")],

@@ -349,6 +349,12 @@ def test_pod_network_of_a_bundle(variables: dict[str, str], expected: set[tuple[
         ({"cni_manifest": "https://mirror.example/f.yml", "cni_manifest_sha256": "0" * 64}, ""),
         ({"kubeops_cni": "none", "cni_manifest": "/gone/old.yml"}, ""),
         ({"kubeops_cni": "calico"}, ""),
+        ({"kubeops_cni": "calico", "kubeops_pod_subnet": "10.244.0.0/16,fd00:1::/56"}, "network.calico_family"),
+        ({"kubeops_cni": "calico", "kubeops_calico_mtu": 140}, "network.calico_settings"),
+        ({"kubeops_cni": "calico", "kubeops_calico_as_number": 2**32}, "network.calico_settings"),
+        ({"kubeops_cni": "calico", "kubeops_calico_bgp_peers": [{"address": "10.0.0.1", "as_number": 1}]}, ""),
+        ({"kubeops_cni": "calico", "kubeops_calico_bgp_peers": [{"address": "10.0.0.1"}]}, "network.calico_settings"),
+        ({"kubeops_cni": "calico", "kubeops_calico_bgp_peers": ["10.0.0.1"]}, "network.calico_settings"),
         (
             {"kubeops_cni": "calico", "kubeops_pod_subnet": "2001:db8:1::/48", "kubeops_service_subnet": "fd00::/112"},
             "network.calico_family",

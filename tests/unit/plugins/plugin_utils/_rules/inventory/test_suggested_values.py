@@ -105,7 +105,8 @@ CASES: list[tuple[str, dict[str, Any]]] = [
 ]
 # Their fix is an action, or a value that only the user knows, or a name that another test checks.
 WITHOUT_VALUE = """
-    bundle.* environment.* playbook.* windows.* network.manifest_* network.windows_* network.calico_family
+    bundle.* environment.* playbook.* windows.* network.manifest_* network.windows_* network.calico_*
+    network.proxy_mode
     network.node_family endpoint.on_node vip.in_subnet vip.missing vip.node_address version.end_of_life version.unknown
     groups.both_roles groups.even_* groups.given groups.idle_* groups.no_control_plane groups.translated groups.two_etcd
     hosts.duplicate_* kubeadm.audit_policy transport.external_etcd transport.line_break transport.repository_login

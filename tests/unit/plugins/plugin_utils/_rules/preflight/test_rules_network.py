@@ -50,7 +50,7 @@ def test_a_node_has_the_vip(active: bool, enabled: bool | None, refused: bool) -
         ({}, 8081, "error"),
         ({"cni_manifest": "own.yml"}, 8081, "warning"),
         ({"kubeops_cni": "bridge"}, 8081, ""),
-        ({"kubeops_cni": "calico"}, 179, "error"),
+        ({"kubeops_cni": "calico", "kubeops_calico_encapsulation": "ipip"}, 179, "error"),
     ],
 )
 def test_ports_of_the_pod_network(variables: dict[str, str], port: int, level: str) -> None:

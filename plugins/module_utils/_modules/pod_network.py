@@ -1,0 +1,119 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Implementation of the module pod_network."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from .._core import paths
+from .._core.edge import Call
+from .._core.plan import Plan, Step
+from .._core.runner import Runner
+from .._kube import daemon_set
+from .._kube.api import ApiClient, admin, object_path, ready_url
+from .._kube.apply import plan
+from .._kube.apply.kubectl import Kubectl
+from .._kube.apply.objects import Object, key
+from .._kube.daemon_set import DaemonSet
+from .._network.cni import calico, calico_settings
+from . import kube_apply
+
+# The DaemonSets that are updated one node at a time.
+AGENTS = {"calico": calico.NODE, "cilium": "cilium"}
+CALICO: dict[str, Any] = {
+    "encapsulation": {"type": "str", "choices": list(calico.MODES)},
+    "mtu": {"type": "int"},
+    "as_number": {"type": "int"},
+    "bgp_peers": {"type": "list", "elements": "dict"},
+}
+OPTIONS: dict[str, Any] = {
+    "content": {"type": "str", "required": True},
+    "plugin": {"type": "str", "required": True},
+    "calico": {"type": "dict", "options": CALICO},
+    "force_conflicts": {"type": "bool", "default": False},
+    "finish": {"type": "bool", "default": False},
+}
+
+
+def run(module: Call) -> dict[str, Any]:
+    """Apply the manifest. If that changes the running agents, suspend their rolling update and name their nodes."""
+    params = module.params
+    items = kube_apply.read_manifest(None, params["content"])
+    if module.check_mode and not Path(paths.ADMIN_CONF).exists():
+        return plan.make(items, {}, {}).as_result()
+    kubectl = Kubectl(Runner(module), paths.ADMIN_CONF, force_conflicts=params["force_conflicts"], server=ready_url())
+    agent = _agent(items, params["plugin"])
+    if agent is None:
+        return _apply(kubectl, items, module.check_mode).as_result()
+    with admin() as api:
+        agents, removed = DaemonSet(api, key(agent).namespace, key(agent).name), list[Object]()
+        if params["plugin"] == "calico":
+            items, removed = _calico(api, agents, items, calico_settings.Settings(**(params["calico"] or {})))
+        if params["finish"]:
+            kubectl.apply([item for item in items if key(item) == key(agent)])
+            agents.mark(None)
+            return {"changed": True}
+        result = _update(kubectl, agents, items, module.check_mode)
+        deleted = kube_apply.remove(kubectl, removed, module.check_mode).as_result()["plan"] if removed else []
+        return {**result, "plan": [*result["plan"], *deleted], "changed": result["changed"] or bool(deleted)}
+
+
+def _agent(items: list[Object], plugin: str) -> Object | None:
+    return next((item for item in items if (item["kind"], key(item).name) == ("DaemonSet", AGENTS.get(plugin))), None)
+
+
+def _apply(kubectl: Kubectl, items: list[Object], check_mode: bool) -> Plan:
+    decided = kube_apply.observed_plan(kubectl, items)
+    if decided.changed and not check_mode:
+        kube_apply.apply(kubectl, items)
+    return decided
+
+
+def _calico(
+    api: ApiClient, agents: DaemonSet, items: list[Object], wanted: calico_settings.Settings
+) -> tuple[list[Object], list[Object]]:
+    """The manifest with Calico's settings, and the objects to delete."""
+    found, live = agents.read(), None
+    if found:
+        config = api.get(object_path("configmaps", calico_settings.CONFIG, agents.namespace)) or {}
+        live = calico_settings.Live(found, config.get("data", {}), api.items(f"/apis/{calico_settings.API}/ippools"))
+    peers = api.items(f"/apis/{calico_settings.API}/bgppeers")
+    return [*calico_settings.configure(items, wanted, live)], [*calico_settings.removed_peers(wanted, peers)]
+
+
+def _update(kubectl: Kubectl, agents: DaemonSet, items: list[Object], check_mode: bool) -> dict[str, Any]:
+    decided, live = kube_apply.observed_plan(kubectl, items), agents.read()
+    (wanted,) = (item for item in items if (item["kind"], key(item).name) == ("DaemonSet", agents.name))
+    if not (decided.changed and live and _needs_rollout(kubectl, wanted, live)):
+        if decided.changed and not check_mode:
+            kube_apply.apply(kubectl, items)
+        return decided.as_result()
+    step = Step("replace", f"the pods of {agents.name}", "one node at a time, each with a test of the pod traffic")
+    result = replace(decided, steps=(*decided.steps, step)).as_result()
+    if check_mode:
+        return result
+    kubectl.apply([_paused(item) if item is wanted else item for item in items])
+    revision = agents.revision()
+    outdated = [node for node, pod in agents.pods(live).items() if daemon_set.revision_of(pod) != revision]
+    last = daemon_set.last_node(live)
+    nodes, skipped = daemon_set.in_order(outdated, last, agents.api.items(object_path("nodes", "")))
+    rollout = {"namespace": agents.namespace, "name": agents.name, "nodes": nodes, "skipped": skipped, "last": last}
+    return {**result, "rollout": rollout}
+
+
+def _needs_rollout(kubectl: Kubectl, wanted: Object, live: Object) -> bool:
+    """Whether the template changes, or an earlier rollout is unfinished. A manifest with OnDelete opts out."""
+    if daemon_set.strategy(wanted) == daemon_set.ON_DELETE:
+        return False
+    if daemon_set.strategy(live) == daemon_set.ON_DELETE:
+        return True
+    return bool(kubectl.dry_run([wanted])[key(wanted)]["spec"]["template"] != live["spec"]["template"])
+
+
+def _paused(item: Object) -> Object:
+    strategy = {**(item["spec"].get("updateStrategy") or {}), "type": daemon_set.ON_DELETE}
+    return {**item, "spec": {**item["spec"], "updateStrategy": strategy}}

@@ -1,0 +1,49 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Upgrade gates for the pod network and kube-proxy (pure)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from ....module_utils._core.finding import ERROR, WARNING, Finding
+from ....module_utils._network.cni import compatibility
+from ....module_utils._version.verdict import Verdict, verdict
+from ....module_utils._version.version import Minor
+
+ADDONS = "https://kubernetes.io/docs/concepts/cluster-administration/addons/"
+IPVS = "https://github.com/kubernetes/enhancements/issues/5495"
+
+
+def gates(cluster: Mapping[str, Any], target: Minor) -> list[Verdict]:
+    """cluster: the result of upgrade_cluster_facts."""
+    networks = cluster.get("pod_networks", ())
+    source = compatibility.SOURCES[networks[0]["name"]] if networks else ADDONS
+    supported = "the pod network is tested with the target version"
+    return [
+        verdict("gate.pod_network", supported, source, _pod_network(cluster, target)),
+        verdict("gate.proxy_mode", "kube-proxy has one mode, which is not deprecated", IPVS, _proxy_mode(cluster)),
+    ]
+
+
+def _pod_network(cluster: Mapping[str, Any], target: Minor) -> Iterator[Finding]:
+    """Only warnings: both projects say that versions that they do not test may work."""
+    for network in cluster.get("pod_networks", ()):
+        name = network["name"]
+        if message := compatibility.problem(name, network["version"], target):
+            releases = " or ".join(compatibility.releases_for(name, target))
+            fix = f"use {name} {releases}, or check" if releases else "check"
+            yield Finding("gate.pod_network", WARNING, message, f"{fix} {compatibility.SOURCES[name]}", ("cluster",))
+
+
+def _proxy_mode(cluster: Mapping[str, Any]) -> Iterator[Finding]:
+    if cluster.get("proxy_mode_changing"):
+        message = "a change of kube-proxy's mode is unfinished; the upgrade would revert it without testing the nodes"
+        fix = "run create_cluster with the mode that you want in kubeops_kube_proxy_config"
+        yield Finding("gate.proxy_mode", ERROR, message, fix, ("cluster",))
+    elif cluster.get("proxy_mode") == "ipvs":
+        message = "kube-proxy's IPVS mode is deprecated, and Kubernetes plans to disable it by default in 1.40"
+        fix = "set mode: nftables in kubeops_kube_proxy_config and run create_cluster (docs/pod_network.md)"
+        yield Finding("gate.proxy_mode", WARNING, message, fix, ("cluster",))
