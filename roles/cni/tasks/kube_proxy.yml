@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Runs before the role control_plane, which then stores the mode in kubeadm's ConfigMap.
 ---
-- name: Variables of the role control_plane
-  ansible.builtin.import_role: {name: kubeops.cluster.control_plane, tasks_from: variables}
-
-- name: Variables of the role cluster_verify
-  ansible.builtin.import_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables}
+- name: Load the variables of kube-proxy and the test pods
+  ansible.builtin.include_role:
+    name: "kubeops.cluster.{{ item }}"
+    tasks_from: variables
+    public: true
+  loop: [control_plane, cluster_verify]
+  run_once: true
 
 - name: Change kube-proxy's mode, one node at a time
   kubeops.cluster.node_step:

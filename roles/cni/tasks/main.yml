@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Variables of the role cluster_verify
-  ansible.builtin.import_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables}
+- name: Load the variables of the test pods
+  ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, public: true}
+  run_once: true
 
 - name: Finish a change of kube-proxy's mode
   kubeops.cluster.node_step:
