@@ -19,7 +19,7 @@ from ansible.utils.display import Display
 from ..module_utils._core.finding import some
 from ..module_utils._kubeadm import by_hand, cluster_configuration
 from ..module_utils._kubeadm.identity import Identity
-from ..plugin_utils._inventory import extra_vars, live_settings
+from ..plugin_utils._inventory import etcd_pin, extra_vars, live_settings
 from ..plugin_utils._operations.adopt import live_cluster
 from ..plugin_utils._run.control_plane import GROUP, ControlPlanes
 from ..plugin_utils._run.host import ROLES
@@ -115,7 +115,7 @@ class Found:
             f"Static pod manifests were edited manually: {lines}. A run that changes the same component will stop. "
             f"Set {MANUAL} to keep, which makes the edits cluster settings, or to drop."
         )
-        return [*taken, *([by_whom] if lines else [])]
+        return [*taken, *([by_whom] if lines else []), *etcd_pin.stale_pins(self.kept.values())]
 
 
 def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:

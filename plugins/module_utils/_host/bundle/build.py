@@ -18,6 +18,7 @@ from ..._core.errors import KubeopsError
 from ..._core.files import read_text, sha256, write_atomic
 from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
+from ..._version import etcd
 from .manifest import NAME, BundleFile, dump, parse
 from .upstream import Download, image_id, image_path, image_role, images_in, member, published_digest
 
@@ -126,7 +127,7 @@ def wanted_images(
     for version in builder.versions:
         kubeadm = builder.directory / f"kubernetes/{version}/{host_arch}/kubeadm"
         kubeadm.chmod(0o755)
-        for reference in builder.image_references(version, str(kubeadm)):
+        for reference in etcd.with_intermediate(builder.image_references(version, str(kubeadm))):
             _role, versions = images.get(reference, ("", ()))
             images[reference] = (image_role(reference), (*versions, version))
     return images
