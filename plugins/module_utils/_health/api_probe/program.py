@@ -21,6 +21,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, dataclass, field
 from datetime import datetime, timezone
+from functools import lru_cache
 from pathlib import Path
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
@@ -121,8 +122,8 @@ class Client:
         return self._request("PATCH", f"{LEASES}/{NAME}", body, "application/merge-patch+json")
 
     def _request(self, method: str, path: str, body: str | None = None, kind: str = "") -> int:
-        context = ssl.create_default_context(cafile=self.ca)
-        context.load_cert_chain(self.identity)
+        changed = tuple(Path(path).stat().st_ctime_ns for path in (self.ca, self.identity))
+        context = _context(self.ca, self.identity, changed)
         connection = http.client.HTTPSConnection(self.server, timeout=self.timeout, context=context)
         try:
             connection.request(method, path, body=body, headers={"Content-Type": kind} if kind else {})
@@ -131,6 +132,14 @@ class Client:
             return answer.status
         finally:
             connection.close()
+
+
+@lru_cache(maxsize=1)
+def _context(ca: str, identity: str, _changed: tuple[int, ...]) -> ssl.SSLContext:
+    """Loaded again when a file changes, as in a CA rotation."""
+    context = ssl.create_default_context(cafile=ca)
+    context.load_cert_chain(identity)
+    return context
 
 
 def verdict(status: int, seconds: float, timeout: float) -> str:
@@ -146,12 +155,21 @@ def timestamp() -> str:
 
 
 def run(send: Callable[[str], str], account: Account, rate: float, path: str, stop: threading.Event) -> None:
-    """Send requests at this rate until stop is set, and write the statistics to path every second."""
-    lock, start, number = threading.Lock(), time.monotonic(), 0
+    """Send requests at this rate until stop is set, and write the statistics to path every second.
 
-    def one(kind: str) -> None:
+    While a write is pending, reads take the place of the next ones. Concurrent writes to one object conflict, and the
+    API server repeats them (GuaranteedUpdate in k8s.io/apiserver/pkg/storage/etcd3), so a slow API would get slower.
+    """
+    lock, writing, start, number = threading.Lock(), threading.Lock(), time.monotonic(), 0
+
+    def one(wanted: str) -> None:
+        kind = WRITE if wanted == WRITE and writing.acquire(blocking=False) else READ
         began = time.monotonic()
-        failure = send(kind)
+        try:
+            failure = send(kind)
+        finally:
+            if kind == WRITE:
+                writing.release()
         with lock:
             account.enter(kind, time.monotonic() - began, failure)
 

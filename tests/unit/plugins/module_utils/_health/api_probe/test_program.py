@@ -94,3 +94,19 @@ def test_a_lease_that_is_refused_for_long_ends_the_program(monkeypatch: pytest.M
     with pytest.raises(OSError, match="403"):
         program.Client("h:1", "ca", "id", 5.0).make_lease(3.0)
     assert asked == [100.0, 101.0, 102.0, 103.0, 104.0]
+
+
+def test_writes_do_not_pile_up_behind_a_slow_one(tmp_path: Path) -> None:
+    stop = threading.Event()
+    sent: list[str] = []
+
+    def send(kind: str) -> str:
+        sent.append(kind)
+        if len(sent) >= 20:
+            stop.set()
+        if kind == program.WRITE:
+            stop.wait(30)
+        return ""
+
+    program.run(send, program.Account("then"), 100.0, str(tmp_path / "account.json"), stop)
+    assert sent[:20].count(program.WRITE) == 1
