@@ -35,6 +35,9 @@ CRASH_LOOP = f"exited {EXITS} times"
 STOP_SECONDS = 30
 # A stopped container that is not replaced in this time is held back by the kubelet's back-off.
 BACK_OFF_SECONDS = 12.0
+# A kubelet that starts while its API server has no etcd waits 34 s for each request about a mirror pod, and starts etcd
+# more than a minute later. The first three back-offs of 10, 20 and 40 s are shorter.
+ETCD_BACK_OFF_SECONDS = 55.0
 LEADER_SECONDS = 60.0
 SYSTEMCTL_SECONDS = 120.0
 POLL_SECONDS = 0.5
@@ -196,7 +199,8 @@ class StaticPod(Component):
             return
         with suppress(KubeopsError):  # it may have exited meanwhile; the caller waits for a new container
             containers.stop(self.name, STOP_SECONDS)
-        if not (before and clock.until(lambda: self.instance() != before, BACK_OFF_SECONDS, POLL_SECONDS)):
+        seconds = ETCD_BACK_OFF_SECONDS if self.name == ETCD else BACK_OFF_SECONDS
+        if not (before and clock.until(lambda: self.instance() != before, seconds, POLL_SECONDS)):
             Kubelet(self.runner).reload()  # it keeps the back-off in memory only
 
     def restart(self) -> None:

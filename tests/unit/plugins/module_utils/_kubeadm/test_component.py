@@ -176,3 +176,17 @@ def test_how_a_static_pod_is_restarted(
     pod = component.StaticPod(RUNNER, "kube-scheduler")
     pod.reload([pod.manifest if manifest else "/etc/kubernetes/scheduler.conf"])
     assert calls == done
+
+
+@pytest.mark.usefixtures("process")
+@pytest.mark.parametrize(("name", "kubelet_restarts"), [("etcd", 0), ("kube-scheduler", 1)])
+def test_etcd_waits_out_a_short_back_off(name: str, kubelet_restarts: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    restarts: list[str] = []
+    monkeypatch.setattr(component.containers, "running", lambda _name: "old")
+    monkeypatch.setattr(component.containers, "stop", lambda *_arguments: None)
+    monkeypatch.setattr(
+        component.StaticPod, "instance", lambda _pod: "new" if component.clock.monotonic() > 40 else "old"
+    )
+    monkeypatch.setattr(component.Kubelet, "systemctl", lambda _kubelet, verb: restarts.append(verb))
+    component.StaticPod(RUNNER, name).reload()
+    assert len(restarts) == kubelet_restarts
