@@ -68,6 +68,11 @@ def inventory(size: int, new: bool) -> dict[str, Any]:
     return {"all": {"vars": common, "children": groups}}
 
 
+def create(directory: Path, size: int, new: bool = False) -> Run:
+    """Run create_cluster; new: add_nodes, for one worker."""
+    return run(directory, size, f"kubeops.cluster.{'add_nodes' if new else 'create_cluster'}", new)
+
+
 def pings(directory: Path, size: int) -> Run:
     """The baseline: a play of two pings."""
     play = directory / "pings.json"
@@ -76,7 +81,7 @@ def pings(directory: Path, size: int) -> Run:
     return run(directory, size, str(play))
 
 
-def run(directory: Path, size: int, playbook: str = "kubeops.cluster.create_cluster", new: bool = False) -> Run:
+def run(directory: Path, size: int, playbook: str, new: bool = False) -> Run:
     """Run a playbook on hosts that are not there; new: with one worker that has not joined."""
     hosts, times = directory / f"{size}.json", directory / "times"
     hosts.write_text(json.dumps(inventory(size, new)), encoding="utf-8")
@@ -131,9 +136,9 @@ def main() -> None:
     """Processor time, so that other work on the machine does not count."""
     with tempfile.TemporaryDirectory() as name:
         directory, ends = Path(name), {min(SIZES), max(SIZES)}
-        run(directory, CONTROL_PLANES + 1, "kubeops.cluster.add_nodes", new=True)  # fills the cache
-        runs = {size: run(directory, size) for size in SIZES}
-        adding = {size: run(directory, size, "kubeops.cluster.add_nodes", new=True) for size in ends}
+        create(directory, CONTROL_PLANES + 1, new=True)  # fills the cache
+        runs = {size: create(directory, size) for size in SIZES}
+        adding = {size: create(directory, size, new=True) for size in ends}
         pinged = pings(directory, max(SIZES))
     # Growth is linear where a host costs no more than in a smaller cluster.
     hosts = [
