@@ -17,6 +17,7 @@ action_groups:
     - cert_issue
     - cert_renew
     - cert_sign
+    - cluster_dns
     - cluster_facts
     - cluster_health
     - cluster_identity

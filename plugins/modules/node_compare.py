@@ -36,6 +36,7 @@ options:
         choices:
           - bundle_install
           - cert_issue
+          - cluster_dns
           - cluster_verify
           - cni_bridge
           - coredns_spread

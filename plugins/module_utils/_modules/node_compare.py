@@ -19,6 +19,7 @@ from .._core.errors import KubeopsError
 MODULES = (
     "bundle_install",
     "cert_issue",
+    "cluster_dns",
     "cluster_verify",
     "cni_bridge",
     "coredns_spread",
@@ -102,6 +103,7 @@ def sent_along() -> tuple[object, ...]:
     from . import (  # noqa: PLC0415
         bundle_install,
         cert_issue,
+        cluster_dns,
         cluster_verify,
         cni_bridge,
         coredns_spread,
@@ -129,5 +131,5 @@ def sent_along() -> tuple[object, ...]:
         bundle_install, cert_issue, cluster_verify, cni_bridge, coredns_spread, etcd_instance, etcd_verify, kube_apply,
         kubeadm_reconfigure, kubelet_csr_approve, load_balancer, managed_files, node_hardening, node_metadata,
         node_firewall, node_settings, node_verify, old_copies, packages, pod_addresses_info, windows_verify,
-        kube_proxy_mode, pod_network,
+        kube_proxy_mode, pod_network, cluster_dns,
     )  # fmt: skip

@@ -17,6 +17,7 @@ from ...module_utils._core import paths
 from ...module_utils._host.hardening import profiles
 from ...module_utils._kubeadm.by_hand import Settings
 from ...module_utils._kubeadm.config import ADDONS, API_SERVER_VOLUME, Document, merge
+from ...module_utils._network.dns.cache import nameservers
 from .schema import BY_NAME
 
 Given = Mapping[str, Any]
@@ -227,6 +228,7 @@ def _scalars(live: LiveCluster) -> dict[str, Any]:
         "kubeops_service_subnet": networking.get("serviceSubnet"),
         "kubeops_dns_domain": networking.get("dnsDomain"),
         "kubeops_api_server_extra_sans": (live.cluster.get("apiServer") or {}).get("certSANs"),
+        "kubeops_dns_cache": _has_dns_cache(live),
         "kubeops_api_port": live.api_port,
         "kubeops_cgroup_driver": live.kubelet.get("cgroupDriver"),
         "kubeops_swap": "tolerate" if live.kubelet.get("failSwapOn") is False else "off",
@@ -335,7 +337,13 @@ def _without_derived(live: LiveCluster, kubelet: Document) -> Document:
     """Remove the fields that kubeadm derives from the cluster's networking settings."""
     networking = live.cluster.get("networking") or {}
     derived = {"clusterDomain": networking.get("dnsDomain"), "clusterDNS": _dns(networking.get("serviceSubnet"))}
+    derived.update({"clusterDNS": live.kubelet["clusterDNS"]} if _has_dns_cache(live) else {})
     return {key: value for key, value in kubelet.items() if key not in derived or value != derived[key]}
+
+
+def _has_dns_cache(live: LiveCluster) -> bool:
+    subnet = (live.cluster.get("networking") or {}).get("serviceSubnet")
+    return bool(subnet and live.kubelet.get("clusterDNS") == nameservers(subnet))
 
 
 def _dns(service_subnet: str | None) -> list[str]:

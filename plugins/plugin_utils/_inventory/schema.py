@@ -135,6 +135,16 @@ VARIABLES: tuple[Variable, ...] = (
         same=True,
     ),
     Variable("kubeops_dns_domain", "str", "cluster.local", "Cluster DNS domain.", same=True),
+    Variable(
+        "kubeops_dns_upstreams",
+        "list",
+        [],
+        "DNS servers that CoreDNS asks for names outside the cluster, instead of those in the nodes' resolv.conf.",
+        same=True,
+    ),
+    Variable("kubeops_dns_stub_zones", "dict", {}, "DNS servers by zone: C({corp.example: [192.0.2.53]}).", same=True),
+    Variable("kubeops_dns_hosts", "dict", {}, "Extra DNS records for pods: C({db.example: 192.0.2.80}).", same=True),
+    Variable("kubeops_dns_cache", "bool", False, "Run a DNS cache on each node.", same=True),
     # Where Kubernetes comes from
     Variable(
         "kubeops_package_source",
@@ -249,8 +259,9 @@ VARIABLES: tuple[Variable, ...] = (
         "kubeops_load_balancer",
         "str",
         "haproxy",
-        "Load balancer in front of the API servers. C(none) works only with a single control plane node.",
-        choices=("haproxy", "external", "none"),
+        "Load balancer in front of the API servers. C(local) runs haproxy on every node, and needs no virtual IP. "
+        "C(none) works only with a single control plane node.",
+        choices=("haproxy", "local", "external", "none"),
         same=True,
     ),
     Variable(

@@ -50,6 +50,7 @@ ORDER = (
     "windows_pods",
     "unneeded_windows",
     "unreachable_pods",
+    "dns_settings",
     "dns",
     "windows_network",
     "verification",
@@ -61,7 +62,7 @@ GROUPS_OF = {
     "control_plane": ("control_plane",),
     "etcd": ("etcd",),
     "worker": ("workers",),
-    "load_balancer": ("control_plane", "load_balancers"),
+    "load_balancer": ("control_plane", "workers", "load_balancers"),
     "old_copies": ("control_plane", "workers", "etcd"),
 }
 

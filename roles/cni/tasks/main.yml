@@ -48,6 +48,11 @@
     name: recreated_pods
   when: __cni_unreachable.pods | length > 0
 
+- name: Configure CoreDNS and the DNS cache
+  kubeops.cluster.node_step:
+    name: dns_settings
+  run_once: true
+
 - name: Spread CoreDNS replicas across nodes
   kubeops.cluster.node_step:
     name: dns

@@ -55,6 +55,11 @@
   when: inventory_hostname == __control_plane.init_host
   any_errors_fatal: true
 
+- name: Start the DNS cache before kubelets use it
+  kubeops.cluster.node_step:
+    name: dns_cache
+  run_once: true
+
 # Before anyone joins: kubeadm configures the newcomer as the cluster is configured then.
 - name: Apply changed settings, one control plane at a time
   ansible.builtin.include_tasks: turn.yml

@@ -72,6 +72,11 @@
   run_once: true
   register: __upgrade_cluster_done
 
+- name: Update the image of the DNS cache
+  kubeops.cluster.node_step: {name: upgrade_dns_cache}
+  run_once: true
+  when: __upgrade_cluster_done.all
+
 - name: Rebalance the CoreDNS replicas
   kubeops.cluster.node_step: {name: upgrade_dns}
   run_once: true

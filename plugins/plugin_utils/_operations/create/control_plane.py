@@ -23,7 +23,7 @@ from ..._run.host import ROLES, Host, unique
 from ..._run.maintenance import ETCD, Disruption, DryRun, of_plan
 from ..._run.step import Plans, Step, Steps, on_demand
 from ..nodes import endpoint
-from . import api_server_files, hardening, new_nodes
+from . import api_server_files, dns, hardening, new_nodes
 from .api_server_defaults import api_server_defaults
 from .audit_policies import audit_policies
 from .choose_init_host import choose_init_host
@@ -158,6 +158,7 @@ def kubelet(host: Host) -> dict[str, Any]:
         "failSwapOn": host["control_plane_swap"] != "tolerate",
         "serverTLSBootstrap": hardening.serving_certificates(host, "control_plane_kubelet_serving_certificates"),
         **hardening.profile(host).kubelet,
+        **dns.for_kubelets(host),
     }
     return merge(base, host["control_plane_kubelet_config"])
 

@@ -10,6 +10,7 @@ from ..._inventory.model import Inventory, Surroundings
 from ..._inventory.schema import BY_NAME
 from . import (
     rules_addons,
+    rules_dns,
     rules_groups,
     rules_health,
     rules_kubeadm,
@@ -32,6 +33,7 @@ RULES = (
     *rules_variables.RULES,
     *rules_network.RULES,
     *rules_pod_network.RULES,
+    *rules_dns.RULES,
     *rules_transport.RULES,
     *rules_health.RULES,
     *rules_kubeadm.RULES,

@@ -1,0 +1,210 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Edits a Corefile, and keeps every line that the settings do not concern (pure).
+
+kubeadm keeps a modified Corefile in an upgrade (createCoreDNSAddon in cmd/kubeadm/app/phases/addons/dns/dns.go), with
+three limits that come from github.com/coredns/corefile-migration:
+
+- It may reformat the file and drop its comments. So entries are compared by their words, and what this collection
+  added is recorded elsewhere.
+- It refuses plugins and options that it does not know, such as import.
+- It overwrites a file that it takes for a default one, whatever the first argument of forward is.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from ipaddress import ip_address
+
+from ..._core.errors import Refusal
+
+ROOT = "."
+INDENT = "    "
+# Servers are tried in order, as in resolv.conf. The option also tells the file apart from kubeadm's defaults.
+POLICY = ("policy", "sequential")
+FALLTHROUGH = "fallthrough"
+_TOKEN = re.compile(r'"(?:\\.|[^"\\])*"|#.*|\S+')
+
+
+@dataclass(frozen=True)
+class Settings:
+    """None leaves a setting as it is. hosts: addresses by name."""
+
+    upstreams: Sequence[str] | None = None
+    stub_zones: Mapping[str, Sequence[str]] | None = None
+    hosts: Mapping[str, Sequence[str]] | None = None
+
+
+@dataclass(frozen=True)
+class Record:
+    """What earlier runs did. forward: the servers that the upstreams replaced. policy: POLICY was added."""
+
+    forward: Sequence[str] = ()
+    policy: bool = False
+    zones: Sequence[str] = ()
+    hosts: Mapping[str, Sequence[str]] = field(default_factory=dict)
+
+    def during(self, after: Record) -> Record:
+        """A record that fits the file both before and after a change."""
+        return Record(
+            self.forward or after.forward,
+            self.policy or after.policy,
+            sorted({*self.zones, *after.zones}),
+            {**self.hosts, **after.hosts},
+        )
+
+
+@dataclass
+class Entry:
+    """A line with its block. line, closing: the original text; a new or changed entry has no line."""
+
+    words: list[str]
+    block: list[Entry] = field(default_factory=list)
+    line: str | None = None
+    closing: str = ""
+
+    def find(self, *start: str) -> Entry | None:
+        """The first entry of the block that starts with these words."""
+        return next((entry for entry in self.block if entry.words[: len(start)] == list(start)), None)
+
+    def change(self, words: Sequence[str]) -> None:
+        """Replace the words, if they differ."""
+        if self.words != list(words):
+            self.words, self.line = list(words), None
+
+    def zones(self) -> list[str]:
+        """The zones that a server block serves on port 53."""
+        keys = [word.rstrip(",").lower().removeprefix("dns://").removesuffix(":53") for word in self.words]
+        return [key.rstrip(".") or ROOT for key in keys]
+
+
+def parse(text: str) -> Entry:
+    """The file as one block. Raises Refusal unless each brace ends its line."""
+    stack = [Entry([])]
+    for line in text.splitlines():
+        words = [word for word in _TOKEN.findall(line) if not word.startswith("#")]
+        if words == ["}"] and len(stack) > 1:
+            stack.pop().closing = line
+            continue
+        opens = len(words) > 1 and words[-1] == "{"
+        entry = Entry(words[:-1] if opens else words, line=line)
+        if {"{", "}"} & set(entry.words):
+            raise _refusal(f"this line has a brace in an unusual place: {line.strip()}")
+        stack[-1].block.append(entry)
+        stack += [entry] if opens else []
+    if len(stack) > 1:
+        raise _refusal(f"the block {' '.join(stack[-1].words)} is not closed")
+    return stack[0]
+
+
+def edit(text: str, wanted: Settings, record: Record) -> tuple[str, Record]:
+    """The Corefile with the settings, and the record that goes with it."""
+    file = parse(text)
+    before = list(_lines(file.block))
+    if wanted.upstreams is not None:
+        record = _upstreams(file, wanted.upstreams, record)
+    if wanted.stub_zones is not None:
+        _stub_zones(file, wanted.stub_zones, record.zones)
+        record = replace(record, zones=sorted(wanted.stub_zones))
+    hosts = record.hosts if wanted.hosts is None else wanted.hosts
+    _hosts(file, hosts, {*record.hosts, *hosts})
+    after = list(_lines(file.block))
+    return text if after == before else "\n".join([*after, ""]), replace(record, hosts=hosts)
+
+
+def _lines(entries: Sequence[Entry], depth: int = 0) -> Iterator[str]:
+    for entry in entries:
+        opens = bool(entry.block or entry.closing)
+        kept = entry.line is not None and opens == bool(entry.closing)
+        yield str(entry.line) if kept else INDENT * depth + " ".join([*entry.words, *(["{"] if opens else [])])
+        yield from _lines(entry.block, depth + 1)
+        if opens:
+            yield entry.closing or INDENT * depth + "}"
+
+
+def _server(file: Entry, zone: str) -> Entry | None:
+    return next((entry for entry in file.block if zone in entry.zones()), None)
+
+
+def _forward(server: Entry | None, zone: str) -> Entry:
+    found = server and server.find("forward", ROOT)
+    if not found:
+        raise _refusal(f"it has no server block for the zone {zone} with a line that starts with 'forward .'")
+    return found
+
+
+def _upstreams(file: Entry, servers: Sequence[str], record: Record) -> Record:
+    if not servers and not record.forward:
+        return record
+    forward = _forward(_server(file, ROOT), ROOT)
+    original = record.forward or forward.words[2:]
+    forward.change(["forward", ROOT, *(servers or original)])
+    if not servers:
+        forward.block = [entry for entry in forward.block if not (record.policy and entry.words == list(POLICY))]
+        return replace(record, forward=(), policy=False)
+    missing = forward.find(POLICY[0]) is None
+    forward.block += [Entry(list(POLICY))] if missing else []
+    return replace(record, forward=original, policy=record.policy or missing)
+
+
+def _stub_zones(file: Entry, zones: Mapping[str, Sequence[str]], recorded: Sequence[str]) -> None:
+    obsolete = [[zone] for zone in recorded if zone not in zones]
+    file.block = [entry for entry in file.block if entry.zones() not in obsolete]
+    for zone, servers in sorted(zones.items()):
+        server, forward = _server(file, zone), ["forward", ROOT, *servers]
+        if server is None:
+            file.block.append(Entry([f"{zone}:53"], [Entry(["errors"]), Entry(["cache", "30"]), Entry(forward)]))
+        elif server.zones() != [zone]:
+            raise _refusal(f"the stub zone {zone} shares a server block with other zones")
+        else:
+            _forward(server, zone).change(forward)
+
+
+def _hosts(file: Entry, hosts: Mapping[str, Sequence[str]], managed: set[str]) -> None:
+    """A query goes to the server block with the longest matching zone, so its entry has to be there."""
+    lines: dict[int, list[list[str]]] = {}
+    for name in sorted(hosts):
+        zones = [name.split(".", labels)[-1] for labels in range(name.count(".") + 1)]
+        server = next(filter(None, (_server(file, zone) for zone in (*zones, ROOT))), None)
+        if server is None:
+            raise _refusal(f"no server block serves {name}")
+        # kubeadm's pattern for these lines does not match all short forms of IPv6 addresses, such as fd00::1.
+        lines.setdefault(id(server), []).extend([ip_address(address).exploded, name] for address in hosts[name])
+    for server in file.block:
+        _hosts_of(server, lines.get(id(server), []), managed)
+
+
+def _hosts_of(server: Entry, lines: list[list[str]], managed: set[str]) -> None:
+    plugin = server.find("hosts")
+    if plugin is None:
+        server.block += [Entry(["hosts"], [*map(Entry, lines), Entry([FALLTHROUGH])])] if lines else []
+        return
+    wanted = set(map(tuple, lines))
+    stale = [one for one in plugin.block if _names(one) & managed and tuple(one.words) not in wanted]
+    for entry in stale:
+        entry.change([word for word in entry.words if word not in managed])
+    kept = [entry for entry in plugin.block if len(entry.words) != 1 or not _is_address(entry.words[0])]
+    present = {tuple(entry.words) for entry in kept}
+    plugin.block = [*(Entry(line) for line in lines if tuple(line) not in present), *kept]
+    if stale and plugin.words == ["hosts"] and [entry.words for entry in plugin.block] == [[FALLTHROUGH]]:
+        server.block.remove(plugin)
+
+
+def _names(entry: Entry) -> set[str]:
+    return set(entry.words[1:]) if entry.words and _is_address(entry.words[0]) else set()
+
+
+def _is_address(word: str) -> bool:
+    return word[0].isdigit() or ":" in word
+
+
+def _refusal(seen: str) -> Refusal:
+    return Refusal(
+        "the Corefile cannot be edited safely",
+        seen,
+        "correct it with kubectl -n kube-system edit configmap coredns, or unset the kubeops_dns_* variable",
+        rule="dns.corefile",
+    )
