@@ -28,9 +28,15 @@
       check_mode: true
       changed_when: false
 
+    - name: List the changes of the load balancers
+      kubeops.cluster.role_plan: {role: change_address}
+      register: __node_address_balancers
+      run_once: true
+
     - name: Report the plan
       kubeops.cluster.submit_plan:
         playbook: change_address
+        changes: "{{ __node_address_balancers.changes }}"
         results: {node_address: __node_address}
       run_once: true
 
@@ -45,7 +51,10 @@
       when: __node_address.plan | length > 0
 
 - name: Load balancers - update backend and peer addresses
-  hosts: "{{ ['load_balancers' if groups['load_balancers'] | default([]) else 'control_plane'] | kubeops.cluster.group_pattern(groups) }}"
+  hosts: >-
+    {{ ['load_balancers' if groups['load_balancers'] | default([]) else 'control_plane'] | kubeops.cluster.hosts_due('all')
+       + (['control_plane', 'workers'] | kubeops.cluster.hosts_due('local')
+          if node | default('') | kubeops.cluster.host_names | select('in', groups['control_plane'] | default([])) | list else []) }}
   gather_facts: false
   tasks:
     - name: Observe the host

@@ -81,7 +81,7 @@
 - name: Load balancer - configure the control plane endpoint
   hosts: >-
     {{ ['load_balancers' if groups['load_balancers'] | default([]) else 'control_plane']
-       | kubeops.cluster.hosts_due('setup') }}
+       | kubeops.cluster.hosts_due('setup') + ['control_plane', 'workers'] | kubeops.cluster.hosts_due('local') }}
   gather_facts: false
   roles:
     - kubeops.cluster.load_balancer
@@ -125,6 +125,9 @@
   vars: {__cluster_verify_follows: true}
   roles:
     - kubeops.cluster.worker
+  tasks:
+    - name: Use the local load balancer
+      ansible.builtin.import_role: {name: kubeops.cluster.load_balancer, tasks_from: kubelet, rolespec_validate: false}
 
 - name: Windows workers - install and join
   hosts: "{{ ['windows_workers'] | kubeops.cluster.hosts_due }}"

@@ -85,7 +85,9 @@
       throttle: 1
 
 - name: Load balancers - serve both endpoints
-  hosts: "{{ ['load_balancers' if groups['load_balancers'] | default([]) else 'control_plane'] | kubeops.cluster.group_pattern(groups) }}"
+  hosts: >-
+    {{ ['load_balancers' if groups['load_balancers'] | default([]) else 'control_plane'] | kubeops.cluster.hosts_due('all')
+       + ['control_plane', 'workers'] | kubeops.cluster.hosts_due('local') }}
   gather_facts: false
   any_errors_fatal: true
   roles:

@@ -16,7 +16,9 @@
 - name: Remove - drain the node, remove it from the cluster, and reset the machine
   hosts: >-
     {{ (node | default('') | kubeops.cluster.host_names)
-       + [['control_plane', 'load_balancers'] | kubeops.cluster.group_pattern(groups)] }}
+       + [['control_plane', 'load_balancers'] | kubeops.cluster.group_pattern(groups)]
+       + (['workers'] | kubeops.cluster.hosts_due('local')
+          if node | default('') | kubeops.cluster.host_names | select('in', groups['control_plane'] | default([])) | list else []) }}
   gather_facts: false
   vars:
     kubeops_leaving: "{{ node }}"

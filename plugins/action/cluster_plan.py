@@ -44,7 +44,7 @@ class ActionModule(ActionBase):
         if cluster is not None and here.get("cni_plugin") == cilium.NAME:
             cluster = {**cluster, **cilium.compared(ControlPlanes(self, task_vars or {}), here)}
         beside = add_nodes.beside(here)
-        plan = decide.decide(nodes, cluster, ROLES, add_nodes.changes(beside), add_nodes.drift(here))
+        plan = decide.decide(nodes, cluster, ROLES, add_nodes.changes(here, beside), add_nodes.drift(here))
         return {
             **result,
             "changed": False,

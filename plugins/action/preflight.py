@@ -27,6 +27,7 @@ from ..module_utils._version.releases import AS_OF, KNOWN
 from ..plugin_utils._inventory import extra_vars
 from ..plugin_utils._inventory import groups as other_groups
 from ..plugin_utils._inventory.groups import Joining
+from ..plugin_utils._inventory.host_networks import host_networks
 from ..plugin_utils._inventory.model import Inventory, Surroundings
 from ..plugin_utils._inventory.schema import GROUPS, LEFT_ALONE, PREFIX, VARIABLES
 from ..plugin_utils._inventory.sizes import in_bytes
@@ -141,6 +142,7 @@ class ActionModule(OnceForAllHosts):
             result["without_role"] = [host for hosts in strays.values() for host in hosts if host not in alone]
             if not errors_left(found, options["ignore"]):
                 result["targets"] = {host: targets(inventory, host) for host in inventory.hosts}
+                result["host_networks"] = host_networks(ip for one in inventory.hosts for ip in inventory.node_ips(one))
         else:
             seen = observe(variables, inventory, around, options["reachability"])
             found = node_rules.check(seen, thresholds(options["thresholds"]))

@@ -30,8 +30,9 @@ options:
       - V(all) always selects all hosts.
       - V(balancers) and V(alone) select existing hosts that must be updated when a control plane node joins.
         V(balancers) are the load balancers, and V(alone) is the formerly single control plane node.
+      - V(local) is like V(due) if every node has its own load balancer, and otherwise selects no host. Added in 1.1.0.
     type: str
-    choices: [due, setup, whole, all, balancers, alone]
+    choices: [due, setup, whole, all, balancers, alone, local]
     default: due
 """
 
@@ -61,6 +62,8 @@ BESIDE = ("balancers", "alone")
 @pass_context
 def hosts_due(context: Mapping[str, Any], names: Sequence[str], which: str = "due") -> list[str]:
     """Apply the plan; see DOCUMENTATION."""
+    if which == "local" and load_balancer(context) != "local":
+        return []
     groups, chosen = context["groups"], context.get("kubeops_joining")
     members = dict.fromkeys(host for name in names for host in groups.get(name) or ())
     left = groups.get(LEFT_ALONE) or ()
@@ -74,6 +77,13 @@ def hosts_due(context: Mapping[str, Any], names: Sequence[str], which: str = "du
         return hosts if plan["whole"] else []
     due = set(plan.get(which, plan["due"]))
     return [host for host in hosts if host in due]
+
+
+def load_balancer(context: Mapping[str, Any]) -> Any:
+    """kubeops_load_balancer. While Ansible selects a play's hosts, inventory variables are only in hostvars."""
+    name, hostvars = "kubeops_load_balancer", context.get("hostvars") or {}
+    first = [host for host in context["groups"].get("control_plane") or () if host in hostvars][:1]
+    return next((hostvars[host][name] for host in first if name in hostvars[host]), context.get(name))
 
 
 def planned(hosts: Sequence[str], hostvars: Mapping[str, Any]) -> Mapping[str, Any]:

@@ -50,7 +50,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import files, paths
 from ..module_utils._core.edge import run_module
-from ..module_utils._kube import api
+from ..module_utils._kube import api, kubeconfig
 
 
 def main() -> None:
@@ -63,7 +63,11 @@ def read(module: AnsibleModule) -> dict[str, Any]:
     """Return the content to the action plugin, which removes it from the result."""
     with api.admin() as client:
         client.require_healthy()
-    return {"changed": False, "content": files.read_text(paths.ADMIN_CONF), "dest": module.params["dest"]}
+    content = files.read_text(paths.ADMIN_CONF) or ""
+    server = kubeconfig.outside_server(kubeconfig.server(content), client.url)
+    if server != kubeconfig.server(content):
+        content = kubeconfig.with_server(content, server)
+    return {"changed": False, "content": content, "dest": module.params["dest"]}
 
 
 if __name__ == "__main__":

@@ -121,6 +121,20 @@ options:
         still served.
     type: bool
     default: false
+  local:
+    description:
+      - Serve only this node, on C(127.0.0.1). O(bind_address) and O(monitor_port) have no effect.
+      - The module refuses to change this setting in an existing configuration.
+    type: bool
+    default: false
+    version_added: 1.1.0
+  kubelet:
+    description:
+      - If the node has joined, point its kubelet at O(port) on C(127.0.0.1). The change is rolled back if the kubelet
+        does not work with that address.
+    type: bool
+    default: false
+    version_added: 1.1.0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
 """

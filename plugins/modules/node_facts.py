@@ -44,6 +44,7 @@ options:
       - kernel_modules
       - missing_kernel_modules
       - firewalls
+      - load_balancer
       - sysctls
       - addresses
       - default_route
@@ -182,6 +183,14 @@ ansible_facts:
           returned: always
           version_added: 1.1.0
           sample: [firewalld]
+        load_balancer:
+          description:
+            - V(local) or V(central) for a haproxy of this collection, V(static_pod) for that of Kubespray or kubekey.
+              Otherwise empty.
+          type: str
+          returned: always
+          version_added: 1.1.0
+          sample: local
         sysctls:
           description: Settings of interest; one that the kernel does not have is absent.
           type: dict

@@ -26,6 +26,13 @@ options:
     type: list
     elements: str
     default: []
+  own_subnets:
+    description:
+      - Subnets of this host. They are admitted instead of the O(sources) in them if O(public=true), or if an earlier
+        run admitted them.
+    type: list
+    elements: str
+    default: []
   ports:
     description: Ports to open for O(sources), written as V(10250/tcp). V(vrrp) and V(ipip) allow these protocols.
     type: list

@@ -169,7 +169,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core import clock, files, paths
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.plan import Plan
-from ..module_utils._kube import api
+from ..module_utils._kube import api, kubeconfig
 from ..module_utils._kubeadm import stored_configuration
 from ..module_utils._pki import certificate_files, issue
 from ..module_utils._pki.access import argspec, cluster, model
@@ -198,7 +198,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         **Plan(tuple(steps)).as_result(),
         "certificate": certificate,
         "ca": files.read_text(paths.CA_CERT) or "",
-        "server": params["server"] or f"https://{endpoint}",
+        "server": params["server"] or kubeconfig.outside_server(f"https://{endpoint}", client.url),
     }
 
 

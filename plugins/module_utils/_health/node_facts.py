@@ -31,6 +31,7 @@ from .._host.runtime import ownership
 from .._host.runtime.model import RUNTIMES
 from .._host.systemd.probe import read_units
 from .._kubeadm.probe import probe_kubernetes
+from .._network.load_balancer import kind
 
 SCHEMA = 1
 THREADS = 8
@@ -293,6 +294,7 @@ SECTIONS: Mapping[str, Section] = {
     "kernel_modules": _kernel_modules,
     "missing_kernel_modules": lambda runner: kernel.unavailable(MODULES),
     "firewalls": detect.enabled,
+    "load_balancer": lambda _runner: kind.of_host(),
     "sysctls": _sysctls,
     "addresses": _addresses,
     "default_route": _default_route,

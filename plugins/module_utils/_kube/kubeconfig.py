@@ -17,6 +17,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Any
+from urllib.parse import urlsplit
 
 from .._core import saved_text, simple_yaml
 from .._core.errors import KubeopsError, Unreadable
@@ -155,6 +156,11 @@ def count(kubeconfig: str, name: str) -> int:
 def with_server(kubeconfig: str, url: str) -> str:
     """Return the kubeconfig with another API server URL for the active cluster."""
     return with_value(kubeconfig, "server", url)
+
+
+def outside_server(url: str, own_url: str) -> str:
+    """The URL for clients outside the cluster: that of one API server if nodes connect through loopback."""
+    return own_url if urlsplit(url).hostname in ("127.0.0.1", "localhost", "::1") else url
 
 
 def with_value(kubeconfig: str, name: str, value: str) -> str:

@@ -19,6 +19,7 @@ from .._health.verify import dns
 from .._kube import api_object
 from .._kube.api import ApiClient, admin, object_path, ready_url
 from .._kube.apply.kubectl import Kubectl
+from .._kube.apply.objects import Object
 from .._network.dns import cache, coredns, settings
 from .._network.dns.corefile import Settings
 from . import kube_apply
@@ -125,7 +126,7 @@ def _cluster_dns(client: ApiClient) -> str:
     return str(found["spec"]["clusterIP"])
 
 
-def _apply(kubectl: Kubectl, items: list[cache.Object], check_mode: bool) -> Plan:
+def _apply(kubectl: Kubectl, items: list[Object], check_mode: bool) -> Plan:
     decided = kube_apply.observed_plan(kubectl, items)
     if decided.changed and not check_mode:
         kubectl.apply(items)

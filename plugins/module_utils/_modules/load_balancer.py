@@ -8,12 +8,14 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from .._core import files
+from .._core import files, paths
 from .._core.edge import Call
 from .._core.one_line import one_word
 from .._core.plan import Plan, Step
 from .._core.runner import Runner
 from .._etcd.access import CLIENT_PORT
+from .._kube import kubeconfig
+from .._kubeadm import kubelet_server
 from .._network.load_balancer import (
     act,
     check,
@@ -31,6 +33,7 @@ from .._network.load_balancer.model import (
     FIRST_STATES,
     HAPROXY_CONFIG,
     KEEPALIVED_CONFIG,
+    LOOPBACK,
     Backend,
     File,
     Haproxy,
@@ -59,6 +62,8 @@ OPTIONS: dict[str, Any] = {
     "etcd_bind": {"type": "str", "default": ""},
     "etcd_members": {"type": "dict", "default": {}},
     "keep_others": {"type": "bool", "default": False},
+    "local": {"type": "bool", "default": False},
+    "kubelet": {"type": "bool", "default": False},
 }
 
 
@@ -67,7 +72,7 @@ def haproxy_settings(params: dict[str, Any]) -> Haproxy:
     return Haproxy(
         port=params["port"],
         backends=tuple(Backend(name, address, params["backend_port"]) for name, address in params["backends"].items()),
-        bind_address=params["bind_address"],
+        bind_address=LOOPBACK if params["local"] else params["bind_address"],
         check_interval=params["check_interval"],
         max_connections=params["max_connections"],
         hard_stop_after=params["hard_stop_after"],
@@ -75,6 +80,7 @@ def haproxy_settings(params: dict[str, Any]) -> Haproxy:
         peers=tuple(params["peers"]),
         etcd_bind=params["etcd_bind"],
         members=tuple(Backend(name, address, CLIENT_PORT) for name, address in params["etcd_members"].items()),
+        local=params["local"],
     )
 
 
@@ -139,9 +145,9 @@ def run(module: Call) -> dict[str, Any]:
     require_words(module.params)
     runner = Runner(module)
     interfaces = probe.addresses(runner)
-    existing = (files.read_text(path) or "" for path in (HAPROXY_CONFIG, KEEPALIVED_CONFIG))
+    existing = [files.read_text(path) or "" for path in (HAPROXY_CONFIG, KEEPALIVED_CONFIG)]
     balancer, address = merged(module.params, interfaces, *existing)
-    for refused in plan.refusals(balancer, address, interfaces):
+    for refused in filter(None, (plan.switch(balancer, existing[0]), *plan.refusals(balancer, address, interfaces))):
         raise refused.as_error()
     wanted = services(balancer, address)
 
@@ -156,7 +162,18 @@ def run(module: Call) -> dict[str, Any]:
         act.carry_out(runner, decided, wanted[0], first_states.render(balancer.backends, probe.servers()))
         act.settle(observed_plan)
     drained = _drained(balancer) if module.check_mode else []
-    return replace(decided, steps=(*decided.steps, *drained)).as_result()
+    moved = _move_kubelet(runner, balancer.port, module.check_mode) if module.params["kubelet"] else []
+    return replace(decided, steps=(*decided.steps, *drained, *moved)).as_result()
+
+
+def _move_kubelet(runner: Runner, port: int, check_mode: bool) -> list[Step]:
+    """kubeadm join gives the kubelet the server in cluster-info (For in cmd/kubeadm/app/discovery/discovery.go)."""
+    now, url = kubeconfig.server(files.read_text(paths.KUBELET_CONF) or ""), f"https://{LOOPBACK}:{port}"
+    if now in ("", url, f"https://localhost:{port}"):
+        return []
+    if not check_mode:
+        kubelet_server.move(runner, url)
+    return [Step("restart", "kubelet", f"it connects to {now} instead of this node's load balancer, {url}")]
 
 
 def _drained(balancer: Haproxy) -> list[Step]:

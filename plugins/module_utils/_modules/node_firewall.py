@@ -21,6 +21,7 @@ FIX = (
 _LIST = {"type": "list", "elements": "str", "default": []}
 OPTIONS: dict[str, Any] = {
     "sources": _LIST,
+    "own_subnets": _LIST,
     "ports": _LIST,
     "public_ports": _LIST,
     "public": {"type": "bool", "default": True},
@@ -41,6 +42,7 @@ def wanted_of(params: dict[str, Any]) -> model.Wanted:
 
     return model.Wanted(
         sources=networks("sources"),
+        own_subnets=networks("own_subnets"),
         ports=ports("ports"),
         public_ports=ports("public_ports"),
         public=params["public"],

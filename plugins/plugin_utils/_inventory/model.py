@@ -68,8 +68,13 @@ class Inventory:
             bool(self.value("kubeops_vip")) or len(self.control_planes) > 1 or bool(self.group("load_balancers"))
         )
 
+    @cached_property
+    def balanced_locally(self) -> bool:
+        """Whether each node has its own load balancer."""
+        return bool(self.value("kubeops_load_balancer") == "local")
+
     def balances(self, host: str) -> bool:
-        """Whether haproxy runs on the host."""
+        """Whether a central haproxy runs on the host."""
         return self.balanced and host in self.load_balancers
 
     @cached_property

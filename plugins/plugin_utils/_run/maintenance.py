@@ -33,6 +33,7 @@ from .._inventory.cluster_nodes import cluster_nodes
 from . import cluster_lock
 from .control_plane import GROUP, ControlPlanes
 from .host import Host
+from .local_balancers import LocalBalancers
 
 ETCD, API_SERVER = "etcd", "kube-apiserver"
 WHOLE_NODE = (ETCD, *KUBERNETES)
@@ -176,6 +177,8 @@ class Maintenance:
 
     def _leave(self) -> None:
         """No load balancer may send new connections before any closes the open ones: their clients reconnect."""
+        patience = None if self.disruption.repair else OTHERS_SECONDS
+        LocalBalancers(self.nodes, self.host).drain(self._node, LINGER_SECONDS, patience)
         drained: dict[str, Result] = {}
         try:
             for name in self._balancers:
@@ -199,6 +202,7 @@ class Maintenance:
 
     def _return(self, *, wait: bool) -> None:
         """Tell every load balancer, even if one fails."""
+        LocalBalancers(self.nodes, self.host).restore(self._node, wait=wait)
         options = {} if wait else {"timeout": NO_WAIT}
         results = {name: self._set(name, server.READY, **options) for name in self._balancers}
         for name, result in results.items():
@@ -245,7 +249,7 @@ def is_fatal(rule: str, disruption: Disruption) -> bool:
 
 def resume(nodes: ControlPlanes, host: Host) -> list[str]:
     """End the maintenance that an interrupted run left behind. Returns the nodes that were drained."""
-    balancers, drained = load_balancers(host), set()
+    balancers, drained = load_balancers(host), LocalBalancers(nodes, host).drained()
     for name in balancers:
         # An unreachable load balancer must not stop a repair. create_cluster finds its drained servers later.
         seen = nodes.run_on(name, "kubeops.cluster.load_balancer_server", {"state": server.OBSERVED})

@@ -58,7 +58,7 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          API server URL. Empty means the cluster's endpoint.
+          API server URL. Empty means the cluster's endpoint, or one control plane node if that is a loopback address.
       issue_kubeconfig_cluster_name:
         type: str
         default: "{{ kubeops_cluster_name | default('kubernetes') }}"

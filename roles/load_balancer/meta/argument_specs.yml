@@ -6,6 +6,8 @@ argument_specs:
     description:
       - Runs on the hosts of the group C(load_balancers), or on the control planes where that group is empty. The
         endpoint's port must then differ from the port of the API servers.
+      - With O(load_balancer_type=local), it runs on every node instead, and listens only on C(127.0.0.1), without
+        keepalived.
       - Every host of the group C(control_plane) is a backend, checked with C(GET /livez) and C(GET /readyz) over TLS.
         The load balancer can start before the first API server.
       - Changed settings reload haproxy, which keeps open connections. A host keeps its VRRP priority, whatever the order
@@ -20,7 +22,7 @@ argument_specs:
     options:
       load_balancer_type:
         type: str
-        choices: [haproxy, external, none]
+        choices: [haproxy, local, external, none]
         default: "{{ kubeops_load_balancer | default('haproxy') }}"
         description: Load balancer in front of the API servers.
       load_balancer_endpoint:
@@ -43,7 +45,7 @@ argument_specs:
         type: list
         elements: str
         default: [haproxy, keepalived]
-        description: Packages to install if the binary of the same name is missing.
+        description: Packages to install if the binary of the same name is missing. A local load balancer skips keepalived.
       load_balancer_bind_address:
         type: str
         default: ""

@@ -21,6 +21,7 @@
 - name: Open the firewall
   kubeops.cluster.node_step:
     name: firewall
+  when: load_balancer_type != 'local'
 
 - name: Configure haproxy and keepalived
   kubeops.cluster.node_step:

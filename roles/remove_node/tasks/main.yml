@@ -47,6 +47,10 @@
   kubeops.cluster.node_step: {name: load_balancer}
   when: inventory_hostname in __remove_node.balancers
 
+- name: Finish on workers that were only needed as load balancers
+  ansible.builtin.meta: end_host
+  when: inventory_hostname in groups['workers'] | default([])
+
 - name: Verify the cluster without them
   ansible.builtin.include_role:
     name: kubeops.cluster.cluster_verify

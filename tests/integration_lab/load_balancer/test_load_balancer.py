@@ -51,10 +51,11 @@ class Balanced:
 
     lab: LabRunner
     folder: Path
+    lab_id: str = LAB
 
     @property
     def data(self) -> dict[str, Any]:
-        text = self.lab.paths.inventory(LAB).read_text()
+        text = self.lab.paths.inventory(self.lab_id).read_text()
         inventory: dict[str, Any] = json.loads(text[text.index("{") :])
         return inventory
 
@@ -80,10 +81,10 @@ class Balanced:
         done = subprocess.run(command, cwd=REPOSITORY, env=environment, capture_output=True, text=True, check=False)
         assert done.returncode == 0, done.stdout[-3000:]
 
-    def serve(self) -> None:
+    def serve(self, nodes: Sequence[str] = NODES) -> None:
         """Start the servers on nodes that lack them, as after a boot."""
         files = [HERE / "api_server.py", self.folder / "tls.crt", self.folder / "tls.key"]
-        self.play("servers.yml", files=[str(file) for file in files])
+        self.play("servers.yml", nodes, files=[str(file) for file in files])
 
     def holders(self, nodes: Sequence[str] = NODES) -> list[str]:
         """Nodes that hold the virtual address."""

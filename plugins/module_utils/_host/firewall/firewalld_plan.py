@@ -77,6 +77,8 @@ def parse_listing(text: str) -> dict[str, dict[str, tuple[str, ...]]]:
 
 def make(wanted: Wanted, seen: Observed) -> Plan:
     """New entries are added before obsolete ones are removed."""
+    ours = " ".join([*(entry.value for entry in seen.ours), seen.policy_file or ""])
+    wanted = wanted.widened(re.findall(r'source address="([^"]+)"', ours))
     entries = dict.fromkeys((*_trusted(wanted, seen), *_ports(wanted, seen)))
     steps = [*_additions(entries, seen), *_removals(entries, seen)]
     policy, warnings = _policy(wanted, seen)

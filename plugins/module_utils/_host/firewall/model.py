@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, replace
 from ipaddress import ip_network
 
 from ..._core.errors import Refusal
@@ -23,7 +23,8 @@ class Wanted:
     """Ports are written as 10250/tcp, or are a name in PROTOCOLS. The default value wants no rules at all.
 
     ports: open to `sources`, the networks of the cluster's hosts. public_ports: open to everyone if `public` is set or
-    an earlier run opened them. pod_subnets, service_subnets: trusted. interface: the one with the node's address.
+    an earlier run opened them. own_subnets: replace the sources that they contain, under the same condition.
+    pod_subnets, service_subnets: trusted. interface: the one with the node's address.
     """
 
     sources: tuple[str, ...] = ()
@@ -33,12 +34,24 @@ class Wanted:
     pod_subnets: tuple[str, ...] = ()
     service_subnets: tuple[str, ...] = ()
     interface: str = ""
+    own_subnets: tuple[str, ...] = ()
+
+    def widened(self, admitted: Collection[str]) -> Wanted:
+        """With the subnets that apply as sources. admitted: the sources in the rules of an earlier run."""
+        subnets = [subnet for subnet in self.own_subnets if self.public or subnet in admitted]
+        others = [source for source in self.sources if not any(_within(source, subnet) for subnet in subnets)]
+        return replace(self, sources=(*subnets, *others), own_subnets=())
 
     def routes(self) -> Iterator[tuple[str, str]]:
         """(source, pod subnet) of each family: without encapsulation, nodes reach pods from their own address."""
         return (
             (source, pods) for source in self.sources for pods in self.pod_subnets if family(source) == family(pods)
         )
+
+
+def _within(source: str, subnet: str) -> bool:
+    inner, outer = ip_network(source), ip_network(subnet)
+    return inner[0] in outer and inner[-1] in outer
 
 
 def family(network: str) -> str:

@@ -70,6 +70,7 @@ def _cidr(text: str) -> str:
 
 def make(wanted: Wanted, seen: Observed) -> Plan:
     """New rules are added before obsolete ones are removed."""
+    wanted = wanted.widened({rule.source for rule in seen.ours})
     rules = [rule for rule in dict.fromkeys(_rules(wanted, seen)) if seen.ipv6 or family(rule.source) == "ipv4"]
     added = [Step(ALLOW, str(rule), NEEDED, {"rule": rule}) for rule in rules if rule not in seen.ours | seen.others]
     removed = [Step(REMOVE, str(rule), OBSOLETE, {"rule": rule}) for rule in sorted(seen.ours.difference(rules))]

@@ -14,6 +14,8 @@ from collections.abc import Mapping
 from ipaddress import ip_address, ip_network
 from typing import Any
 
+from ..._kube.apply.objects import Object
+
 NAME = "dns-cache"
 NAMESPACE = "kube-system"
 LABELS = {"k8s-app": NAME}
@@ -36,8 +38,6 @@ _COREFILE = """.:53 {{
     reload
 }}
 """
-
-Object = dict[str, Any]
 
 
 def address(cluster_dns: str) -> str:

@@ -12,9 +12,13 @@ import hashlib
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from .kind import LOCAL_HEADER
 from .model import ADMIN_SOCKET, BACKEND, FIRST_STATES, MANAGED, Backend, Haproxy
 
 _FINGERPRINT = "@fingerprint@"
+# With a load balancer on every node, health checks are a load on the API servers. Those of the two auxiliary backends
+# then run this many times less often.
+LOCAL_SLOWDOWN = 5
 
 # verify none concerns the health check alone. Clients verify the API server end to end
 # through the TCP tunnel, and the cluster's CA does not exist before kubeadm init.
@@ -25,7 +29,7 @@ global
     chroot /var/lib/haproxy
     user haproxy
     group haproxy
-    maxconn {maxconn}
+    maxconn {maxconn}{threads}
     # Connections that outlive a reload stay with the old process for this long.
     hard-stop-after {hard_stop_after}
     stats socket {socket} mode 600 level admin expose-fd listeners
@@ -66,16 +70,7 @@ frontend endpoint
     use_backend {backend}-slow if {{ nbsrv({backend}) lt 1 }}
     default_backend {backend}
 
-# Tells keepalived here and on the other load balancers whether an API server can be reached.
-frontend monitor
-    mode http
-    bind {monitor}
-    timeout client 5s
-    tcp-request connection reject unless {{ src {askers} }}
-    monitor-uri /healthz
-    monitor fail if {{ nbsrv({backend}) lt 1 }}
-
-backend {backend}
+{monitor}backend {backend}
     # A check may connect (TLS included) for as long as `inter`: a short one takes busy servers for dead ones and ends
     # their sessions. New connections wait for no check: they are sent on where a server does not let them in.
     default-server check check-ssl verify none on-marked-down shutdown-sessions
@@ -89,15 +84,27 @@ backend {backend}-data
     option httpchk
     http-check send meth GET uri /api/v1/namespaces/kube-public/configmaps/cluster-info
     http-check expect status 200
-    default-server check check-ssl verify none inter {interval}ms fastinter {again}ms fall 3 rise 1
+    default-server check check-ssl verify none inter {auxiliary}ms fastinter {again}ms fall 3 rise 1
 {servers}
 
 # On busy machines, etcd may be slow for all API servers at the same time. Then a late answer is better than none.
 backend {backend}-slow
     default-server check check-ssl verify none on-marked-down shutdown-sessions
     # API servers may answer a check at once with the last result of etcd (newETCD3Check in storagebackend/factory).
-    default-server inter {interval}ms downinter {again}ms fall 10 rise 2
+    default-server inter {auxiliary}ms downinter {again}ms fall 10 rise 2
 {servers}
+"""
+
+_MONITOR = """\
+# Tells keepalived here and on the other load balancers whether an API server can be reached.
+frontend monitor
+    mode http
+    bind {monitor}
+    timeout client 5s
+    tcp-request connection reject unless {{ src {askers} }}
+    monitor-uri /healthz
+    monitor fail if {{ nbsrv({backend}) lt 1 }}
+
 """
 
 # A member that refuses a connection is marked down at once. A learner rejects requests, and the API server then retries
@@ -118,8 +125,14 @@ backend etcd-members
 
 def render(settings: Haproxy) -> str:
     """The whole file; its `description` is the fingerprint that a running haproxy reports back."""
+    monitor = _MONITOR.format(
+        monitor=_everywhere(settings, settings.monitor_port),
+        askers=" ".join(["127.0.0.1", *settings.peers]),
+        backend=BACKEND,
+    )
     text = _TEMPLATE.format(
-        managed=MANAGED,
+        managed=LOCAL_HEADER if settings.local else MANAGED,
+        threads="\n    nbthread 1" if settings.local else "",
         fingerprint=_FINGERPRINT,
         maxconn=settings.max_connections,
         hard_stop_after=settings.hard_stop_after,
@@ -127,9 +140,9 @@ def render(settings: Haproxy) -> str:
         states=FIRST_STATES,
         backend=BACKEND,
         bind="\n    bind ".join([_bind(settings), *settings.also]),
-        monitor=_everywhere(settings, settings.monitor_port),
-        askers=" ".join(["127.0.0.1", *settings.peers]),
+        monitor="" if settings.local else monitor,
         interval=settings.check_interval,
+        auxiliary=settings.check_interval * (LOCAL_SLOWDOWN if settings.local else 1),
         again=max(1, settings.check_interval // 4),
         servers=_lines(settings.backends),
         with_data="\n".join(f"    {rule}" for rule in _with_data(settings.backends)),
@@ -142,7 +155,7 @@ def render(settings: Haproxy) -> str:
 
 def listening(config: str) -> tuple[str, ...]:
     """The bind addresses for clients in a configuration that this collection wrote."""
-    lines = config.partition("\nfrontend monitor\n")[0].splitlines() if config.startswith(MANAGED) else []
+    lines = config.partition("\n    default_backend ")[0].splitlines() if config.startswith(MANAGED) else []
     return tuple(line.partition(" bind ")[2].strip() for line in lines if line.startswith("    bind "))
 
 

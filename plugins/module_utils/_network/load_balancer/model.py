@@ -15,6 +15,8 @@ KEEPALIVED_CONFIG = "/etc/keepalived/keepalived.conf"
 # SELinux policy labels this directory so that keepalived may run what is in it.
 CHECK_SCRIPT = "/usr/libexec/keepalived/check-kube-apiserver"
 MANAGED = "# Managed by kubeops.cluster, role load_balancer: edits are replaced on its next run."
+# The address of the load balancer that each node has with kubeops_load_balancer: local.
+LOOPBACK = "127.0.0.1"
 
 
 @dataclass(frozen=True)
@@ -32,6 +34,7 @@ class Haproxy:
 
     also: further places to listen at, as haproxy's keyword bind takes them.
     members: etcd on other control planes, which the API server of this host asks at etcd_bind if its own is gone.
+    local: it serves only its own node.
     """
 
     port: int
@@ -45,6 +48,7 @@ class Haproxy:
     also: tuple[str, ...] = ()
     etcd_bind: str = ""
     members: tuple[Backend, ...] = ()
+    local: bool = False
 
 
 @dataclass(frozen=True)

@@ -9,6 +9,7 @@ from collections.abc import Iterable
 
 from ..._core.plan import Plan, Refused, Step, named_diff
 from . import keepalived as vrrp
+from . import kind
 from .model import Backend, File, Haproxy, Keepalived, Observed, SeenFile, SeenService, Service
 
 
@@ -31,6 +32,19 @@ def refusals(haproxy: Haproxy, keepalived: Keepalived | None, addresses: Iterabl
     if keepalived is not None:
         found += [_no_interface(keepalived), _vip_is_a_node(keepalived, haproxy.backends), _same_router(keepalived)]
     return tuple(refused for refused in found if refused)
+
+
+def switch(haproxy: Haproxy, config: str) -> Refused | None:
+    """Refuse to replace a central load balancer with a local one, or the reverse: its clients would be cut off."""
+    found, wanted = kind.of_config(config), kind.LOCAL if haproxy.local else kind.CENTRAL
+    if found in ("", wanted):
+        return None
+    return Refused(
+        "load_balancer.switch",
+        f"this host runs a {found} load balancer, which cannot be changed into a {wanted} one",
+        "kubeops_load_balancer",
+        f"set it to {'haproxy' if haproxy.local else 'local'}",
+    )
 
 
 def _service_steps(service: Service, observed: Observed) -> list[Step]:

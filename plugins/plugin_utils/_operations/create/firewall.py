@@ -11,13 +11,15 @@ removes the rules that it is not asked for.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from ipaddress import ip_interface, ip_network
+from ipaddress import ip_interface
 from typing import Any
 
 from ....module_utils._etcd import access
 from ....module_utils._network.cni import vxlan
 from ..._inventory.cluster_nodes import cluster_nodes
-from ..._inventory.model import MONITOR_PORT, as_address, parse_endpoint
+from ..._inventory.host_networks import host_networks
+from ..._inventory.model import MONITOR_PORT, parse_endpoint
+from ..._plan.decide import Change
 from ..._rules.preflight.targets import KUBELET, POD_NETWORK
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.step import Step, Steps
@@ -34,26 +36,39 @@ def rules(host: Host) -> dict[str, Any] | None:
         return None
     own = cluster_nodes([host.name], host.hostvars)[0]["addresses"]
     attached = [entry for entry in host.node.get("addresses") or () if entry["address"] in own]
-    hosts = cluster_nodes(unique(*map(host.group, GROUPS)), host.hostvars)
     return {
-        "sources": sources((address for one in hosts for address in one["addresses"]), attached),
+        "sources": sources(host),
+        "own_subnets": private_subnets(attached),
         "ports": unique(list(_ports(host))),
         "public_ports": [f"{port}/tcp" for port in dict.fromkeys(_api_ports(host))],
-        # On a host that is in service, the operator has already decided who may reach the API.
-        "public": not host.member and not _haproxy_listens(host),
+        # On a host that is in service, the operator has already decided who may reach it.
+        "public": not host.member and not _in_service(host),
         "pod_subnets": _subnets(host, "kubeops_pod_subnet"),
         "service_subnets": _subnets(host, "kubeops_service_subnet"),
         "interface": attached[0]["interface"] if attached else "",
     }
 
 
-def sources(addresses: Iterable[str], attached: Iterable[dict[str, Any]]) -> list[str]:
-    """The host's own subnet if it is private, so that nodes can join without a change here; other hosts one by one."""
+def sources(host: Host) -> list[str]:
+    """The cluster's hosts. Preflight lists them once for the run, so that not every host reads all others."""
+    listed = (host.get("__preflight_inventory") or {}).get("host_networks")
+    if listed:
+        return list(listed)
+    hosts = cluster_nodes(unique(*map(host.group, GROUPS)), host.hostvars)
+    return host_networks(address for one in hosts for address in one["addresses"])
+
+
+def private_subnets(attached: Iterable[dict[str, Any]]) -> list[str]:
+    """A new host admits these, so that further nodes can join without a change here."""
     networks = [ip_interface(f"{entry['address']}/{entry['prefix']}").network for entry in attached]
-    private = [network for network in networks if network.is_private]
-    valid = filter(None, map(as_address, addresses))
-    others = [ip_network(str(address)) for address in valid if not any(address in network for network in private)]
-    return unique([str(network) for network in (*private, *others)])
+    return unique([str(network) for network in networks if network.is_private])
+
+
+def planned(host: Host, balancers: Iterable[str], reason: str) -> Iterator[Change]:
+    """Plan entries for central load balancers that the run updates, but has not observed yet."""
+    for name in balancers if host.setting("kubeops_load_balancer") == "haproxy" else ():
+        if host.hostvars[name].get("kubeops_firewall") != "ignore":
+            yield Change("load_balancer", name, "update the rules of firewalld or ufw, if enabled", reason, 2, False)
 
 
 def _is_node(host: Host) -> bool:
@@ -78,8 +93,10 @@ def _monitor_port(host: Host) -> int:
     return int(host.get("load_balancer_monitor_port", MONITOR_PORT))
 
 
-def _haproxy_listens(host: Host) -> bool:
-    return any(entry["port"] == _monitor_port(host) for entry in host.node.get("listening") or ())
+def _in_service(host: Host) -> bool:
+    """Whether haproxy or an external etcd is already listening."""
+    ports = (_monitor_port(host), int(host.get("etcd_client_port", access.CLIENT_PORT)))
+    return any(entry["port"] in ports for entry in host.node.get("listening") or ())
 
 
 def _subnets(host: Host, variable: str) -> list[str]:

@@ -9,9 +9,10 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ....module_utils._etcd.access import CLIENT_PORT
+from ....module_utils._network.load_balancer import kind
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host
-from ..._run.step import Plans, Step, Steps
+from ..._run.step import Plans, Step, Steps, on_demand
 from ..nodes import endpoint
 
 LOOPBACK = ("127.0.0.1", "::1")
@@ -27,15 +28,38 @@ def here(host: Host) -> bool:
 
     Control planes that are being removed still count, because haproxy has to drop them from its backends.
     """
+    if is_local(host):
+        return _here_locally(host)
     several = len(host.variables["groups"].get("control_plane") or ()) > 1
     needed = bool(host["load_balancer_vip"]) or several or bool(host.group("load_balancers"))
     return bool(host["load_balancer_type"] == "haproxy" and host.name in hosts(host) and needed)
+
+
+def is_local(host: Host) -> bool:
+    """Whether each node has its own load balancer."""
+    return bool(host["load_balancer_type"] == kind.LOCAL)
+
+
+def _port(host: Host) -> str:
+    return str(host["load_balancer_endpoint"]).rpartition(":")[2]
+
+
+def _on_api_port(host: Host) -> bool:
+    """As in Kubespray's clusters, where the API server itself serves that port on control plane nodes."""
+    return _port(host) == str(host["load_balancer_api_port"])
+
+
+def _here_locally(host: Host) -> bool:
+    if _on_api_port(host):
+        return host.name in host.group("workers") and host.node.get("load_balancer") != kind.STATIC_POD
+    return host.name in host.group("control_plane") or host.name in host.group("workers")
 
 
 def plan(host: Host) -> dict[str, Any]:
     """The packages whose binaries are missing on this host."""
     programs = host.node.get("binaries") or {}
     wanted = host["load_balancer_packages"] if here(host) else []
+    wanted = [name for name in wanted if not (name == "keepalived" and is_local(host))]
     return {"missing": [name for name in wanted if "path" not in (programs.get(name) or {})]}
 
 
@@ -57,17 +81,23 @@ def balancer(host: Host) -> dict[str, Any] | None:
     """Options of the module load_balancer; None if this host is not a load balancer."""
     if not here(host):
         return None
-    peers = [name for name in hosts(host) if name != host.name]
-    own = cluster_nodes([host.name], host.hostvars)[0]
     control_planes = cluster_nodes(sorted(host.group("control_plane")), host.hostvars)
-    same = (
-        "virtual_router_id", "advertisement_interval", "bind_address", "monitor_port", "check_interval",
-        "max_connections", "hard_stop_after",
-    )  # fmt: skip
     return {
-        "port": str(host["load_balancer_endpoint"]).rpartition(":")[2],
+        "port": _port(host),
         "backends": {node["name"]: node["address"] for node in control_planes},
         "backend_port": host["load_balancer_api_port"],
+        "keep_others": bool(endpoint.old(host)),
+        **other_members(host),
+        **{name: host[f"load_balancer_{name}"] for name in ("check_interval", "max_connections", "hard_stop_after")},
+        **({"local": True, "kubelet": _on_api_port(host)} if is_local(host) else _central(host)),
+    }
+
+
+def _central(host: Host) -> dict[str, Any]:
+    peers = [name for name in hosts(host) if name != host.name]
+    own = cluster_nodes([host.name], host.hostvars)[0]
+    same = ("virtual_router_id", "advertisement_interval", "bind_address", "monitor_port")
+    return {
         "vip": host["load_balancer_vip"],
         "interface": host["load_balancer_vip_interface"],
         "node_name": own["name"],
@@ -75,14 +105,18 @@ def balancer(host: Host) -> dict[str, Any] | None:
         "peers": [node["address"] for node in cluster_nodes(peers, host.hostvars)],
         "position": hosts(host).index(host.name),
         "keep_priority": True,
-        "keep_others": bool(endpoint.old(host)),
-        **other_members(host),
         **{name: host[f"load_balancer_{name}"] for name in same},
     }
 
 
+def after_join(host: Host) -> dict[str, Any] | None:
+    """The same options again, if kubeadm has pointed the new kubelet at an endpoint that is not on this node."""
+    return balancer(host) if is_local(host) and _on_api_port(host) else None
+
+
 STEPS: Steps = {
     "load_balancer": Step("load_balancer", "load_balancer", balancer),
+    "load_balancer_kubelet": on_demand("load_balancer", "load_balancer", after_join),
 }
 PLANS: Plans = {
     "load_balancer": plan,

@@ -11,6 +11,7 @@ from typing import Any
 from ....module_utils._core import clock
 from ....module_utils._core.finding import some
 from ....module_utils._etcd import access
+from ....module_utils._network.load_balancer.model import LOOPBACK
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._rules.diagnosis import rank
 from ..._rules.diagnosis.model import ENDPOINT, Evidence, Node
@@ -32,7 +33,8 @@ def evidence(host: Host) -> dict[str, Any]:
 def _peers(host: Host) -> Iterator[dict[str, Any]]:
     """The endpoint, the other API servers and, from a stacked etcd member, the other members."""
     address, _colon, port = str(host.get("kubeops_endpoint") or "").rpartition(":")
-    if address and port.isdigit():
+    is_node = host.name in host.group("control_plane") or host.name in host.group("workers")
+    if address and port.isdigit() and (is_node or address != LOOPBACK):
         yield {"host": ENDPOINT, "address": address.strip("[]"), "ports": [int(port)]}
     control_planes = host.group("control_plane")
     stacked = host.name in control_planes and etcd.stacked(host)

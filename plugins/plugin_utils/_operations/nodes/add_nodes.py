@@ -10,9 +10,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._plan import decide
 from ..._plan.decide import Change
+from ..._run import local_balancers
 from ..._run.host import Host, named, unique
 from ..._run.step import Plans
-from ..create import control_plane
+from ..create import control_plane, firewall
 
 NODES = ("control_plane", "workers", "windows_workers")
 
@@ -63,15 +64,17 @@ def beside(host: Host) -> dict[str, list[str]]:
         return {"balancers": [], "alone": []}
     others = [name for name in control_planes if name not in joining]
     alone = others if len(others) == 1 and not control_plane.etcd_endpoints(host) else []
-    return {"balancers": [name for name in control_plane.balancers(host) if name not in joining], "alone": alone}
+    balancers = local_balancers.hosts(host) or control_plane.balancers(host)
+    return {"balancers": [name for name in balancers if name not in joining], "alone": alone}
 
 
-def changes(hosts: Mapping[str, list[str]]) -> Iterator[Change]:
+def changes(host: Host, hosts: Mapping[str, list[str]]) -> Iterator[Change]:
     """The result of beside, as plan entries."""
+    local = local_balancers.in_use(host)
+    reason = "a control plane node joins" + (", and every node has its own load balancer" if local else "")
     for name in hosts["balancers"]:
-        yield Change(
-            "load_balancer", name, "add the new control plane node as a backend", "a control plane node joins", 5, False
-        )
+        yield Change("load_balancer", name, "add the new control plane node as a backend", reason, 5, False)
+    yield from firewall.planned(host, hosts["balancers"], reason)
     for name in hosts["alone"]:
         reason = "with its current flags, it would bootstrap a new cluster after a disk loss"
         yield Change("control_plane", name, "restart etcd after other members have joined", reason, 15, False)

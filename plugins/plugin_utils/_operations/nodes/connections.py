@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..._inventory.schema import GROUPS
-from ..._run import ssh_keepalive
+from ..._run import local_balancers, ssh_keepalive
 from ..._run.host import Host, named, unique
 from ..._run.step import Plans
 
@@ -22,7 +22,8 @@ def keepalive(host: Host) -> dict[str, Any]:
     contacts = host.get("playbook_contacts") or ([*needs, *GROUPS] if needs else [])
     members = {*named(host.get("drill_restore_host")), *(one for name in contacts for one in groups.get(name) or ())}
     in_run = [name for name in host["ansible_play_hosts_all"] if name in members]
-    hosts = unique(in_run, *(groups.get(name) or () for name in DELEGATES)) if contacts else []
+    delegates = (*DELEGATES, "workers") if local_balancers.in_use(host) else DELEGATES
+    hosts = unique(in_run, *(groups.get(name) or () for name in delegates)) if contacts else []
     return {"hosts": ssh_keepalive.host_variables(hosts, host.hostvars)}
 
 

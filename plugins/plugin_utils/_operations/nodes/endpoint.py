@@ -9,12 +9,16 @@ from typing import Any
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
+from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._operations.endpoint.plan import OLD
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.model import parse_endpoint
+from ..._plan.decide import Change
+from ..._run import local_balancers, observed
 from ..._run.host import Host
 from ..._run.maintenance import Disruption, DryRun, of_plan
 from ..._run.step import Plans, Steps, cluster_step_on_demand, on_demand
+from ..create import firewall
 from ..windows.linux_only import refuse_windows
 
 
@@ -64,9 +68,24 @@ def address_disruption(host: Host, _dry_run: DryRun) -> Disruption | None:
     return of_plan(host["__node_address"], repair=True)
 
 
+def balancer_changes(host: Host) -> dict[str, Any]:
+    """What change_address does to the load balancers after the nodes have their new addresses."""
+    results = {name: observed.raw(host.hostvars, name).get("__node_address") for name in host["ansible_play_hosts"]}
+    moving = [name for name, result in results.items() if result and result.get("plan")]
+    control_planes, dedicated = host.group("control_plane"), host.group("load_balancers")
+    needed = len(control_planes) > 1 or dedicated or host.get("kubeops_vip")
+    central = (dedicated or control_planes) if needed and host.setting("kubeops_load_balancer") == "haproxy" else []
+    reason = f"new address of {some(moving)}"
+    backends = central or local_balancers.hosts(host) if set(moving) & set(control_planes) else []
+    changes = [Change("load_balancer", name, "update the backends", reason, 5, False) for name in backends]
+    changes += firewall.planned(host, central if moving else [], reason)
+    return {"changes": [change.as_dict() for change in changes]}
+
+
 def refuse_malformed(host: Host) -> None:
     """Require a valid new endpoint and valid old ones."""
     refuse_windows(host, "move_endpoint")
+    _require_loopback(host)
     for name, given in (("kubeops_endpoint", [host.get("kubeops_endpoint") or ""]), (OLD, old(host))):
         for endpoint in given:
             if parse_endpoint(str(endpoint)) is None:
@@ -76,6 +95,19 @@ def refuse_malformed(host: Host) -> None:
                     f"write it as 192.0.2.100:8443 in the inventory{'' if name != OLD else ', in a list'}",
                     rule="endpoint.malformed",
                 )
+
+
+def _require_loopback(host: Host) -> None:
+    """A local load balancer can serve no other endpoint."""
+    given = str(host.get("kubeops_endpoint") or "")
+    address, port = parse_endpoint(given) or ("", 0)
+    if local_balancers.in_use(host) and (address != LOOPBACK or port == int(host.setting("kubeops_api_port"))):
+        raise Refusal(
+            f"with a local load balancer, the new endpoint must be {LOOPBACK} with a port other than kubeops_api_port",
+            f"kubeops_endpoint is {given!r}",
+            f"write kubeops_endpoint: {LOOPBACK}:8443",
+            rule="endpoint.not_local",
+        )
 
 
 def refuse_dropping(host: Host) -> None:
@@ -113,6 +145,7 @@ STEPS: Steps = {
     "endpoint_cluster": cluster_step_on_demand("move_endpoint", "api_endpoint", cluster),
 }
 PLANS: Plans = {
+    "change_address": balancer_changes,
     "move_endpoint": refuse_malformed,
     "move_endpoint_plan": refuse_dropping,
     "move_endpoint_end": end,

@@ -12,9 +12,10 @@ from typing import Any
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._etcd.model import Member
+from ....module_utils._network.load_balancer.kind import LOCAL
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._rules import removal
-from ..._run import observed
+from ..._run import local_balancers, observed
 from ..._run.host import LEAVING, Host, named, unique
 from ..._run.maintenance import Disruption
 from ..._run.step import Plans, Steps
@@ -71,8 +72,9 @@ def request(host: Host) -> None:
 
 def _refuse_limit(host: Host) -> None:
     """Load balancers outside of the run would go on sending clients to what is gone."""
-    needed = unique(going := leaving(host), host.group(CONTROL_PLANE), host.group("load_balancers"))
-    left_out = [name for name in needed if name not in host["ansible_play_hosts_all"]]
+    needed = unique(going := leaving(host), host.group(CONTROL_PLANE), host.group("load_balancers"), _local(host))
+    in_run = set(host["ansible_play_hosts_all"])
+    left_out = [name for name in needed if name not in in_run]
     if left_out:
         raise Refusal(
             "all control plane nodes and load balancers must be part of the run",
@@ -168,7 +170,7 @@ def plan(host: Host) -> dict[str, Any]:
             {
                 **asdict(turn),
                 "names": [turn.host, *going[turn.host]["addresses"]],
-                "balancers": _told(host, staying, turns[place:]) if turn.balanced else [],
+                "balancers": _told(host, staying, turns[place:]) if turn.balanced and not _local(host) else [],
                 "cordoned": [later.node for later in turns[place:] if later.drained],
             }
             for place, turn in enumerate(turns)
@@ -208,8 +210,15 @@ def _members(host: Host, found: removal.Cluster) -> list[str]:
     return [node["host"] for node in _nodes(host, here) if node["name"] in found.nodes]
 
 
+def _local(host: Host) -> list[str]:
+    """The nodes whose local load balancer has a host that leaves as a backend."""
+    return local_balancers.hosts(host) if set(leaving(host)) & set(host["groups"][CONTROL_PLANE]) else []
+
+
 def _balancers(host: Host) -> list[str]:
     """Hosts that may have a haproxy of ours. One that stays knows what the cluster has."""
+    if local_balancers.in_use(host):
+        return _local(host)
     asked = host.hostvars[host["__remove_node_cluster"]["control_plane"]]
     kind = asked.get("kubeops_load_balancer") or host.setting("kubeops_load_balancer")
     return (host.group("load_balancers") or host.group(CONTROL_PLANE)) if kind == "haproxy" else []
@@ -217,6 +226,8 @@ def _balancers(host: Host) -> list[str]:
 
 def _balances(host: Host, name: str, found: removal.Cluster) -> bool:
     """A control plane that has not joined yet has no haproxy of ours."""
+    if local_balancers.in_use(host):
+        return host.node_of(name).get("load_balancer") == LOCAL
     return _has_program(host, name, "haproxy") and (
         name in host.group("load_balancers") or name in _members(host, found)
     )
@@ -252,7 +263,8 @@ def left(host: Host) -> dict[str, str]:
 def disruption(host: Host) -> Disruption | None:
     """The plan has checked that the cluster can spare the node permanently, and the node may be down."""
     turn = host["__remove_node_turn"]
-    return Disruption(node=turn["node"], repair=True, load_balancers=turn["balancers"]) if turn["balancers"] else None
+    due = turn["balancers"] or (turn["balanced"] and local_balancers.in_use(host))
+    return Disruption(node=turn["node"], repair=True, load_balancers=turn["balancers"]) if due else None
 
 
 STEPS: Steps = maintenance.steps("removal", disruption)

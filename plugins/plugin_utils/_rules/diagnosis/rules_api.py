@@ -68,6 +68,9 @@ def wrong_flag(seen: Evidence) -> Iterator[Cause]:
 def load_balancer(seen: Evidence) -> Iterator[Cause]:
     """API servers are ready, but the endpoint refuses connections or is unreachable from every host."""
     tried = [(n, peer) for n in seen.reachable for peer in n.observed.get("peers") or () if peer["host"] == ENDPOINT]
+    local = seen.load_balancer == "local" and seen.endpoint.startswith("127.0.0.1:")
+    if local:  # a host gets its load balancer when it joins
+        tried = [(node, peer) for node, peer in tried if node.name in seen.cluster.get("nodes", ())]
     closed = [(node, peer) for node, peer in tried if peer["result"] != "open"]
     cut_off = {node.host for node, _peer in closed}
     errors = [quote_path(host, path) for host, path in seen.failed_paths(ENDPOINT) if host not in cut_off]
@@ -78,6 +81,9 @@ def load_balancer(seen: Evidence) -> Iterator[Cause]:
     if not (stopped or errors or everywhere or any(peer["result"] == "refused" for _node, peer in closed)):
         return  # only some hosts are affected: see rules_start.network
     hosts, lines, fix = _balancer(seen, stopped)
+    if local and not stopped:
+        hosts = tuple(sorted({*cut_off, *(host for host, _path in seen.failed_paths(ENDPOINT))}))
+        fix = "check journalctl -u haproxy on these nodes; create_cluster restores their load balancer's configuration"
     probes = [*(quote_peer(node, peer) for node, peer in closed[:2]), *errors[:2]]
     what = f"API servers are ready, but the control plane endpoint {seen.endpoint} is not responding"
     certainty = CERTAIN if everywhere or stopped else LIKELY
@@ -88,7 +94,7 @@ def _balancer(seen: Evidence, stopped: list[tuple[Node, str]]) -> tuple[tuple[st
     """Hosts, evidence and fix for the load balancer that this cluster uses."""
     with_units = [node for node in seen.reachable if any(node.service(unit).get("enabled") for unit in BALANCER_UNITS)]
     logged = [line for node in with_units for unit in BALANCER_UNITS if (line := node.last_error(unit))]
-    repair = ". create_cluster restores the configuration" if seen.load_balancer == "haproxy" else ""
+    repair = ". create_cluster restores the configuration" if seen.load_balancer in ("haproxy", "local") else ""
     if stopped:
         units = " ".join(dict.fromkeys(unit for _node, unit in stopped))
         lines = [node.quote(f"service {unit}", "not running") for node, unit in stopped[:2]]

@@ -10,6 +10,7 @@ from ipaddress import ip_network
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, shown
 from ....module_utils._core.forms import bare_host, host_and_port, is_dns_name
+from ....module_utils._network.load_balancer.model import LOOPBACK
 from ..._inventory import suggestions
 from ..._inventory.model import (
     Inventory,
@@ -200,6 +201,9 @@ def endpoint_given(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     given = str(inventory.value("kubeops_endpoint") or "")
     if given and parse_endpoint(given) is None:
         yield _endpoint("endpoint.malformed", given, "is not in the form host:port", _endpoint_hint(inventory, given))
+    elif not given and inventory.balanced_locally:
+        message = "is required with a local load balancer, which listens on that port of every node"
+        yield _endpoint("endpoint.missing", "", message, _endpoint_hint(inventory, ""))
     elif not given and len(inventory.control_planes) > 1:
         message = f"is required with {len(inventory.control_planes)} control plane nodes, as their shared address"
         if inventory.value("kubeops_vip"):
@@ -215,11 +219,19 @@ def _endpoint(rule: str, value: str, message: str, fix: str, *related: str) -> F
 
 
 def _endpoint_hint(inventory: Inventory, given: str) -> str:
+    if inventory.balanced_locally:
+        return local_endpoint_hint(inventory)
     meant = host_and_port(given)
     host, port = parse_endpoint(meant) or (meant.strip("[]") or bare_host(str(inventory.value("kubeops_vip"))), 0)
     if not port or _is_taken(inventory, port):
         port = _endpoint_port(inventory)
     return write("kubeops_endpoint", suggestions.endpoint(host or "api.example.com", port))
+
+
+def local_endpoint_hint(inventory: Inventory) -> str:
+    """The fix that suggests an endpoint for a local load balancer."""
+    port = 6443 if as_int(inventory.value("kubeops_api_port"), 6443) == 8443 else 8443
+    return write("kubeops_endpoint", suggestions.endpoint(LOOPBACK, port))
 
 
 def _is_taken(inventory: Inventory, port: int) -> bool:
@@ -249,6 +261,8 @@ def _is_node(inventory: Inventory, host: str) -> bool:
 def endpoint_on_node(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """With several control plane nodes, an endpoint on one node is a single point of failure."""
     endpoint = parse_endpoint(str(inventory.value("kubeops_endpoint") or ""))
+    if inventory.balanced_locally:
+        return  # see preflight/rules_local_balancer.py
     if endpoint and len(inventory.control_planes) > 1 and _is_node(inventory, endpoint[0]):
         given = str(inventory.value("kubeops_endpoint"))
         message = "is the address of a single node, so the API is unreachable when that node is down"
@@ -263,9 +277,23 @@ def load_balancer(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
             "load_balancer.none",
             ERROR,
             f"{count} control plane nodes need a load balancer in front of their API servers",
-            "use haproxy, or external if you run your own load balancer",
+            "use haproxy, local, or external if you run your own load balancer",
             variable="kubeops_load_balancer",
             value="none",
+        )
+
+
+def local_load_balancer(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
+    """haproxy does not run on Windows."""
+    if inventory.balanced_locally and inventory.group("windows_workers"):
+        yield Finding(
+            "windows.local_load_balancer",
+            ERROR,
+            "Windows workers cannot run the local load balancer, so they could not reach the API",
+            "use haproxy, or external if you run your own load balancer",
+            hosts=inventory.group("windows_workers"),
+            variable="kubeops_load_balancer",
+            value="local",
         )
 
 
@@ -274,6 +302,9 @@ def vip(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     value = str(inventory.value("kubeops_vip") or "")
     if not value:
         yield from _vip_missing(inventory)
+        return
+    if inventory.balanced_locally:
+        yield _vip("vip.unused", value, "has no effect with a local load balancer", "remove it from the inventory")
         return
     address = as_address(value)
     if address is None:
@@ -313,7 +344,7 @@ def _vip_missing(inventory: Inventory) -> Iterator[Finding]:
         # A single dedicated load balancer works without a virtual IP.
         level = WARNING if inventory.group("load_balancers") else ERROR
         message = "is not set, so the endpoint cannot fail over to another load balancer"
-        fix = "set it to a free address in the nodes' network, or set kubeops_load_balancer to external"
+        fix = "set it to a free address in the nodes' network, or set kubeops_load_balancer to local or external"
         yield Finding("vip.missing", level, message, fix, variable="kubeops_vip")
 
 
@@ -334,5 +365,6 @@ RULES = (
     endpoint_port,
     endpoint_on_node,
     load_balancer,
+    local_load_balancer,
     vip,
 )

@@ -6,10 +6,17 @@
 from __future__ import annotations
 
 from ....module_utils._core.finding import Finding
-from . import rules_between, rules_cni, rules_node, rules_vip, rules_windows
+from . import rules_between, rules_cni, rules_local_balancer, rules_node, rules_vip, rules_windows
 from .model import Observed, Thresholds
 
-RULES = (*rules_node.RULES, *rules_between.RULES, *rules_cni.RULES, *rules_vip.RULES, *rules_windows.RULES)
+RULES = (
+    *rules_node.RULES,
+    *rules_between.RULES,
+    *rules_cni.RULES,
+    *rules_vip.RULES,
+    *rules_local_balancer.RULES,
+    *rules_windows.RULES,
+)
 
 
 def check(observed: Observed, limits: Thresholds) -> list[Finding]:

@@ -26,7 +26,7 @@ from ....module_utils._version.version import KubeVersion, numbers
 from ..._inventory import bundled_runtime, suggestions
 from ..._inventory.model import Inventory, Network, as_address, as_int, networks_or_none, overlap, parse_endpoint
 from ..inventory.rules_version import bundle_architectures, line, wanted
-from . import rules_kernel
+from . import rules_kernel, rules_local_balancer
 from .model import Facts, Observed, Thresholds, section
 
 # The kubelet's defaults: https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/
@@ -179,6 +179,8 @@ def needed_ports(observed: Observed, host: str) -> dict[int, str]:
     if endpoint and inventory.balances(host):
         needed.setdefault(endpoint[1], "haproxy")
         needed.setdefault(inventory.monitor_port, "haproxy")
+    if endpoint and rules_local_balancer.runs_on(observed, host):
+        needed.setdefault(endpoint[1], "haproxy")
     return needed
 
 

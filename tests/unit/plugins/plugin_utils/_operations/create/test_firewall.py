@@ -8,6 +8,9 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.firewall import firewalld_plan, ufw_plan
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.firewall.model import Wanted
+from ansible_collections.kubeops.cluster.plugins.module_utils._modules import node_firewall
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import firewall, node_prep
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import observed
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
@@ -68,16 +71,36 @@ def test_a_joined_node_keeps_its_rules_while_the_network_settings_are_unknown() 
     assert (firewall.rules(host("w1", STACKED, joined, **network)) or {})["pod_subnets"] == ["10.1.0.0/16"]
 
 
-@pytest.mark.parametrize(
-    ("addresses", "sources"),
-    [
-        (["10.0.0.1", "10.0.0.2", "10.9.0.3", "fd00::3"], ["10.0.0.0/24", "10.9.0.3/32", "fd00::3/128"]),
-        (["11.0.0.1", "11.0.0.2"], ["11.0.0.1/32", "11.0.0.2/32"]),
-    ],
-    ids=["private", "a public subnet has other tenants"],
-)
-def test_sources(addresses: list[str], sources: list[str]) -> None:
-    assert firewall.sources(addresses, [{"address": addresses[0], "prefix": 24}]) == sources
+def test_sources_are_exactly_the_hosts() -> None:
+    assert firewall.sources(host("cp1", SEPARATE)) == ["10.0.0.1/32", "10.0.0.2/32", "10.0.0.4/31", "10.9.0.3/32"]
+
+
+def test_no_host_reads_all_others_after_preflight() -> None:
+    given = host("cp1", hostvars={"cp1": {}}, __preflight_inventory={"host_networks": ["10.0.0.0/30"]})
+    assert (firewall.rules(given) or {})["sources"] == ["10.0.0.0/30"]
+
+
+@pytest.mark.parametrize(("address", "subnets"), [("10.0.0.1", ["10.0.0.0/24"]), ("11.0.0.1", [])])
+def test_a_public_subnet_has_other_tenants(address: str, subnets: list[str]) -> None:
+    assert firewall.private_subnets([{"address": address, "prefix": 24}]) == subnets
+
+
+@pytest.mark.parametrize(("state", "whole_subnet"), [("absent", True), ("complete", False)])
+def test_only_a_new_host_admits_its_subnet_and_then_keeps_it(state: str, whole_subnet: bool) -> None:
+    def wanted(state: str) -> Wanted:
+        given = host("cp1", facts={"kubernetes": {"state": state}}, __preflight_live={"control_plane": "cp1"})
+        return node_firewall.wanted_of(firewall.rules(given) or {})
+
+    rules = frozenset(step.data["rule"] for step in ufw_plan.make(wanted(state), ufw_plan.Observed()).steps)
+    own = {"10.0.0.0/24"} if whole_subnet else {"10.0.0.1/32", "10.0.0.2/32"}
+    assert {rule.source for rule in rules if rule.ports == "2379"} == {*own, "10.9.0.3/32"}
+    assert not ufw_plan.make(wanted("complete"), ufw_plan.Observed(ours=rules)).changed
+
+    steps = firewalld_plan.make(wanted(state), firewalld_plan.Observed({})).steps
+    entries = frozenset(step.data["entry"] for step in steps if "entry" in step.data)
+    assert any("10.0.0.0/24" in entry.value for entry in entries) is whole_subnet
+    again = firewalld_plan.make(wanted("complete"), firewalld_plan.Observed({}, ours=entries)).steps
+    assert {step.data["entry"] for step in again if step.action == "allow"} == entries
 
 
 @pytest.mark.parametrize(("state", "reloaded"), [("absent", True), ("complete", False)])

@@ -60,3 +60,25 @@ def test_neighbours() -> None:
     assert found
     assert (found["port"], found["position"], found["peers"]) == ("8443", 1, ["cp1"])
     assert found["backends"] == {"cp1": "cp1", "cp2": "cp2"}
+
+
+@pytest.mark.parametrize(
+    ("name", "endpoint", "has", "kubelet"),
+    [
+        ("cp1", "127.0.0.1:8443", "", False),
+        ("w1", "127.0.0.1:8443", "", False),
+        pytest.param("cp1", "10.0.0.1:6443", "", None, id="Kubespray's control plane"),
+        pytest.param("w1", "10.0.0.1:6443", "static_pod", None, id="Kubespray's worker"),
+        pytest.param("w1", "10.0.0.1:6443", "", True, id="a new worker beside Kubespray's"),
+        pytest.param("w1", "127.0.0.1:8443", "static_pod", False, id="Kubespray's worker, at another port"),
+    ],
+)
+def test_local(name: str, endpoint: str, has: str, kubelet: bool | None) -> None:
+    facts = {"kubeops_node": observed.stamped({"load_balancer": has})}
+    here = host("load_balancer", name, kubeops_load_balancer="local", kubeops_endpoint=endpoint, ansible_facts=facts)
+    found = load_balancer.balancer(here)
+    assert (found and found["kubelet"]) is kubelet
+    assert load_balancer.plan(here)["missing"] == (["haproxy"] if found else [])
+    assert bool(load_balancer.after_join(here)) is bool(kubelet)
+    if found:
+        assert (found["port"], list(found["backends"]), "vip" in found) == (endpoint[-4:], ["cp1", "cp2"], False)

@@ -59,7 +59,7 @@ def test_a_node_may_have_another_name_than_its_host() -> None:
 def test_who_else_has_to_know(given: dict[str, Any], balancers: list[str], alone: list[str]) -> None:
     found = add_nodes.beside(here(**given))
     assert found == {"balancers": balancers, "alone": alone}
-    assert [change.host for change in add_nodes.changes(found)] == [*balancers, *alone]
+    assert [change.host for change in add_nodes.changes(here(**given), found)] == [*balancers, *balancers, *alone]
 
 
 @pytest.mark.parametrize(

@@ -54,6 +54,7 @@ CASES: list[tuple[str, dict[str, Any]]] = [
     ("vip.invalid", {"kubeops_vip": "192.0.2.100/24"}),
     ("vip.not_endpoint", {"kubeops_vip": "192.0.2.101"}),
     ("vip.not_endpoint", {"kubeops_vip": "2001:db8::100"}),
+    ("endpoint.missing", {"kubeops_load_balancer": "local", "kubeops_vip": "", "kubeops_endpoint": ""}),
     ("load_balancer.none", {"kubeops_load_balancer": "none"}),
     ("version.missing", {"kubeops_version": ""}),
     ("version.malformed", {"kubeops_version": 1.36}),
@@ -112,7 +113,7 @@ WITHOUT_VALUE = """
     hosts.duplicate_* kubeadm.audit_policy transport.external_etcd transport.line_break transport.repository_login
     variables.addon variables.blank variables.differ variables.etcd_extra_args variables.file_* variables.ignore_all
     variables.kubelet_overlay variables.overlay variables.patches variables.pem variables.proxy_password
-    variables.unknown variables.unused
+    variables.unknown variables.unused vip.unused dns.*
 """
 END = r"(?:, (?:as|and|or|in) | or |$)"
 FORMS = (

@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Take one API server out of all local load balancers
+  hosts: cp1
+  gather_facts: false
+  vars:
+    __remove_node_turn: {node: cp1, balanced: true, balancers: []}
+  tasks:
+    - name: Begin the maintenance
+      kubeops.cluster.node_step: {name: removal_begin}
