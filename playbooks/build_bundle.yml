@@ -20,6 +20,10 @@
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
+    - name: Download the charts, and list their images
+      kubeops.cluster.role_plan: {role: bundle_charts}
+      register: __bundle_charts
+
     - name: Build
       kubeops.cluster.bundle_build:
         directory: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
@@ -38,9 +42,9 @@
         etcd_url: "{{ bundle_etcd_url | default(omit) }}"
         flannel_url: "{{ bundle_flannel_url | default(omit) }}"
         manifests: >-
-          {{ bundle_manifests
+          {{ __bundle_charts.charts + bundle_manifests
              | default(bundle_cni | default([kubeops_cni | default('flannel')] | select('in', __cni_published))
                        | map('extract', __cni_published)) }}
         images: "{{ bundle_images | default(true) }}"
-        node_images: "{{ kubeops_extra_addons | default([], true) | kubeops.cluster.addon_images }}"
+        node_images: "{{ kubeops_extra_addons | default([], true) | kubeops.cluster.addon_images + __bundle_charts.images }}"
         test_images: "{{ bundle_test_images | default(['registry.k8s.io/e2e-test-images/agnhost:2.53']) }}"

@@ -153,3 +153,37 @@ spec:
               run the backup or check that writes this metric. If the cluster was removed, there is nothing to do: this
               alert ends two days after the metric did.
             runbook: docs/monitoring.md#if-metrics-are-missing
+
+    # These use the metrics of the node exporter and of etcd, with the default thresholds of check_cluster.
+    - name: kubeops.cluster.load
+      rules:
+        - alert: KubeopsNodeCpuHigh
+          expr: 100 * (1 - avg by (cluster, instance) (rate(node_cpu_seconds_total{mode="idle"}[5m]))) > 80
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: >-
+              {{ if $labels.cluster }}Cluster {{ $labels.cluster }}: {{ end }}CPU usage of {{ $labels.instance }} is
+              {{ printf "%.0f" $value }} %
+            description: >-
+              Find the busy processes with "kubectl top pods --all-namespaces --sort-by=cpu", or with top on the node. Move
+              pods to other nodes, or add CPUs.
+            runbook: docs/troubleshooting.md#check-every-week
+
+        - alert: KubeopsEtcdWritesSlow
+          expr: |-
+            1000 * histogram_quantile(
+              0.99, sum by (cluster, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))
+            ) > 200
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: >-
+              {{ if $labels.cluster }}Cluster {{ $labels.cluster }}: {{ end }}1 % of the disk writes of etcd on
+              {{ $labels.instance }} take over {{ printf "%.0f" $value }} ms
+            description: >-
+              Slow writes delay every change in the cluster, and cause leader elections. Stop other writers on etcd's disk,
+              or move etcd to a faster, dedicated disk.
+            runbook: docs/troubleshooting.md#check-every-week

@@ -41,6 +41,8 @@ ORDER = (
     "test_upgrade_cluster",
     "test_drills",
     "test_addons",
+    "test_charts",
+    "test_monitoring",
     "test_windows",
     "test_access",
     "test_ca_rotation",

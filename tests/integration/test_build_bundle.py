@@ -27,7 +27,10 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.bundle import index
 from ansible_collections.kubeops.cluster.plugins.module_utils._modules import bundle_install
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.charts import chart, source
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create.bundle_files import selected
+
+from tests import helm_chart
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 CRICTL = "crictl/v1.36.0/crictl-v1.36.0-linux-amd64.tar.gz"
@@ -236,6 +239,20 @@ def test_a_manifest_that_is_not_the_pinned_one_is_refused(upstream: Upstream) ->
     (upstream.root / FLANNEL).write_text("kind: Secret\n")
     done = upstream.build()
     assert done.returncode != 0 and f"{upstream.url}/{FLANNEL} does not match its checksum" in done.stdout
+
+
+@helm_chart.with_helm
+def test_a_chart_is_found_in_the_bundle_by_its_checksum(upstream: Upstream) -> None:
+    packaged = helm_chart.archive(upstream.root)
+    pod = {"kind": "Pod", "spec": {"containers": [{"image": f"example.com/web:v1@sha256:{'0' * 64}"}]}}
+    entry = {"name": "web", "namespace": "web", "version": "1.0.0", "sha256": source.digest(packaged)}
+    added = {**entry, "chart": str(packaged), "values": {"extra": [pod]}, "images": ["busybox"]}
+    done = upstream.build("-v", "-e", json.dumps({"kubeops_extra_addons": [added]}))
+    assert done.returncode == 0, done.stdout
+    assert pod["spec"]["containers"][0]["image"] in done.stdout and "docker.io/library/busybox:latest" in done.stdout
+    for origin in ({"chart": "greeter", "repository": upstream.url}, {"chart": "bundle:greeter"}):
+        found = source.package(chart.parse({**entry, **origin}, "the test"), str(upstream.bundle), str, offline=True)
+        assert found.path.parent == upstream.bundle / "charts"
 
 
 def test_addons_are_named_as_people_type_them(upstream: Upstream) -> None:

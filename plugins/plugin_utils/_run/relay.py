@@ -37,7 +37,7 @@ copy(lambda: server.recv(65536), reply)
 
 def remote_command(python: str, address: str, port: int) -> str:
     """A shell command that connects its standard input and output to a TCP port."""
-    return shlex.join([python, "-c", PROGRAM, address, str(port)])
+    return shlex.join([python, "-IS", "-c", PROGRAM, address, str(port)])
 
 
 @contextmanager

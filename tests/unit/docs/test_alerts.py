@@ -152,6 +152,39 @@ def test_metrics_that_are_gone(tmp_path: Path) -> None:
     firing(tmp_path, history, {2.1: [], 2.5: missing, 3.9: missing, 4.1: []})
 
 
+@with_promtool
+def test_busy_nodes_and_slow_disks(tmp_path: Path) -> None:
+    """Per minute: seconds that each of two CPUs is idle, and writes that are faster than each bucket's limit."""
+    idle = {"busy": (6, 12), "half": (0, 30)}
+    buckets = {"slow": (900, 950, 1000, 1000), "fast": (995, 1000, 1000, 1000)}
+    rates = {
+        f'node_cpu_seconds_total{{mode="idle",instance="{node}",cpu="{cpu}"}}': seconds
+        for node, both in idle.items()
+        for cpu, seconds in enumerate(both)
+    } | {
+        f'etcd_disk_wal_fsync_duration_seconds_bucket{{instance="{member}",le="{limit}"}}': count
+        for member, counts in buckets.items()
+        for limit, count in zip(("0.128", "0.256", "0.512", "+Inf"), counts, strict=True)
+    }
+    slow, busy = (
+        '{alertname="KubeopsEtcdWritesSlow",instance="slow"}',
+        '{alertname="KubeopsNodeCpuHigh",instance="busy"}',
+    )
+    tests = [
+        {
+            "expr": 'group by (alertname, instance) (ALERTS{alertstate="firing"})',
+            "eval_time": f"{minutes}m",
+            "exp_samples": [{"labels": one, "value": 1} for one in expected],
+        }
+        for minutes, expected in {9: [], 15: [slow], 25: [slow, busy], 40: []}.items()
+    ]
+    # After half an hour, the targets are gone.
+    series = [{"series": name, "values": f"0+{rate}x30"} for name, rate in rates.items()]
+    one = {"interval": "1m", "input_series": series, "promql_expr_test": tests}
+    (tmp_path / "test.yml").write_text(yaml.safe_dump({"rule_files": [str(RULES)], "tests": [one]}))
+    promtool("test", "rules", str(tmp_path / "test.yml"))
+
+
 @pytest.mark.parametrize("name", ALERTS)
 def test_every_alert_says_where_and_what_to_do(name: str) -> None:
     rule = ALERTS[name]

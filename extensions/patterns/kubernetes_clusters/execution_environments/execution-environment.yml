@@ -29,5 +29,12 @@ additional_build_steps:
   append_base:
     - COPY _build/collection /tmp/collection
     - RUN ansible-galaxy collection install --collections-path /usr/share/ansible/collections /tmp/collection/*.tar.gz
+    # For charts in kubeops_extra_addons, and for Cilium. CentOS Stream has no package of helm.
+    - >-
+      RUN cd /tmp && archive=helm-v4.2.0-linux-$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/').tar.gz
+      && curl --fail --silent --show-error --remote-name-all https://get.helm.sh/$archive https://get.helm.sh/$archive.sha256sum
+      && sha256sum --check $archive.sha256sum
+      && tar --extract --file $archive --directory /usr/local/bin --strip-components 1 --wildcards '*/helm'
+      && rm $archive $archive.sha256sum
 options:
   package_manager_path: /usr/bin/dnf

@@ -122,7 +122,7 @@ def wanted_images(
 ) -> dict[str, tuple[str, tuple[str, ...]]]:
     """Role and Kubernetes versions by image reference: the extra ones, those of pod networks and of kubeadm."""
     images: dict[str, tuple[str, tuple[str, ...]]] = {reference: (role, ()) for reference, role in extra.items()}
-    for each in manifests:
+    for each in (each for each in manifests if each.kind == "manifest"):
         images.update(dict.fromkeys(images_in((builder.directory / each.path).read_text("utf-8")), ("node", ())))
     for version in builder.versions:
         kubeadm = builder.directory / f"kubernetes/{version}/{host_arch}/kubeadm"

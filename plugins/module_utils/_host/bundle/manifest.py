@@ -17,7 +17,7 @@ from typing import Any
 
 FORMAT = 1
 NAME = "manifest.json"
-KINDS = ("binary", "tool", "cni_plugins", "image", "manifest", "runtime")
+KINDS = ("binary", "tool", "cni_plugins", "image", "manifest", "runtime", "chart")
 ROLES = ("control_plane", "node", "test")
 # `arch` of files for Windows nodes. For Linux nodes, it is only the CPU architecture.
 WINDOWS = "windows-amd64"

@@ -145,7 +145,9 @@ def _published(
 
 
 def manifest(name: str, version: str, url: str, digest: str) -> Download:
-    """A manifest of a pod network, pinned by its digest."""
+    """A manifest, or the archive of a Helm chart, pinned by its digest."""
+    if url.endswith(".tgz"):
+        return Download(url, f"charts/{name}-{version}-{digest[:12]}.tgz", "chart", name, version, "", sha256=digest)
     path = f"manifests/{name}/{version}/{url.rsplit('/', 1)[-1]}"
     return Download(url, path, "manifest", name, version, "", sha256=digest)
 

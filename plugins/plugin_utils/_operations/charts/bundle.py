@@ -5,10 +5,11 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ..._run.host import Host
+from ..._run.host import Host, named
 from ..._run.step import Plans
 from ..create import addons
 from . import cilium, helm, source
@@ -16,14 +17,16 @@ from .chart import BUNDLE, Chart
 
 
 def plan(host: Host) -> dict[str, Any]:
-    """Download the inventory's charts, and render them for each Kubernetes version. Returns options of bundle_build."""
-    archives, images = [], []
+    """Download the inventory's charts, and render them for each Kubernetes version. Returns archives and images."""
+    archives = []
+    images: list[str] = []
+    directory = host.get("kubeops_bundle") or os.environ.get("KUBEOPS_BUNDLE") or host.setting("kubeops_bundle")
     for chart in _charts(host):
-        package = source.package(chart, host["__bundle_directory"], host.find)
-        if package.path.is_file() and not chart.chart.startswith(BUNDLE):
+        package = source.package(chart, directory, host.find)
+        if package.path.suffix == ".tgz" and not chart.chart.startswith(BUNDLE):
             described = {"name": package.name, "version": package.version, "sha256": package.sha256}
             archives.append({**described, "url": package.path.absolute().as_uri()})
-        for version in host["__bundle_versions"]:
+        for version in named(host.get("bundle_kubernetes_versions") or host.get("kubeops_version")):
             rendered = helm.objects(chart, helm.template(chart, package, str(version), *helm.OPTIONAL_APIS))
             images += [image for one in rendered if one["kind"] != "CustomResourceDefinition" for image in _images(one)]
         images += chart.images
@@ -34,7 +37,8 @@ def _charts(host: Host) -> Iterator[Chart]:
     manifests = [one.get("name") for one in host.get("bundle_manifests") or ()]
     if host.get("kubeops_cni") == cilium.NAME and not host.get("cni_manifest") and cilium.NAME not in manifests:
         yield cilium.chart(host.get(cilium.VARIABLE), {})
-    yield from (one.chart for one in addons.batches(host.get(addons.VARIABLE)) if one.chart and not one.absent)
+    entries = [one for one in host.get(addons.VARIABLE) or () if isinstance(one, Mapping) and "chart" in one]
+    yield from (one.chart for one in addons.batches(entries) if one.chart and not one.absent)
 
 
 def _images(value: Any) -> Iterator[str]:

@@ -28,6 +28,7 @@ TRANSIENT = ("Job", "Pod")
 UNKNOWN_KIND = re.compile(r'no matches for kind \\?"(\w+)')
 # Parts of helm's messages, and what to do about them.
 FIXES = {
+    helm.UNREACHABLE: "check the load on the controller and the control plane, and run again",
     "invalid ownership metadata": "these objects were installed without this release. Delete them, or adopt them "
     "once with helm upgrade --install --take-ownership",
     "conflict with": "another field manager owns these fields. Put its settings into values, or overwrite them with "

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping, Sequence
-from functools import cache
+from functools import cache, partial
 from typing import Any
 
 from ....module_utils._core.errors import KubeopsError, Refusal
@@ -19,10 +19,12 @@ from .chart import Chart, numbers
 from .redact import Redactor
 from .release import Package
 
-# The oldest version that was tested. --dry-run=server and --labels need 3.13.
-OLDEST = (3, 14)
+# The oldest version that was tested.
+OLDEST = (3, 19)
 SECONDS = 300
 SHOWN_CHARACTERS = 3000
+# helm says this before its first change. It allows 10 s for a TLS handshake, which here includes starting ssh.
+UNREACHABLE, RETRIES = "cluster unreachable", 2
 # For rendering without a cluster: charts fail if their values enable objects of an API that seems to be missing.
 OPTIONAL_APIS = ("--api-versions=monitoring.coreos.com/v1,cert-manager.io/v1,gateway.networking.k8s.io/v1",)
 # The user's own settings must not send helm to another cluster or storage, or make it print values (pkg/cli).
@@ -130,7 +132,17 @@ class Helm:
         target = [f"--kubeconfig={session.kubeconfig()}", f"--namespace={self._chart.namespace}"]
         env = {"KUBECACHEDIR": str(session.directory / "cache"), "NO_PROXY": session.address}
         argv = [*arguments, *target, f"--timeout={self._timeout}s"]
-        return run(argv, failure, redact=self._redact, values=values, env=env, timeout=longest(self._timeout))
+        call = partial(run, argv, failure, redact=self._redact, values=values, env=env, timeout=longest(self._timeout))
+        return _retried(call, RETRIES)
+
+
+def _retried(call: Callable[[], str], retries: int) -> str:
+    try:
+        return call()
+    except KubeopsError as error:
+        if UNREACHABLE not in error.seen or not retries:
+            raise
+    return _retried(call, retries - 1)
 
 
 def longest(timeout: int) -> int:

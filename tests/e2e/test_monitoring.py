@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A real Prometheus scrapes a cluster that has the settings of the manual's recipe, and one of the alerts fires.
+
+Prometheus runs on the controller, with the ports, schemes and login of the chart's ServiceMonitors.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlencode
+from urllib.request import ProxyHandler, build_opener
+
+import pytest
+import yaml
+
+from tests.api_server import LOOPBACK, free_port
+from tests.package_repository import served
+from tools import prerequisites
+
+from .cluster import FULL_ONLY, REPO, Cluster
+
+pytestmark = FULL_ONLY
+RULES = REPO / "docs/monitoring/alerts.yml"
+TARGETS = {"etcd": ("http", 2381), "scheduler": ("https", 10259), "controller-manager": ("https", 10257)}
+METRICS = "/var/lib/node_exporter"
+Query = Callable[[str], list[dict[str, str]]]
+
+
+def recipe() -> dict[str, Any]:
+    """The recipe's variables for create_cluster."""
+    section = (REPO / "docs/addon_recipes.md").read_text().partition("\n## Prometheus\n")[2]
+    variables = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", section, re.DOTALL)[0])
+    return {name: value for name, value in variables.items() if name != "kubeops_extra_addons"}
+
+
+@pytest.fixture
+def token(cluster: Cluster) -> Iterator[str]:
+    """The token of a service account that may read /metrics, in a cluster with the recipe's settings."""
+    prerequisites.local_program("prometheus", prerequisites.prometheus)
+    run = cluster.run(extra=recipe())
+    assert run.rc == 0, run.tail()
+    cluster.kubectl("cp1", "create serviceaccount scraper")
+    cluster.kubectl(
+        "cp1", "create clusterrolebinding scraper --clusterrole system:monitoring --serviceaccount default:scraper"
+    )
+    yield cluster.kubectl("cp1", "create token scraper").strip()
+    cluster.kubectl("cp1", "delete serviceaccount/scraper clusterrolebinding/scraper")
+    run = cluster.run(extra={name: cluster.extra_vars.get(name, {}) for name in recipe()})
+    assert run.rc == 0, run.tail()
+
+
+@contextmanager
+def prometheus(directory: Path, jobs: Sequence[dict[str, Any]]) -> Iterator[Query]:
+    """Yield a function that waits for a query to have results, and returns their labels."""
+    every = {"scrape_interval": "3s", "evaluation_interval": "3s"}
+    config = {"global": every, "rule_files": [str(RULES)], "scrape_configs": jobs}
+    (directory / "prometheus.yml").write_text(json.dumps(config))
+    address, log = f"{LOOPBACK}:{free_port()}", directory / "log"
+
+    def query(expression: str) -> list[dict[str, str]]:
+        url, deadline = f"http://{address}/api/v1/query?{urlencode({'query': expression})}", time.monotonic() + 90
+        while time.monotonic() < deadline:
+            with suppress(OSError), build_opener(ProxyHandler({})).open(url, timeout=10) as answer:  # while it starts
+                if found := json.load(answer)["data"]["result"]:
+                    return [one["metric"] for one in found]
+            time.sleep(1)
+        raise AssertionError(f"{expression} has no result\n{log.read_text()[-3000:]}")
+
+    argv = ["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"]
+    with (
+        log.open("w") as output,
+        subprocess.Popen([*argv, "--log.level=debug"], cwd=directory, stderr=output) as process,
+    ):
+        try:
+            yield query
+        finally:
+            process.kill()
+
+
+def job(name: str, targets: Sequence[str], **more: object) -> dict[str, Any]:
+    return {"job_name": name, "static_configs": [{"targets": targets}], **more}
+
+
+def test_the_control_plane_is_scraped_and_an_alert_fires(cluster: Cluster, token: str, tmp_path: Path) -> None:
+    # Certificates are valid for a year, so with this threshold all of them expire soon.
+    cluster.sh("cp1", f"mkdir -p {METRICS}")
+    soon = {"check_certificates_metric_directory": METRICS, "check_certificates_warning": "400d"}
+    checked = cluster.run("--limit", "cp1", playbook="check_certificates", extra=soon)
+    written = cluster.sh("cp1", f"cat {METRICS}/kubeops_certificates.prom && rm -r {METRICS}", check=False)
+    assert written, checked.tail()
+    (tmp_path / "textfile").mkdir()
+    (tmp_path / "textfile/metrics.txt").write_text(written)
+
+    nodes = [cluster.address(name) for name in cluster.inventory_data()["all"]["children"]["control_plane"]["hosts"]]
+    login = {"authorization": {"credentials": token}, "tls_config": {"insecure_skip_verify": True}}
+    jobs = [
+        job(name, [f"{node}:{port}" for node in nodes], scheme=scheme, **(login if scheme == "https" else {}))
+        for name, (scheme, port) in TARGETS.items()
+    ]
+    rules = {rule["alert"]: rule for group in yaml.safe_load(RULES.read_text())["groups"] for rule in group["rules"]}
+    with served(tmp_path / "textfile", LOOPBACK) as url:
+        jobs.append(job("textfile", [url.removeprefix("http://")], metrics_path="/metrics.txt"))
+        with prometheus(tmp_path, jobs) as query:
+            for name in TARGETS:
+                query(f'sum(up{{job="{name}"}}) == {len(nodes)}')
+            query('sum(leader_election_master_status{name="kube-scheduler"}) == 1')
+            query('sum(leader_election_master_status{name="kube-controller-manager"}) == 1')
+            measured = rules["KubeopsEtcdWritesSlow"]["expr"].replace("> 200", "> 0")
+            query(f"count({measured}) == {len(nodes)}")
+            firing = query('ALERTS{alertname="KubeopsCertificateProblem",alertstate="firing"}')
+    assert [one["host"] for one in firing] == ["cp1"]
