@@ -106,11 +106,14 @@ def _cache(module: Call, client: ApiClient, deployment: Mapping[str, Any], timeo
         return [_apply(kubectl, [service], module.check_mode), kube_apply.remove(kubectl, workload, module.check_mode)]
     # The Service comes last: it drops the queries of a node without a ready pod.
     plans = [_apply(kubectl, workload, module.check_mode)]
+    due = plans[0].changed or kube_apply.observed_plan(kubectl, [service]).changed
+    if not due:
+        return []
     verify = bool(timeout) and not module.check_mode
     if verify:
         _wait_for_pods(client, timeout)
     plans.append(_apply(kubectl, [service], module.check_mode))
-    if verify and any(plan.changed for plan in plans):
+    if verify:
         _require_answer(cache.address(cluster_dns), f"kubernetes.default.svc.{module.params['domain']}")
     return plans
 
