@@ -4,3 +4,13 @@ minor_changes:
   - Nodes that join a running cluster have the taint ``kubeops.io/unverified`` until they pass the verification. With
     ``kubeops_cni=none``, the run waits for their pod network and fails if it does not start. To join nodes without the
     taint, set ``cluster_verify_depth=quick``.
+  - Preflight names the Kubespray variables of an inventory with their equivalents. It refuses to create a new cluster
+    without those that cannot be changed later. Existing clusters get only warnings.
+  - adopt_cluster - ``adopt_cluster_source=inventory`` translates a Kubespray inventory without contacting any host.
+bugfixes:
+  - The read-only playbooks and ``backup_etcd`` find the etcd client certificate, etcd metrics, DNS Service and kubelet
+    configuration of a Kubespray cluster. They no longer report its file owners and etcd client paths as problems.
+  - diagnose_cluster - use the cluster's DNS domain if the inventory sets none.
+  - adopt_cluster - accept subnets with host bits and overlapping subnets, keep the API server's advertised address, skip
+    the temporary taints of kured and autoscalers, and give new nodes kubelet flags such as ``--cloud-provider``.
+  - An adopted cluster no longer gets ``NodeRestriction`` or kubeadm's CoreDNS unless the inventory asks for a change.

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache
 from typing import Any
 
@@ -79,7 +79,7 @@ class ActionModule(ActionBase):
             display.warning(warning)
         self._warn_of_rename(cluster_configuration.cluster_name(answer["live"]["cluster"]), variables)
         told = {name: answer["live"].get(name) for name in TOLD}
-        return {**result, "kept": kept, "manual": found.manual, **told}
+        return {**result, "kept": kept, "manual": found.manual, "as_stored": found.as_stored, **told}
 
     def _warn_of_rename(self, name: str, variables: Mapping[str, Any]) -> None:
         """Another name can also mean that the inventory points at the wrong cluster."""
@@ -102,6 +102,7 @@ class Found:
     kept: dict[str, dict[str, Any]]
     lost: dict[str, list[str]]
     manual: dict[str, Any]
+    as_stored: dict[str, Any] = field(default_factory=dict)
 
     def warnings(self, run: str = "this run") -> list[str]:
         """Say what the user may not expect of a run."""
@@ -130,7 +131,10 @@ def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:
     policies = {str({**play, **hosts[host]}.get(MANUAL, REFUSE)) for host in groups.get(GROUP, []) if host in hosts}
     if policies == {"keep"}:
         live = live_settings.with_manual(live, by_hand.together(by_hand.read(answer["manual"])))
-    nodes = [live_settings.Registered(name, tuple(addresses)) for name, addresses in answer["nodes"].items()]
+    advertised = answer.get("advertised", {})
+    nodes = [
+        live_settings.Registered(name, tuple(own), advertised.get(name, "")) for name, own in answer["nodes"].items()
+    ]
     kept = {
         host: {
             **live_settings.kept(live, {**play, **values}),
@@ -142,7 +146,7 @@ def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:
     for host in groups.get(GROUP, []):
         lost.update(live_settings.taken_away(live, {**play, **hosts[host]}) if host in hosts else {})
     manual = answer["manual"] if REFUSE in policies else {}
-    return Found({host: values for host, values in kept.items() if values}, lost, manual)
+    return Found({host: values for host, values in kept.items() if values}, lost, manual, live_settings.as_stored(live))
 
 
 def facts(kept: Mapping[str, Any], extra: Mapping[str, Any]) -> dict[str, Any]:

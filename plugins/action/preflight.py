@@ -28,6 +28,7 @@ from ..plugin_utils._inventory import extra_vars
 from ..plugin_utils._inventory import groups as other_groups
 from ..plugin_utils._inventory.groups import Joining
 from ..plugin_utils._inventory.host_networks import host_networks
+from ..plugin_utils._inventory.kubespray import names as kubespray
 from ..plugin_utils._inventory.model import Inventory, Surroundings
 from ..plugin_utils._inventory.schema import GROUPS, LEFT_ALONE, PREFIX, VARIABLES
 from ..plugin_utils._inventory.sizes import in_bytes
@@ -36,9 +37,10 @@ from ..plugin_utils._rules.inventory import rules as inventory_rules
 from ..plugin_utils._rules.inventory import rules_names, rules_playbook
 from ..plugin_utils._rules.inventory.rules_windows import WINDOWS, reachable
 from ..plugin_utils._rules.preflight import rules as node_rules
+from ..plugin_utils._rules.preflight import rules_kubespray
 from ..plugin_utils._rules.preflight.model import Observed, Thresholds
 from ..plugin_utils._rules.preflight.targets import targets
-from ..plugin_utils._run import observed, output, several_lines
+from ..plugin_utils._run import kubespray_variables, observed, output, several_lines
 from ..plugin_utils._run.host import OnceForAllHosts, named
 from ..plugin_utils._run.output_path import output_path, warn_if_lost
 from ..plugin_utils._run.playbook_run import inventories, playbooks, started
@@ -146,6 +148,9 @@ class ActionModule(OnceForAllHosts):
         else:
             seen = observe(variables, inventory, around, options["reachability"])
             found = node_rules.check(seen, thresholds(options["thresholds"]))
+            if kubespray.control_planes(variables["groups"]):
+                theirs = {host: kubespray_variables.of_host(variables["hostvars"], host) for host in seen.facts}
+                found += rules_kubespray.check(seen, theirs)
             result["left_out"] = list(seen.left_out)
         return self._conclude(result, found, options["ignore"])
 

@@ -26,6 +26,12 @@ options:
         the difference.
     type: path
     required: true
+  source:
+    description: With V(inventory), the play's Kubespray inventory is translated, and no host is contacted.
+    type: str
+    choices: [cluster, inventory]
+    default: cluster
+    version_added: 1.1.0
 attributes:
   bypass_host_loop:
     description: Runs once for all hosts of the play.
@@ -58,7 +64,11 @@ from ..module_utils._kubeadm import adoption_probe
 
 def main() -> None:
     """Parse options and run."""
-    module = AnsibleModule(argument_spec={"dest": {"type": "path", "required": True}}, supports_check_mode=True)
+    options = {
+        "dest": {"type": "path", "required": True},
+        "source": {"type": "str", "choices": ["cluster", "inventory"], "default": "cluster"},
+    }
+    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
     run_module(module, lambda given: {"changed": False, **adoption_probe.probe(Runner(given))})
 
 

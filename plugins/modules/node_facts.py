@@ -242,6 +242,7 @@ ansible_facts:
             - C(made_with) is what a control plane's cluster keeps from its making.
             - C(hardening) is the profile that the node has, as C(kubeops_hardening) names it.
             - C(duplicate_manifests) lists static pods with several manifests, of which the kubelet runs one.
+            - C(kubespray) says that Kubespray installed the kubelet.
             - C(etcd_settled) says that the etcd of kubeadm's static pod does not start without its data. A member of
               several that is not settled would bootstrap a new cluster.
           type: dict
@@ -261,6 +262,7 @@ ansible_facts:
             etcd_member: true
             etcd_settled: true
             duplicate_manifests: []
+            kubespray: false
 """
 
 from typing import Any

@@ -43,7 +43,7 @@ options:
     type: path
     default: /var/lib/kubeops/etcd-snapshots
   cluster_name:
-    description: The cluster whose snapshots count.
+    description: The cluster whose snapshots count. If empty, all do.
     type: str
     default: kubernetes
   paths:

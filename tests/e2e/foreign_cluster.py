@@ -1,17 +1,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster with Kubespray's etcd, subnets of its own, and a haproxy that others set up before the API servers.
+"""Imitations of clusters that Kubespray created. Paths, owners and settings follow the templates of its roles.
 
-By roles/etcd in Kubespray: a service on control planes and on a worker, /etc/etcd.env, certificates in
-/etc/ssl/etcd/ssl.
+ForeignCluster has its etcd (roles/etcd) and an external load balancer. KubesprayCluster also has its node layout
+(roles/kubernetes). The lab has no images for nginx-proxy, nodelocaldns and Calico: haproxy stands in for nginx-proxy,
+pods ask CoreDNS directly, and the pod network is a bridge.
 """
 
 from __future__ import annotations
 
+import json
 import subprocess
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+
+import yaml
 
 from .plain_kubeadm import PlainCluster
 
@@ -37,7 +41,13 @@ ETCD_CLIENT_CERT_AUTH=true
 ETCD_PEER_TRUSTED_CA_FILE={pki}/ca.pem
 ETCD_PEER_CERT_FILE={pki}/member-{host}.pem
 ETCD_PEER_KEY_FILE={pki}/member-{host}-key.pem
-ETCD_PEER_CLIENT_CERT_AUTH=true
+ETCD_PEER_CLIENT_CERT_AUTH=True
+ETCD_METRICS=basic
+ETCD_AUTO_COMPACTION_RETENTION=8
+ETCDCTL_ENDPOINTS=https://127.0.0.1:2379
+ETCDCTL_CACERT={pki}/ca.pem
+ETCDCTL_KEY={pki}/admin-{host}-key.pem
+ETCDCTL_CERT={pki}/admin-{host}.pem
 """
 UNIT = """\
 [Unit]
@@ -65,13 +75,42 @@ defaults
   option redispatch
   retries 3
 frontend api
-  bind *:{port}
+  bind {bind}
   default_backend api
 backend api
   option httpchk GET /readyz
   default-server check check-ssl verify none inter 500ms fall 1 rise 2 on-marked-down shutdown-sessions
 {servers}
 """
+KUBELET_UNIT = """\
+[Unit]
+Description=kubelet
+After=containerd.service
+
+[Service]
+EnvironmentFile=-/etc/kubernetes/kubelet.env
+ExecStart=/usr/local/bin/kubelet $KUBE_LOG_LEVEL $KUBELET_ADDRESS $KUBELET_HOSTNAME $KUBELET_ARGS $KUBELET_CLOUDPROVIDER
+Restart=always
+RestartSec=10s
+
+[Install]
+WantedBy=multi-user.target
+"""
+KUBELET_ENVIRONMENT = """\
+KUBE_LOG_LEVEL="--v=2"
+KUBELET_ADDRESS="--node-ip={address}"
+KUBELET_HOSTNAME="--hostname-override={host}"
+KUBELET_ARGS="--bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf \\
+--config=/etc/kubernetes/kubelet-config.yaml \\
+--kubeconfig=/etc/kubernetes/kubelet.conf"
+KUBELET_CLOUDPROVIDER=""
+"""
+RENEWAL = {
+    "service": "[Service]\nType=oneshot\nExecStart=/usr/local/bin/kubeadm certs check-expiration",
+    "timer": "[Timer]\nOnCalendar=monthly\n[Install]\nWantedBy=multi-user.target",
+}
+CERTIFICATES = "/etc/kubernetes/ssl"
+DNS_ADDRESS = "172.20.0.3"
 
 
 @dataclass
@@ -83,6 +122,11 @@ class ForeignCluster(PlainCluster):
     @property
     def endpoint(self) -> str:
         return f"{self.address('w1')}:{PORT}"
+
+    @property
+    def listens(self) -> str:
+        """The address of the haproxy on w1."""
+        return f"*:{PORT}"
 
     def make(self) -> None:
         """etcd and the balancer first; the second control plane joins by kubeadm, too."""
@@ -100,31 +144,40 @@ class ForeignCluster(PlainCluster):
         self._networks()
 
     def _etcd(self) -> None:
-        peers = ",".join(f"{name}=https://{self.address(host)}:2380" for name, host in MEMBERS.items())
+        members = {name: host for name, host in MEMBERS.items() if host in self.names}
+        peers = ",".join(f"{name}=https://{self.address(host)}:2380" for name, host in members.items())
         with tempfile.TemporaryDirectory() as scratch:
             authority = Path(scratch, "ca")
             _openssl(authority, "etcd-ca")
-            for name, host in MEMBERS.items():
+            for name, host in members.items():
+                self.sh(host, "id etcd || useradd --system etcd")
                 self._file(host, f"{PKI}/ca.pem", authority.with_suffix(".pem"))
-                for kind in ("member", "node"):
+                for kind in ("member", "admin", "node"):
                     pair = Path(scratch, f"{kind}-{host}")
                     _openssl(pair, pair.name, authority, self.address(host))
                     self._file(host, f"{PKI}/{pair.name}.pem", pair.with_suffix(".pem"))
                     self._file(host, f"{PKI}/{pair.name}-key.pem", pair.with_suffix(".key"))
+                self._link_client(host)
                 given = {"name": name, "host": host, "address": self.address(host), "cluster": peers, "pki": PKI}
                 self._write(host, "/etc/etcd.env", ENVIRONMENT.format(**given))
                 self._write(host, "/etc/systemd/system/etcd.service", UNIT)
                 self.sh(host, "systemctl daemon-reload; systemctl enable -q etcd; systemctl start --no-block etcd")
-        for host in MEMBERS.values():
+        for host in members.values():
             self.sh(host, "timeout 60 sh -c 'until systemctl is-active -q etcd; do sleep 0.5; done'")
 
     def _file(self, node: str, path: str, source: Path) -> None:
         self._write(node, path, source.read_text().strip())
-        self.sh(node, f"chmod 600 {path}")
+        self.sh(node, f"chown etcd:root {path} {PKI}; chmod 640 {path}; chmod 700 {PKI}")
+
+    def _link_client(self, node: str) -> None:
+        """The cluster's configuration names one node's client certificate, so every control plane has all names."""
+        for other in {"cp1", "cp2"} - {node} if node.startswith("cp") else ():
+            for suffix in (".pem", "-key.pem"):
+                self.sh(node, f"ln -sf {PKI}/node-{node}{suffix} {PKI}/node-{other}{suffix}")
 
     def _balancer(self) -> None:
         servers = "\n".join(f"  server {host} {self.address(host)}:6443" for host in ("cp1", "cp2"))
-        self._write("w1", "/etc/haproxy/haproxy.cfg", HAPROXY.format(port=PORT, servers=servers))
+        self._write("w1", "/etc/haproxy/haproxy.cfg", HAPROXY.format(bind=self.listens, servers=servers))
         self.sh("w1", "systemctl enable -q haproxy; systemctl restart haproxy")
 
     def _documents(self) -> list[dict[str, Any]]:
@@ -141,6 +194,94 @@ class ForeignCluster(PlainCluster):
             },
         }  # fmt: skip
         return [init, cluster, *others]
+
+
+@dataclass
+class KubesprayCluster(ForeignCluster):
+    """The endpoint is the first control plane, and the worker reaches all API servers on its loopback address."""
+
+    @property
+    def endpoint(self) -> str:
+        return f"{self.address('cp1')}:6443"
+
+    @property
+    def listens(self) -> str:
+        return "127.0.0.1:6443"
+
+    def install(self, **options: object) -> None:
+        super().install(**{"bin_dir": "/usr/local/bin", **options})
+
+    def prepare(self, node: str) -> None:
+        """The kubelet reads neither of the files that kubeadm writes for it."""
+        self.sh(node, f"mkdir -p {CERTIFICATES} /etc/kubernetes/manifests; ln -sfn {CERTIFICATES} /etc/kubernetes/pki")
+        super().prepare(node)
+        kubelet = {
+            **self._documents()[2], "staticPodPath": "/etc/kubernetes/manifests", "clusterDomain": "corp.local",
+            "authentication": {"x509": {"clientCAFile": f"{CERTIFICATES}/ca.crt"}}, "rotateCertificates": True,
+            "address": self.address(node), "maxPods": 110,
+        }  # fmt: skip
+        self._write(node, "/etc/kubernetes/kubelet-config.yaml", yaml.safe_dump(kubelet))
+        self._write(
+            node, "/etc/kubernetes/kubelet.env", KUBELET_ENVIRONMENT.format(host=node, address=self.address(node))
+        )
+        self._write(node, "/etc/systemd/system/kubelet.service", KUBELET_UNIT)
+        self.sh(
+            node,
+            "rm -r /usr/lib/systemd/system/kubelet.service*; systemctl daemon-reload; systemctl reenable -q kubelet",
+        )
+
+    def make(self) -> None:
+        super().make()
+        server = "sed -i 's#server:.*#server: https://localhost:6443#' /etc/kubernetes/kubelet.conf"
+        self.sh("w1", f"{server}; systemctl restart kubelet")
+        self._edit("kube-proxy", "s#server:.*#server: https://127.0.0.1:6443#")
+        self.kubectl("cp1", "-n kube-system delete pods -l k8s-app=kube-proxy")
+        self._own_dns()
+        for node in ("cp1", "cp2"):
+            for kind, text in RENEWAL.items():
+                self._write(node, f"/etc/systemd/system/k8s-certs-renew.{kind}", text)
+            self.sh(node, "systemctl daemon-reload; systemctl enable -q --now k8s-certs-renew.timer")
+        self.kubectl("cp1", "-n kube-system rollout status daemonset kube-proxy --timeout=120s")
+
+    def _own_dns(self) -> None:
+        """CoreDNS is not kubeadm's, and its Service has another name and address."""
+        self._edit("kubeadm-config", r"s/^    dns: {}/    dns:\n      disabled: true/")
+        ports = [{"name": protocol.lower(), "port": 53, "protocol": protocol} for protocol in ("UDP", "TCP")]
+        spec = {"clusterIP": DNS_ADDRESS, "selector": {"k8s-app": "kube-dns"}, "ports": ports}
+        service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "coredns"}, "spec": spec}
+        self._write("cp1", "/root/coredns.json", json.dumps(service))
+        self.kubectl("cp1", "-n kube-system apply -f /root/coredns.json")
+        self.kubectl("cp1", "-n kube-system delete service kube-dns")
+        self.kubectl("cp1", '-n kube-system patch deployment coredns -p \'{"spec":{"revisionHistoryLimit":9}}\'')
+
+    def _edit(self, config_map: str, script: str) -> None:
+        self.kubectl("cp1", f"-n kube-system get configmap {config_map} -o yaml | sed '{script}' > /root/edited.yaml")
+        self.kubectl("cp1", "replace -f /root/edited.yaml")
+
+    def _documents(self) -> list[dict[str, Any]]:
+        init, cluster, kubelet, proxy = super()._documents()
+        names = ["localhost", "127.0.0.1", *map(self.address, ("cp1", "cp2"))]
+        cluster |= {"certificatesDir": CERTIFICATES, "apiServer": {**cluster["apiServer"], "certSANs": names}}
+        return [init, cluster, {**kubelet, "clusterDNS": [DNS_ADDRESS]}, proxy]
+
+    def write_inventory(self, path: Path) -> None:
+        """Kubespray's groups and variables, and none of the collection's."""
+        login = {name: value for name, value in self.inventory_vars().items() if name.startswith("ansible_")}
+        settings = {
+            "cluster_name": "corp.local",
+            "kube_service_addresses": "172.20.0.0/16",
+            "etcd_data_dir": "/var/lib/etcd",
+        }
+        groups = {"kube_control_plane": ("cp1", "cp2"), "kube_node": ("w1",), "etcd": self.names}
+        content = {
+            "vars": {**login, **settings},
+            "hosts": {node: {"ansible_host": self.address(node), "ip": self.address(node)} for node in self.names},
+            "children": {
+                name: {"hosts": {node: {} for node in nodes if node in self.names}} for name, nodes in groups.items()
+            },
+        }
+        path.write_text(json.dumps({"all": content}))
+        self.own_inventory = path
 
 
 def _openssl(path: Path, name: str, authority: Path | None = None, address: str = "") -> None:

@@ -43,11 +43,12 @@ ansible-playbook -i hosts.yml kubeops.cluster.create_cluster
 | `etcd` | [external etcd](external_etcd.md); a host can also be a worker or a control plane node |
 | `load_balancers` | haproxy and keepalived on dedicated hosts; without this group, they run on `control_plane` |
 
-Inventories of other tools work as they are: the groups of Kubespray (`kube_control_plane`, `kube_node`), kubekey
+The groups of other tools are recognized: those of Kubespray (`kube_control_plane`, `kube_node`), kubekey
 (`kube_worker`) and k3s-ansible (`server`, `agent`), as long as `control_plane` has no hosts. Kubespray's `ip`, or else
 `access_ip`, is the node's address. Map any other group yourself: `kubeops_groups: {workers: [compute, gpu]}`. A
 host in both `kube_control_plane` and `kube_node` becomes a control plane node that also runs workloads. A node
 from these groups that is also in `etcd` keeps its etcd data in `/var/lib/etcd-service`, unless you set `etcd_data_dir`.
+Their other variables are not applied: see [Coming from Kubespray](coming_from_kubespray.md).
 
 ## If a value is refused
 

@@ -24,6 +24,8 @@ ETCD_ROLE_PKI = "/etc/etcd/pki"
 KUBELET = "/var/lib/kubelet"
 KUBELET_CONFIG = f"{KUBELET}/config.yaml"
 KUBELET_FLAGS = f"{KUBELET}/kubeadm-flags.env"
+# Kubespray's kubelet reads its flags from this file. It ignores KUBELET_FLAGS and KUBELET_CONFIG.
+KUBESPRAY_KUBELET_FLAGS = f"{KUBERNETES}/kubelet.env"
 KUBELET_PKI = f"{KUBELET}/pki"
 KUBELET_CLIENT = f"{KUBELET_PKI}/kubelet-client-current.pem"
 

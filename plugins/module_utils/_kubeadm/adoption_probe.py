@@ -7,15 +7,16 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
-from pathlib import PurePosixPath
+from pathlib import Path, PurePosixPath
 from typing import Any
 
+from .._core import paths
 from .._core.errors import Refusal
 from .._core.runner import Runner
 from .._host.runtime import ownership
 from .._kube import api_object, metadata
 from .._kube.api import admin, object_path
-from . import live_settings_probe, reconfigure
+from . import kubelet_settings, live_settings_probe, reconfigure
 from .cluster_probe import ROLE_PREFIX
 from .probe import own_node_name
 
@@ -27,6 +28,8 @@ NETWORKS = (
     "calico-node", "canal", "cilium", "kube-flannel", "kube-flannel-ds", "kube-router", "antrea-agent", "weave-net",
     "kube-ovn-cni", "kindnet", "aws-node", "azure-cns",
 )  # fmt: skip
+# Kubespray's, with auto_renew_certificates.
+RENEWAL_TIMER = "k8s-certs-renew.timer"
 # Commands that ask the package manager which package owns a path.
 OWNERS = (("dpkg-query", "--search"), ("rpm", "--query", "--file"))
 
@@ -44,6 +47,7 @@ def probe(runner: Runner) -> dict[str, Any]:
     with admin() as api:
         pods = [item["metadata"]["name"] for item in api.items(PODS)]
         daemon_sets = {item["metadata"]["name"] for item in api.items(DAEMON_SETS)}
+        dns = api.get(object_path("deployments", "coredns", "kube-system", "apps/v1"))
         nodes = [node(item) for item in api.items(object_path("nodes", ""))]
     return {
         "live": live,
@@ -53,6 +57,10 @@ def probe(runner: Runner) -> dict[str, Any]:
         "balancers": balancers(pods, [name for name in BALANCERS if _runs(runner, name)]),
         "network": next((name for name in NETWORKS if name in daemon_sets), ""),
         "runtime_managed": bool(live["runtime"]) and ownership.managed(live["runtime"]),
+        "coredns": dns is not None,
+        "kubelet_flags": kubelet_settings.running_flags(),
+        "kubespray": Path(paths.KUBESPRAY_KUBELET_FLAGS).exists(),
+        "renewal_timer": RENEWAL_TIMER if _runs(runner, RENEWAL_TIMER) else "",
         **_programs(runner),
     }
 

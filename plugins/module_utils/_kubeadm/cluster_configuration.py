@@ -17,6 +17,7 @@ _IMAGE_TAG = re.compile(r"^    imageTag:.*\n", re.MULTILINE)
 _NAMES = re.compile(r"^  certSANs:\n(?:  +- .*\n?)+", re.MULTILINE)
 _API_SERVER = re.compile(r"^apiServer:(?: \{\})?\n?", re.MULTILINE)
 _CERTIFICATES = re.compile(r"^certificatesDir:.*$", re.MULTILINE)
+_DISABLED = r"^{part}:\n(?:  .*\n)*?  disabled: true$"
 # What kubeadm adds to an endpoint without a port (SetClusterDynamicDefaults in util/config/initconfiguration.go).
 _PORT = 6443
 
@@ -44,6 +45,12 @@ def with_etcd_tag(text: str, tag: str) -> str:
     """Return the text with this image tag for a stacked etcd, or without any if the tag is empty."""
     line = f'    imageTag: "{tag}"\n' if tag else ""
     return _LOCAL_ETCD.sub(lambda local: _IMAGE_TAG.sub("", local[0]) + line, text)
+
+
+def disabled_addons(text: str) -> list[str]:
+    """Return the add-ons that kubeadm neither installs nor upgrades, although the cluster may have them."""
+    parts = {"coredns": "dns", "kube-proxy": "proxy"}
+    return [name for name, part in parts.items() if re.search(_DISABLED.format(part=part), text, re.MULTILINE)]
 
 
 def names(text: str) -> list[str]:

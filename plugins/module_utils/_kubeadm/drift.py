@@ -190,11 +190,31 @@ def with_join_flags(generated: str, live: str) -> str:
     return live if sorted(wanted) == sorted(_flags(live)) else f'KUBELET_KUBEADM_ARGS="{" ".join(wanted)}"\n'
 
 
-def keep_kubelet_flags(wanted: Generated, live: Live, found: Collection[str] = ()) -> Generated:
-    """Return what is wanted with the flags of the live kubelet that it does not name. found: as for without_found."""
-    generated = without_found(wanted.kubelet.get(FLAGS_FILE, ""), found)
-    flags = with_more_flags(generated, live.kubelet.get(FLAGS_FILE, ""))
+def keep_kubelet_flags(
+    wanted: Generated, live: Live, found: Collection[str] = (), running: Collection[str] = (), advertised: str = ""
+) -> Generated:
+    """Return a control plane's files with the flags of the live kubelet that they do not name.
+
+    found, running: as for without_found and without_running. advertised: the API server's address. A kubelet that uses
+    another interface keeps it.
+    """
+    generated, own = wanted.kubelet.get(FLAGS_FILE, ""), live.kubelet.get(FLAGS_FILE, "")
+    addresses = _node_ips(own) or found
+    if addresses and advertised in _node_ips(generated) and advertised not in addresses:
+        found = _node_ips(generated)
+    flags = with_more_flags(without_running(without_found(generated, found), own, running), own)
     return replace(wanted, kubelet={**wanted.kubelet, FLAGS_FILE: flags})
+
+
+def _node_ips(text: str) -> list[str]:
+    return [ip for flag in _flags(text) if _name(flag) == "node-ip" for ip in flag.partition("=")[2].split(",")]
+
+
+def without_running(generated: str, live: str, running: Collection[str]) -> str:
+    """Return generated flags without those that the running kubelet gets from elsewhere, such as /etc/default."""
+    own = {*map(_name, _flags(live))}
+    kept = [flag for flag in _flags(generated) if flag not in running or _name(flag) in own]
+    return generated if not live or kept == _flags(generated) else f'KUBELET_KUBEADM_ARGS="{" ".join(kept)}"\n'
 
 
 def without_found(generated: str, found: Collection[str]) -> str:

@@ -18,7 +18,7 @@ from .._host.packages.repositories import of_apt
 from .._kube import api_object, static_pod
 from .._kube.api import ApiClient, admin, object_path
 from .._network.cni import bridge, calico, vxlan, windows_manifest
-from . import by_hand, generate, journal
+from . import by_hand, cluster_configuration, generate, journal
 from .cluster_probe import STATIC_PODS, node_summary
 from .probe import own_node_name
 
@@ -49,12 +49,14 @@ def probe(runner: Runner) -> dict[str, Any]:
     unknown: dict[str, Any] = {"ready": False, "runtime_version": ""}
     node = next((found for found in nodes if found["name"] == own_node_name()), unknown)
     apiserver = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/kube-apiserver.yaml") or "")
+    cluster = texts["kubeadm-config"].get("ClusterConfiguration", "")
+    disabled = cluster_configuration.disabled_addons(cluster)
     return {
-        "cluster": texts["kubeadm-config"].get("ClusterConfiguration", ""),
+        "cluster": cluster,
         "kubelet": texts["kubelet-config"].get("kubelet", ""),
         "kube_proxy": texts["kube-proxy"].get("config.conf", ""),
         "defaults": _defaults(runner),
-        "addons": [name for name in ("coredns", "kube-proxy") if texts[name]],
+        "addons": [name for name in ("coredns", "kube-proxy") if texts[name] and name not in disabled],
         "api_port": int(apiserver.argument("secure-port", "6443")),
         "runtime_version": node["runtime_version"],
         "runtime_repository": _runtime_repository(),
@@ -73,9 +75,17 @@ def probe(runner: Runner) -> dict[str, Any]:
             for item in items
             if api_object.is_ready(item)  # another machine may have come in the place of one that is not
         },
+        "advertised": advertised(pods),
         "pod_subnets": [node.as_dict() for node in bridge.from_api({"items": items})],
         "manual": _manual(runner, apiserver, pods),
     }
+
+
+def advertised(pods: Iterable[Mapping[str, Any]]) -> dict[str, str]:
+    """The address that each API server advertises, by node (pure). Its kubelet may use another interface."""
+    servers = [pod for pod in pods if pod["metadata"]["labels"].get("component") == "kube-apiserver"]
+    flags = {pod["spec"].get("nodeName", ""): by_hand.settings(pod).flags.get("advertise-address") for pod in servers}
+    return {node: values[-1] for node, values in flags.items() if values}
 
 
 def _manual(

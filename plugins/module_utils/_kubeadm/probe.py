@@ -40,7 +40,8 @@ def probe_kubernetes(runner: Runner) -> dict[str, Any]:
     made_with (settings fixed at cluster creation, empty on workers),
     etcd_member (bool, None where there is no local etcd or no member answers),
     etcd_settled (bool: on an empty disk etcd would exit instead of bootstrapping a cluster; None without etcd),
-    hardening (name of the profile), duplicate_manifests (static pods with several manifests).
+    hardening (name of the profile), duplicate_manifests (static pods with several manifests),
+    kubespray (bool: Kubespray installed the kubelet).
     """
     del runner  # everything is read from files and sockets; the signature is the probes' own
     manifests = _manifests()
@@ -73,6 +74,7 @@ def probe_kubernetes(runner: Runner) -> dict[str, Any]:
         "etcd_member": markers.etcd_member,
         "etcd_settled": not initial_flags.begins_a_cluster(etcd) if etcd else None,
         "hardening": hardening.recorded(),
+        "kubespray": Path(paths.KUBESPRAY_KUBELET_FLAGS).exists(),
         "duplicate_manifests": [found.as_dict() for found in duplicate_manifests.find()],
     }
 

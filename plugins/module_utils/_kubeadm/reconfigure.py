@@ -22,7 +22,7 @@ from .._core.plan import Plan, Step
 from .._core.runner import Runner
 from .._kube import api_object, static_pod
 from .._kube.api import ApiClient, admin, object_path
-from . import command, component, config, drift, generate, local_health, probe, safety
+from . import command, component, config, drift, generate, kubelet_settings, local_health, probe, safety
 from .local_health import API_SERVER, ETCD, KUBELET
 
 NAMESPACE = "kube-system"
@@ -78,6 +78,7 @@ def plan_worker(
     own = live.kubelet.get(generate.FLAGS_FILE, "")
     flags = drift.with_join_flags(generate.worker_flags(runner, node, extra), own)
     if keep_flags:
+        flags = drift.without_running(flags, own, kubelet_settings.running_flags())
         flags = drift.with_more_flags(drift.without_found(flags, found_addresses(live)), own)
     wanted = {**generate.worker(runner, node.patches).kubelet, generate.FLAGS_FILE: flags}
     return drift.plan(generate.Generated(kubelet=wanted), live)

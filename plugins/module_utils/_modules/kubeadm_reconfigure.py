@@ -26,6 +26,7 @@ from .._kubeadm import (
     guard,
     identity,
     journal,
+    kubelet_settings,
     reconfigure,
     safety,
 )
@@ -111,7 +112,9 @@ def _settings(module: Call, client: api.ApiClient, cluster: config.Cluster, node
     manual = by_hand.read(module.params["manual"])
     wanted = drift.leave_manual(wanted, live, manual, node.name)
     if module.params["keep_kubelet_flags"]:
-        wanted = drift.keep_kubelet_flags(wanted, live, reconfigure.found_addresses(live))
+        wanted = drift.keep_kubelet_flags(
+            wanted, live, reconfigure.found_addresses(live), kubelet_settings.running_flags(), node.address
+        )
     planned = drift.with_rename(drift.plan(wanted, live, names), wanted, live, identity.observe)
     safety.refuse(drift.refuse_losing(planned, manual))
     if restarted := reconfigure.restarted(planned):

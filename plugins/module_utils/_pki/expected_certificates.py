@@ -59,6 +59,8 @@ READ_ONCE: Mapping[str, tuple[str, ...]] = {
     SCHEDULER: ("scheduler.conf",),
     KUBELET: ("kubelet.conf", "kubelet-client"),
 }
+# Kubespray gives etcd's certificates to this user, although etcd runs as root (roles/etcd_defaults).
+ETCD_USER = "etcd"
 
 
 @dataclass(frozen=True)
@@ -478,6 +480,7 @@ def _etcd_client(layout: Layout, pod: StaticPod) -> list[Entry]:
     """The API server's etcd client certificate: kubeadm's, or the operator's for an external etcd."""
     stacked = layout.kubeadm_etcd and pod.argument("etcd-cafile").startswith(f"{layout.pki}/etcd/")
     base = Entry("", "", managed_by=KUBEADM if stacked else OPERATOR, readers=(API_SERVER,))
+    base = base if stacked else replace(base, owners=(ETCD_USER,))
     authority = replace(
         base,
         name=ETCD_CA,
@@ -531,7 +534,7 @@ def _etcd(layout: Layout, settings: EtcdSettings) -> list[Entry]:
     """A member of etcd, whether kubeadm or systemd runs it."""
     pki = f"{layout.pki}/etcd"
     flag = settings.flag
-    owners = (settings.owner,) if settings.owner else ()
+    owners = () if layout.kubeadm_etcd else tuple(dict.fromkeys(filter(None, (settings.owner, ETCD_USER))))
     base = Entry("", "", managed_by=KUBEADM if layout.kubeadm_etcd else ETCD, readers=("etcd",), owners=owners)
     authority = replace(base, use=CA, key_required=False)
     member = replace(base, use=PEER, authority=ETCD_CA)
@@ -676,5 +679,5 @@ def _once(entries: Sequence[Entry]) -> tuple[Entry, ...]:
             seen[entry.path] = entry
         else:
             readers = tuple(dict.fromkeys((*first.readers, *entry.readers)))
-            seen[entry.path] = replace(first, readers=readers, owners=first.owners or entry.owners)
+            seen[entry.path] = replace(first, readers=readers, owners=entry.owners or first.owners)
     return tuple(seen.values())

@@ -5,14 +5,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 from ...module_utils._core.finding import URL_LOGIN, some
-from ...module_utils._kubeadm import by_hand
+from ...module_utils._kubeadm import by_hand, config
 from . import live_settings
-from .live_settings import FEATURE_GATES, KUBE_PROXY, KUBELET, LiveCluster, Registered
+from .live_settings import EXTRA, FEATURE_GATES, KUBE_PROXY, KUBELET, LiveCluster, Registered
 from .model import parse_endpoint
 from .schema import BY_NAME, CONTROL_PLANE, WORKERS
 
@@ -20,7 +21,18 @@ Values = Mapping[str, Any]
 
 CONTROL_PLANE_TAINT = {"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"}
 # Controllers add and remove these taints.
-TRANSIENT_TAINTS = ("node.kubernetes.io/", "node.cloudprovider.kubernetes.io/", "node.cilium.io/")
+TRANSIENT_TAINTS = re.compile(
+    r"^(node|node\.cloudprovider)\.kubernetes\.io/|^node\.(cilium\.io|cluster\.x-k8s\.io)/|^readiness\.k8s\.io/"
+    r"|ClusterAutoscaler$|cluster-autoscaler\.kubernetes\.io/|^karpenter\.sh/|kured|^aws-node-termination-handler/"
+    r"|impending-node-termination|medik8s\.io/|not-ready$|^kubeops\.io/"
+)
+# Kubelet flags that all nodes of a cluster need, and that refer to no file.
+SHARED_FLAGS = ("cluster-dns", "cluster-domain", "rotate-server-certificates")
+# Kubelet flags that kubeadm sets for each node, or that identify the node.
+NODE_FLAGS = (
+    "bootstrap-kubeconfig", "kubeconfig", "config", "container-runtime-endpoint", "pod-infra-container-image",
+    "hostname-override", "node-ip", "provider-id", "node-labels", "register-with-taints", "runtime-cgroups", "v",
+)  # fmt: skip
 # HTTP headers may contain credentials.
 SECRETS = ("staticPodURLHeader",)
 BIN_DIR = "/usr/bin"
@@ -57,7 +69,7 @@ def reached(seen: Values, answered: str, hosts: Mapping[str, str]) -> dict[str, 
         node["name"]: address
         for node in seen["nodes"]
         for name, address in hosts.items()
-        if name.lower() == node["name"] or address in node["addresses"]
+        if name.lower() == node["name"] or address in _addresses(seen, node)
     }
     return {**found, seen["node"]: hosts[answered]}
 
@@ -67,7 +79,9 @@ def adopted(seen: Values, live: LiveCluster, addresses: Mapping[str, str]) -> Ad
     live = replace(live, other_balancer=_has_external_balancer(seen, live))
     groups: dict[str, dict[str, Values]] = {}
     for node in sorted(seen["nodes"], key=lambda one: not one["control_plane"]):
-        groups.setdefault(group(node), {})[node["name"]] = host(node, addresses.get(node["name"], ""), live.runtime)
+        name = node["name"]
+        known = {**node, "advertised": seen["live"].get("advertised", {}).get(name, "")}
+        groups.setdefault(group(node), {})[name] = host(known, addresses.get(name, ""), live.runtime)
     return Adopted(groups, list(settings(seen, live)))
 
 
@@ -78,9 +92,9 @@ def group(node: Values) -> str:
 
 def host(node: Values, address: str, runtime: str) -> dict[str, Any]:
     """Return a host's own variables. address: Ansible's address for it; empty if that is unknown."""
-    name, addresses = node["name"], tuple(node["addresses"])
-    address = address or next(iter(addresses), name)
-    own = {"ansible_host": address, **live_settings.of_node([Registered(name, addresses)], name, address, {})}
+    registered = Registered(node["name"], tuple(node["addresses"]), node.get("advertised", ""))
+    address = address or next(iter(registered.node_ips), registered.name)
+    own = {"ansible_host": address, **live_settings.of_node([registered], registered.name, address, {})}
     if node["runtime"] not in ("", runtime):
         own["kubeops_container_runtime"] = node["runtime"]
     if node["labels"]:
@@ -91,7 +105,8 @@ def host(node: Values, address: str, runtime: str) -> dict[str, Any]:
 
 def taints(node: Values) -> list[dict[str, str]] | None:
     """Return a Node's taints; None if they are kubeadm's defaults."""
-    lasting = [taint for taint in node["taints"] if not taint["key"].startswith(TRANSIENT_TAINTS)]
+    # Only controllers set timeAdded.
+    lasting = [one for one in node["taints"] if not (TRANSIENT_TAINTS.search(one["key"]) or one.get("timeAdded"))]
     found = [{name: taint[name] for name in ("key", "value", "effect") if taint.get(name)} for taint in lasting]
     return None if found == ([CONTROL_PLANE_TAINT] if node["control_plane"] else []) else found
 
@@ -99,7 +114,10 @@ def taints(node: Values) -> list[dict[str, str]] | None:
 def settings(seen: Values, live: LiveCluster) -> Iterator[Setting]:
     """Return the variables that all hosts share, in the order of the documentation."""
     found = {**live_settings.kept(live, {}), "kubeops_version": seen["version"], **_balancer(seen, live)}
-    found = with_gates({**found, **_binaries(seen)})
+    found = with_gates(config.merge({**found, **_binaries(seen)}, _for_new_nodes(seen)))
+    if seen.get("coredns") and "coredns" not in live.addons:
+        found["cluster_verify_dns"] = True
+    yield from (Setting("", None, comment) for comment in _remarks(seen, live))
     if seen["runtime_managed"]:
         # Without these variables, the next run would overwrite the configuration.
         comment = (
@@ -152,8 +170,13 @@ def _endpoint(live: LiveCluster) -> str:
     return found[0] if found else ""
 
 
+def _addresses(seen: Values, node: Values) -> list[str]:
+    advertised = seen["live"].get("advertised", {}).get(node["name"])
+    return [*node["addresses"], *([advertised] if advertised else [])]
+
+
 def _is_node(seen: Values, address: str) -> bool:
-    return any(address in (node["name"], *node["addresses"]) for node in seen["nodes"])
+    return any(address in (node["name"], *_addresses(seen, node)) for node in seen["nodes"])
 
 
 def _control_planes(seen: Values) -> int:
@@ -162,7 +185,12 @@ def _control_planes(seen: Values) -> int:
 
 def _has_external_balancer(seen: Values, live: LiveCluster) -> bool:
     """Whether clients reach the API servers through a load balancer that this collection does not manage."""
-    own = [address for node in seen["nodes"] if node["control_plane"] for address in (node["name"], *node["addresses"])]
+    own = [
+        address
+        for node in seen["nodes"]
+        if node["control_plane"]
+        for address in (node["name"], *_addresses(seen, node))
+    ]
     elsewhere = _endpoint(live) not in ("", *own)
     return not seen["live"]["balanced"] and bool(_control_planes(seen) > 1 or elsewhere or seen["balancers"])
 
@@ -173,9 +201,50 @@ def _balancer(seen: Values, live: LiveCluster) -> dict[str, Any]:
     if seen["live"]["balanced"] and not _is_node(seen, endpoint):
         return {"kubeops_vip": endpoint}
     if _control_planes(seen) > 1 and _is_node(seen, endpoint):
-        balancers = " and ".join(seen["balancers"]) or "an external load balancer"
-        return {"preflight_ignore": {"endpoint.on_node": f"nodes reach the other API servers through {balancers}"}}
+        # Every run prints this reason.
+        reason = f"new kubelets depend on the single node {endpoint}. Fix: run move_endpoint, then remove this entry"
+        return {"preflight_ignore": {"endpoint.on_node": reason}}
     return {}
+
+
+def _kubelet_flags(seen: Values) -> dict[str, str]:
+    parts = (flag.lstrip("-").partition("=") for flag in seen.get("kubelet_flags", ()))
+    return {name: value if equals else "true" for name, equals, value in parts}
+
+
+def _for_new_nodes(seen: Values) -> dict[str, Any]:
+    """The cluster does not store kubelet flags, so kubeadm join must be given those that every node needs."""
+    flags = {name: value for name, value in _kubelet_flags(seen).items() if name in SHARED_FLAGS and value}
+    join = {"nodeRegistration": {"kubeletExtraArgs": config.arguments(flags)}}
+    cloud = {"kubeops_cloud_provider": "external"} if _kubelet_flags(seen).get("cloud-provider") == "external" else {}
+    return {**cloud, EXTRA: {"JoinConfiguration": join}} if flags else cloud
+
+
+def _remarks(seen: Values, live: LiveCluster) -> Iterator[str]:
+    """What the user has to decide, because no variable can keep it."""
+    others = [
+        f"--{name}" for name in _kubelet_flags(seen) if name not in ("cloud-provider", *SHARED_FLAGS, *NODE_FLAGS)
+    ]
+    if others:
+        yield (
+            f"The kubelet on {seen['node']} also has the flags {', '.join(others)}. If new nodes need them, add them "
+            f"to {EXTRA} as JoinConfiguration.nodeRegistration.kubeletExtraArgs."
+        )
+    if seen.get("kubespray"):
+        yield (
+            "Kubespray's kubelets read /etc/kubernetes/kubelet-config.yaml, which the cluster does not store. Copy the "
+            f"settings that new nodes need, such as maxPods and systemReserved, to {KUBELET}."
+        )
+    if seen.get("renewal_timer"):
+        yield (
+            f"{seen['renewal_timer']} restarts the control plane without checking etcd's quorum. Disable it on all "
+            "control plane nodes once you schedule renew_certificates."
+        )
+    if config.ADMISSION in live_settings.as_stored(live):
+        yield (
+            f"The API servers run without {config.NODE_RESTRICTION}, so a kubelet can modify other nodes. It is added "
+            f"when you change {config.ADMISSION}."
+        )
 
 
 def _binaries(seen: Values) -> dict[str, Any]:
@@ -196,6 +265,7 @@ def _comments(seen: Values, live: LiveCluster) -> dict[str, str]:
         "kubeops_load_balancer": f"{balancers} stays in front of the API servers.",
         "kubeops_external_etcd": "This etcd is externally managed: the collection does not upgrade it or renew its "
         "certificates. The files are on the control plane nodes.",
+        "cluster_verify_dns": "kubeadm does not manage this CoreDNS, but new nodes must reach it.",
         "control_plane_api_server_extra_volumes": "Copy these files to a new control plane node before it joins.",
     }
 

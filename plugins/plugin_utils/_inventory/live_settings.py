@@ -16,7 +16,7 @@ from typing import Any
 from ...module_utils._core import paths
 from ...module_utils._host.hardening import profiles
 from ...module_utils._kubeadm.by_hand import Settings
-from ...module_utils._kubeadm.config import ADDONS, API_SERVER_VOLUME, Document, merge
+from ...module_utils._kubeadm.config import ADDONS, ADMISSION, API_SERVER_VOLUME, NODE_RESTRICTION, Document, merge
 from ...module_utils._network.dns.cache import nameservers
 from .schema import BY_NAME
 
@@ -123,10 +123,19 @@ def _without_hardening(live: LiveCluster) -> LiveCluster:
 
 @dataclass(frozen=True)
 class Registered:
-    """A registered Node: its name and its internal IP addresses."""
+    """A registered Node: its name and its internal IP addresses. advertised: the address of its API server."""
 
     name: str
     addresses: tuple[str, ...] = ()
+    advertised: str = ""
+
+    @property
+    def node_ips(self) -> list[str]:
+        """One address of each IP family. Cloud providers list all interfaces, and kubeadm uses the advertised one."""
+        by_family: dict[bool, str] = {}
+        for address in filter(None, (self.advertised, *self.addresses)):
+            by_family.setdefault(":" in address, address)
+        return list(by_family.values())
 
 
 def of_node(nodes: Iterable[Registered], host: str, address: str, given: Given) -> dict[str, Any]:
@@ -136,8 +145,9 @@ def of_node(nodes: Iterable[Registered], host: str, address: str, given: Given) 
     """
     known = list(nodes)
     by_name = [node for node in known if node.name == host.lower()]
-    found = next(iter([*by_name, *(node for node in known if address in node.addresses)]), Registered(host.lower()))
-    own = {"kubeops_node_name": found.name, "kubeops_node_ip": ",".join(found.addresses)}
+    by_address = [node for node in known if address in (node.advertised, *node.addresses)]
+    found = next(iter([*by_name, *by_address]), Registered(host.lower()))
+    own = {"kubeops_node_name": found.name, "kubeops_node_ip": ",".join(found.node_ips)}
     defaults = {"kubeops_node_name": host.lower(), "kubeops_node_ip": address}
     return {name: value for name, value in own.items() if value not in ("", defaults[name]) and name not in given}
 
@@ -224,8 +234,8 @@ def _scalars(live: LiveCluster) -> dict[str, Any]:
         "kubeops_cluster_name": live.cluster.get("clusterName"),
         "kubeops_endpoint": live.cluster.get("controlPlaneEndpoint"),
         "kubeops_image_repository": live.cluster.get("imageRepository"),
-        "kubeops_pod_subnet": networking.get("podSubnet"),
-        "kubeops_service_subnet": networking.get("serviceSubnet"),
+        "kubeops_pod_subnet": canonical(networking.get("podSubnet")),
+        "kubeops_service_subnet": canonical(networking.get("serviceSubnet")),
         "kubeops_dns_domain": networking.get("dnsDomain"),
         "kubeops_api_server_extra_sans": (live.cluster.get("apiServer") or {}).get("certSANs"),
         "kubeops_dns_cache": _has_dns_cache(live),
@@ -245,6 +255,26 @@ def _scalars(live: LiveCluster) -> dict[str, Any]:
     found = {name: value for name, value in found.items() if value not in (None, "")}
     # Some pod networks have their own IP address management.
     return {"kubeops_pod_subnet": "", **found} if live.cluster and live.network == "none" else found
+
+
+def canonical(subnets: Any) -> str:
+    """Comma-separated CIDRs without host bits. kubeadm stores them as they were typed, and ignores those bits."""
+    try:
+        return ",".join(str(ip_network(part.strip(), strict=False)) for part in str(subnets or "").split(",") if part)
+    except ValueError:
+        return str(subnets)
+
+
+def as_stored(live: LiveCluster) -> dict[str, Any]:
+    """The settings that the collection would write differently, although the inventory matches the cluster."""
+    networking = live.cluster.get("networking") or {}
+    subnets = {"pod_subnet": networking.get("podSubnet"), "service_subnet": networking.get("serviceSubnet")}
+    flags = arguments(live.cluster.get("apiServer"))
+    plugins, disabled = flags.get(ADMISSION), flags.get(profiles.DISABLED)
+    return {
+        **{name: text for name, text in subnets.items() if text and text != canonical(text)},
+        **({ADMISSION: plugins} if plugins and NODE_RESTRICTION not in f"{plugins} {disabled}" else {}),
+    }
 
 
 def _unmanaged_etcd(live: LiveCluster) -> dict[str, Any] | None:
@@ -348,7 +378,7 @@ def _has_dns_cache(live: LiveCluster) -> bool:
 
 def _dns(service_subnet: str | None) -> list[str]:
     """GetDNSIP in cmd/kubeadm/app/constants/constants.go: the tenth address of the first family."""
-    return [str(ip_network(service_subnet.partition(",")[0])[10])] if service_subnet else []
+    return [str(ip_network(service_subnet.partition(",")[0].strip(), strict=False)[10])] if service_subnet else []
 
 
 def _rest(live: LiveCluster) -> Document:

@@ -13,3 +13,10 @@ argument_specs:
         default: ""
         description: >-
           New directory on the controller for the inventory. Required. An existing inventory is never overwritten.
+      adopt_cluster_source:
+        type: str
+        choices: [cluster, inventory]
+        default: cluster
+        description: >-
+          C(cluster) reads a running cluster. C(inventory) translates a Kubespray inventory for a new cluster, and
+          contacts no host.

@@ -11,12 +11,14 @@
   register: __adopt_cluster_user
   changed_when: false
   check_mode: false
+  when: adopt_cluster_source == 'cluster'
 
 - name: Write the inventory
   kubeops.cluster.cluster_inventory:
     dest: "{{ adopt_cluster_dest }}"
+    source: "{{ adopt_cluster_source }}"
   # Only root can read admin.conf. This saves the user from passing --become.
-  become: "{{ omit if __adopt_cluster_user.stdout == '0' else true }}"
+  become: "{{ omit if __adopt_cluster_user.stdout | default('0') == '0' else true }}"
   run_once: true
   register: __adopt_cluster_result
 

@@ -22,8 +22,18 @@
       ansible.builtin.set_fact:
         kubeops_version: "{{ __check_cluster_version.version }}"
 
+- name: Check whether Kubespray manages the cluster
+  kubeops.cluster.role_plan: {role: check_cluster_owner}
+  run_once: true
+  register: __check_cluster_owner
+
+- name: Load the role variables without comparing
+  ansible.builtin.import_role: {name: kubeops.cluster.cluster_plan, tasks_from: variables}
+  when: __check_cluster_owner.kubespray
+
 - name: Compare with the inventory
   ansible.builtin.import_role: {name: kubeops.cluster.cluster_plan, tasks_from: compare}
+  when: not __check_cluster_owner.kubespray
 
 - name: Check the cluster as a whole
   kubeops.cluster.node_step:

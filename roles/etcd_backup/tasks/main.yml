@@ -11,6 +11,23 @@
 - name: Remove copies left by interrupted runs
   ansible.builtin.import_tasks: left_copies.yml
 
+- name: Look for an etcd that another tool installed
+  ansible.builtin.command:
+    argv:
+      - grep
+      - --with-filename
+      - --extended-regexp
+      - ^ETCD_(NAME|ADVERTISE_CLIENT_URLS)=|^ETCDCTL_(CA|CERT|KEY)|- --(name|advertise-client-urls)=
+      - /etc/etcd/etcd.env
+      - /etc/etcd.env
+      - /etc/kubernetes/manifests/etcd.yaml
+  register: __etcd_backup_installed
+  changed_when: false
+  check_mode: false
+  # grep fails because a host never has all of these files.
+  failed_when: false
+  when: groups['etcd'] | default([]) | length > 0
+
 - name: Choose the member
   kubeops.cluster.node_step: {name: etcd_backup_question}
   check_mode: true

@@ -14,7 +14,7 @@ from typing import Any
 from ..._core import clock, files, http, paths, side_by_side
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
-from ..._etcd import backup_age, retention, snapshot_store
+from ..._etcd import backup_age, retention, snapshot_store, unmanaged
 from ..._kube import static_pod
 from ..._pki import check, load
 from ..diagnosis.node import memory
@@ -68,7 +68,11 @@ def _etcd(url: str) -> dict[str, float]:
         url = told.partition(",")[0]
     if not url:
         return {}
-    answer = http.request(f"{url}/metrics", timeout=METRICS_SECONDS, insecure=True)
+    client: Mapping[str, Any] = {"insecure": True}
+    other = None if manifest else unmanaged.from_environment(files.read_text(unmanaged.ENVIRONMENT) or "")
+    if other and not Path(paths.ETCD_ROLE_PKI).exists():
+        url, client = other.metrics_url or other.client_url, other.client
+    answer = http.request(f"{url}/metrics", timeout=METRICS_SECONDS, **client)
     if answer.status != 200:
         raise KubeopsError(f"{url}/metrics returned HTTP {answer.status}")
     return etcd_metrics.read(answer.text)
@@ -101,5 +105,5 @@ def _backups(directory: str, cluster_name: str) -> list[dict[str, Any]]:
             ),
         }
         for one in found
-        if (one["manifest"] or {}).get("cluster_name", cluster_name) == cluster_name
+        if cluster_name in ("", (one["manifest"] or {}).get("cluster_name", cluster_name))
     ]

@@ -196,10 +196,9 @@ def targets(api: ApiClient) -> dict[str, Any]:
     # A terminating pod stays Ready for a while after it has stopped responding.
     pods = [pod for pod in running if "deletionTimestamp" not in pod["metadata"]]
     policies = _items(api, "/apis/networking.k8s.io/v1/networkpolicies")
-    dns = api.get(object_path("services", probe.DNS_SERVICE, "kube-system")) or {}
     service = api.get(object_path("services", "kubernetes", "default")) or {}
     return {
-        "dns_address": str(dns.get("spec", {}).get("clusterIP", "")),
+        "dns_address": probe.dns_address(api),
         "api_address": str(service.get("spec", {}).get("clusterIP", "")),
         "dns_pods": [_place(pod) for pod in pods if _serves_dns(pod)],
         "sources": sources(pods, {policy["metadata"]["namespace"] for policy in policies}),

@@ -9,9 +9,10 @@ import re
 from pathlib import Path
 from typing import Any
 
-from ..._core import files, paths
+from ..._core import files
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
+from ..._kubeadm import kubelet_settings
 
 TIMEOUT = 5.0
 CONFIGURATIONS = "/etc/cni/net.d"
@@ -39,9 +40,7 @@ def collect(runner: Runner) -> dict[str, Any]:
 
 def _resolv_conf() -> str:
     """The resolv.conf of pods with dnsPolicy Default, such as CoreDNS."""
-    found = re.search(
-        r"^resolvConf:[ \t]*[\"']?(\S+?)[\"']?$", files.read_text(paths.KUBELET_CONFIG) or "", re.MULTILINE
-    )
+    found = re.search(r"^resolvConf:[ \t]*[\"']?(\S+?)[\"']?$", kubelet_settings.config(), re.MULTILINE)
     return found[1] if found else "/etc/resolv.conf"
 
 

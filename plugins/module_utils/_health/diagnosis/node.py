@@ -12,12 +12,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
 
-from ..._core import clock, files, paths, side_by_side
+from ..._core import clock, files, side_by_side
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._etcd.gateway import first_answer
 from ..._host.runtime import cri
-from ..._kubeadm import journal, own_etcd
+from ..._kubeadm import journal, kubelet_settings, own_etcd
 from ..._kubeadm.output import redact
 from ..._network.reachability import probe_reachability
 from ..._pki import check, load, policy
@@ -115,7 +115,7 @@ def _etcd() -> dict[str, Any]:
 
 def _cgroup_drivers() -> dict[str, str]:
     """The cgroup drivers that the kubelet and the container runtime use; empty if unknown."""
-    kubelet, runtime = yaml_scalar(files.read_text(paths.KUBELET_CONFIG) or "", "cgroupDriver"), ""
+    kubelet, runtime = yaml_scalar(kubelet_settings.config(), "cgroupDriver"), ""
     client = cri.local(containers.TIMEOUT)
     with suppress(KubeopsError):  # a runtime that is down is reported by the facts
         runtime = containerd_driver(client.info().get("config", ""))

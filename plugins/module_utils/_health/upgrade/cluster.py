@@ -59,6 +59,7 @@ def summary(api: state.ClusterState) -> dict[str, Any]:
         servers = list(pool.map(lambda pod: _api_server(api, pod), [pod for pod in static if _is_server(pod)]))
         budgets = api.items(BUDGETS)
         config = stored_configuration.read(api)
+        addons = [addon for addon in ADDONS if addon[1] not in cluster_configuration.disabled_addons(config)]
         return {
             "nodes": [node_summary(node) for node in nodes.result()],
             "components": [
@@ -76,7 +77,7 @@ def summary(api: state.ClusterState) -> dict[str, Any]:
             **_proxy_mode(api),
             "pod_networks": compatibility.installed(pods.result()),
             "coredns": _coredns(api),
-            "customisations": [entry for addon in ADDONS for entry in _customised(api, *addon)],
+            "customisations": [entry for addon in addons for entry in _customised(api, *addon)],
             "webhooks": _webhooks(api),
             "etcd": _etcd(),
             "etcd_pinned": output.pinned(config, "etcd"),

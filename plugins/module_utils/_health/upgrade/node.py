@@ -19,7 +19,7 @@ from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._host import duplicate_manifests
 from ..._kube import kubeconfig, static_pod
-from ..._kubeadm import drift, generate, state, upgrade_trial
+from ..._kubeadm import drift, generate, kubelet_settings, state, upgrade_trial
 from ..._pki import check, load
 from ..._version.version import numbers
 from ..node_facts import disk_space, probe_node
@@ -70,13 +70,14 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
     kubelet = files.read_text(paths.KUBELET_CONFIG) or ""
     options = _kubelet_options(runner)
     wanted, kubelet_note = _kubelet_config(runner, patches, kubelet if kubernetes.get("kubelet_healthy") else "")
+    used = kubelet_settings.config()
     return {
         "name": kubernetes.get("node_name", ""),
         "state": kubernetes.get("state", state.ABSENT),
         "kubelet_healthy": kubernetes.get("kubelet_healthy"),
         "api_ready": kubernetes.get("api_ready"),
-        # The upgrade rewrites the kubelet configuration, so check what kubeadm would write.
-        **_running(seen, pods, wanted or kubelet, options),
+        # The upgrade rewrites the kubelet configuration, so check what kubeadm would write, if the kubelet reads it.
+        **_running(seen, pods, (wanted or kubelet) if used == kubelet else used, options),
         "disk": {**(seen.get("disk") or {}), **{path: disk_space(path) for path in disk_paths}},
         "etcd_data_mib": _size_mib(pods["etcd"].argument("data-dir", paths.ETCD_DATA)) if "etcd" in pods else 0,
         **_certificates(),
@@ -92,7 +93,7 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
 
 def running(runner: Runner, seen: Mapping[str, Any]) -> dict[str, Any]:
     """Return the versions, flags and feature gates in use. seen: the facts binaries, runtime and cgroup."""
-    return _running(seen, _static_pods(), files.read_text(paths.KUBELET_CONFIG) or "", _kubelet_options(runner))
+    return _running(seen, _static_pods(), kubelet_settings.config(), _kubelet_options(runner))
 
 
 def _running(
@@ -275,7 +276,22 @@ def _version_of(runner: Runner, kubeadm: str) -> str:
 
 def _manifest_diffs(generated: Sequence[Mapping[str, str]]) -> dict[str, str]:
     """Diff the manifests that no kubeadm binary would generate against the output of the first binary."""
-    return manifest_diffs({name: _committed(name) for name in generated[0]}, generated)
+    live = {name: _committed(name) for name in generated[0]}
+    return manifest_diffs(
+        live, [{name: _as_linked(text, live.get(name, "")) for name, text in one.items()} for one in generated]
+    )
+
+
+def _as_linked(generated: str, live: str) -> str:
+    """The generated manifest with the live paths of the etcd client files, where both paths lead to the same file.
+
+    Kubespray gives each control plane node its own paths, and links those of the others to them.
+    """
+    for flag in ("etcd-certfile", "etcd-keyfile"):
+        new, old = (static_pod.parse(text).argument(flag) for text in (generated, live))
+        if new and old and Path(new).resolve() == Path(old).resolve():
+            generated = generated.replace(f"--{flag}={new}\n", f"--{flag}={old}\n")
+    return generated
 
 
 def manifest_diffs(live: Mapping[str, str], generated: Sequence[Mapping[str, str]]) -> dict[str, str]:

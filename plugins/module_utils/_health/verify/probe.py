@@ -49,7 +49,7 @@ def observe(client: ApiClient, expected: Expected) -> Observed:
             members=members,
             etcd_error=etcd_error,
             dns=_dns(client) if expected.dns else Condition(True),
-            dns_address=_dns_address(client) if expected.dns else "",
+            dns_address=dns_address(client) if expected.dns else "",
             misplaced={} if expected.node_ranges is False else misplaced(client, looked_at, expected.node_ranges),
         )
 
@@ -117,6 +117,7 @@ def _dns(client: ApiClient) -> Condition:
     return Condition(available > 0, f"{available} of {wanted} replicas are available")
 
 
-def _dns_address(client: ApiClient) -> str:
-    service = client.get(object_path("services", DNS_SERVICE, "kube-system"))
-    return str((service or {}).get("spec", {}).get("clusterIP", ""))
+def dns_address(client: ApiClient) -> str:
+    """The address of the DNS Service, which Kubespray names like the Deployment; empty if there is none."""
+    services = (client.get(object_path("services", name, "kube-system")) for name in (DNS_SERVICE, DNS_DEPLOYMENT))
+    return str(next(filter(None, services), {}).get("spec", {}).get("clusterIP", ""))

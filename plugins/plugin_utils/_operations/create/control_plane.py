@@ -23,7 +23,7 @@ from ..._run.host import ROLES, Host, unique
 from ..._run.maintenance import ETCD, Disruption, DryRun, of_plan
 from ..._run.step import Plans, Step, Steps, on_demand
 from ..nodes import endpoint
-from . import api_server_files, dns, hardening, new_nodes
+from . import api_server_files, as_stored, dns, hardening, new_nodes
 from .api_server_defaults import api_server_defaults
 from .audit_policies import audit_policies
 from .choose_init_host import choose_init_host
@@ -202,7 +202,7 @@ def encryption_file(host: Host) -> str:
 
 def cluster(host: Host) -> dict[str, Any]:
     """The option cluster of kubeadm_init and of what changes a live cluster."""
-    return {
+    wanted = {
         "version": host["control_plane_version"],
         "name": host["control_plane_cluster_name"],
         "endpoint": host["control_plane_endpoint"],
@@ -225,6 +225,7 @@ def cluster(host: Host) -> dict[str, Any]:
         "addons": host["control_plane_addons"],
         "extra": host["control_plane_kubeadm_extra"],
     }
+    return as_stored.applied(wanted, (host.get("__preflight_live") or {}).get("as_stored") or {})
 
 
 def node(host: Host) -> dict[str, Any]:

@@ -8,12 +8,14 @@ from __future__ import annotations
 import json
 import posixpath
 import re
+from collections.abc import Mapping
 from typing import Any
 
 from ....module_utils._core.errors import KubeopsError, Refusal
-from ....module_utils._etcd import choice
+from ....module_utils._etcd import choice, unmanaged
 from ....module_utils._etcd.retention import is_unproven
 from ....module_utils._etcd.ship import status, unit
+from ....module_utils._operations.etcd_instance.unit import SETTINGS
 from ..._run.host import Host
 from ..._run.output_path import warn_if_lost
 from ..._run.run_result import reported
@@ -31,6 +33,29 @@ SPAN = re.compile(rf"(\d+ ?(seconds?|sec|s|{_MINUTES}|{_LONGER}){_NEXT})+")
 FIVE_MINUTES = re.compile(rf"(^|\D)0*(([5-9]|[1-9]\d+) ?({_MINUTES})|[1-9]\d* ?({_LONGER})){_NEXT}")
 
 
+def _unmanaged(host: Host, name: str) -> unmanaged.Member | None:
+    """The member that another tool installed on a host of the etcd group, from lines of the form FILE:TEXT."""
+    lines = etcd.result(host, "__etcd_backup_installed", name).get("stdout_lines") or ()
+    if any(line.startswith(f"{SETTINGS}:") for line in lines):
+        return None
+    text = "\n".join(line.partition(":")[2] for line in lines)
+    return unmanaged.from_manifest(text) or unmanaged.from_environment(text)
+
+
+def _members(host: Host) -> dict[str, Mapping[str, Any]]:
+    """Each host's member, with its name and client URL."""
+    others = {name: _unmanaged(host, name) for name in host.group("etcd")}
+    return {one["host"]: vars(other) if (other := others.get(one["host"])) else one for one in etcd.members(host)}
+
+
+def _connection(host: Host) -> dict[str, Any]:
+    """Like etcd.connection. Only backups use another tool's client certificate, because they do not change etcd."""
+    other = _unmanaged(host, host.name) if etcd.external(host) else None
+    if other is None:
+        return etcd.connection(host)
+    return {"endpoints": [member["client_url"] for member in _members(host).values()], **other.client}
+
+
 def saved(host: Host) -> dict[str, Any]:
     """Return the etcd_snapshot options that all snapshots share."""
     same = (
@@ -39,7 +64,7 @@ def saved(host: Host) -> dict[str, Any]:
     version = str(host.get("kubeops_version") or "").removeprefix("v")
     return {
         **{name: host[f"etcd_backup_{name}"] for name in same},
-        **etcd.connection(host),
+        **_connection(host),
         "kubernetes_version": f"v{version}" if version else "",
     }
 
@@ -100,11 +125,11 @@ def timer_settings(host: Host) -> dict[str, Any]:
     """As module_utils/_etcd/ship/unattended.py reads them."""
     settings = {
         **saved(host),
-        "endpoints": sorted(etcd.connection(host)["endpoints"]),
+        "endpoints": sorted(_connection(host)["endpoints"]),
         "schedule": host["etcd_backup_timer_schedule"],
         "prove": True,
         "image": "",
-        "member": etcd.own(host)["name"],
+        "member": _members(host)[host.name]["name"],
         "host": host.name,
         **{name: host[f"etcd_backup_{name}"] for name in ("retention", "targets", "metric_directory")},
     }
@@ -142,7 +167,7 @@ def question(host: Host) -> dict[str, Any]:
     Every host queries all endpoints, so that one without certificates or connectivity does not decide for the others.
     """
     names = ("directory", "bin_dir")
-    return {**{name: host[f"etcd_backup_{name}"] for name in names}, **etcd.connection(host)}
+    return {**{name: host[f"etcd_backup_{name}"] for name in names}, **_connection(host)}
 
 
 def taker(host: Host) -> dict[str, Any]:
@@ -159,7 +184,7 @@ def taker(host: Host) -> dict[str, Any]:
             "No host can get the etcd member list", json.dumps(replies), "fix the error on at least one of these hosts"
         )
     member, leader = asked[answering[0]]["member"]["name"], asked[answering[0]]["leader"]
-    able = {one["host"]: one["name"] for one in etcd.members(host) if one["host"] in answering}
+    able = {name: one["name"] for name, one in _members(host).items() if name in answering}
     chosen = choice.taker(member, leader, able)
     return {"host": chosen, "member": member, "beside_leader": able[chosen] == leader != member}
 

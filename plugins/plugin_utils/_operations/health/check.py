@@ -15,6 +15,7 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._health.check.node import SECTIONS
 from ....module_utils._version.version import numbers
 from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.kubespray import names as kubespray
 from ..._plan.decide import Change
 from ..._rules.check import document, judge
 from ..._rules.check.model import Limits, Seen
@@ -63,6 +64,13 @@ def running_version(host: Host) -> dict[str, Any]:
     )
 
 
+def ownership(host: Host) -> dict[str, bool]:
+    """Whether both the cluster and the inventory are Kubespray's. Then there is nothing to compare."""
+    nodes = (host.node_of(name).get("kubernetes") or {} for name in host["ansible_play_hosts"])
+    theirs = bool(kubespray.control_planes(host["groups"]))
+    return {"kubespray": theirs and any(node.get("kubespray") for node in nodes)}
+
+
 def whole(host: Host) -> dict[str, Any]:
     """Options of cluster_health."""
     return {"expected": cluster.verification(host)}
@@ -88,9 +96,15 @@ def node(host: Host) -> dict[str, Any]:
             "served": True,
         },
         "backup_directory": host["check_cluster_backup_directory"],
-        "cluster_name": str(host.setting("kubeops_cluster_name")),
+        "cluster_name": _backup_name(host),
         "paths": diagnosis.path_options(host, told.get("targets"), members) or {},
     }
+
+
+def _backup_name(host: Host) -> str:
+    """Empty, for any name, if only the cluster knows its name: backup_etcd does not read it from there."""
+    kept = (host.get("__preflight_live") or {}).get("kept", {}).get(host.name, {})
+    return "" if "kubeops_cluster_name" in kept else str(host.setting("kubeops_cluster_name"))
 
 
 def report(host: Host) -> dict[str, Any]:
@@ -110,6 +124,7 @@ def report(host: Host) -> dict[str, Any]:
         changes=[Change(**change) for change in plan["changes"]] if "changes" in plan else None,
         not_reached=[name for name, answer in answers.items() if "health" not in answer],
         etcd_hosts=etcd.hosts(host) if etcd.stacked(host) else host.group("etcd"),
+        kubespray=bool((host.get("__check_cluster_owner") or {}).get("kubespray")),
     )
     made = document.Document(
         cluster=str(host.setting("kubeops_cluster_name")),
@@ -146,5 +161,6 @@ STEPS: Steps = {
 PLANS: Plans = {
     "check_cluster_begin": begin,
     "check_cluster_version": running_version,
+    "check_cluster_owner": ownership,
     "check_cluster": report,
 }

@@ -56,10 +56,18 @@ def path_options(host: Host, targets: Mapping[str, Any] | None, nodes: Collectio
         return None
     return {
         **{name: targets[name] for name in ("dns_address", "dns_pods", "api_address")},
-        "dns_name": f"kubernetes.default.svc.{host.get('kubeops_dns_domain') or 'cluster.local'}",
+        "dns_name": f"kubernetes.default.svc.{_dns_domain(host)}",
         "endpoint": str(host.get("kubeops_endpoint") or ""),
         "pod": targets["sources"].get(node_name(host)),
     }
+
+
+def _dns_domain(host: Host) -> str:
+    """The domain in the inventory, or else the one that a control plane node's kubelet has."""
+    if host.get("kubeops_dns_domain"):
+        return str(host["kubeops_dns_domain"])
+    nodes = ((_observed(host, name).get("facts") or {}).get("kubernetes") or {} for name in host.group("control_plane"))
+    return next(filter(None, (node.get("made_with", {}).get("dns_domain") for node in nodes)), "cluster.local")
 
 
 def _observed(host: Host, name: str) -> Mapping[str, Any]:
@@ -93,6 +101,11 @@ def _load_balancer(host: Host) -> str:
     return ""
 
 
+def _by_kubespray(host: Host, names: Collection[str]) -> bool:
+    nodes = ((_observed(host, name).get("facts") or {}).get("kubernetes") or {} for name in names)
+    return any(node.get("kubespray") for node in nodes)
+
+
 def conclude(host: Host) -> dict[str, Any]:
     """The causes, as data and as lines of text."""
     inventory = unique(host.group("control_plane"), host.group("workers"), host.group("etcd"))
@@ -118,7 +131,7 @@ def conclude(host: Host) -> dict[str, Any]:
         paths={name: (host.hostvars[name].get(PATHS) or {}).get("paths") or () for name in hosts},
         endpoint=str(host.get("kubeops_endpoint") or ""),
         load_balancer=_load_balancer(host),
-        manages_cni=host.setting("kubeops_cni") != "none",
+        manages_cni=host.setting("kubeops_cni") != "none" and not _by_kubespray(host, hosts),
         wants_kube_proxy="kube-proxy" in host.get("kubeops_addons", ["kube-proxy"]),
         partial=not set(skipped).isdisjoint(host.group("control_plane") + host.group("etcd")),
     )

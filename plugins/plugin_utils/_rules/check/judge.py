@@ -178,6 +178,8 @@ def versions(seen: Seen, limits: Limits) -> Check:
 
 def drift(seen: Seen, __: Limits) -> Check:
     """What create_cluster would change."""
+    if seen.kubespray:
+        return Check("drift", "Drift", "not compared: Kubespray manages this cluster")
     if seen.changes is None:
         return Check("drift", "Drift", "not compared", unread="drift could not be checked")
     changes = [change for change in seen.changes if change.drift]

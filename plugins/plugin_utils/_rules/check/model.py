@@ -43,6 +43,7 @@ class Seen:
         changes: what create_cluster would change; None where it could not be compared.
         not_reached: unreachable hosts.
         etcd_hosts: the hosts of the etcd members; none if etcd is externally managed.
+        kubespray: Kubespray manages the cluster with this inventory, so drift was not checked.
     """
 
     now: datetime
@@ -53,6 +54,7 @@ class Seen:
     changes: Sequence[Change] | None = None
     not_reached: Sequence[str] = ()
     etcd_hosts: Sequence[str] = ()
+    kubespray: bool = False
 
 
 @dataclass(frozen=True)

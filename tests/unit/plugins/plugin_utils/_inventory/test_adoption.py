@@ -5,16 +5,26 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from datetime import date
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import adoption_probe, argspec, config
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import (
+    adoption_probe,
+    argspec,
+    cluster_configuration,
+    config,
+    drift,
+)
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.generate import FLAGS_FILE, Generated
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import adoption, live_settings
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.live_settings import LiveCluster
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt import live_cluster
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model import Surroundings
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt import fixed_settings, live_cluster
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import control_plane
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory import rules
 
 from tests.role_variables import host
 
@@ -60,7 +70,7 @@ class Recorded:
 
     @property
     def adopted(self) -> adoption.Adopted:
-        return adoption.adopted(self.seen, self.live, {})
+        return fixed_settings.accepted(adoption.adopted(self.seen, self.live, {}))
 
     @property
     def variables(self) -> dict[str, Any]:
@@ -131,7 +141,9 @@ def test_kubespray() -> None:
         "key_file": "/etc/ssl/etcd/ssl/node-node1-key.pem", "on_nodes": True,
     }  # fmt: skip
     assert found["kubeops_load_balancer"] == "external" and "nginx-proxy stays" in comments["kubeops_load_balancer"]
-    assert list(found["preflight_ignore"]) == ["endpoint.on_node"]
+    assert "depend on the single node 192.0.2.11" in found["preflight_ignore"]["endpoint.on_node"]
+    assert (found["kubeops_addons"], found["cluster_verify_dns"]) == (["kube-proxy"], True)
+    assert cluster_configuration.disabled_addons(recorded.seen["live"]["cluster"]) == ["coredns"]
     assert found["kubeops_package_source"] == "preinstalled"
     assert found["upgrade_cluster_bin_dir"] == "/usr/local/bin"
     assert found["kubeops_pod_subnet"] == "10.233.64.0/18" and "calico-node stays" in comments["kubeops_cni"]
@@ -205,3 +217,111 @@ def test_labels_that_people_gave(manager: str, annotations: dict[str, str], labe
 def test_balancers_by_their_pods_and_units() -> None:
     pods = ["nginx-proxy-w1", "nginx-proxy-w2", "coredns-1"]
     assert adoption_probe.balancers(pods, ["keepalived"]) == ["nginx-proxy", "keepalived"]
+
+
+def with_cluster(**fields: Any) -> Recorded:
+    recorded = Recorded.of("defaults")
+    stored = yaml.safe_load(recorded.seen["live"]["cluster"])
+    recorded.seen["live"]["cluster"] = yaml.safe_dump(config.merge(stored, fields))
+    return recorded
+
+
+def refused(recorded: Recorded) -> list[str]:
+    """Errors of preflight about the written inventory."""
+    found = rules.check(fixed_settings.inventory(recorded.adopted), Surroundings(date(2026, 9, 1)))
+    return [
+        one.rule
+        for one in found
+        if one.level == "error" and one.rule not in recorded.variables.get("preflight_ignore", {})
+    ]
+
+
+def next_run(recorded: Recorded, **changed: Any) -> LiveCluster:
+    live = {"as_stored": live_settings.as_stored(recorded.live)}
+    return made_of({**recorded.variables, **changed, "__preflight_live": live}, recorded.live)
+
+
+@pytest.mark.parametrize("name", RECORDED)
+def test_preflight_accepts_the_inventory(name: str) -> None:
+    assert refused(Recorded.of(name)) == []
+
+
+@pytest.mark.parametrize(
+    ("networking", "ignored"),
+    [
+        ({"serviceSubnet": "10.100.0.0/12"}, []),
+        ({"podSubnet": "10.244.1.1/16"}, []),
+        ({"podSubnet": "10.0.0.0/8"}, ["network.overlap"]),
+        ({"podSubnet": "192.0.0.0/16"}, ["network.nodes_in_subnet"]),
+        ({"podSubnet": "10.244.0.0/24"}, ["network.subnet_size"]),
+    ],
+)
+def test_subnets_that_cannot_be_changed_are_accepted_and_kept(networking: dict[str, str], ignored: list[str]) -> None:
+    recorded = with_cluster(networking=networking)
+    assert (refused(recorded), list(recorded.variables.get("preflight_ignore", {}))) == ([], ignored)
+    assert next_run(recorded).cluster["networking"] == recorded.live.cluster["networking"]
+
+
+def test_node_restriction_is_added_only_with_a_change() -> None:
+    recorded = with_cluster(apiServer={"extraArgs": [{"name": config.ADMISSION, "value": "AlwaysPullImages"}]})
+    assert recorded.variables["kubeops_api_server_extra_args"] == {config.ADMISSION: "AlwaysPullImages"}
+    assert live_settings.arguments(next_run(recorded).cluster["apiServer"])[config.ADMISSION] == "AlwaysPullImages"
+    changed = next_run(recorded, kubeops_api_server_extra_args={config.ADMISSION: "PodNodeSelector"})
+    assert live_settings.arguments(changed.cluster["apiServer"])[config.ADMISSION] == "NodeRestriction,PodNodeSelector"
+
+
+def test_the_advertised_address_is_the_node_ip() -> None:
+    recorded = with_cluster(controlPlaneEndpoint="192.0.2.139:6443")
+    recorded.seen["live"]["advertised"] = {"cp1": "192.0.2.139"}
+    recorded.seen["nodes"][1]["addresses"] += ["192.0.2.149", "2001:db8::21"]
+    found = adoption.adopted(recorded.seen, recorded.live, {"cp1": "192.0.2.11"}).groups
+    assert found["control_plane"]["cp1"] == {"ansible_host": "192.0.2.11", "kubeops_node_ip": "192.0.2.139"}
+    assert found["workers"]["w1"]["kubeops_node_ip"] == "192.0.2.21,2001:db8::21"
+    assert "kubeops_load_balancer" not in recorded.variables
+
+
+@pytest.mark.parametrize(
+    ("generated", "live", "found", "running"),
+    [
+        ("--node-ip=192.0.2.139", "", ["192.0.2.11"], []),
+        ("--node-ip=192.0.2.139", "--node-ip=192.0.2.11", [], []),
+        ("--cloud-provider=external --v=2", "--v=2", [], ["--cloud-provider=external", "--v=2"]),
+    ],
+)
+def test_an_adopted_kubelet_does_not_restart(generated: str, live: str, found: list[str], running: list[str]) -> None:
+    wanted, present = ({FLAGS_FILE: f'KUBELET_KUBEADM_ARGS="{flags}"\n'} for flags in (generated, live))
+    assert (
+        drift.keep_kubelet_flags(
+            Generated(kubelet=wanted), drift.Live(kubelet=present), found, running, "192.0.2.139"
+        ).kubelet
+        == present
+    )
+
+
+@pytest.mark.parametrize(
+    "taint",
+    [
+        {"key": "weave.works/kured-node-reboot"},
+        {"key": "ToBeDeletedByClusterAutoscaler", "value": "1700000000"},
+        {"key": "DeletionCandidateOfClusterAutoscaler"},
+        {"key": "karpenter.sh/disrupted"},
+        {"key": "ebs.csi.aws.com/agent-not-ready"},
+        {"key": "kubeops.io/unverified"},
+        {"key": "example.com/fenced", "timeAdded": "2026-09-01T00:00:00Z"},
+    ],
+)
+def test_temporary_taints_are_not_adopted(taint: dict[str, str]) -> None:
+    assert adoption.taints({"control_plane": False, "taints": [{**taint, "effect": "NoSchedule"}]}) is None
+
+
+def test_new_nodes_get_the_cloud_provider_flag() -> None:
+    recorded = Recorded.of("odd")
+    recorded.seen["kubelet_flags"] = ["--cloud-provider=external", "--provider-id=aws:///a/i-1", "--root-dir=/data"]
+    recorded.seen["kubelet_flags"] += ["--rotate-server-certificates"]
+    assert recorded.variables["kubeops_cloud_provider"] == "external"
+    extra = recorded.variables["kubeops_kubeadm_extra"]
+    join = config.join_document(config.Node("w2", "192.0.2.22"), config.Credentials("e:6443", "t"), False, extra)
+    flags = {flag["name"]: flag["value"] for flag in join["nodeRegistration"]["kubeletExtraArgs"]}
+    assert flags == {"node-ip": "192.0.2.22", "rotate-server-certificates": "true"}
+    assert "ClusterConfiguration" in extra and refused(recorded) == []
+    assert "also has the flags --root-dir." in recorded.adopted.settings[0].comment

@@ -56,3 +56,13 @@ def test_gates_of_a_kubelet_are_those_it_will_have(
     assert facts["gates"] == {"kubelet": gates}
     assert facts["cgroup_v1_accepted"] is (healthy and generated == CLUSTERS)
     assert bool(facts["kubelet_drift_note"]) is (generated is None)
+
+
+def test_linked_etcd_client_files_are_no_drift(tmp_path: Path) -> None:
+    (tmp_path / "node-cp1.pem").symlink_to(tmp_path / "node-cp2.pem")
+    linked, live, other = (
+        f"spec:\n  containers:\n  - command:\n    - kube-apiserver\n    - --etcd-certfile={tmp_path}/node-{name}.pem\n"
+        for name in ("cp1", "cp2", "cp3")
+    )
+    assert node._as_linked(linked, live) == live
+    assert node._as_linked(other, live) == other

@@ -174,3 +174,47 @@ def test_the_timer_s_backup_waits_for_the_clock_and_does_not_pull_that_in() -> N
     """https://www.freedesktop.org/software/systemd/man/latest/systemd.special.html, time-sync.target."""
     wanting = [line for line in unit.files("12h", "1h")[unit.SERVICE].splitlines() if "time-sync.target" in line]
     assert len(wanting) == 1 and wanting[0].startswith("After=")
+
+
+def kubespray_lines(number: int) -> list[str]:
+    values = {
+        "ETCD_NAME": f"etcd{number}", "ETCD_ADVERTISE_CLIENT_URLS": f"https://192.0.2.{number}:2379",
+        "ETCDCTL_CACERT": "/etc/ssl/etcd/ssl/ca.pem", "ETCDCTL_CERT": f"/etc/ssl/etcd/ssl/admin-cp{number}.pem",
+        "ETCDCTL_KEY": f"/etc/ssl/etcd/ssl/admin-cp{number}-key.pem",
+    }  # fmt: skip
+    return [f"/etc/etcd.env:{name}={value}" for name, value in values.items()]
+
+
+def with_etcd_group(lines: list[str]) -> Any:
+    choice = {"member": {"name": "etcd2"}, "leader": "etcd1", "quorum_lost": False, "voters": 2}
+    hosts = {
+        name: {
+            "__etcd_backup_installed": {"stdout_lines": own},
+            "__etcd_backup_choice": choice,
+            "group_names": ["etcd"],
+        }
+        for name, own in (("cp1", lines), ("cp2", kubespray_lines(2)))
+    }
+    return seen_by(ROLE, hosts, groups={"control_plane": list(hosts), "etcd": list(hosts)})
+
+
+@pytest.mark.parametrize(
+    ("lines", "cert_file"),
+    [
+        (kubespray_lines(1), "/etc/ssl/etcd/ssl/admin-cp1.pem"),
+        (
+            ["/etc/kubernetes/manifests/etcd.yaml:    - --advertise-client-urls=https://192.0.2.1:2379"],
+            "/etc/kubernetes/pki/apiserver-etcd-client.crt",
+        ),
+        (["/etc/etcd/etcd.env:ETCD_NAME=cp1", *kubespray_lines(1)], "/etc/etcd/pki/client.crt"),
+        ([], "/etc/etcd/pki/client.crt"),
+    ],
+)
+def test_the_etcd_group_of_kubespray_is_reached_with_its_own_certificates(lines: list[str], cert_file: str) -> None:
+    assert etcd_backup.question(with_etcd_group(lines))["cert_file"] == cert_file
+
+
+def test_members_have_the_names_and_addresses_that_kubespray_gave_them() -> None:
+    here = with_etcd_group(kubespray_lines(1))
+    assert etcd_backup.question(here)["endpoints"] == ["https://192.0.2.1:2379", "https://192.0.2.2:2379"]
+    assert etcd_backup.taker(here)["host"] == "cp2"

@@ -74,3 +74,12 @@ def test_without_kubeops_version_the_running_one_counts(versions: dict[str, str]
 def test_without_kubeops_version_and_without_a_node_the_check_is_refused() -> None:
     with pytest.raises(Refusal, match="kubeops_version is not set"):
         check.running_version(running())
+
+
+@pytest.mark.parametrize(("group", "expected"), [("kube_control_plane", True), ("control_plane", False)])
+def test_drift_is_not_compared_with_the_inventory_of_kubespray(group: str, expected: bool) -> None:
+    facts = {"kubeops_node": stamped({"kubernetes": {"kubespray": True}})}
+    here = Host(
+        {"groups": {group: ["cp1"]}, "ansible_play_hosts": ["cp1"], "hostvars": {"cp1": {"ansible_facts": facts}}}
+    )
+    assert check.ownership(here) == {"kubespray": expected}

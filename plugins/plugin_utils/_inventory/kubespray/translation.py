@@ -1,0 +1,108 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Translates the Kubespray variables of one host (pure)."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from ..adoption import holds_secret
+from ..schema import BY_NAME
+from . import names
+from .table import ENTRIES, ETCD_TYPE, SOURCES, Entry, Values
+
+# The value of a variable whose template fails, usually because it needs the defaults of Kubespray's roles.
+UNREADABLE = object()
+# Pod networks and container runtimes. The sample inventory has settings for all of them.
+ALTERNATIVES = (
+    "calico",
+    "cilium",
+    "flannel",
+    "kube-ovn",
+    "kube-router",
+    "macvlan",
+    "weave",
+    "containerd",
+    "crio",
+    "docker",
+)
+FEATURE = re.compile(r"_enabled$|^(enable|deploy)_")
+
+
+@dataclass(frozen=True)
+class Translated:
+    """sources: the entry's variables that are set. value: None if it must be translated manually."""
+
+    entry: Entry
+    sources: tuple[str, ...]
+    value: Any
+
+    @property
+    def secret(self) -> bool:
+        """Whether the value must not be printed or written."""
+        return self.entry.name in ("kubeops_http_proxy", "kubeops_https_proxy") or holds_secret(self.value)
+
+    @property
+    def manual(self) -> str:
+        """What to do if there is no value to print."""
+        return self.entry.manual or f"set {self.entry.name} yourself"
+
+
+def translated(values: Values) -> Iterator[Translated]:
+    """The settings that these variables ask for."""
+    for entry in ENTRIES:
+        sources = tuple(name for name in entry.sources if values.get(name) is not None)
+        if not sources:
+            continue
+        try:
+            if any(values[name] is UNREADABLE for name in sources):
+                raise ValueError(sources)
+            value = entry.convert({name: value for name, value in values.items() if value is not None})
+        except (ValueError, TypeError, LookupError):
+            yield Translated(entry, sources, None)
+        else:
+            if value not in (None, "", [], {}):
+                yield Translated(entry, sources, value)
+
+
+def wants_stacked_etcd(values: Values) -> bool:
+    """Whether kubeadm is to run etcd, although Kubespray's group etcd has hosts."""
+    kind, older = (str(values.get(name)).lower() for name in ETCD_TYPE)
+    return kind == "kubeadm" or older == "true"
+
+
+def combined(items: Iterable[Translated]) -> dict[str, Any]:
+    """Our variables with their values, without secrets. Several entries can add to one mapping or list."""
+    found: dict[str, Any] = {}
+    for item in items:
+        if item.value is not None and not item.secret:
+            found[item.entry.name] = _merged(found.get(item.entry.name), item.value)
+    return found
+
+
+def _merged(old: Any, new: Any) -> Any:
+    if isinstance(old, Mapping) and isinstance(new, Mapping):
+        return {**old, **{key: _merged(old.get(key), value) for key, value in new.items()}}
+    return [*old, *new] if isinstance(old, list) and isinstance(new, list) else new
+
+
+def is_default(name: str, value: Any) -> bool:
+    """Whether one of our variables has this value anyway."""
+    return bool(BY_NAME[name].default == value)
+
+
+def untranslated(values: Values) -> dict[str, list[str]]:
+    """The other variables, by what replaces them; "" if nothing does. Those without effect in Kubespray are omitted."""
+    chosen = (values.get("kube_network_plugin", "calico"), values.get("container_manager", "containerd"))
+    unused = tuple(f"{name.replace('-', '_')}_" for name in ALTERNATIVES if name not in chosen)
+    found: dict[str, list[str]] = {}
+    for name, value in sorted(values.items()):
+        off = str(value).lower() == "false"
+        idle = value in (None, "", [], {}) or name.startswith(unused) or (off and FEATURE.search(name))
+        if name not in SOURCES and not idle:
+            found.setdefault("" if off else names.instead(name), []).append(name)
+    return found

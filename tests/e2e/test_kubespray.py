@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The read-only playbooks and adoption, on an imitation of a Kubespray cluster with Kubespray's own inventory."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+import yaml
+
+from .cluster import BUNDLE, FULL_ONLY, Cluster
+from .conftest import own_lab
+from .foreign_cluster import KubesprayCluster
+from .test_adoption import CHANGED, version_before
+
+pytestmark = FULL_ONLY
+
+
+@pytest.fixture(scope="module")
+def theirs(
+    make_cluster: Callable[[str, str, str], Cluster], version: str, tmp_path_factory: pytest.TempPathFactory
+) -> KubesprayCluster:
+    lab = make_cluster(own_lab("sprayed"), version_before(version), "cp1:control_plane,cp2:control_plane,w1:workers")
+    cluster = KubesprayCluster(lab.lab_id, lab.version)
+    cluster.write_inventory(tmp_path_factory.mktemp("inventory") / "hosts.json")
+    if "made" not in cluster.sh("cp1", "ls /root"):
+        cluster.make()
+        for node in cluster.names:
+            cluster.sh(node, "sleep 1; touch /root/made")
+    return cluster
+
+
+def test_diagnose_cluster_finds_no_cause(theirs: KubesprayCluster, tmp_path: Path) -> None:
+    run = theirs.run(playbook="diagnose_cluster", extra={"diagnose_cluster_dest": str(tmp_path / "causes.json")})
+    assert run.rc == 0, run.tail()
+    assert json.loads((tmp_path / "causes.json").read_text()) == []
+
+
+def test_check_certificates_passes(theirs: KubesprayCluster) -> None:
+    run = theirs.run("-v", playbook="check_certificates")
+    assert run.rc == 0, run.tail()
+    assert "/etc/ssl/etcd/ssl/member-w1.pem" in run.output
+
+
+def test_backup_etcd_takes_a_verified_snapshot(theirs: KubesprayCluster, tmp_path: Path) -> None:
+    extra = {"etcd_backup_controller_directory": str(tmp_path), "etcd_backup_prove": True}
+    run = theirs.run(playbook="backup_etcd", extra=extra)
+    assert run.rc == 0, run.tail()
+    assert list(tmp_path.glob("*.db"))
+
+
+def test_check_cluster_reads_every_part(theirs: KubesprayCluster, tmp_path: Path) -> None:
+    extra = {"check_cluster_dest": str(tmp_path / "check.json"), "check_cluster_fail_on": "never"}
+    run = theirs.run(playbook="check_cluster", extra=extra)
+    assert run.rc == 0, run.tail()
+    status = {one["name"]: one["status"] for one in json.loads((tmp_path / "check.json").read_text())["checks"]}
+    assert {status[name] for name in ("nodes", "certificates", "backups", "drift", "network")} == {"ok"}, run.tail()
+    assert "unknown" not in status.values(), run.tail()
+    assert "3 members" in run.output
+
+
+def test_plan_upgrade_finds_no_blocker(theirs: KubesprayCluster, version: str) -> None:
+    extra = {"kubeops_version": version, "kubeops_package_source": "bundle", "kubeops_bundle": str(BUNDLE)}
+    run = theirs.run(playbook="plan_upgrade", extra=extra)
+    assert run.rc == 0, run.tail()
+    assert "deployments/coredns was changed" not in run.output
+
+
+def test_adoption_describes_the_cluster(theirs: KubesprayCluster, tmp_path: Path) -> None:
+    run = theirs.run(playbook="adopt_cluster", extra={"adopt_cluster_dest": str(tmp_path / "prod")})
+    assert run.rc == 0, run.tail()
+    text = (tmp_path / "prod/group_vars/all.yml").read_text()
+    found = yaml.safe_load(text)
+    assert (found["kubeops_addons"], found["cluster_verify_dns"]) == (["kube-proxy"], True)
+    assert "k8s-certs-renew.timer" in text
+
+
+def test_none_of_them_has_changed_a_node(theirs: KubesprayCluster) -> None:
+    assert [path for node in theirs.names for path in theirs.sh(node, CHANGED).split()] == []
