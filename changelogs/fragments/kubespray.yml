@@ -14,3 +14,5 @@ bugfixes:
   - adopt_cluster - accept subnets with host bits and overlapping subnets, keep the API server's advertised address, skip
     the temporary taints of kured and autoscalers, and give new nodes kubelet flags such as ``--cloud-provider``.
   - An adopted cluster no longer gets ``NodeRestriction`` or kubeadm's CoreDNS unless the inventory asks for a change.
+  - adopt_cluster - write ``kubeops_load_balancer=local`` for Kubespray's nginx-proxy, so that new workers reach Services,
+    and no longer hide that the endpoint is a single node.

@@ -74,6 +74,7 @@ def test_adoption_describes_the_cluster(theirs: KubesprayCluster, tmp_path: Path
     text = (tmp_path / "prod/group_vars/all.yml").read_text()
     found = yaml.safe_load(text)
     assert (found["kubeops_addons"], found["cluster_verify_dns"]) == (["kube-proxy"], True)
+    assert found["kubeops_load_balancer"] == "local" and "endpoint.on_node" not in text
     assert "k8s-certs-renew.timer" in text
 
 

@@ -12,6 +12,7 @@ from typing import Any
 
 from ...module_utils._core.finding import URL_LOGIN, some
 from ...module_utils._kubeadm import by_hand, config
+from ...module_utils._network.load_balancer.model import LOOPBACK
 from . import live_settings
 from .live_settings import EXTRA, FEATURE_GATES, KUBE_PROXY, KUBELET, LiveCluster, Registered
 from .model import parse_endpoint
@@ -196,8 +197,10 @@ def _has_external_balancer(seen: Values, live: LiveCluster) -> bool:
 
 
 def _balancer(seen: Values, live: LiveCluster) -> dict[str, Any]:
-    """The virtual IP of the collection's load balancer, or the reason to allow an endpoint on a single node."""
+    """The settings of the collection's load balancer, or the reason to allow an endpoint on a single node."""
     endpoint = _endpoint(live)
+    if (seen["live"]["balanced"] and endpoint == LOOPBACK) or _has_kubespray_proxy(seen, live):
+        return {"kubeops_load_balancer": "local"}
     if seen["live"]["balanced"] and not _is_node(seen, endpoint):
         return {"kubeops_vip": endpoint}
     if _control_planes(seen) > 1 and _is_node(seen, endpoint):
@@ -205,6 +208,16 @@ def _balancer(seen: Values, live: LiveCluster) -> dict[str, Any]:
         reason = f"new kubelets depend on the single node {endpoint}. Fix: run move_endpoint, then remove this entry"
         return {"preflight_ignore": {"endpoint.on_node": reason}}
     return {}
+
+
+def _has_kubespray_proxy(seen: Values, live: LiveCluster) -> bool:
+    """Whether workers need a proxy on their loopback address, at which Kubespray points kube-proxy."""
+    has_workers = _control_planes(seen) < len(seen["nodes"])
+    proxied = not has_workers or not {"nginx-proxy", "haproxy"}.isdisjoint(seen["balancers"])
+    endpoint = parse_endpoint(str(live.cluster.get("controlPlaneEndpoint") or ""))
+    on_node = endpoint is not None and _is_node(seen, endpoint[0]) and endpoint[1] == live.api_port
+    names = (live.cluster.get("apiServer") or {}).get("certSANs") or ()
+    return bool(seen.get("kubespray")) and proxied and on_node and LOOPBACK in names
 
 
 def _kubelet_flags(seen: Values) -> dict[str, str]:
@@ -258,11 +271,15 @@ def _binaries(seen: Values) -> dict[str, Any]:
 def _comments(seen: Values, live: LiveCluster) -> dict[str, str]:
     network = seen["network"] or "The existing pod network"
     balancers = " and ".join(seen["balancers"]) or "The existing load balancer"
+    kubespray = _has_kubespray_proxy(seen, live)
+    balancer = f"{balancers} stays in front of the API servers."
+    if kubespray:
+        balancer = "Kubespray's proxy stays on its workers. New workers get haproxy on the same loopback port."
     return {
         "kubeops_package_source": "The Kubernetes binaries were not installed from packages. Set repository or bundle "
         "before you upgrade or add nodes.",
         "kubeops_cni": f"{network} stays." if live.network == "none" else "",
-        "kubeops_load_balancer": f"{balancers} stays in front of the API servers.",
+        "kubeops_load_balancer": balancer if live.other_balancer or kubespray else "",
         "kubeops_external_etcd": "This etcd is externally managed: the collection does not upgrade it or renew its "
         "certificates. The files are on the control plane nodes.",
         "cluster_verify_dns": "kubeadm does not manage this CoreDNS, but new nodes must reach it.",

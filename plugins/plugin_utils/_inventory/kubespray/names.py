@@ -46,6 +46,7 @@ INSTEAD = (
     (r"\w+_download_url|files_repo", "kubeops_bundle"),
     (r"cilium_\w+", "kubeops_cilium"),
     (r"kube_oidc_ca_file|kube_webhook_\w+_url|\w+_config_file", "kubeops_api_server_files"),
+    (r"loadbalancer_apiserver_localhost", "kubeops_load_balancer"),
     (r"kubeadm_patches", "kubeops_patches"),
     (r"additional_sysctl", "node_prep_sysctls"),
     (r"ntp_enabled", "node_prep_time_sync"),

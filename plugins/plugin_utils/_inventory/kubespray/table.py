@@ -280,6 +280,23 @@ def _network() -> Iterator[Entry]:
     yield _field("kube_proxy_metrics_bind_address", KUBE_PROXY, "metricsBindAddress")
 
 
+def _stub_zones(entries: Any) -> dict[str, list[str]]:
+    return {zone: _list(entry["nameservers"]) for entry in _list(entries) for zone in _list(entry["zones"])}
+
+
+def _hosts(text: Any) -> dict[str, str]:
+    """The content of a hosts file."""
+    lines = (line.partition("#")[0].split() for line in str(text).splitlines())
+    return {name: words[0] for words in lines for name in words[1:]}
+
+
+def _dns() -> Iterator[Entry]:
+    yield _one("upstream_dns_servers", "kubeops_dns_upstreams", _list)
+    yield _one("coredns_external_zones", "kubeops_dns_stub_zones", _stub_zones)
+    yield _one("dns_etchosts", "kubeops_dns_hosts", _hosts)
+    yield _switch("enable_nodelocaldns", "kubeops_dns_cache", True)
+
+
 def _flags() -> Iterator[Entry]:
     yield _field("kube_apiserver_enable_admission_plugins", API_SERVER, "enable-admission-plugins", _commas)
     yield _field("kube_apiserver_disable_admission_plugins", API_SERVER, "disable-admission-plugins", _commas)
@@ -311,7 +328,7 @@ def _nodes() -> Iterator[Entry]:
     yield _one("kubelet_config_extra_args", KUBELET, _dict)
 
 
-ENTRIES = (*_cluster(), *_network(), *_flags(), *_nodes())
+ENTRIES = (*_cluster(), *_network(), *_dns(), *_flags(), *_nodes())
 ETCD_TYPE = ("etcd_deployment_type", "etcd_kubeadm_enabled")
 # The only variables that are templated. Others may have side effects, such as a password lookup that writes a file.
 SOURCES = frozenset({*ETCD_TYPE, *(source for entry in ENTRIES for source in entry.sources)})

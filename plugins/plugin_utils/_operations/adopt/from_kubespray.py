@@ -17,6 +17,8 @@ from ..._inventory.kubespray.table import Values
 from ..._inventory.schema import BY_NAME, CONTROL_PLANE, WORKERS
 
 TAINTS = "kubeops_node_taints"
+# Replaces Kubespray's default, a proxy on each worker.
+LOCAL_BALANCER = {"kubeops_load_balancer": "local", "kubeops_endpoint": "127.0.0.1:8443"}
 NOT_STORED = ("kubeops_registry_mirrors", "kubeops_no_proxy", "kubeops_extra_addons")
 # Where the inventory does not set these, Kubespray's defaults apply instead of ours.
 IMPLIED = ("kube_network_plugin", "kube_pods_subnet", "kube_service_addresses")
@@ -43,6 +45,8 @@ def adopted(groups: Mapping[str, Sequence[str]], theirs: Mapping[str, Values], o
         if not _is_per_host(name)
         and all(own.get(name, value if _is_shared(name) else None) == value for own in hosts.values())
     }
+    if len(members[CONTROL_PLANE]) > 1 and {*LOCAL_BALANCER, "kubeops_vip"}.isdisjoint(hosts[first]):
+        shared |= LOCAL_BALANCER
     own = {host: {name: value for name, value in found.items() if name not in shared} for host, found in hosts.items()}
     settings = [*(Setting("", None, comment) for comment in remarks(theirs)), *_settings(shared)]
     skipped = sorted({name for values in ours.values() for name, value in values.items() if value is None})

@@ -140,8 +140,8 @@ def test_kubespray() -> None:
         "ca_file": "/etc/ssl/etcd/ssl/ca.pem", "cert_file": "/etc/ssl/etcd/ssl/node-node1.pem",
         "key_file": "/etc/ssl/etcd/ssl/node-node1-key.pem", "on_nodes": True,
     }  # fmt: skip
-    assert found["kubeops_load_balancer"] == "external" and "nginx-proxy stays" in comments["kubeops_load_balancer"]
-    assert "depend on the single node 192.0.2.11" in found["preflight_ignore"]["endpoint.on_node"]
+    assert found["kubeops_load_balancer"] == "local" and "proxy stays" in comments["kubeops_load_balancer"]
+    assert "preflight_ignore" not in found
     assert (found["kubeops_addons"], found["cluster_verify_dns"]) == (["kube-proxy"], True)
     assert cluster_configuration.disabled_addons(recorded.seen["live"]["cluster"]) == ["coredns"]
     assert found["kubeops_package_source"] == "preinstalled"
@@ -325,3 +325,15 @@ def test_new_nodes_get_the_cloud_provider_flag() -> None:
     assert flags == {"node-ip": "192.0.2.22", "rotate-server-certificates": "true"}
     assert "ClusterConfiguration" in extra and refused(recorded) == []
     assert "also has the flags --root-dir." in recorded.adopted.settings[0].comment
+
+
+def test_an_endpoint_on_one_of_several_nodes_is_reported_in_every_run() -> None:
+    recorded = Recorded.of("kubespray")
+    recorded.seen |= {"kubespray": False, "balancers": []}
+    assert "depend on the single node 192.0.2.11" in recorded.variables["preflight_ignore"]["endpoint.on_node"]
+
+
+def test_our_local_balancer_is_found_again() -> None:
+    recorded = with_cluster(controlPlaneEndpoint="127.0.0.1:8443")
+    recorded.seen["live"] |= {"balanced": True}
+    assert recorded.variables["kubeops_load_balancer"] == "local" and "kubeops_vip" not in recorded.variables

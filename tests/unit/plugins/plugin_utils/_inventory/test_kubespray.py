@@ -53,6 +53,11 @@ def findings(theirs: dict[str, Any], ours: dict[str, Any] | None = None, state: 
             {"peer_with_router": True, "peers": [{"router_id": "192.0.2.1", "as": "65000", "scope": "global"}]},
             {"kubeops_calico_bgp_peers": [{"address": "192.0.2.1", "as_number": 65000}]},
         ),
+        ({"dns_etchosts": "192.0.2.8 a b # c\n\n"}, {"kubeops_dns_hosts": {"a": "192.0.2.8", "b": "192.0.2.8"}}),
+        (
+            {"coredns_external_zones": [{"zones": ["corp.example"], "nameservers": ["192.0.2.53"]}]},
+            {"kubeops_dns_stub_zones": {"corp.example": ["192.0.2.53"]}},
+        ),
         ({"kube_network_plugin": "cni"}, {"kubeops_cni": "none"}),
         ({"kube_pods_subnet_ipv6": "fd00::/56"}, {"kubeops_pod_subnet": "10.233.64.0/18"}),
         ({"node_taints": ["a=:NoExecute"]}, {"kubeops_node_taints": [{"key": "a", "effect": "NoExecute"}]}),
