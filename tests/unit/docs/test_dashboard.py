@@ -17,9 +17,9 @@ from tools import paths
 
 DASHBOARD = json.loads((paths.ROOT / "docs" / "monitoring" / "dashboard.json").read_text())
 QUERIES = [(panel["title"], target["expr"]) for panel in DASHBOARD["panels"] for target in panel["targets"]]
-RULE_QUERIES = [
-    (rule["alert"], rule["expr"]) for group in yaml.safe_load(RULES.read_text())["groups"] for rule in group["rules"]
-]
+# The other group uses the metrics of etcd and the node exporter.
+(OWN_GROUP,) = (group for group in yaml.safe_load(RULES.read_text())["groups"] if group["name"] == "kubeops.cluster")
+RULE_QUERIES = [(rule["alert"], rule["expr"]) for rule in OWN_GROUP["rules"]]
 # kubeops_drift_changes, or kubeops_(one|other)_seconds in a pattern for names.
 METRIC = re.compile(r"(?P<start>kubeops_\w*)(?:\((?P<middle>[\w|]+)\)(?P<end>\w+))?")
 GROUPED = re.compile(r"\b(?:by|on) \((?P<names>[\w, ]+)\)")
