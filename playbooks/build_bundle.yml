@@ -4,7 +4,7 @@
 #   ansible-playbook kubeops.cluster.build_bundle -e kubeops_bundle=/srv/bundle \
 #     -e '{"bundle_kubernetes_versions": ["1.36.3"]}' -e bundle_crictl_version=v1.36.0 -e bundle_cni_version=v1.9.0
 #
-# Other variables: bundle_archs, kubeops_extra_addons.
+# Other variables: bundle_archs, kubeops_signatures, kubeops_extra_addons.
 ---
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
@@ -45,6 +45,10 @@
           {{ __bundle_charts.charts + bundle_manifests
              | default(bundle_cni | default([kubeops_cni | default('flannel')] | select('in', __cni_published))
                        | map('extract', __cni_published)) }}
+        signatures: "{{ kubeops_signatures if kubeops_signatures | default('') != '' else 'warn' }}"
+        signature_key: "{{ kubeops_signature_key | default(omit) }}"
+        signing_key: "{{ bundle_signing_key | default(omit) }}"
+        image_digests: "{{ bundle_image_digests | default(omit) }}"
         images: "{{ bundle_images | default(true) }}"
         node_images: "{{ kubeops_extra_addons | default([], true) | kubeops.cluster.addon_images + __bundle_charts.images }}"
         test_images: "{{ bundle_test_images | default(['registry.k8s.io/e2e-test-images/agnhost:2.53']) }}"

@@ -31,11 +31,13 @@ DEBIAN = {
     "gpg": "gnupg",
     "iptables-nft-restore": "iptables",
     "rpmbuild": "rpm",
+    "skopeo": "skopeo",
     "sshd": "openssh-server",
     "zstd": "zstd",
 }
 # While this file exists, Debian's units do not start sshd. The tests start their own, on loopback.
 NO_SSH_SERVICE = Path("/etc/ssh/sshd_not_to_be_run")
+COSIGN = {"cosign-3.0.4-ha1ccbab_0.conda": "047e710de2ebe65c847d811f9f9d8cc39fec1ecca160ef2d38522bd5e825793b"}
 POWERSHELL = {
     "icu-78.3-py310h44b86e0_2.conda": "9f07834f0c546ab14d885ce0366285f61f44e326c0edd1fc63b8294e113ae432",
     "libgcc-16.2.0-ha9f2e26_7.conda": "e031634c3a928f9594eba868bc46ef5230d6571a364a0c63215b06c4563bfcea",
@@ -95,6 +97,11 @@ def prometheus(directory: Path) -> Path:
     return directory / "root/usr/bin/prometheus"
 
 
+def cosign(directory: Path) -> Path:
+    """From conda-forge."""
+    return packages.from_conda_forge(COSIGN, directory / "root") / "bin/cosign"
+
+
 def local_program(name: str, install: Callable[[Path], Path]) -> None:
     """Install a missing program into .build/tools. The launcher comes last: an interrupted run is repeated."""
     if installed(name):
@@ -116,6 +123,7 @@ def install_all() -> bool:
     steps: dict[str, Callable[[], None]] = {
         "Debian packages": debian_packages,
         "promtool": lambda: local_program("promtool", promtool),
+        "cosign": lambda: local_program("cosign", cosign),
         "pwsh": lambda: local_program("pwsh", pwsh),
         "helm": lambda: local_program("helm", helm),
     }

@@ -12,8 +12,12 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
+from ..module_utils._core.edge import failure
+from ..module_utils._core.errors import KubeopsError
 from ..module_utils._host.bundle.manifest import BundleFile
 from ..plugin_utils._operations.create.bundle_files import selected
+from ..plugin_utils._operations.create.signatures import SIGNERS, require_signed
+from ..plugin_utils._run import host
 
 MODULE = "kubeops.cluster.bundle_install"
 
@@ -28,6 +32,11 @@ class ActionModule(ActionBase):
         super().run(tmp, task_vars)
         arguments = {name: value for name, value in self._task.args.items() if name not in ("files", "sources")}
         bundle = Path(arguments.get("bundle") or "")
+        if (task_vars or {}).get(SIGNERS):  # also for roles that run without preflight
+            try:
+                require_signed(host.of_task(self, task_vars or {}), bundle.expanduser())
+            except KubeopsError as error:
+                return {"failed": True, **failure(error)}
         files = selected(arguments)
         arguments["files"] = [file.as_dict() for file in files]
 

@@ -105,6 +105,29 @@ options:
         description: Its SHA-256.
         type: str
         required: true
+  signatures:
+    description:
+      - Whether Kubernetes' binaries and kubeadm's images are verified with C(cosign). If one cannot be verified,
+        V(require) fails, and V(warn) records that in the manifest.
+    type: str
+    choices: [require, warn, "off"]
+    default: warn
+    version_added: 1.1.0
+  signature_key:
+    description: A cosign public key to trust instead of Kubernetes' release process.
+    type: path
+    default: ''
+    version_added: 1.1.0
+  signing_key:
+    description: SSH key with which the manifest is signed. For a key in C(ssh-agent), its public key file.
+    type: path
+    default: ''
+    version_added: 1.1.0
+  image_digests:
+    description: The digest to pull for an image, by its reference with a tag. Such an image needs no signature.
+    type: dict
+    default: {}
+    version_added: 1.1.0
   images:
     description: Whether images are pulled. Windows workers get theirs from a registry.
     type: bool
@@ -148,6 +171,8 @@ manifest:
   type: str
 """
 
+import re
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -156,8 +181,10 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.runner import Runner
+from ..module_utils._host.bundle import signing
 from ..module_utils._host.bundle.build import Builder, wanted_images
-from ..module_utils._host.bundle.manifest import NAME, WINDOWS, BundleFile
+from ..module_utils._host.bundle.cosign import MODES, OFF, WARN
+from ..module_utils._host.bundle.manifest import NAME, SIGNATURE, WINDOWS, BundleFile, Verification
 from ..module_utils._host.bundle.probe import node_arch
 from ..module_utils._host.bundle.upstream import Download, Releases, Upstreams, downloads, image_path, manifest
 
@@ -178,35 +205,99 @@ def run(module: AnsibleModule) -> dict[str, Any]:
             fix="set bundle_containerd_version, such as v2.3.4",
         )
     manifests = [manifest(each["name"], each["version"], each["url"], each["sha256"]) for each in params["manifests"]]
-    builder = Builder(Runner(module), Path(params["directory"]), params["archs"], versions)
+    builder = Builder(
+        Runner(module),
+        Path(params["directory"]),
+        params["archs"],
+        versions,
+        params["signatures"],
+        params["signature_key"],
+    )
+    _validate(builder, params)
     files = builder.manifest()
-    plan = builder.plan([*downloads(upstreams, releases, params["archs"]), *manifests], files)
+    wanted = [*downloads(upstreams, releases, params["archs"]), *manifests]
+    plan = builder.plan(wanted, files)
     result = {**plan.as_result(), "manifest": str(builder.directory / NAME)}
+    # Before kubeadm is run to list the images.
+    for each in (each for each in wanted if each.kind == "binary" and each.path in files):
+        if not builder.is_verified(each.path, each.kind) and builder.verify_binary(each, builder.directory / each.path):
+            result["plan"].append({"action": "verify", "target": each.path, "reason": "its signature is not recorded"})
     if not module.check_mode:
+        if result["plan"] and files:
+            builder.write_manifest(files)
         for step in plan.steps:
             files[step.target] = builder.download(step.data["download"])
             builder.write_manifest(files)
         extra = {**dict.fromkeys(params["test_images"], "test"), **dict.fromkeys(params["node_images"], "node")}
-        pulled = _pull(builder, files, manifests, extra) if params["images"] else []
-        result["plan"] += pulled
-        result["changed"] = bool(result["plan"])
-    return result
+        result["plan"] += _pull(builder, files, manifests, extra, params["image_digests"]) if params["images"] else []
+    result["plan"] += _sign(builder, params["signing_key"], stale=bool(result["plan"]), dry=module.check_mode)
+    return {**result, "changed": bool(result["plan"]), "warnings": list(dict.fromkeys(builder.warnings))}
+
+
+def _validate(builder: Builder, params: dict[str, Any]) -> None:
+    """Fail before the first download."""
+    builder.cosign.signer("binary")
+    if params["signing_key"]:
+        signing.fingerprint(builder.runner, params["signing_key"])
+    for reference, digest in params["image_digests"].items():
+        if not re.fullmatch(r"sha256:[0-9a-f]{64}", str(digest)):
+            seen, fix = f"{reference}: {digest}", "write sha256: and 64 hexadecimal digits"
+            raise KubeopsError("bundle_image_digests has an invalid digest", seen, fix)
 
 
 def _pull(
-    builder: Builder, files: dict[str, BundleFile], manifests: list[Download], extra: dict[str, str]
+    builder: Builder,
+    files: dict[str, BundleFile],
+    manifests: list[Download],
+    extra: dict[str, str],
+    pins: dict[str, str],
 ) -> list[dict[str, str]]:
-    pulled = []
-    for reference, (role, versions) in wanted_images(builder, manifests, node_arch(), extra).items():
-        for arch in (arch for arch in builder.archs if arch != WINDOWS):
-            path = image_path(reference, arch)
-            known = files.get(path)
-            if known and set(versions) <= set(known.kubernetes):
-                continue
-            files[path] = builder.pull(reference, arch, role, sorted({*versions, *(known.kubernetes if known else ())}))
+    images, pulled = wanted_images(builder, manifests, node_arch(), extra), []
+    if unknown := sorted({*pins} - {reference for reference in images if "@" not in reference}):
+        raise KubeopsError(
+            "bundle_image_digests names images that this bundle does not pull by tag",
+            seen=f"{', '.join(unknown)}; it has {', '.join(images)}",
+            fix="correct or remove them",
+        )
+    for reference, (role, versions) in images.items():
+        archs = {image_path(reference, arch): arch for arch in builder.archs if arch != WINDOWS}
+        pin, of_kubeadm = pins.get(reference, ""), bool(versions) and builder.mode != OFF
+        found = Verification(digest=pin, pinned=bool(pin))
+        settled = {path for path in archs if _is_settled(builder, files.get(path), versions, pin)}
+        if of_kubeadm and not all(path in settled and builder.is_verified(path, "image") for path in archs):
+            found = builder.verify_image(reference, pin)
+            # An archive does not show which digest it came from, so a verified image is pulled again.
+            settled = {path for path in settled if not found.signer or builder.verified.get(path) == found}
+        for path in sorted({*archs} - settled):
+            known = files[path].kubernetes if path in files else ()
+            files[path] = builder.pull(reference, archs[path], role, sorted({*versions, *known}), found.digest)
+            builder.verified.pop(path, None)
+            builder.verified.update({path: found} if of_kubeadm or pin else {})
             builder.write_manifest(files)
             pulled.append({"action": "pull", "target": path, "reason": reference})
     return pulled
+
+
+def _is_settled(builder: Builder, known: BundleFile | None, versions: Sequence[str], pin: str) -> bool:
+    """Whether the bundle has the image for these versions, from the pinned digest if there is one."""
+    if known is None or not {*versions} <= {*known.kubernetes}:
+        return False
+    recorded = builder.verified.get(known.path, Verification())
+    return not pin or (recorded.pinned and recorded.digest == pin)
+
+
+def _sign(builder: Builder, key: str, *, stale: bool, dry: bool) -> list[dict[str, str]]:
+    """stale: whether this run changes the manifest."""
+    runner, bundle = builder.runner, builder.directory
+    if not key:
+        if stale and (bundle / SIGNATURE).exists():
+            builder.warnings.append(f"{bundle / SIGNATURE} is outdated. Fix: run again with bundle_signing_key.")
+        return []
+    if not stale and signing.signed_by(runner, bundle) == signing.fingerprint(runner, key):
+        return []
+    if not dry:
+        signing.sign(runner, bundle, key)
+    return [{"action": "sign", "target": NAME, "reason": "it is not signed with this key"}]
 
 
 def main() -> None:
@@ -243,6 +334,10 @@ def main() -> None:
                 "default": [],
                 "options": dict.fromkeys(("name", "version", "url", "sha256"), text),
             },
+            "signatures": {"type": "str", "choices": list(MODES), "default": WARN},
+            "signature_key": {"type": "path", "default": "", "no_log": False},
+            "signing_key": {"type": "path", "default": "", "no_log": False},
+            "image_digests": {"type": "dict", "default": {}},
             "images": {"type": "bool", "default": True},
             "node_images": {"type": "list", "elements": "str", "default": []},
             "test_images": {"type": "list", "elements": "str", "default": []},

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """playbooks/build_bundle.yml against upstreams of the same layout on loopback: downloads, digests, manifest.
 
-Pulling images needs a registry and is not covered here.
+test_signatures.py covers signatures and images.
 """
 
 from __future__ import annotations

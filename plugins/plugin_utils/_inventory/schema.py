@@ -168,6 +168,29 @@ VARIABLES: tuple[Variable, ...] = (
         "machine image. If set, the bundle is not copied.",
     ),
     Variable(
+        "kubeops_bundle_signers",
+        "str",
+        "",
+        "Allowed signers file (see ssh-keygen) on the controller. If set, one of its keys must have signed the bundle.",
+        same=True,
+    ),
+    Variable(
+        "kubeops_signatures",
+        "str",
+        "",
+        "What happens if the signature of a Kubernetes binary or image cannot be verified with cosign. Empty means "
+        "C(warn) in C(build_bundle), and C(off) elsewhere.",
+        choices=("", "require", "warn", "off"),
+        same=True,
+    ),
+    Variable(
+        "kubeops_signature_key",
+        "str",
+        "",
+        "A cosign public key on the controller, to trust instead of Kubernetes' release process.",
+        same=True,
+    ),
+    Variable(
         "kubeops_repository_url",
         "str",
         "https://pkgs.k8s.io/core:/stable:",
@@ -370,7 +393,7 @@ VARIABLES: tuple[Variable, ...] = (
         "kubeops_encryption_at_rest",
         "bool",
         False,
-        "Encrypt Secrets at rest in etcd. Set it before you create the cluster.",
+        "Encrypt Secrets at rest in etcd. For an existing cluster, also run the playbook C(encrypt_secrets).",
         same=True,
     ),
     Variable(

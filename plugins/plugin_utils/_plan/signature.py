@@ -1,13 +1,14 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Verifies the SSH signature of a plan (ssh-keygen(1), -Y verify)."""
+"""Verifies the SSH signature of a plan or a bundle (ssh-keygen(1), -Y verify)."""
 
 from __future__ import annotations
 
 import re
 import tempfile
 from collections.abc import Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 from ...module_utils._core import saved_text
@@ -20,25 +21,41 @@ SIGN = f"have the plan file signed with: ssh-keygen -Y sign -n {NAMESPACE} -f PR
 TIMEOUT = 10.0
 
 
-def signers(runner: Runner, plan: bytes, signature: Path, approvers: Path) -> list[str]:
-    """Every name that the allowed signers file has for the signing key. Refuses an unknown key and a modified plan."""
-    text, listed = _approvers(approvers)
+@dataclass(frozen=True)
+class Purpose:
+    """What is signed, in the words of the messages. variable: names the allowed signers file. sign: the fix."""
+
+    namespace: str
+    noun: str
+    verb: str
+    person: str
+    variable: str
+    rules: str
+    sign: str
+
+
+PLAN = Purpose(NAMESPACE, "plan", "approve", "approver", "kubeops_approvers", "approval", SIGN)
+
+
+def signers(runner: Runner, content: bytes, signature: Path, approvers: Path, of: Purpose = PLAN) -> list[str]:
+    """Every name that the allowed signers file has for the signing key. Refuses an unknown key and modified content."""
+    text, listed = _approvers(approvers, of)
     with tempfile.TemporaryDirectory(prefix="kubeops-approval-") as directory:
         # ssh-keygen reads neither byte order marks nor carriage returns.
         copies = Path(directory, "signature"), Path(directory, "approvers")
-        for copy, content in zip(copies, (_signature(signature), text)):
-            copy.write_text(content, encoding="utf-8")
+        for copy, written in zip(copies, (_signature(signature, of), text)):
+            copy.write_text(written, encoding="utf-8")
         files = ["-s", str(copies[0]), "-f", str(copies[1])]
-        key = _signing_key(runner, plan, files[:2])
+        key = _signing_key(runner, content, files[:2], of)
         # find-principals stops at the first line with the key. It is needed for the principals of a certificate.
         found = runner.run(["ssh-keygen", "-Y", "find-principals", *files], check=False, timeout=TIMEOUT)
         names = [*found.stdout.splitlines(), *(name for one in listed if one.fingerprint == key for name in one.names)]
-        if not any(_verified(runner, plan, ["verify", "-I", name, *files]) for name in names):
-            raise _unknown(key, approvers, listed=bool(names))
+        if not any(_verified(runner, content, ["verify", "-I", name, *files], of) for name in names):
+            raise _unknown(key, approvers, of, listed=bool(names))
     return list(dict.fromkeys(names))
 
 
-def _approvers(path: Path) -> tuple[str, list[allowed_signers.Signer]]:
+def _approvers(path: Path, of: Purpose) -> tuple[str, list[allowed_signers.Signer]]:
     try:
         text = allowed_signers.clean(saved_text.read(path.read_bytes()))
         listed = allowed_signers.parse(text)
@@ -47,52 +64,56 @@ def _approvers(path: Path) -> tuple[str, list[allowed_signers.Signer]]:
         problem = str(error)
     if problem:
         raise Refusal(
-            "kubeops_approvers does not name a valid allowed signers file",
+            f"{of.variable} does not name a valid allowed signers file",
             seen=f"{path}: {problem}",
-            fix="write one line for each approver: the name, a space, and the content of the public key file",
-            rule="approval.unknown",
+            fix=f"write one line for each {of.person}: the name, a space, and the content of the public key file",
+            rule=f"{of.rules}.unknown",
         )
     return text, listed
 
 
-def _signature(path: Path) -> str:
+def _signature(path: Path, of: Purpose) -> str:
     try:
         text = allowed_signers.clean(saved_text.read(path.read_bytes())).strip()
     except ValueError:
         text = "binary data"
     if not (text.startswith("-----BEGIN SSH SIGNATURE-----") and text.endswith("-----END SSH SIGNATURE-----")):
         problem = "is not a complete SSH signature" if text else "is empty"
-        raise Refusal("the plan's signature is unreadable", f"{path} {problem}", SIGN, rule="approval.signature")
+        raise Refusal(
+            f"the {of.noun}'s signature is unreadable", f"{path} {problem}", of.sign, rule=f"{of.rules}.signature"
+        )
     return text + "\n"
 
 
-def _signing_key(runner: Runner, plan: bytes, signature: Sequence[str]) -> str:
+def _signing_key(runner: Runner, content: bytes, signature: Sequence[str], of: Purpose) -> str:
     """The key's fingerprint; for a certificate, that of the key in it."""
-    found = re.search(r"SHA256:\S+", _verified(runner, plan, ["check-novalidate", *signature]))
+    found = re.search(r"SHA256:\S+", _verified(runner, content, ["check-novalidate", *signature], of))
     if not found:
         raise Refusal(
-            "the signature does not match the plan",
-            seen=f"the plan was modified after it was signed, or was not signed with -n {NAMESPACE}",
-            fix=SIGN,
-            rule="approval.signature",
+            f"the signature does not match the {of.noun}",
+            seen=f"the {of.noun} was modified after it was signed, or was not signed with -n {of.namespace}",
+            fix=of.sign,
+            rule=f"{of.rules}.signature",
         )
     return found[0]
 
 
-def _verified(runner: Runner, plan: bytes, arguments: Sequence[str]) -> str:
-    """What ssh-keygen prints for a good signature, else nothing. A transfer may have changed the plan's line ends."""
-    for text in dict.fromkeys((plan.decode("utf-8", "replace"), saved_text.read(plan))):
-        done = runner.run(["ssh-keygen", "-Y", *arguments, "-n", NAMESPACE], stdin=text, check=False, timeout=TIMEOUT)
+def _verified(runner: Runner, content: bytes, arguments: Sequence[str], of: Purpose) -> str:
+    """What ssh-keygen prints for a good signature, else nothing. A transfer may have changed line ends."""
+    for text in dict.fromkeys((content.decode("utf-8", "replace"), saved_text.read(content))):
+        done = runner.run(
+            ["ssh-keygen", "-Y", *arguments, "-n", of.namespace], stdin=text, check=False, timeout=TIMEOUT
+        )
         if done.rc == 0:
             return done.stdout
     return ""
 
 
-def _unknown(key: str, approvers: Path, *, listed: bool) -> Refusal:
-    why = f"has expired or is not allowed for the namespace {NAMESPACE}" if listed else "is not listed"
+def _unknown(key: str, approvers: Path, of: Purpose, *, listed: bool) -> Refusal:
+    why = f"has expired or is not allowed for the namespace {of.namespace}" if listed else "is not listed"
     return Refusal(
-        "the plan was signed with a key that may not approve plans",
+        f"the {of.noun} was signed with a key that may not {of.verb} {of.noun}s",
         seen=f"the key {key} {why} in {approvers}",
-        fix="have the plan signed by one of the approvers in that file",
-        rule="approval.unknown",
+        fix=f"have the {of.noun} signed by one of the {of.person}s in that file",
+        rule=f"{of.rules}.unknown",
     )

@@ -22,6 +22,11 @@
   run_once: true
   register: plan_upgrade_result
 
+- name: Verify the signatures of what will be installed
+  kubeops.cluster.role_plan: {role: upgrade_signatures}
+  run_once: true
+  when: kubeops_signatures is defined or kubeops_bundle_signers is defined
+
 - name: Write the plan as JSON
   kubeops.cluster.role_plan: {role: plan_upgrade}
   run_once: true

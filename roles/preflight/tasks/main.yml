@@ -18,6 +18,11 @@
   run_once: true
   register: __preflight_inventory
 
+- name: Verify the signatures of what will be installed
+  kubeops.cluster.role_plan: {role: signatures}
+  run_once: true
+  when: kubeops_signatures is defined or kubeops_bundle_signers is defined
+
 - name: Observe the node
   kubeops.cluster.node_facts:
     disks: "{{ preflight_disk_free_mib | list }}"

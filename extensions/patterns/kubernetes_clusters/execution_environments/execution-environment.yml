@@ -36,5 +36,8 @@ additional_build_steps:
       && sha256sum --check $archive.sha256sum
       && tar --extract --file $archive --directory /usr/local/bin --strip-components 1 --wildcards '*/helm'
       && rm $archive $archive.sha256sum
+  append_final:
+    # For kubeops_signatures. CentOS Stream has no package of it.
+    - COPY --from=ghcr.io/sigstore/cosign/cosign:v3.0.4 /ko-app/cosign /usr/local/bin/cosign
 options:
   package_manager_path: /usr/bin/dnf

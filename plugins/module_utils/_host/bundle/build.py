@@ -7,11 +7,10 @@ from __future__ import annotations
 
 import hashlib
 import tarfile
+import tempfile
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
-
-from ansible.module_utils.urls import open_url
 
 from ..._core import clock
 from ..._core.errors import KubeopsError
@@ -19,7 +18,10 @@ from ..._core.files import read_text, sha256, write_atomic
 from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
 from ..._version import etcd
-from .manifest import NAME, BundleFile, dump, parse
+from . import cosign, oci
+from .cosign import OFF, REQUIRE, Cosign
+from .fetch import fetch
+from .manifest import NAME, BundleFile, Verification, by_digest, dump, parse, verifications
 from .upstream import Download, image_id, image_path, image_role, images_in, member, published_digest
 
 PULL_TIMEOUT = 1800.0
@@ -27,18 +29,51 @@ PULL_TIMEOUT = 1800.0
 
 @dataclass
 class Builder:
-    """`directory` is the bundle. Files that already match the manifest are not downloaded again."""
+    """`directory` is the bundle. Files that already match the manifest are not downloaded again.
+
+    mode: whether signatures are required. key: see Cosign. verified: by path.
+    """
 
     runner: Runner
     directory: Path
     archs: Sequence[str]
     versions: Sequence[str]
+    mode: str = OFF
+    key: str = ""
+    verified: dict[str, Verification] = field(default_factory=dict)
+    warnings: list[str] = field(default_factory=list)
+
+    @property
+    def cosign(self) -> Cosign:
+        return Cosign(self.runner, self.key)
 
     def manifest(self) -> dict[str, BundleFile]:
         """The manifest's files that exist and have the right checksum, by path."""
         text = read_text(str(self.directory / NAME))
         files = parse(text) if text else ()
-        return {file.path: file for file in files if sha256(str(self.directory / file.path)) == file.sha256}
+        whole = {file.path: file for file in files if sha256(str(self.directory / file.path)) == file.sha256}
+        self.verified = {path: one for path, one in verifications(text or "{}").items() if path in whole}
+        return whole
+
+    def is_verified(self, path: str, kind: str) -> bool:
+        """Whether a Kubernetes binary or image needs no further verification."""
+        return self.mode == OFF or self.verified.get(path, Verification()).signer == self.cosign.signer(kind)
+
+    def verify_binary(self, wanted: Download, file: Path) -> bool:
+        """Verify a Kubernetes binary, and record the result; returns whether the record changed."""
+        try:
+            self.cosign.verify_binary(str(file), wanted.url)
+            found = Verification(self.cosign.signer("binary"))
+        except KubeopsError as error:
+            self._unverified(error)
+            found = Verification()
+        before, self.verified[wanted.path] = self.verified.get(wanted.path), found
+        return before != found
+
+    def _unverified(self, error: KubeopsError) -> None:
+        if self.mode == REQUIRE:
+            raise cosign.refusal(error) from error
+        self.warnings.append(cosign.warning(error))
 
     def plan(self, wanted: Sequence[Download], whole: dict[str, BundleFile]) -> Plan:
         steps = tuple(
@@ -47,9 +82,9 @@ class Builder:
         return Plan(steps=steps, before="", after="".join(f"download {step.target}\n" for step in steps))
 
     def download(self, wanted: Download) -> BundleFile:
-        """Download the file, verify it against the pinned or published checksum, and store it."""
+        """Download the file, verify it against the pinned or published checksum and its signature, and store it."""
         digest = wanted.sha256 or self._published(wanted)
-        data = self._fetch(wanted.url)
+        data = fetch(wanted.url)
         found = hashlib.sha256(data).hexdigest()
         if found != digest:
             raise KubeopsError(
@@ -59,11 +94,16 @@ class Builder:
                 "publisher",
             )
         content = member(data, wanted.member) if wanted.member else data
+        if wanted.kind == "binary" and self.mode != OFF:
+            with tempfile.NamedTemporaryFile(prefix="kubeops-") as file:
+                file.write(content)
+                file.flush()
+                self.verify_binary(wanted, Path(file.name))
         self._store(wanted.path, content)
         return wanted.entry(content, hashlib.sha256(content).hexdigest())
 
     def _published(self, wanted: Download) -> str:
-        text = self._fetch(wanted.digests).decode("ascii", "replace")
+        text = fetch(wanted.digests).decode("ascii", "replace")
         return published_digest(text, wanted.url.rsplit("/", 1)[-1])
 
     def image_references(self, version: str, kubeadm: str) -> list[str]:
@@ -71,50 +111,59 @@ class Builder:
         argv = [kubeadm, "config", "images", "list", "--kubernetes-version", version]
         return self.runner.run(argv, timeout=60).stdout.split()
 
-    def pull(self, reference: str, arch: str, role: str, versions: Sequence[str]) -> BundleFile:
-        """One image as a docker archive, through skopeo."""
+    def verify_image(self, reference: str, pin: str) -> Verification:
+        """Verify one of kubeadm's images in its registry. A pinned one is accepted without a signature."""
+        unsigned = Verification(digest=pin, pinned=bool(pin))
+        if self.mode == OFF:
+            return unsigned
+        try:
+            digest = self.cosign.verify_image(f"{reference}@{pin}" if pin else reference)
+        except KubeopsError as error:
+            if pin:
+                self.warnings.append(f"{reference} is accepted because its digest is pinned. {error}")
+            else:
+                self._unverified(error)
+            return unsigned
+        return Verification(self.cosign.signer("image"), digest, bool(pin))
+
+    def pull(self, reference: str, arch: str, role: str, versions: Sequence[str], digest: str = "") -> BundleFile:
+        """One image as an archive, through skopeo. digest: what to pull instead of whatever its tag points to now."""
         path = image_path(reference, arch)
         target = self.directory / path
         target.parent.mkdir(parents=True, exist_ok=True)
         temporary = target.with_suffix(".part")
         temporary.unlink(missing_ok=True)
-        destination = f"docker-archive:{temporary}:{reference}"
-        argv = [
-            "skopeo",
-            "copy",
-            "--override-os",
-            "linux",
-            "--override-arch",
-            arch,
-            f"docker://{reference}",
-            destination,
-        ]
-        self.runner.run(argv, timeout=PULL_TIMEOUT)
-        with tarfile.open(temporary) as tar:
-            described = tar.extractfile("manifest.json")
-            identity = image_id(described.read().decode()) if described else ""
+        if "@" in reference:
+            identity = self._with_digest(by_digest(reference), arch, temporary)
+        else:
+            source = by_digest(f"{reference}@{digest}") if digest else reference
+            self._copy(source, arch, f"docker-archive:{temporary}:{reference}")
+            with tarfile.open(temporary) as tar:
+                described = tar.extractfile("manifest.json")
+                identity = image_id(described.read().decode()) if described else ""
         temporary.rename(target)
-        tag = reference.rsplit(":", 1)[-1]
-        size, digest = target.stat().st_size, sha256(str(target)) or ""
-        return BundleFile(path, "image", reference, tag, arch, tuple(versions), size, digest, role, identity)
+        tag = reference.partition("@")[0].rpartition("/")[2].partition(":")[2]
+        size, checksum = target.stat().st_size, sha256(str(target)) or ""
+        return BundleFile(path, "image", reference, tag, arch, tuple(versions), size, checksum, role, identity)
+
+    def _with_digest(self, name: str, arch: str, archive: Path) -> str:
+        top = self.runner.run(["skopeo", "inspect", "--raw", f"docker://{name}"], timeout=PULL_TIMEOUT).stdout
+        with tempfile.TemporaryDirectory(prefix=".kubeops-", dir=archive.parent) as copied:
+            self._copy(name, arch, f"dir:{copied}")
+            return oci.pack(name, top.encode(), Path(copied), archive)
+
+    def _copy(self, source: str, arch: str, destination: str) -> None:
+        platform = ["--override-os", "linux", "--override-arch", arch]
+        self.runner.run(["skopeo", "copy", *platform, f"docker://{source}", destination], timeout=PULL_TIMEOUT)
 
     def write_manifest(self, files: dict[str, BundleFile]) -> None:
-        write_atomic(str(self.directory / NAME), dump(files.values(), clock.now()))
+        verified = {path: one for path, one in self.verified.items() if path in files}
+        write_atomic(str(self.directory / NAME), dump(files.values(), clock.now(), verified))
 
     def _store(self, path: str, content: bytes) -> None:
         target = self.directory / path
         target.parent.mkdir(parents=True, exist_ok=True)
         write_atomic(str(target), content)
-
-    def _fetch(self, url: str) -> bytes:
-        try:
-            # Ansible's own client: it honours the environment's proxies.
-            with open_url(url, timeout=60) as answer:
-                return bytes(answer.read())
-        except OSError as error:
-            raise KubeopsError(
-                what=f"cannot download {url}", seen=str(error), fix="check the version, the URL and the proxy"
-            ) from error
 
 
 def wanted_images(

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, fields
+from dataclasses import asdict, dataclass, fields
 from datetime import datetime
 from pathlib import PurePosixPath
 from typing import Any
@@ -18,6 +18,9 @@ from typing import Any
 FORMAT = 1
 NAME = "manifest.json"
 KINDS = ("binary", "tool", "cni_plugins", "image", "manifest", "runtime", "chart")
+SIGNATURE = f"{NAME}.sig"
+# Of that SSH signature, so that none for another purpose is accepted.
+NAMESPACE = "kubeops-bundle"
 ROLES = ("control_plane", "node", "test")
 # `arch` of files for Windows nodes. For Linux nodes, it is only the CPU architecture.
 WINDOWS = "windows-amd64"
@@ -46,6 +49,27 @@ class BundleFile:
         values = {field.name: getattr(self, field.name) for field in fields(self)}
         values["kubernetes"] = list(self.kubernetes)
         return {name: value for name, value in values.items() if value or name not in ("role", "image_id")}
+
+
+@dataclass(frozen=True)
+class Verification:
+    """What was verified of a Kubernetes binary or image when the bundle was built.
+
+    signer: who signed it; empty if that could not be verified. digest: of an image in its registry, if known.
+    pinned: whether the user chose that digest.
+    """
+
+    signer: str = ""
+    digest: str = ""
+    pinned: bool = False
+
+
+def verifications(text: str) -> dict[str, Verification]:
+    """By path. They are not part of `files`, where older releases would refuse them. Raises ValueError."""
+    try:
+        return {path: Verification(**one) for path, one in json.loads(text).get("verified", {}).items()}
+    except (TypeError, AttributeError) as error:
+        raise ValueError(f"its field verified is invalid: {error}") from None
 
 
 def binaries(arch: str) -> frozenset[str]:
@@ -83,6 +107,13 @@ def bundle_file(entry: Mapping[str, Any]) -> BundleFile:
     return file
 
 
+def by_digest(reference: str) -> str:
+    """NAME:TAG@DIGEST without its tag, as registries and container runtimes look it up. Others stay as they are."""
+    name, at, digest = reference.partition("@")
+    directory, slash, last = name.rpartition("/")
+    return f"{directory}{slash}{last.partition(':')[0]}@{digest}" if at else reference
+
+
 def _require_known_words(file: BundleFile) -> None:
     if file.kind not in KINDS:
         raise ValueError(f"{file.path} has the unknown kind {file.kind!r}")
@@ -90,8 +121,10 @@ def _require_known_words(file: BundleFile) -> None:
         raise ValueError(f"the image {file.path} needs a role ({', '.join(ROLES)}) and an image_id")
 
 
-def dump(files: Iterable[BundleFile], created: datetime) -> str:
+def dump(files: Iterable[BundleFile], created: datetime, verified: Mapping[str, Verification] | None = None) -> str:
     """The manifest as text, sorted by path."""
     entries = [file.as_dict() for file in sorted(files, key=lambda file: file.path)]
-    document = {"format": FORMAT, "created": created.isoformat(timespec="seconds"), "files": entries}
+    document: dict[str, Any] = {"format": FORMAT, "created": created.isoformat(timespec="seconds"), "files": entries}
+    if verified:
+        document["verified"] = {path: asdict(verified[path]) for path in sorted(verified)}
     return json.dumps(document, indent=1) + "\n"

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ..._core.plan import Plan, Refused, Step
-from .manifest import BundleFile
+from .manifest import BundleFile, by_digest
 
 INSTALL, EXTRACT, IMPORT = "install", "extract", "import"
 # Changing these on a node that has joined is an upgrade, which has its own order and rules.
@@ -67,7 +67,7 @@ def plan_install(files: Sequence[BundleFile], seen: Observed, layout: Layout, al
 def _steps(file: BundleFile, seen: Observed, layout: Layout) -> Iterator[Step]:
     data = {"file": file}
     if file.kind == "image":
-        found = (seen.images or {}).get(file.name)
+        found = (seen.images or {}).get(by_digest(file.name))
         if found != file.image_id:
             yield Step(IMPORT, file.name, "a different image has this name" if found else "missing", data)
     elif is_archive(file):

@@ -106,7 +106,7 @@ class Client:
         self._call("RuntimeService/RemovePodSandbox", _naming(sandbox), STOP_TIMEOUT)
 
     def images(self) -> dict[str, str]:
-        """The id of each image, by every tag that it has."""
+        """The id of each image, by every tag and digest that it has."""
         return parse_images(self._call("ImageService/ListImages"))
 
     def image_id(self, reference: str) -> str:
@@ -178,7 +178,11 @@ def parse_sandboxes(answer: bytes) -> list[Sandbox]:
 
 def parse_images(answer: bytes) -> dict[str, str]:
     """A ListImagesResponse."""
-    return {tag.decode(): _image_id(image) for image in grpc.repeated(answer, 1) for tag in grpc.repeated(image, 2)}
+    return {
+        name.decode(): _image_id(image)
+        for image in grpc.repeated(answer, 1)
+        for name in (*grpc.repeated(image, 2), *grpc.repeated(image, 3))
+    }
 
 
 def _image_id(image: bytes) -> str:

@@ -19,6 +19,8 @@ from ..._run.host import ROLES, Host
 from ..._run.step import WINDOWS, WINDOWS_ROLE, Steps, on_demand
 from ..._windows import layout, plan, state
 from ..._windows.model import RULES, Archive, Binary, Service
+from ..._windows.state import BINARIES
+from ..create.signatures import verified_checksum
 from .windows_worker import SERVICE_KEY, worker
 
 DOWNLOAD_SECONDS = 1800
@@ -78,10 +80,11 @@ def download(host: Host) -> dict[str, Any] | None:
     if binary.file:
         return None
     answers = {one["item"]: one.get("content", "") for one in host["__windows_worker_digests"]["results"]}
+    checksum = binary.sha256 or (verified_checksum(host, binary.url) if binary.name in BINARIES else "")
     return {
         "url": binary.url,
         "dest": binary.path,
-        "checksum": binary.sha256 or published_digest(answers[binary.name], binary.url.rpartition("/")[2]),
+        "checksum": checksum or published_digest(answers[binary.name], binary.url.rpartition("/")[2]),
         "checksum_algorithm": "sha256",
         "force": False,
         "url_timeout": DOWNLOAD_SECONDS,
