@@ -5,6 +5,8 @@
 #
 #   ansible-playbook -i inventory/ha kubeops.cluster.renew_certificates
 #   ansible-playbook -i inventory/ha kubeops.cluster.renew_certificates -e renew_certificates_select=all
+#
+# To let the control planes renew their certificates themselves: -e renew_certificates_timer=present
 ---
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
@@ -19,6 +21,10 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: Validate the timer settings
+      ansible.builtin.include_role: {name: kubeops.cluster.renew_certificates, tasks_from: timer_request}
+      when: renew_certificates_timer | default('unchanged') != 'unchanged' and inventory_hostname in groups['control_plane']
+
     - name: Plan before the first change, if a plan is requested
       when: ansible_check_mode or query('ansible.builtin.varnames', '^kubeops_(approvers|drift|fail_on|output|plan_file)') | length > 0
       block:
@@ -99,6 +105,14 @@
   tasks:
     - name: Certificates
       ansible.builtin.import_role: {name: kubeops.cluster.kubelet_client, tasks_from: serving}
+
+- name: Control planes - set up the renewal timer
+  hosts: control_plane
+  gather_facts: false
+  tasks:
+    - name: Install or remove the timer
+      ansible.builtin.include_role: {name: kubeops.cluster.renew_certificates, tasks_from: timer}
+      when: renew_certificates_timer | default('unchanged') != 'unchanged'
 
 - name: Certificates - update the metrics and the report
   hosts: "{{ ['control_plane', 'workers', 'etcd'] | kubeops.cluster.group_pattern(groups) }}"

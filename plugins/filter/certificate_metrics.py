@@ -50,7 +50,7 @@ _value:
 
 from typing import Any, Callable
 
-from ..plugin_utils._operations.certificates import table
+from ..module_utils._pki.metrics import metrics
 
 
 class FilterModule:
@@ -58,4 +58,4 @@ class FilterModule:
 
     def filters(self) -> dict[str, Callable[..., Any]]:
         """Filters by name."""
-        return {"certificate_metrics": table.metrics}
+        return {"certificate_metrics": metrics}

@@ -131,20 +131,13 @@ api:
   type: dict
 """
 
-from collections.abc import Sequence
-from datetime import timedelta
-from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core import clock, duration, files
 from ..module_utils._core.edge import run_module
-from ..module_utils._core.errors import KubeopsError
-from ..module_utils._core.plan import Plan, Refused, Step
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, journal, safety
-from ..module_utils._operations.renewal import archive, renew, renewal, watch
-from ..module_utils._pki import backup, observe
+from ..module_utils._kubeadm import argspec
+from ..module_utils._operations.renewal import procedure
 
 
 def main() -> None:
@@ -163,95 +156,7 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    run_module(module, ensure)
-
-
-def ensure(module: AnsibleModule) -> dict[str, Any]:
-    """Observe, plan, refuse or act, and verify."""
-    params, runner = module.params, Runner(module)
-    valid_for = duration.parse(params["valid_for"], "valid_for")
-    with journal.exclusive(params["lock_timeout"]):
-        observed = renew.observe(runner, params["kubeconfigs"])
-        if params["restore"]:
-            planned = _restore_plan(params["restore"], params["names"], observed)
-        else:
-            planned = _plan(observed, params, valid_for)
-        safety.refuse(planned.refusals)
-        if planned.changed and params["api_required"]:
-            restarts = renewal.restarts(observed.found, observed.components, _names(observed, planned))
-            renew.require_spare(restarts, renewal.over(observed.found, clock.now()))
-        result = {**planned.as_result(), "named": renew.named(observed, params["names"], params["kubeconfigs"])}
-        if module.check_mode or not planned.changed:
-            return {**result, "backup": "", "served": [], "api": {}}
-        return {**result, **_act(runner, params, planned)}
-
-
-def _names(observed: renew.Observed, planned: Plan) -> set[str]:
-    """The certificates that the plan writes. A renewal has their names, a restore their paths."""
-    targets = {step.target for step in planned.steps}
-    return {each.entry.name for each in observed.found if targets & {each.entry.name, each.entry.path}}
-
-
-def _plan(observed: renew.Observed, params: dict[str, Any], valid_for: timedelta) -> Plan:
-    renew_before = duration.parse(params["renew_before"], "renew_before")
-    requested = renewal.RenewalRequest(params["select"], tuple(params["names"]), renew_before, valid_for)
-    return renewal.plan(observed.found, observed.components, requested, clock.now())
-
-
-def _restore_plan(path: str, names: Sequence[str], observed: renew.Observed) -> Plan:
-    found = observed.found
-    contents = {target: content for target, (content, __) in backup.read(path).items()}
-    saved = archive.restorable(contents, found, names)
-    changing = backup.differing(saved)
-    present = backup.present(archive.SERVICE_ACCOUNTS)
-    unfit = [
-        *archive.absent(saved, found, names),
-        *archive.unfit(saved, changing, found, present, observe.node_name(), clock.now()),
-    ]
-    fix = (
-        f"use a backup in {backup.DIRECTORY} that was taken on this node with its current CAs, or list only the usable "
-        "certificates in renew_certificates_names"
-    )
-    refused = Refused("archive_unfit", f"{path}: {'; '.join(unfit)}", "renew_certificates_restore", fix)
-    return Plan(
-        tuple(Step("restore", target, f"it differs from the backup {path}") for target in changing),
-        (
-            *renewal.unknown(found, renewal.RenewalRequest(names=tuple(names))),
-            *renewal.linked(path, files.links(changing)),
-            *([refused] if unfit else []),
-        ),
-    )
-
-
-def _act(runner: Runner, params: dict[str, Any], planned: Plan) -> dict[str, Any]:
-    live = params["api_required"]
-    with watch.watching() as seen:
-        saved = backup.save()
-        _write(runner, params, planned)
-        now = renew.observe(runner, params["kubeconfigs"])
-        renew.restart(runner, renewal.restarts(now.found, now.components))
-        served = renew.wait_until_served(now.found, renew.SERVED_TIMEOUT if live else renew.RECOVERY_TIMEOUT)
-    if live and seen.longest_outage > params["max_outage"]:
-        raise KubeopsError(
-            "certificates were renewed, but the API was unavailable for too long during the renewal",
-            seen=f"{seen.failed} of {seen.requests} reads failed, {seen.longest_outage:.1f} s without a response; "
-            f"{seen.last_failure or 'responses were slow'}",
-            fix="check this control plane node and the load balancer before you renew the next one",
-            details={"api": seen.as_dict(), "backup": saved},
-        )
-    return {"backup": saved, "served": served, "api": seen.as_dict()}
-
-
-def _write(runner: Runner, params: dict[str, Any], planned: Plan) -> None:
-    if params["restore"]:
-        saved = backup.read(params["restore"])
-        backup.put_back({step.target: saved[step.target] for step in planned.steps})
-    else:
-        renew.renew(
-            renew.observe(runner, params["kubeconfigs"]).found,
-            planned,
-            duration.parse(params["valid_for"], "valid_for"),
-        )
+    run_module(module, lambda given: procedure.ensure(Runner(given), given.params, check_mode=given.check_mode))
 
 
 if __name__ == "__main__":

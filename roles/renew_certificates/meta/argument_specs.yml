@@ -54,6 +54,20 @@ argument_specs:
         description: >-
           Kubeconfigs elsewhere on the control planes, such as C(/root/.kube/config), that are renewed like kubeadm's
           own. Missing files are skipped, and the run names those that no control plane has.
+      renew_certificates_timer:
+        type: str
+        choices: [unchanged, present, absent]
+        default: unchanged
+        version_added: 1.1.0
+        description: >-
+          Whether the control planes renew their certificates without a controller, with the systemd timer
+          C(kubeops-renew-certificates). The playbook C(renew_certificates) installs or removes it.
+      renew_certificates_timer_interval:
+        type: str
+        default: 12h
+        version_added: 1.1.0
+        description: >-
+          Time between two runs of the timer. At most a third of O(renew_certificates_before).
       renew_certificates_kubeconfig_dest:
         type: str
         default: "{{ control_plane_kubeconfig_dest | default('') }}"

@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.finding import Finding
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import status
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates import table
+from ansible_collections.kubeops.cluster.plugins.module_utils._pki.metrics import metrics as certificate_metrics
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan import document
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan.decide import Change
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.check import document as checks
@@ -35,7 +35,7 @@ def certificates(at: float, host: str, ends: float, verdict: str = "ok") -> dict
         "verdict": verdict,
         "certificate": {"not_after": _utc(ends)},
     }
-    return {"certificates": table.metrics([row], at, {"cluster": CLUSTER, "host": host})}
+    return {"certificates": certificate_metrics([row], at, {"cluster": CLUSTER, "host": host})}
 
 
 def backup(at: float, *, proven: bool = True, quorum_lost: bool = False) -> dict[str, str]:

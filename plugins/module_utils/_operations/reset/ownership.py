@@ -33,6 +33,8 @@ HOSTS = "/etc/hosts"
 UNITS = {
     "kubeops-etcd-backup.timer": "",
     "kubeops-etcd-backup": "",
+    "kubeops-renew-certificates.timer": "",
+    "kubeops-renew-certificates": "",
     "kubeops-api-probe": "",
     "keepalived": KEEPALIVED_CONFIG,
     "haproxy": HAPROXY_CONFIG,

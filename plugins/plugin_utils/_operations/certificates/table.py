@@ -7,10 +7,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from datetime import datetime
 from typing import Any
 
-from ....module_utils._core import duration, prometheus
+from ....module_utils._core import duration
 from ....module_utils._core.finding import some
 from ....module_utils._pki.policy import LEVELS, OK, order
 from ..._plan import columns
@@ -115,26 +114,6 @@ def left(seconds: float | None) -> str:
     return "-" if seconds is None else duration.compact(seconds)
 
 
-def metrics(rows: Iterable[Row], checked_at: float, labels: Mapping[str, str] | None = None) -> str:
-    """Textfile of one node: expiry and verdict of every entry, and the time of the check. All get these labels."""
-    # Of entries that share labels the soonest counts.
-    common = labels or {}
-    named = [({**common, "name": row["name"], "path": row["path"]}, row) for row in rows]
-    ends = [(at, _end(row)) for at, row in named if row["certificate"]]
-    verdicts = [(at, LEVELS.index(row["verdict"])) for at, row in named]
-    checked = [(common, int(checked_at))]
-    scale = ", ".join(f"{index} {level}" for index, level in enumerate(LEVELS))
-    return prometheus.textfile(
-        ("kubeops_certificate_not_after_timestamp_seconds", "When the certificate expires.", ends),
-        ("kubeops_certificate_verdict", f"Verdict: {scale}.", verdicts),
-        (
-            "kubeops_certificate_checked_timestamp_seconds",
-            "When the certificates of the node were checked.",
-            checked,
-        ),
-    )
-
-
 def _order(row: Row) -> tuple[Any, ...]:
     """What cannot be read first, then by the time left, then what is good and has no end (a bare key pair)."""
     return row["seconds_left"] is None and row["verdict"] == OK, *order(row), row["host"]
@@ -152,7 +131,3 @@ def _advice(reason: Mapping[str, str]) -> str:
 def _ending(found: Mapping[str, Any], left_out: str) -> list[str]:
     counts = ", ".join(f"{count} {level}" for level, count in found["counts"].items() if count)
     return [counts or "no certificate was found", *([f"left out of this run: {left_out}"] if left_out else [])]
-
-
-def _end(row: Row) -> int:
-    return int(datetime.strptime(row["certificate"]["not_after"], "%Y-%m-%dT%H:%M:%S%z").timestamp())

@@ -8,10 +8,9 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.renewal import renew
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.renewal import procedure, renew
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.renewal.renewal import Found
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import expected_certificates, issue
-from ansible_collections.kubeops.cluster.plugins.modules import cert_renew
 
 NOW = datetime.now(timezone.utc)
 DAY = timedelta(days=1)
@@ -49,13 +48,13 @@ class Node:
         self.found.append(Found(entry, *here, CA, CA_KEY))
 
     def plan(self, *names: str) -> Plan:
-        return cert_renew._restore_plan("/archive", names, renew.Observed(self.found, {}))
+        return procedure._restore_plan("/archive", names, renew.Observed(self.found, {}))
 
 
 @pytest.fixture
 def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
     made = Node(tmp_path)
-    monkeypatch.setattr(cert_renew.backup, "read", lambda _path: made.archive)
+    monkeypatch.setattr(procedure.backup, "read", lambda _path: made.archive)
     return made
 
 

@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import check, expected_certificates, issue, load
+from ansible_collections.kubeops.cluster.plugins.module_utils._pki.metrics import metrics as certificate_metrics
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki.served import Served
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates import table
 
@@ -41,7 +42,7 @@ def test_a_wrong_clock_is_a_finding(ahead: float | None, offset: float | None, r
     assert result["counts"]["critical"] >= len(reasons)
     report = table.report(["cp1"], ["cp1"], {"cp1": result}, "critical")
     assert len([line for line in report["due"] if line.startswith("cp1 clock ")]) == len(reasons)
-    assert ('name="clock"' in table.metrics(result["certificates"], 0)) is bool(reasons)
+    assert ('name="clock"' in certificate_metrics(result["certificates"], 0)) is bool(reasons)
 
 
 @pytest.mark.parametrize(

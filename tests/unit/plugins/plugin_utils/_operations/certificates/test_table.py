@@ -6,6 +6,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._pki.metrics import metrics as certificate_metrics
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates import table
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates.certificate_report import (
     certificate_report,
@@ -122,7 +123,7 @@ def test_time_left(seconds: float | None, text: str) -> None:
 
 
 def test_metrics() -> None:
-    lines = table.metrics([row('a"\\', 5), row("lost", None, "broken")], 1000.7).splitlines()
+    lines = certificate_metrics([row('a"\\', 5), row("lost", None, "broken")], 1000.7).splitlines()
     samples = [line for line in lines if not line.startswith("#")]
     assert samples == [
         'kubeops_certificate_not_after_timestamp_seconds{name="a\\"\\\\",path="/pki/a\\"\\\\"} 1796119230',
@@ -133,7 +134,7 @@ def test_metrics() -> None:
 
 
 def test_every_metric_has_the_labels_of_its_node() -> None:
-    lines = table.metrics([row("a", 5)], 1000.7, {"cluster": "prod", "host": "cp1"}).splitlines()
+    lines = certificate_metrics([row("a", 5)], 1000.7, {"cluster": "prod", "host": "cp1"}).splitlines()
     assert [line for line in lines if not line.startswith("#")] == [
         'kubeops_certificate_not_after_timestamp_seconds{cluster="prod",host="cp1",name="a",path="/pki/a"} 1796119230',
         'kubeops_certificate_verdict{cluster="prod",host="cp1",name="a",path="/pki/a"} 0',
@@ -142,7 +143,7 @@ def test_every_metric_has_the_labels_of_its_node() -> None:
 
 
 def test_of_entries_that_share_labels_the_soonest_counts() -> None:
-    text = table.metrics([row("a", 5, "critical", READABLE), row("a", 9)], 0)
+    text = certificate_metrics([row("a", 5, "critical", READABLE), row("a", 9)], 0)
     assert text.count("kubeops_certificate_verdict{") == 1
     assert 'kubeops_certificate_verdict{name="a",path="/pki/a"} 2' in text
 

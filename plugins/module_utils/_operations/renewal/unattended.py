@@ -1,0 +1,85 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The certificate renewal that the systemd timer runs on a control plane, without a controller.
+
+The API server and etcd reload their certificates, so this node need not leave the load balancers.
+
+Settings are a JSON object:
+
+    renew: dict             options of cert_renew.
+    check: dict             options of cert_check.
+    metric_directory: str   of the textfile collector; empty for no metrics.
+    labels: dict            of the metrics.
+"""
+
+from __future__ import annotations
+
+import json
+import signal
+import sys
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from ..._core import clock, files
+from ..._core.errors import KubeopsError, Refusal
+from ..._core.runner import Programs, Runner
+from ..._kube import api
+from ..._kubeadm import journal, node_lock
+from ..._kubeadm.local_health import API_SERVER, ETCD
+from ..._pki import check, metrics
+from . import procedure, renewal
+
+JOB = "the certificate renewal timer"
+LOCK_SECONDS = 900.0
+
+
+def renew(options: dict[str, Any]) -> list[str]:
+    """Renew what is due, and return lines for the journal. The cluster lock is taken only if something is due."""
+    runner = Runner(Programs())
+
+    def planned() -> dict[str, Any]:
+        return procedure.ensure(runner, {**options, "api_required": False}, check_mode=True)
+
+    result = planned()
+    if result["changed"]:
+        with api.admin() as client, node_lock.held(client, JOB, LOCK_SECONDS):
+            refuse_disruption(planned()["plan"], journal.unfinished())
+            result = procedure.ensure(runner, options)
+    steps = [f"{step['action']} {step['target']}: {step['reason']}" for step in result["plan"]]
+    return [*(steps or ["no certificate is due"]), *result["warnings"]]
+
+
+def refuse_disruption(steps: Sequence[Mapping[str, str]], unfinished: Mapping[str, str]) -> None:
+    """Leave to an operator what clients would notice, and nodes that kubeadm did not finish (pure)."""
+    fix = "run the playbook renew_certificates"
+    if unfinished:
+        raise Refusal(f"kubeadm {unfinished['operation']} did not finish on this node", fix=f"finish it, or {fix}")
+    for step in steps:
+        if step["action"] == renewal.RESTART and step["target"] in (API_SERVER, ETCD):
+            raise Refusal(f"the timer does not restart {step['target']}", step["reason"], fix)
+
+
+def report(settings: Mapping[str, Any]) -> None:
+    """Write the same metrics as check_certificates."""
+    if settings["metric_directory"]:
+        now = clock.now()
+        text = metrics.metrics(check.check(settings["check"], now)["certificates"], now.timestamp(), settings["labels"])
+        Path(settings["metric_directory"]).mkdir(parents=True, exist_ok=True)
+        files.write_atomic(f"{settings['metric_directory']}/{metrics.FILE}", text)
+
+
+def main(arguments: Sequence[str]) -> int:
+    """Entry point: the settings' path as only argument. Metrics are also written after a failure, for the alerts."""
+    signal.signal(signal.SIGTERM, lambda number, _frame: sys.exit(128 + number))  # releases the lock
+    try:
+        settings = json.loads(Path(arguments[0]).read_text(encoding="utf-8"))
+        try:
+            sys.stdout.write("".join(f"{line}\n" for line in renew(settings["renew"])))
+        finally:
+            report(settings)
+    except (KubeopsError, OSError) as error:
+        sys.stderr.write(f"certificate renewal failed: {error}\n")
+        return 1
+    return 0

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Not part of main.yml, which recover_certificates runs with other settings.
+---
+- name: Validate the timer settings
+  ansible.builtin.import_tasks: timer_request.yml
+
+- name: Variables of check_certificates, for the metrics
+  ansible.builtin.import_role: {name: kubeops.cluster.check_certificates, tasks_from: variables}
+
+- name: Install the timer
+  when: renew_certificates_timer == 'present'
+  block:
+    - name: Create the renewal program's directory
+      ansible.builtin.file:
+        path: "{{ __renew_certificates_timer.program | dirname }}"
+        state: directory
+        mode: "0755"
+
+    - name: Install the renewal program
+      ansible.builtin.copy:
+        src: "{{ lookup('kubeops.cluster.node_program', '_operations.renewal.unattended') }}"
+        dest: "{{ __renew_certificates_timer.program }}"
+        mode: "0755"
+
+    - name: Write settings, service and timer
+      kubeops.cluster.node_step: {name: renewal_timer}
+
+- name: Remove the timer
+  when: renew_certificates_timer == 'absent'
+  block:
+    - name: Check whether the timer is installed
+      ansible.builtin.stat:
+        path: "{{ __renew_certificates_timer.unit }}"
+      register: __renew_certificates_unit
+
+    - name: Stop the timer
+      ansible.builtin.systemd_service:
+        name: "{{ __renew_certificates_timer.unit | basename }}"
+        state: stopped
+        enabled: false
+      when: __renew_certificates_unit.stat.exists
+
+    - name: Remove the timer's units, settings and program
+      kubeops.cluster.node_step: {name: renewal_timer}

@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Validate the timer settings
+  kubeops.cluster.role_plan: {role: renewal_timer}
+  register: __renew_certificates_timer
