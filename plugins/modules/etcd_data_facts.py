@@ -96,6 +96,14 @@ kubernetes_cas:
   type: list
   elements: str
   sample: [e3599eebf86b9cab260091a28926f9e14a4e2d2128a961be4c74a406dfa63236]
+encryption_keys:
+  description:
+    - The keys with which this host's API server can read Secrets, as C(PROVIDER:NAME), and C(identity) for plain text.
+      Null if the host has no API server, or its C(EncryptionConfiguration) is not understood.
+  returned: success
+  type: list
+  elements: str
+  version_added: 1.1.0
 newest_snapshot:
   description:
     - The cluster's newest complete snapshot, as M(kubeops.cluster.etcd_snapshot) lists it. Empty if there is none.
@@ -117,7 +125,9 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core import files, paths
 from ..module_utils._core.edge import run_module
 from ..module_utils._etcd import identity, ondisk, snapshot_store
-from ..module_utils._kube.static_pod import StaticPod
+from ..module_utils._host import static_pods
+from ..module_utils._kube.static_pod import StaticPod, parse
+from ..module_utils._kubeadm import encryption
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
@@ -135,6 +145,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
         "member": ondisk.member(told, data_dir),
         "data": data.as_dict(),
         "kubernetes_cas": list(identity.fingerprints(files.read_bytes(params["ca_file"]) or b"")),
+        "encryption_keys": encryption.readable(parse(static_pods.manifest_text("kube-apiserver"))),
         "newest_snapshot": newest,
         "postdated_snapshots": postdated,
         "warnings": [snapshot_store.warning(described["path"]) for described in postdated],

@@ -162,7 +162,7 @@ snapshot:
 manifest:
   description:
     - Content of the snapshot's manifest; empty if a verified snapshot has none. C(size) is in bytes, IDs are decimal
-      strings, and C(taken_at) is in UTC.
+      strings, and C(taken_at) is in UTC. With encryption at rest, C(encryption_keys) lists the keys that it needs.
   returned: state is taken, not in check mode, verified or stored
   type: dict
   sample: {"cluster_id": "6012025715201963436", "cluster_name": "prod", "duration_seconds": 0.8,
@@ -220,6 +220,7 @@ verification:
   description:
     - What was read from the snapshot itself. C(proven_by) is C(trailer), C(manifest) if the trailing hash is missing,
       or C(pages) if O(without_hash) accepted the file. C(members) maps hexadecimal member IDs to names.
+      C(encryption_keys) lists the keys that its Secrets are encrypted with.
   returned: state is verified, or stored and the snapshot is not packed
   type: dict
   sample: {"kubernetes_cas": ["e3599eebf86b9cab260091a28926f9e14a4e2d2128a961be4c74a406dfa63236"],

@@ -116,6 +116,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._core import paths
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.plan import Plan
 from ..module_utils._core.private_module import PrivateModule
@@ -188,6 +189,8 @@ def _act(
         node = act.tolerant(node)
     if params["encryption_file"]:
         encryption.install(params["encryption_file"], given.pop("encryption_config", ""))
+    elif paths.ENCRYPTION in (given.get("files") or {}):  # a former member may have the file with outdated keys
+        encryption.install(paths.ENCRYPTION, given["files"][paths.ENCRYPTION])
     api_server_files.install(given.get("files") or {})
     credentials = config.Credentials(**{key: given[key] for key in config.CREDENTIALS if key in given})
     document = config.join_document(node, credentials, params["role"] == "control_plane", params["extra"])

@@ -133,7 +133,16 @@ from ..module_utils._core import clock, files
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import api
-from ..module_utils._kubeadm import api_server_files, argspec, credentials, own_etcd, plan, safety, stored_configuration
+from ..module_utils._kubeadm import (
+    api_server_files,
+    argspec,
+    credentials,
+    encryption,
+    own_etcd,
+    plan,
+    safety,
+    stored_configuration,
+)
 
 
 def main() -> None:
@@ -175,6 +184,8 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     params, node = module.params, argspec.node(module.params["node"])
     control_plane = bool(params["certificate_key"])
     safety.refuse(plan.refuse_newer(params["programs"], credentials.version(client)))
+    if control_plane:
+        encryption.require_inherited(own_etcd.api_server(), stored_configuration.read(client))
     etcd = own_etcd.local_etcd()
     before = {str(other.get("name")): str(other.get("address")) for other in params["after"]}
     waits_for = own_etcd.await_votes(etcd, before)

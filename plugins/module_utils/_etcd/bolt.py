@@ -16,7 +16,9 @@ from dataclasses import dataclass
 from itertools import accumulate
 from operator import add
 
+from .._core import grpc
 from .._core.errors import KubeopsError
+from . import envelope
 
 # Release mapped memory after this many pages, so that a large file does not stay resident.
 _RELEASE = 256
@@ -32,6 +34,11 @@ _LEAF_ELEMENT = struct.Struct("<IIII")  # flags, offset of the key, sizes of key
 _BUCKET = struct.Struct("<QQ")  # root page (0: the bucket's page follows at once), sequence
 _REVISION = struct.Struct(">Q")
 _REVISION_SIZES = (17, 18)  # main, "_", sub; a deleted key has "t" behind it
+# Fields of KeyValue in https://github.com/etcd-io/etcd/blob/main/api/mvccpb/kv.proto. A deleted key has no value.
+_KEY, _VALUE = 1, 5
+_SECRETS = b"/secrets/"
+# The key comes first, so this many bytes show whether it is a Secret's, with any --etcd-prefix.
+_KEY_BYTES = 256
 
 
 @dataclass(frozen=True)
@@ -53,6 +60,7 @@ class Contents:
         revision: newest revision of any key, 0 in an empty store.
         raft_index: consistent index, the last raft entry that the database holds.
         members: names of the cluster's members by id (hexadecimal). voters: how many of them have a vote.
+        encryption_keys: the keys that current Secrets are encrypted with. Only a deep walk finds all of them.
     """
 
     page_size: int
@@ -61,6 +69,7 @@ class Contents:
     raft_index: int
     members: dict[str, str]
     voters: int
+    encryption_keys: tuple[str, ...] = ()
 
 
 class _DamageError(Exception):
@@ -77,7 +86,7 @@ def read(data: mmap.mmap, size: int, *, deep: bool = True) -> Contents:
         meta = _meta(data, size)
         walk = _Walk(data, meta, deep)
         walk.tree(meta.root, ())
-    except (_DamageError, struct.error, ValueError) as error:
+    except (_DamageError, struct.error, ValueError, IndexError) as error:
         raise KubeopsError(
             "the snapshot's database pages are corrupt",
             seen=str(error),
@@ -89,7 +98,8 @@ def read(data: mmap.mmap, size: int, *, deep: bool = True) -> Contents:
             "the file is a bbolt database, but not an etcd snapshot",
             seen=f"its buckets are {sorted(walk.buckets)}", fix="use an etcd snapshot", details={"check": "pages"},
         )  # fmt: skip
-    return Contents(meta.page_size, walk.used, walk.revision, walk.raft_index, walk.members, walk.voters)
+    keys = tuple(sorted({*walk.secrets.values()} - {envelope.IDENTITY}))
+    return Contents(meta.page_size, walk.used, walk.revision, walk.raft_index, walk.members, walk.voters, keys)
 
 
 def _meta(data: mmap.mmap, size: int) -> Meta:
@@ -142,6 +152,7 @@ class _Walk:
         self.raft_index = 0
         self.members: dict[str, str] = {}
         self.voters = 0
+        self.secrets: dict[bytes, str] = {}
 
     def tree(self, root: int, path: tuple[str, ...]) -> None:
         """Check a bucket's pages from its root; path is the bucket's name."""
@@ -205,6 +216,8 @@ class _Walk:
             raise _DamageError(f"the keys of {where} are out of order")
         if path == ("key",):
             self._revisions(where, keys, flags)
+            if self.data.find(_SECRETS, first, limit) >= 0:
+                self._secrets(list(map(add, starts, key_sizes)), value_sizes)
             return
         for key, flag, start, key_size, value_size in zip(keys, flags, starts, key_sizes, value_sizes):
             if flag == BUCKET:
@@ -234,6 +247,13 @@ class _Walk:
             raise _DamageError(f"{where} has a key that is not a revision")
         if keys:
             self.revision = max(self.revision, _REVISION.unpack_from(keys[-1])[0])
+
+    def _secrets(self, starts: list[int], sizes: array[int]) -> None:
+        """Note the encryption key of each Secret. Pages are visited newest first, so the first revision seen counts."""
+        for start, size in zip(reversed(starts), reversed(sizes)):
+            if self.data.find(_SECRETS, start, start + min(size, _KEY_BYTES)) >= 0:
+                stored = self.data[start : start + size]
+                self.secrets.setdefault(grpc.field(stored, _KEY), envelope.key_of(grpc.field(stored, _VALUE)))
 
     def _bucket(self, key: bytes, start: int, size: int, path: tuple[str, ...]) -> None:
         name = key.decode("utf-8", "replace")

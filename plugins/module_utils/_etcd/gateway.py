@@ -26,6 +26,8 @@ TIMEOUT_SECONDS = 5.0
 # A busy disk can stall etcd's stream for a while. A longer pause is a failure.
 STREAM_SILENCE_SECONDS = 60.0
 DEFRAGMENT_SECONDS = 600.0
+# Keys in one response. A value may have 1.5 MiB.
+PAGE = 100
 # https://github.com/etcd-io/etcd/blob/main/api/etcdserverpb/rpc.proto, SnapshotResponse, HashKVRequest, HashKVResponse
 SNAPSHOT, SNAPSHOT_BLOB = "/etcdserverpb.Maintenance/Snapshot", 3
 ALL_KEYS = {"key": "AA==", "range_end": "AA=="}  # from the byte zero on, in base64
@@ -152,6 +154,19 @@ class Gateway:
         for found in self._post("/v3/kv/range", asked).get("kvs", []):
             return a2b_base64(found["key"]), a2b_base64(found.get("value", ""))
         return None
+
+    def below(self, directory: bytes) -> Iterator[tuple[bytes, bytes]]:
+        """Yield every key that starts with directory and a slash, with its value. Reads are linearizable."""
+        start, end = directory + b"/", b2a_base64(directory + b"0", newline=False).decode("ascii")
+        while True:
+            asked = {"key": b2a_base64(start, newline=False).decode("ascii"), "range_end": end, "limit": PAGE}
+            answer = self._post("/v3/kv/range", asked, timeout=STREAM_SILENCE_SECONDS)
+            for found in answer.get("kvs", []):
+                key = a2b_base64(found["key"])
+                start = key + b"\0"
+                yield key, a2b_base64(found.get("value", ""))
+            if not answer.get("more"):
+                return
 
     def statuses(self, members: Sequence[Member]) -> list[Status]:
         """Query all members in parallel. Omits those that do not respond, or at whose URL another member responds."""

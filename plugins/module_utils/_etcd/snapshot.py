@@ -37,7 +37,7 @@ _CHUNK = 1024 * 1024
 # The manifest fields that other code reads, with their types.
 _SHAPE: dict[str, type] = {
     "cluster_name": str, "revision": int, "raft_index": int, "size": int, "sha256": str, "taken_at": str,
-    "keys": dict, "stored": dict, "proof": dict, "member": dict,
+    "keys": dict, "stored": dict, "proof": dict, "member": dict, "encryption_keys": list,
 }  # fmt: skip
 _FIELDS: dict[str, dict[str, type]] = {
     "keys": {"count": int, "hash": int, "compact_revision": int},
@@ -55,6 +55,7 @@ class Facts:
         proven_by: ``trailer``; ``manifest`` if the trailer is missing; ``pages`` if there is no hash at all.
         kubernetes_uid: UID of the kube-system namespace, unique per cluster; empty if this is not Kubernetes data.
         kubernetes_cas: SHA-256 of the cluster's CA certificates.
+        encryption_keys: the keys that an API server needs to read its Secrets, as PROVIDER:NAME.
     """
 
     size: int
@@ -65,6 +66,7 @@ class Facts:
     members: dict[str, str]
     kubernetes_uid: str
     kubernetes_cas: tuple[str, ...] = ()
+    encryption_keys: tuple[str, ...] = ()
 
     def as_dict(self) -> dict[str, Any]:
         """Return plain data for results."""
@@ -196,7 +198,8 @@ def verify(
     except FileNotFoundError as error:
         raise missing(shown) from error
     found = pages(path)
-    return Facts(size, digest, proven_by, found.revision, found.raft_index, found.members, search.uid, search.cas)
+    of_kubernetes = (search.uid, search.cas, found.encryption_keys)
+    return Facts(size, digest, proven_by, found.revision, found.raft_index, found.members, *of_kubernetes)
 
 
 def identity_of(path: str) -> identity.Search:

@@ -17,7 +17,7 @@ from typing import Any
 from .._core import clock, files, paths
 from .._core.errors import KubeopsError, Refusal
 from .._kube import static_pod
-from . import backup_age, choice, retention, snapshot, stored_snapshot, temporary_etcd
+from . import backup_age, choice, envelope, retention, snapshot, stored_snapshot, temporary_etcd
 from .bolt import Contents
 from .etcdctl import Etcdctl
 from .gateway import Gateway, first_answer
@@ -138,9 +138,11 @@ def take(
     try:
         _expect_room(request, chosen.status.db_size)
         saved = snapshot.save(gateway.snapshot(), plain)
-        contents = snapshot.pages(plain, deep=False)
+        encrypted = _has_encrypted_secrets(gateway)
+        contents = snapshot.pages(plain, deep=encrypted)
         manifest = {
             **_told(chosen, contents, saved),
+            **({"encryption_keys": list(contents.encryption_keys)} if encrypted else {}),
             "kubernetes_version": kubernetes_version() or request.kubernetes_version,
             "cluster_name": request.cluster_name,
             "schedule": request.schedule,
@@ -169,6 +171,15 @@ def take(
             details={"changed": True, "snapshot": path, "manifest": manifest, "proof": None},
         )
     return path, manifest
+
+
+def _has_encrypted_secrets(gateway: Gateway) -> bool:
+    """Judged by the first Secret, to spare other clusters the deep walk. A manifest without keys means "unknown"."""
+    try:
+        first = gateway.first_from(b"/registry/secrets/")
+    except KubeopsError:
+        return False  # the snapshot is complete, and must be kept even if the member has stopped responding
+    return first is not None and envelope.key_of(first[1]) != envelope.IDENTITY
 
 
 def _expect_room(request: Request, size: int) -> None:

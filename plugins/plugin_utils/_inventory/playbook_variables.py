@@ -16,6 +16,18 @@ VARIABLES: tuple[Variable, ...] = (
         "backup_etcd_accept_unreachable", "bool", False, "Whether a backup succeeds if other hosts are unreachable."
     ),
     Variable("recover_certificates_before", "str", "1d", "Renew certificates that expire within this time."),
+    Variable(
+        "encrypt_secrets_key_created_before",
+        "str",
+        "",
+        "Rotate the key if it was created before this past date or time, such as C(2026-11-21).",
+    ),
+    Variable(
+        "encrypt_secrets_remove_old_keys",
+        "bool",
+        False,
+        "Whether to remove old keys that no snapshot on the etcd hosts or the controller needs.",
+    ),
     Variable("reset_cluster_snapshot", "bool", True, "Whether to copy a final etcd snapshot to the controller."),
     Variable("reset_cluster_snapshot_directory", "str", "", "Directory on the controller for the final snapshot."),
     Variable("bundle_kubernetes_versions", "list", [], "Comma-separated Kubernetes versions."),

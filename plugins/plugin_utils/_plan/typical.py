@@ -29,6 +29,7 @@ SECONDS = {
     "old_copies": 1,
     "renew_certificates": 10,
     "kubelet_client": 10,
+    "encrypt_secrets": 30,
     "etcd_restore": 60,
     "reset_node": 15,
 }
@@ -38,6 +39,7 @@ JOINING = {"control_plane": 50, "worker": 60, "windows_worker": 600, "etcd": 20}
 ONE_AT_A_TIME = frozenset(
     {
         "control_plane",
+        "encrypt_secrets",
         "etcd",
         "kubelet_client",
         "node_address",

@@ -177,8 +177,7 @@ argument_specs:
         default: false
         description: >-
           Encrypt Secrets in etcd with a random key, which is generated on the first control plane and copied to
-          those that join. To turn it on later, first put the same C(EncryptionConfiguration) on every control plane, as
-          C(/etc/kubernetes/kubeops/api-server/encryption.json). The key is not rotated for you. Turning it off is
+          those that join. The playbook C(encrypt_secrets) turns it on later, and rotates the key. Turning it off is
           refused; the message lists the manual steps.
       control_plane_audit_policy:
         type: str

@@ -19,5 +19,6 @@ etcd_restore_data_dir: >-
   else (__etcd_restore_disk | default({})).data_dir | default('/var/lib/etcd', true) }}
 etcd_restore_bump_revision: 1000000000
 etcd_restore_certificates: true
+etcd_restore_encryption_keys: true
 etcd_restore_api_port: "{{ kubeops_api_port | default(6443) }}"
 etcd_restore_timeout: 300

@@ -100,6 +100,13 @@ argument_specs:
         description:
           - Whether to refuse the restore, before anything is stopped, if a certificate or key of etcd or of its clients
             is missing, broken or expired.
+      etcd_restore_encryption_keys:
+        type: bool
+        default: true
+        version_added: 1.1.0
+        description:
+          - Whether to refuse the restore, before anything is stopped, if an API server lacks a key that the snapshot's
+            Secrets are encrypted with.
       etcd_restore_api_port:
         type: int
         default: 6443

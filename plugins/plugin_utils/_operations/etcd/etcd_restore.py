@@ -12,7 +12,7 @@ from typing import Any
 
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError, Refusal
-from ....module_utils._etcd import access
+from ....module_utils._etcd import access, envelope
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host, unique
 from ..._run.step import SHOWN, Plans, Steps, on_demand
@@ -243,6 +243,7 @@ def refuse_snapshot(host: Host) -> dict[str, Any]:
             "use the newest snapshot, with its manifest next to it, or run with -e etcd_restore_older=true",
             rule="older_snapshot",
         )
+    refuse_missing_keys(host)
     version = (verified["manifest"] or {}).get("kubernetes_version") or ""
     warning = version_warning(version, str(host.get("kubeops_version") or ""))
     return {
@@ -250,6 +251,25 @@ def refuse_snapshot(host: Host) -> dict[str, Any]:
         "taken_at": taken_at,
         **({SHOWN: warning} if warning else {}),
     }
+
+
+def refuse_missing_keys(host: Host) -> None:
+    """Refuse a snapshot with Secrets that an API server could not decrypt."""
+    used = host["__etcd_restore_verified"]["verification"].get("encryption_keys") or ()
+    needed = {key for key in used if key.partition(":")[0] in envelope.LOCAL_PROVIDERS}
+    has = {
+        name: result(host, "__etcd_restore_disk", name).get("encryption_keys") for name in host.group("control_plane")
+    }
+    missing = {name: sorted(needed - {*keys}) for name, keys in has.items() if keys is not None and needed - {*keys}}
+    if missing and host.yes("etcd_restore_encryption_keys"):
+        raise Refusal(
+            "Refused by rule encryption_key_missing (variable etcd_restore_encryption_keys): the snapshot's Secrets "
+            "are encrypted with a key that an API server does not have; nothing was stopped",
+            "; ".join(f"{name} lacks {listed(keys)}" for name, keys in missing.items()),
+            f"add that key to the end of the keys in {paths.ENCRYPTION} on every control plane, from your copy of the "
+            f"file or from an earlier version in {paths.BACKUPS}, then run again (docs/encryption.md)",
+            rule="encryption_key_missing",
+        )
 
 
 def above(host: Host) -> int:

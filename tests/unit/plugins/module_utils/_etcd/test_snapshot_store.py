@@ -123,6 +123,9 @@ class Source:
     def snapshot(self) -> list[bytes]:
         return []
 
+    def first_from(self, _key: bytes) -> None:
+        return None
+
     def keys_at(self, _revision: int) -> dict[str, int]:
         if self.keys is None:
             raise KubeopsError("required revision has been compacted")

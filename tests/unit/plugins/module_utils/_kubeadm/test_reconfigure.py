@@ -73,7 +73,7 @@ def test_revival_does_not_turn_to_another_etcd(monkeypatch: pytest.MonkeyPatch) 
 
 
 def test_encryption_for_audits_is_the_same_document() -> None:
-    key = bytes(range(224, 224 + encryption.KEY_BYTES))
+    key = {"secretbox:key1": "4OHi+/==", "identity": ""}
     audited = encryption.render(key, audited=True)
     assert yaml.safe_load(audited) == json.loads(encryption.render(key))
     assert audited.partition("providers:\n")[2].split()[:2] == ["-", "secretbox:"]
@@ -84,7 +84,7 @@ def test_encryption_needs_its_file(tmp_path: Path) -> None:
     with pytest.raises(Refusal, match="kubeops_encryption_at_rest") as refused:
         encryption.require(str(path))
     assert refused.value.rule == "encryption_file_missing"
-    path.write_text(encryption.render(b"k" * encryption.KEY_BYTES))
+    path.write_text(encryption.render({"identity": ""}))
     encryption.require(str(path))
 
 
