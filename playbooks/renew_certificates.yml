@@ -59,6 +59,13 @@
             apply: {check_mode: true}
           when: inventory_hostname in groups['control_plane'] + groups['workers'] | default([])
 
+        - name: Renewal timer of control planes
+          ansible.builtin.include_role:
+            name: kubeops.cluster.renew_certificates
+            tasks_from: timer
+            apply: {check_mode: true}
+          when: renew_certificates_timer | default('unchanged') != 'unchanged' and inventory_hostname in groups['control_plane']
+
         - name: Report the plan
           kubeops.cluster.submit_plan:
             playbook: renew_certificates
@@ -67,6 +74,7 @@
               control_plane: __control_plane_etcd_client
               renew_certificates: __renew_certificates_result
               kubelet_client: __kubelet_client_serving
+              renewal_timer: __renew_certificates_timer_files
           run_once: true
 
 - name: External etcd - renew certificates, one member at a time

@@ -7,7 +7,7 @@
 - name: Variables of check_certificates, for the metrics
   ansible.builtin.import_role: {name: kubeops.cluster.check_certificates, tasks_from: variables}
 
-- name: Install the timer
+- name: Install the program
   when: renew_certificates_timer == 'present'
   block:
     - name: Create the renewal program's directory
@@ -22,10 +22,7 @@
         dest: "{{ __renew_certificates_timer.program }}"
         mode: "0755"
 
-    - name: Write settings, service and timer
-      kubeops.cluster.node_step: {name: renewal_timer}
-
-- name: Remove the timer
+- name: Disable the timer
   when: renew_certificates_timer == 'absent'
   block:
     - name: Check whether the timer is installed
@@ -40,5 +37,7 @@
         enabled: false
       when: __renew_certificates_unit.stat.exists
 
-    - name: Remove the timer's units, settings and program
-      kubeops.cluster.node_step: {name: renewal_timer}
+- name: Write or remove the timer's units and settings
+  kubeops.cluster.node_step: {name: renewal_timer}
+  register: __renew_certificates_timer_files
+  when: renew_certificates_timer != 'unchanged'
