@@ -15,6 +15,11 @@
 - name: Add-ons - apply manifests and charts, and wait for their pods
   hosts: control_plane
   gather_facts: false
+  pre_tasks:
+    - name: Verify the bundle's signature
+      kubeops.cluster.role_plan: {role: addons_signatures}
+      run_once: true
+      when: kubeops_bundle_signers is defined
   roles:
     - kubeops.cluster.addons
 

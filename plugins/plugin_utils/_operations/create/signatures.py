@@ -111,6 +111,10 @@ def _require_verified(trust: Cosign, bundle: Path, found: Sequence[tuple[BundleF
         )
 
 
+def _bundle(host: Host, given: str | None) -> Path:
+    return Path(given or os.environ.get("KUBEOPS_BUNDLE") or host.setting("kubeops_bundle")).expanduser()
+
+
 def verify(host: Host, versions: Sequence[str]) -> None:
     """Verify the bundles or the images of the play's hosts. apt and dnf verify packages."""
     tags = [f"v{version.removeprefix('v')}" for version in versions]
@@ -121,11 +125,11 @@ def verify(host: Host, versions: Sequence[str]) -> None:
             for variable in ("kubeops_package_source", "kubeops_bundle", "kubeops_image_repository")
         )
         if source == "bundle":
-            bundles.append(bundle or os.environ.get("KUBEOPS_BUNDLE") or host.setting("kubeops_bundle"))
+            bundles.append(str(_bundle(host, bundle)))
         else:
             registries.append(registry or host.setting("kubeops_image_repository"))
     for bundle in unique(bundles):
-        verify_bundle(host, Path(bundle).expanduser(), tags)
+        verify_bundle(host, Path(bundle), tags)
     for registry in unique(registries) if mode(host) != OFF else ():
         for reference in (f"{registry}/{name}:{tag}" for tag in tags for name in IMAGES):
             with _judged(host):
@@ -159,4 +163,10 @@ def of_upgrade(host: Host) -> None:
     verify(host, [hop["to"] for hop in host["plan_upgrade_result"]["road"]["hops"]])
 
 
-PLANS: Plans = {"signatures": of_inventory, "upgrade_signatures": of_upgrade}
+def of_addons(host: Host) -> None:
+    """Charts and manifests are compared with the bundle's manifest when they are read."""
+    if host.setting("kubeops_package_source") == "bundle":
+        require_signed(host, _bundle(host, host.get("kubeops_bundle")))
+
+
+PLANS: Plans = {"signatures": of_inventory, "upgrade_signatures": of_upgrade, "addons_signatures": of_addons}
