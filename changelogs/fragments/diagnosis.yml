@@ -12,3 +12,5 @@ bugfixes:
   - approval - in AWX, the email address of the user who launched the job also counts as that user's name.
   - preflight - the fixes of ``node.version``, ``node.made_with`` and ``node.network_overlap`` suggest only values that are then accepted.
   - kubeops_report - a failure of ``check_cluster`` or ``check_certificates`` itself is listed in the report.
+  - diagnose_cluster - no longer reports CNI errors of system pods that have become ready since, as just after ``create_cluster``.
+  - check_cluster - does not count drift that could not be checked as differences from the inventory.

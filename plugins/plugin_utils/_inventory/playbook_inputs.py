@@ -52,6 +52,9 @@ _ROLE = re.compile(r"""(?:name:|role:|-) ["']?kubeops\.cluster\.(\w+)(?![\w:])""
 _IMPORT = re.compile(r"import_playbook: (\S+)\.yml")
 # How plugins read a variable whose role may not be part of the play.
 _OPTIONAL_READ = re.compile(r'\.(?:get|setting|says)\(\s*"(\w+)"')
+# Code that any playbook may run. Every collection-wide variable that it names counts as read.
+SHARED_CODE = ("action", "plugin_utils/_run")
+_QUOTED = re.compile(rf'"({PREFIX}\w+)"')
 
 
 def _text(path: Path) -> str:
@@ -143,6 +146,8 @@ def _read_by_plugins() -> frozenset[str]:
     """Variables that any playbook may read: those that plugins look up, and those that no role mentions."""
     sources = (path for part in ("action", "plugin_utils") for path in (ROOT / "plugins" / part).rglob("*.py"))
     optional = {name for path in sources for name in _OPTIONAL_READ.findall(_text(path))}
+    shared = (path for part in SHARED_CODE for path in (ROOT / "plugins" / part).glob("*.py"))
+    optional.update(name for path in shared for name in _QUOTED.findall(_text(path)))
     return frozenset({*optional, *(BY_NAME.keys() - _words(map(_role_source, roles())))})
 
 

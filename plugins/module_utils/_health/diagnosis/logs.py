@@ -37,6 +37,8 @@ _WARNING = re.compile(r"\[WARNING\]")
 _INFO = re.compile(
     r'^I\d{4} |level"?[:=]"?(info|debug)|\[INFO\]\[|^\S+\.service: |^Failed to start \S+\.service'
     r"|: Terminating$|^Calico node failed to start"
+    # etcd, about a probe of its ports.
+    r'|"rejected connection.*("EOF"|didn.t provide a certificate)'
 )
 # The lines of a Go stack trace: goroutine, function, source position, register.
 _STACK = re.compile(

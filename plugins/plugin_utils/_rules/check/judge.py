@@ -95,7 +95,7 @@ def etcd(seen: Seen, limits: Limits) -> Check:
     if not seen.etcd_hosts:
         return Check("etcd", "etcd", UNMANAGED)
     unread = _unread(seen, "etcd") or ("" if told else "no member was checked")
-    return Check("etcd", "etcd", summary, tuple(merge(findings)), tuple(measures), unread)
+    return Check("etcd", "etcd", summary if told else "unknown", tuple(merge(findings)), tuple(measures), unread)
 
 
 def _above(rule: str, title: str, value: float, unit: str, limit: float, fix: str, host: str, name: str) -> Finding:
@@ -195,8 +195,10 @@ def drift(seen: Seen, __: Limits) -> Check:
         )
         for one in changes
     )
-    number = f"{len(changes)} difference{'s'[: len(changes) != 1]}"
-    summary = f"{number} from the inventory" if changes else "the cluster matches the inventory"
+    count = sum(change.change != NOT_CHECKED for change in changes)
+    summary = f"{count} difference{'s' * (count != 1)} from the inventory"
+    if not count:
+        summary = NOT_CHECKED if changes else "the cluster matches the inventory"
     return Check("drift", "Drift", summary, tuple(findings))
 
 

@@ -15,7 +15,6 @@ from .model import (
     LIKELY,
     POSSIBLE,
     RECENT_SECONDS,
-    RETRY_SECONDS,
     Cause,
     Evidence,
     Node,
@@ -46,7 +45,8 @@ START_SIGNS = (
     "Failed to create sandbox", "CreatePodSandbox", "RunPodSandbox", "CreateContainerError", "RunContainerError",
 )  # fmt: skip
 SYSTEM_POD = r"kube-system|kube-flannel|calico-system"
-# The kubelet retries a failed sandbox about every 15 seconds. An older error on a healthy node is over.
+SANDBOX_ID = re.compile(r'sandbox \\*"([0-9a-f]{12})')
+# The kubelet retries a failed sandbox about every 15 seconds. An older error is over, unless a pod is still stuck.
 SANDBOX_SECONDS = 30
 # The overhead of a tunnel: https://docs.tigera.io/calico/latest/networking/configuring/mtu
 VXLAN_BYTES = 50
@@ -81,9 +81,11 @@ def sandbox(seen: Evidence) -> Iterator[Cause]:
     for node in (node for node in seen.reachable if node.member and not node.absent):
         stuck = [p for p in seen.pods_on(node) if re.search(r"Creat|Initializ|RunContainer", p.get("reason", ""))]
         unhealthy = seen.unhealthy(node)
-        within = RECENT_SECONDS if stuck else RETRY_SECONDS if unhealthy else SANDBOX_SECONDS
+        within = RECENT_SECONDS if stuck else SANDBOX_SECONDS
         pods = tuple(map(quote_pod, stuck[:2]))
-        if line := _node_error(node, NETWORK_SIGNS, within):
+        # If all system pods are ready, their errors are over. CoreDNS causes some while the CNI plugin starts.
+        about = _not_about_system_pods(node) if "pods" in seen.cluster and not unhealthy else ""
+        if line := _node_error(node, NETWORK_SIGNS, within, about):
             what = "pods are stuck in ContainerCreating because the CNI plugin cannot set up their network"
             default = "fix the error in the message: check the CNI plugin's log, and its files in /etc/cni/net.d"
             fix = known_errors.fix_for(line, known_errors.SANDBOX, default)
@@ -92,6 +94,13 @@ def sandbox(seen: Evidence) -> Iterator[Cause]:
             what = "the container runtime cannot start pods"
             fix = known_errors.fix_for(line, (), "fix the error in the message, and check the runtime's journal")
             yield Cause("pods.sandbox", (node.host,), what, (line, *pods), fix, LIKELY, "sandbox.runtime")
+
+
+def _not_about_system_pods(node: Node) -> str:
+    """A pattern for the other log lines. Some lines name only the sandbox, and others tell whose it is."""
+    lines = [line for unit in ("kubelet", *node.runtime_units) for line in node.log(unit)]
+    ids = {found for line in lines if re.search(SYSTEM_POD, line) for found in SANDBOX_ID.findall(line)}
+    return f"^(?!.*({'|'.join((SYSTEM_POD, *ids))}))"
 
 
 def _node_error(node: Node, signs: tuple[str, ...], within: float, about: str = "") -> str:

@@ -114,7 +114,9 @@ def _certificates(seen: Evidence) -> Iterator[Cause]:
         lines = [
             node.quote(row["path"], row["reason"])
             for row in node.observed.get("certificates") or ()
-            if row["verdict"] != "expired" and not (LINK in row["path"] and row["verdict"] == "broken")
+            if row.get("problem") != "manifest_missing"  # reported with its component
+            and row["verdict"] != "expired"
+            and not (LINK in row["path"] and row["verdict"] == "broken")
         ]
         if lines:
             what = "certificates are invalid or about to expire"

@@ -12,7 +12,7 @@ from typing import Any, Callable
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.check import etcd_metrics, node
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan.decide import Change
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan.decide import NOT_CHECKED, Change
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.check import document, judge
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.check.model import Limits, Seen
 
@@ -96,6 +96,12 @@ def test_a_healthy_cluster_is_ok_in_every_line() -> None:
     assert {one.name: one.status for one in checks} == dict.fromkeys(
         ["nodes", "etcd", "certificates", "backups", "versions", "drift", "network", "resources"], "ok"
     )
+
+
+def test_what_could_not_be_read_has_no_figures() -> None:
+    failed = [Change("cni", "cluster", NOT_CHECKED, "the API server is not ready")]
+    found = {one.name: one.summary for one in judge.check(replace(healthy(), changes=failed, nodes={}), Limits())}
+    assert (found["drift"], found["etcd"]) == ("drift could not be checked", "unknown")
 
 
 def of_node(**parts: Any) -> Callable[[Seen], Seen]:

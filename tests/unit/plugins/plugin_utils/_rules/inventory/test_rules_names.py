@@ -65,6 +65,11 @@ def test_shared_files_and_workflows_keep_working(given: Given, levels: list[str]
     assert [finding.level for finding in check(given)] == levels
 
 
+@pytest.mark.parametrize("name", ["kubeops_report", "kubeops_output_directory", "kubeops_environment"])
+def test_what_every_playbook_reads(name: str) -> None:
+    assert [playbook for playbook in playbook_inputs.playbooks() if list(check(Given([playbook], [name])))] == []
+
+
 def test_every_option_of_every_role_is_known() -> None:
     options = {name for role in playbook_inputs.roles() for name in extra_vars.role_options(extra_vars.ROLES / role)}
     assert len(options) > 300
