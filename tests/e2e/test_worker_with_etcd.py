@@ -65,7 +65,7 @@ def test_a_rename_is_shown_and_the_worker_has_no_drift(
     changes = json.loads(plan.read_text())["changes"]
     (rename,) = [change for change in changes if change["change"] == "rename the cluster from old to new"]
     fingerprint = mixed.sh("cp1", "openssl x509 -noout -fingerprint -sha256 -in /etc/kubernetes/pki/ca.crt")
-    assert fingerprint.strip().partition("=")[2] in rename["reason"]
+    assert fingerprint.strip().partition("=")[2].replace(":", "").lower() in rename["reason"]
     assert "[WARNING]: kubeops_cluster_name is new, but the running cluster is named old" in " ".join(
         run.output.split()
     )

@@ -27,7 +27,7 @@ class Identity:
 
     Attributes:
         name: in its inventory. api: URL of its API; empty where this machine knows none.
-        ca_fingerprint: SHA-256 of its CA certificate, as ``openssl x509 -noout -fingerprint -sha256`` has it.
+        ca_fingerprint: SHA-256 of its CA certificate, in lowercase hex digits without colons.
         made_at: ISO 8601; when its first namespace was created, or its CA if the API is unreachable.
         nodes: names; empty if the API is unreachable.
     """
