@@ -94,11 +94,9 @@ def _finding(items: Sequence[Translated], inventory: Inventory, host: str, *, le
     if level == ERROR:
         message += ", and cannot be changed after the cluster is created"
     elif any(item.entry.fixed for item in items) and not new:
-        message, fix = (
-            f"{message}, and cannot be changed in a running cluster",
-            "remove it, or use it for a new cluster",
-        )
-        fix += f" as {name}" if name else ""
+        # Do not suggest removing it: Kubespray may still run with this inventory, and would use its default.
+        message += ", and cannot be changed in a running cluster"
+        fix = "no action is needed" + (f"; for a new cluster, set {name}" if name else "")
     sources = ", ".join(dict.fromkeys(source for item in items for source in item.sources))
     return Finding(FIXED if level == ERROR else IGNORED, level, message, fix, (host,), sources)
 
