@@ -4,6 +4,7 @@
 requires_ansible: ">=2.16.0"
 action_groups:
   all:
+    - admin_certificate
     - api_endpoint
     - api_probe
     - awx_pattern
@@ -54,8 +55,8 @@ action_groups:
     - load_balancer
     - load_balancer_server
     - managed_files
-    - newest_packages
     - network_rollout
+    - newest_packages
     - node_address
     - node_compare
     - node_drain
@@ -90,6 +91,7 @@ action_groups:
     - registered_nodes
     - role_plan
     - runtime_restart
+    - secrets_encryption
     - stale_nodes
     - static_pods
     - submit_plan
