@@ -9,7 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from .._core import paths
+from .._core import clock, paths
 from .._core.edge import Call
 from .._core.plan import Plan, Step
 from .._core.runner import Runner
@@ -24,6 +24,7 @@ from . import kube_apply
 
 # The DaemonSets that are updated one node at a time.
 AGENTS = {"calico": calico.NODE, "cilium": "cilium"}
+LIST_SECONDS = 30.0
 CALICO: dict[str, Any] = {
     "encapsulation": {"type": "str", "choices": list(calico.MODES)},
     "mtu": {"type": "int"},
@@ -80,9 +81,14 @@ def _calico(
     found, live = agents.read(), None
     if found:
         config = api.get(object_path("configmaps", calico_settings.CONFIG, agents.namespace)) or {}
-        live = calico_settings.Live(found, config.get("data", {}), api.items(f"/apis/{calico_settings.API}/ippools"))
-    peers = api.items(f"/apis/{calico_settings.API}/bgppeers")
+        live = calico_settings.Live(found, config.get("data", {}), _custom(api, "ippools"))
+    peers = _custom(api, "bgppeers")
     return [*calico_settings.configure(items, wanted, live)], [*calico_settings.removed_peers(wanted, peers)]
+
+
+def _custom(api: ApiClient, resource: str) -> list[dict[str, Any]]:
+    """An API server fills its cache at the first request for a custom resource, and returns HTTP 429 meanwhile."""
+    return clock.watch(lambda: api.items(f"/apis/{calico_settings.API}/{resource}"), lambda _items: True, LIST_SECONDS)
 
 
 def _update(kubectl: Kubectl, agents: DaemonSet, items: list[Object], check_mode: bool) -> dict[str, Any]:
