@@ -9,3 +9,4 @@ minor_changes:
   - plan_upgrade - warns if the installed Calico or Cilium is not tested with the target version, and about IPVS.
   - reachability - the new protocol ``ipip``.
   - node_reset - removes Calico's ARP table and IP-in-IP address, and the pinned eBPF objects of Calico and Cilium.
+    It no longer needs ``nft`` and ``ipset`` on the node.

@@ -26,10 +26,7 @@ metadata: {name: deny}
 spec: {podSelector: {matchLabels: {app: traffic}}, policyTypes: [Ingress]}
 """
 # Drops what kube-proxy marks for masquerading with bit 3, so Services fail while kube-proxy itself is healthy.
-DROP_MARKED = (
-    "nft 'add table ip fault; add chain ip fault out { type filter hook postrouting priority 0; }; "
-    "add rule ip fault out meta mark and 8 != 0 drop'"
-)
+DROP_MARKED = "POSTROUTING -t mangle -m mark --mark 8/8 -j DROP"
 
 
 def calico_versions() -> list[str]:
@@ -72,7 +69,7 @@ def proxy(cluster: Cluster, mode: str, **more: object) -> dict[str, Any]:
 
 def rules(cluster: Cluster) -> dict[str, str]:
     """The kinds of Service rules that each node has."""
-    script = "iptables-save | grep -q KUBE-SVC && echo iptables; nft list tables | grep -q kube-proxy && echo nftables"
+    script = "iptables-save | grep -q KUBE-SVC && echo iptables; nft list chains | grep -q kube-proxy && echo nftables"
     return {node: cluster.sh(node, script, check=False).strip() for node in NODES}
 
 
@@ -112,9 +109,9 @@ def test_calico_is_upgraded_node_by_node(calico: Cluster) -> None:
 
 def test_a_node_whose_services_fail_returns_to_its_mode(calico: Cluster) -> None:
     marking = proxy(calico, "nftables", nftables={"masqueradeAll": True, "masqueradeBit": 3})
-    calico.sh("w1", DROP_MARKED)
+    calico.sh("w1", f"iptables -I {DROP_MARKED}")
     run = calico.run(extra={**marking, "cni_service_timeout": 15})
-    calico.sh("w1", "nft delete table ip fault")
+    calico.sh("w1", f"iptables -D {DROP_MARKED}")
     assert "on node w1. The node is back in iptables mode" in run.refusals, run.tail()
     assert "cannot connect to Services" in run.refusals
     assert rules(calico) == dict.fromkeys(NODES, "iptables")
@@ -132,7 +129,7 @@ def test_kube_proxy_moves_to_nftables(calico: Cluster) -> None:
 
 def test_a_node_is_removed_and_added(calico: Cluster) -> None:
     succeeds(calico, playbook="remove_node", node="w2", kubeops_confirm="kubernetes")
-    left = "ip link; ip route; iptables-save; nft list tables; ls /etc/cni/net.d /var/lib /run /sys/fs/bpf"
+    left = "ip link; ip route; iptables-save; nft list chains; ls /etc/cni/net.d /var/lib /run /sys/fs/bpf"
     assert "cali" not in calico.sh("w2", left, check=False)
     succeeds(calico, playbook="add_nodes")
     traffic.verify(calico, NODES)

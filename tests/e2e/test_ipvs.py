@@ -38,11 +38,11 @@ def test_from_ipvs_to_nftables(version: str, request: pytest.FixtureRequest) -> 
     assert uses_ipvs(cluster)
     assert "IPVS mode is deprecated" in cluster.run(playbook="plan_upgrade").output
 
-    cluster.sh("cp1", DROP_MARKED)
+    cluster.sh("cp1", f"iptables -I {DROP_MARKED}")
     run = cluster.run(extra=proxy(cluster, "nftables", nftables={"masqueradeAll": True, "masqueradeBit": 3}))
     assert "The node is back in ipvs mode" in run.refusals, run.tail()
-    assert uses_ipvs(cluster) and "kube-proxy" not in cluster.sh("cp1", "nft list tables")
-    cluster.sh("cp1", "nft delete table ip fault")
+    assert uses_ipvs(cluster) and "kube-proxy" not in cluster.sh("cp1", "nft list chains")
+    cluster.sh("cp1", f"iptables -D {DROP_MARKED}")
 
     with pod_client.requests(cluster, "cp1", service(cluster)) as counted:
         succeeds(cluster, **proxy(cluster, "nftables"))

@@ -97,14 +97,14 @@ def try_udp(address: str, port: int, timeout: float) -> tuple[str, str]:
 
 
 def try_ipip(address: str, port: int, timeout: float) -> tuple[str, str]:
-    """Send one empty IP-in-IP packet. As with UDP, only an ICMP error or the peer's own probe is conclusive."""
+    """Send one IP-in-IP packet that the peer discards. As with UDP, silence is inconclusive."""
     if ":" in address:
         return UNKNOWN, "IP-in-IP is used only between IPv4 addresses"
     try:
         with socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_IPIP) as client:
             client.settimeout(timeout)
             client.connect((address, port))
-            client.send(b"")
+            client.send(bytes(20))  # Linux ignores ICMP errors about a payload of less than 8 bytes
             client.recv(1)
             return OPEN, ""
     except (socket.timeout, PermissionError) as error:

@@ -16,7 +16,7 @@ from ..._core import clock, files, paths, side_by_side
 from ..._core.errors import KubeopsError
 from ..._core.plan import Step
 from ..._core.runner import Runner
-from ..._host.firewall import manage
+from ..._host.firewall import manage, netlink
 from ..._host.runtime import cri
 from ..._kubeadm import journal
 from . import mounts, ownership, plan, probe
@@ -154,12 +154,12 @@ def _delete_rules(runner: Runner, step: Step) -> None:
     runner.run(restore, stdin=step.data["removal"].script(), timeout=UNIT_SECONDS)
 
 
-def _delete_table(runner: Runner, step: Step) -> None:
-    runner.run(["nft", "delete", "table", *step.target.split()], timeout=UNIT_SECONDS)
+def _delete_table(_runner: Runner, step: Step) -> None:
+    netlink.delete_table(step.target)
 
 
-def _delete_set(runner: Runner, step: Step) -> None:
-    runner.run(["ipset", "destroy", step.target], timeout=UNIT_SECONDS)
+def _delete_set(_runner: Runner, step: Step) -> None:
+    netlink.delete_set(step.target)
 
 
 def _close_firewall(runner: Runner, step: Step) -> None:

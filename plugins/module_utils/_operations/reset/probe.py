@@ -17,7 +17,7 @@ from ..._core.os_errors import MOUNTS
 from ..._core.runner import Runner
 from ..._etcd import ondisk
 from ..._host.files.probe import prunable
-from ..._host.firewall import manage
+from ..._host.firewall import manage, netlink
 from ..._host.runtime import cri
 from ..._host.runtime.model import RUNTIMES
 from ..._host.systemd.probe import read_units
@@ -48,11 +48,11 @@ def observe(runner: Runner, request: Request) -> Observed:
         pods=tuple(pods(runner)),
         mounts=mounted(),
         interfaces=tuple(interfaces(runner)),
-        tunnel_in_use=bool(_lines(runner, ["ip", "-4", "-oneline", "address", "show", "dev", ownership.IPIP_TUNNEL])),
+        tunnel_in_use=bool(runner.run(["ip", "-4", "address", "show", ownership.IPIP_TUNNEL], check=False).stdout),
         routes=tuple(_routes(runner)),
         saved=saved_rules(runner),
-        tables=tables(runner),
-        sets=_lines(runner, ["ipset", "list", "-name"]) if Path("/sys/module/ip_set").exists() else (),
+        tables=netlink.tables(),
+        sets=netlink.sets() if Path("/sys/module/ip_set").exists() else (),
         files=(*certain, *_metrics(request.metric_dirs), *_places(ownership.PLACES)),
         etcd_data=guessed,
         kubelet_state=kubelet_root.state(),
@@ -113,11 +113,6 @@ def pods(runner: Runner) -> Iterator[Pod]:
     yield from (Pod(found.id, found.namespace, found.name, found.source) for found in listed)
 
 
-def tables(runner: Runner) -> tuple[str, ...]:
-    """The nftables tables, as "FAMILY NAME"."""
-    return _lines(runner, ["nft", "list", "tables"], "table ")
-
-
 def interfaces(runner: Runner) -> list[str]:
     """The names of all network interfaces."""
     return [link["ifname"] for link in json.loads(runner.run(["ip", "-json", "link", "show"]).stdout or "[]")]
@@ -138,14 +133,6 @@ def saved_rules(runner: Runner) -> dict[str, str]:
         for name in both or [name for name in (family,) if runner.which(f"{name}-save")]:
             found[name] = runner.run([f"{name}-save"], check=False, timeout=TIMEOUT).stdout
     return found
-
-
-def _lines(runner: Runner, argv: Sequence[str], prefix: str = "") -> tuple[str, ...]:
-    """Lines of a program's output without the prefix; none where it is not installed."""
-    if not runner.which(argv[0]):
-        return ()
-    shown = runner.run(argv, check=False, timeout=TIMEOUT).stdout.splitlines()
-    return tuple(line[len(prefix) :].strip() for line in shown if line.startswith(prefix))
 
 
 def _etcd_data(given: Iterable[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:

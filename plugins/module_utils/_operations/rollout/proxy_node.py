@@ -21,6 +21,7 @@ from ..._core.plan import Step
 from ..._core.runner import Runner
 from ..._health.verify import local
 from ..._health.verify import paths as pod_paths
+from ..._host.firewall import netlink
 from ..reset import act, firewall, plan, probe
 
 IPVS_INTERFACE = "kube-ipvs0"
@@ -69,7 +70,7 @@ def verify(runner: Runner, expected: Expected, seconds: float, settle: float) ->
 
 def _attempt(runner: Runner, expected: Expected) -> bool:
     _require_mode(expected)
-    steps = list(leftovers(expected.mode, probe.saved_rules(runner), probe.tables(runner), probe.interfaces(runner)))
+    steps = list(leftovers(expected.mode, probe.saved_rules(runner), netlink.tables(), probe.interfaces(runner)))
     if steps:
         act.carry_out(runner, steps)
     _require_services(expected.services, None)

@@ -34,12 +34,6 @@ class Runner:
         return Result(0, self.answers.get(argv[0], ""), "", 0.0, tuple(argv))
 
 
-def test_tables_of_nftables() -> None:
-    runner = Runner(nft=(FIXTURES / "nftables/1.0.6/list-tables.txt").read_text())
-    found = probe._lines(runner, ["nft", "list", "tables"], "table ")
-    assert found == ("ip nat", "ip filter", "ip kube-proxy", "inet office", "ip6 flannel-ipv6")
-
-
 def test_interfaces_and_routes() -> None:
     links = Runner(ip=(FIXTURES / "iproute2/6.1.0/link.json").read_text())
     assert probe.interfaces(links) == ["lo", "kubeops0", "flannel.1", "cni0", "eth0", "veth1a2b", "docker0"]
