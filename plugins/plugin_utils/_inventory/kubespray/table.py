@@ -147,9 +147,8 @@ def _endpoint(values: Values) -> str:
     if not (balancer or vip):
         return ""
     host = values.get("apiserver_loadbalancer_domain_name") or vip or balancer["address"]
-    return suggestions.endpoint(
-        str(host), 8443 if vip else int(balancer.get("port", values.get("kube_apiserver_port", 6443)))
-    )
+    port = 8443 if vip else balancer.get("port") or values.get("kube_apiserver_port") or 6443
+    return suggestions.endpoint(str(host), int(port))
 
 
 def _balancer(values: Values) -> str:

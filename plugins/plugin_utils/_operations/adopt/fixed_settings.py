@@ -40,6 +40,6 @@ def accepted(adopted: Adopted) -> Adopted:
     }
     if not reasons:
         return adopted
-    before = next((one.value for one in adopted.settings if one.name == IGNORE), {})
+    before: dict[str, str] = next((one.value for one in adopted.settings if one.name == IGNORE), {})
     others = [one for one in adopted.settings if one.name != IGNORE]
     return replace(adopted, settings=[*others, Setting(IGNORE, {**before, **reasons})])

@@ -17,7 +17,19 @@ from typing import Any
 from urllib.parse import quote, quote_plus
 
 HIDDEN = "(hidden)"
-PUBLIC = ("apiVersion", "kind", "name", "namespace", "image", "repository", "registry", "tag", "digest", "cpu", "memory")
+PUBLIC = (
+    "apiVersion",
+    "kind",
+    "name",
+    "namespace",
+    "image",
+    "repository",
+    "registry",
+    "tag",
+    "digest",
+    "cpu",
+    "memory",
+)
 # Shorter strings are hidden only as whole words. Numbers with fewer digits are ports and counts.
 SHORT, DIGITS = 6, 6
 _TEMPLATE = re.compile(r"\{\{.*?\}\}|\n")

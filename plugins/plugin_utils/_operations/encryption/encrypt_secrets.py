@@ -80,7 +80,8 @@ class Run:
     def snapshots(self) -> list[Snapshot]:
         """Those on the etcd hosts and on the controller. Others may have been copied anywhere."""
         directory = self.host.get("etcd_backup_controller_directory") or output_path(self.host.variables, "snapshots")
-        listed = {"controller": snapshot_store.listed(str(Path(directory).expanduser())) if directory else []}
+        here = snapshot_store.listed(str(Path(directory).expanduser())) if directory else []
+        listed: dict[str, Sequence[Mapping[str, Any]]] = {"controller": here}
         listed.update({name: list(self._listed(name)) for name in etcd.hosts(self.host)})
         return [
             Snapshot(

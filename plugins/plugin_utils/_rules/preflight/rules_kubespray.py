@@ -37,7 +37,7 @@ def check(observed: Observed, hosts: Mapping[str, Values]) -> Iterator[Finding]:
                 fixed = item.entry.fixed and not _is_decided(item, inventory, host)
                 unprintable = item.value is None or item.secret
                 pending.setdefault((item.entry.name or item.sources[0], fixed, unprintable), []).append(item)
-        for (__, fixed, __), items in pending.items():
+        for (_name, fixed, _unprintable), items in pending.items():
             yield _finding(items, inventory, host, level=ERROR if fixed and new else WARNING, new=new)
     if new and inventory.group("etcd") and any(map(translation.wants_stacked_etcd, hosts.values())):
         message = "asks for stacked etcd, but the hosts of the group etcd would get etcd as a service"

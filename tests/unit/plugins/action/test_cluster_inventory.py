@@ -28,7 +28,9 @@ def run(monkeypatch: pytest.MonkeyPatch, answer: dict[str, Any], dest: Path, bec
     monkeypatch.setattr(cluster_inventory.context, "CLIARGS", options)
     action = object.__new__(cluster_inventory.ActionModule)
     action._task = SimpleNamespace(args={"dest": str(dest)}, become=become, check_mode=False)
-    monkeypatch.setattr(action, "validate_argument_spec", lambda _spec: (None, {"dest": str(dest), "source": "cluster"}))
+    monkeypatch.setattr(
+        action, "validate_argument_spec", lambda _spec: (None, {"dest": str(dest), "source": "cluster"})
+    )
     host = {"inventory_hostname": "cp1.example.com", "ansible_password": "secret", "ansible_port": 2222}
     names = ["cp1.example.com"]
     result = action.run(
