@@ -26,14 +26,14 @@
       run_once: true
       register: __add_nodes
 
-    - name: Add them to the group of new nodes
+    - name: Add the joining hosts to the group of new nodes
       ansible.builtin.add_host:
         name: "{{ item }}"
         groups: [kubeops_new_nodes]
       loop: "{{ __add_nodes.hosts }}"
       changed_when: false
 
-    - name: Keep SSH connections to them from hanging
+    - name: Keep SSH connections to the new nodes from hanging
       ansible.builtin.import_tasks: common/tasks/ssh_keepalive.yml
       vars:
         playbook_contacts: [kubeops_new_nodes]

@@ -37,7 +37,7 @@
   roles:
     - kubeops.cluster.preflight
 
-- name: Replace - remove the old ones
+- name: Replace - remove the old control planes
   ansible.builtin.import_playbook: remove_node.yml
   vars:
     node: "{{ old }}"
@@ -46,7 +46,7 @@
     # Another one joins right away.
     remove_node_single_control_plane: true
 
-- name: Replace - add the new ones
+- name: Replace - add the new control planes
   ansible.builtin.import_playbook: add_nodes.yml
   vars:
     node: "{{ new | default(old) }}"

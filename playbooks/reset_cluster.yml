@@ -59,7 +59,7 @@
       register: __reset_snapshot
       run_once: true
 
-    - name: Save it
+    - name: Save the etcd data
       when: __reset_snapshot.needed and not ansible_check_mode
       block:
         - name: Take a snapshot, verify it, and copy it
@@ -69,7 +69,7 @@
             etcd_backup_controller_directory: "{{ __reset_snapshot.directory }}"
             etcd_backup_timer: unchanged
       rescue:
-        - name: Note why that failed
+        - name: Record why the snapshot failed
           ansible.builtin.set_fact:
             __reset_unsaved: "{{ ansible_failed_result.msg | default(ansible_failed_task.name) }}"
 

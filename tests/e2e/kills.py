@@ -19,8 +19,8 @@ TASKS = {
     "add_nodes": ("Binaries, CNI plugins and images", "Join as a control plane"),
     "upgrade_cluster": ("Upgrade the control plane", "Drain the node", "Uncordon the node"),
     "patch_nodes": ("Drain the node", "Install the newest packages", "Reboot", "Uncordon the node"),
-    "remove_node": ("Drain it", "Remove its etcd member", "Delete its Node"),
-    "replace_control_plane": ("Remove its etcd member", "Delete its Node", "Join as a control plane"),
+    "remove_node": ("Drain the node", "Remove the etcd member", "Delete the Node object"),
+    "replace_control_plane": ("Remove the etcd member", "Delete the Node object", "Join as a control plane"),
     "reset_cluster": ("Remove Kubernetes",),
 }
 

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 # Default fix for a refusal without a specific one.
-ANY_WAY_OUT = "correct what is named here, then run again"
+ANY_WAY_OUT = "correct the problem above, then run again"
 
 
 class KubeopsError(Exception):

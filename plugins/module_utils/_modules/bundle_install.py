@@ -66,7 +66,7 @@ def _for_node(files: Sequence[BundleFile], arch: str) -> tuple[BundleFile, ...]:
     if missing:
         raise KubeopsError(
             what=f"the bundle has no {', '.join(sorted(missing))} for this node's architecture, {arch}",
-            seen=f"it has them for {', '.join(sorted({file.arch for file in files if file.name in missing}))}",
+            seen=f"it has them only for {', '.join(sorted({file.arch for file in files if file.name in missing}))}",
             fix=f"rebuild the bundle with {arch} in bundle_archs",
         )
     return own

@@ -111,7 +111,7 @@ def _blocks_or_der(data: bytes, *labels: str) -> list[bytes]:
 
 
 def _nothing(data: bytes, wanted: str) -> Unreadable:
-    """Say what the input is instead."""
+    """Describe what the input contains instead."""
     problem = "no_key" if wanted == "key" else "no_certificate"
     if not data.strip():
         return Unreadable("empty", "the file is empty")
@@ -138,7 +138,7 @@ def _guarded(read: Callable[[bytes], _Read], data: bytes, what: str) -> _Read:
 
 
 def _defect(error: BaseException) -> str:
-    """The library's message without what it quotes of the input at length."""
+    """The library's message, without long quotations of the input."""
     return f"{type(error).__name__}: {_DEFECT.sub(' ', str(error))}"[:200]
 
 
@@ -181,7 +181,7 @@ def _private_key(der: bytes) -> Key:
 
 
 def _load_private(der: bytes) -> Any:
-    """Testing the primes of an RSA key takes up to 0.1 s; whether it belongs to a certificate does not need it."""
+    """Validating an RSA key's primes takes up to 0.1 s, and is not needed to match it with a certificate."""
     try:
         return serialization.load_der_private_key(der, password=None, unsafe_skip_rsa_key_validation=True)
     except TypeError:  # cryptography before 39, or a key that is encrypted: the call below tells which
@@ -255,7 +255,7 @@ def _verifies_pss(public: Any, signature: bytes, signed: bytes, kind: Any) -> bo
 def _hash(parsed: Any) -> Any:
     algorithm = parsed.signature_hash_algorithm
     if algorithm is None:
-        raise ValueError("the signature names no hash for this kind of key")
+        raise ValueError("the signature has no hash algorithm for this key type")
     return algorithm
 
 

@@ -44,7 +44,7 @@ def _rule(rule: Any, where: str) -> Iterator[Problem]:
     urls, resources = _items(rule, "nonResourceURLs"), _items(rule, "resources")
     if urls and (resources or rule.get("namespaces")):
         yield (
-            f"{where} is for URLs and for resources at once",
+            f"{where} matches both non-resource URLs and resources",
             "split it into one rule with nonResourceURLs and one without",
         )
     for url in map(str, urls):

@@ -13,7 +13,7 @@
   changed_when: true
   when: not ansible_check_mode
 
-- name: Predict the images
+- name: Report the images that would be pulled
   ansible.builtin.debug:
     msg: "would pull the images of Kubernetes {{ control_plane_version }} from {{ control_plane_image_repository }}"
   changed_when: true

@@ -76,7 +76,7 @@
     __etcd_rescue_snapshot: "{{ etcd_rescue_directory }}/{{ __etcd_rescue_choice.snapshot | basename }}"
   when: not ansible_check_mode
 
-- name: Name the host with the newest data
+- name: Report which host has the newest data
   ansible.builtin.debug:
     msg: "{{ __etcd_rescue_choice.line }}"
   run_once: true

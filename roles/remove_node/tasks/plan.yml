@@ -45,7 +45,7 @@
   run_once: true
   when: __remove_node_doubts.names | length > 0
 
-- name: Decide the order, and refuse what would hurt the cluster
+- name: Decide the order, and refuse unsafe removals
   kubeops.cluster.role_plan: {role: remove_node}
   register: __remove_node
   run_once: true

@@ -5,12 +5,12 @@
   when: inventory_hostname == __remove_node_turn.host
   block:
     # Its API server fails once its etcd member is gone, so by then it may have no clients.
-    - name: Take it out of service
+    - name: Take the node out of service
       block:
-        - name: Take its API server out of the load balancers
+        - name: Take the API server out of the load balancers
           kubeops.cluster.node_step: {name: removal_begin}
 
-        - name: Drain it
+        - name: Drain the node
           kubeops.cluster.node_drain:
             batches: [["{{ __remove_node_turn.node }}"]]
             beside: "{{ __remove_node.drained }}"
@@ -22,17 +22,17 @@
             wait_timeout: "{{ remove_node_wait_timeout }}"
           when: __remove_node_turn.drained
 
-        - name: Remove its etcd member while that still runs
+        - name: Remove the etcd member while it is still running
           kubeops.cluster.etcd_member:
             state: absent
             name: "{{ __remove_node_turn.member }}"
           delegate_to: "{{ __remove_node.asked }}"
           when: __remove_node_turn.member | length > 0
       rescue:
-        - name: Put it back into service
+        - name: Put the node back into service
           ansible.builtin.include_tasks: undo.yml
 
-    - name: Delete its Node
+    - name: Delete the Node object
       kubeops.cluster.node_registration:
         name: "{{ __remove_node_turn.node }}"
         names: "{{ __remove_node_turn.names }}"
@@ -41,7 +41,7 @@
       ansible.builtin.include_tasks: clean.yml
       when: __remove_node_turn.cleaned
 
-- name: Stop here if that failed
+- name: Stop if the removal failed
   ansible.builtin.assert:
     that: __remove_node_turn.host in ansible_play_hosts
     quiet: true

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Note the failure
+- name: Record the failure
   kubeops.cluster.role_plan: {role: remove_node_failure}
   register: __remove_node_failure
 

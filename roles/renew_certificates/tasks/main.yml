@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Name control planes that --limit leaves out
+- name: List control planes that --limit excludes
   ansible.builtin.debug:
     msg: "Not renewed in this run: {{ __renew_certificates_left_out | join(', ') }}"
   when:
@@ -15,7 +15,7 @@
   kubeops.cluster.role_plan: {role: renew_certificates}
   register: __renew_certificates_end
 
-- name: Name kubeconfigs that are on no control plane
+- name: List kubeconfigs that no control plane has
   ansible.builtin.debug:
     msg: >-
       Not renewed, since no control plane of this run has it: {{ __renew_certificates_end.kubeconfigs | join(', ') }}.

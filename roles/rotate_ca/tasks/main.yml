@@ -12,7 +12,7 @@
   ansible.builtin.include_tasks: "{{ __rotate_ca_now.tasks }}.yml"
   when: __rotate_ca_now.due
 
-- name: Copy of admin.conf on the controller
+- name: Update the controller's copy of admin.conf
   kubeops.cluster.kubeconfig:
     dest: "{{ rotate_ca_kubeconfig_dest }}"
   when: __rotate_ca_now.copied

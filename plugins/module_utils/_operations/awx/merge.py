@@ -39,7 +39,7 @@ def _parsed(text: str) -> Mapping[str, Any]:
     except ValueError:
         found = simple_yaml.parse(text, simple_yaml.as_typed) or {}
     if not isinstance(found, dict):
-        raise ValueError("they are not a mapping")
+        raise ValueError("the variables are not a mapping")
     return found
 
 

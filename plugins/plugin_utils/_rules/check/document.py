@@ -94,6 +94,6 @@ def metrics(document: Document, checked_at: float) -> str:
     ]
     return prometheus.textfile(
         ("kubeops_check_status", f"Result of each check: {scale}.", statuses),
-        ("kubeops_check_value", "Numbers that check_cluster read.", values),
+        ("kubeops_check_value", "Values that check_cluster measured.", values),
         ("kubeops_check_timestamp_seconds", "When that was checked.", [(common, int(checked_at))]),
     )
