@@ -19,7 +19,7 @@ SLURP = "ansible.builtin.slurp"
 
 
 class ActionModule(ActionBase):
-    """Keys go to control planes only, certificates to everybody, neither into a result."""
+    """Keys go only to control planes, and certificates to all nodes. Neither appears in a result."""
 
     _requires_connection = True
 
@@ -36,7 +36,7 @@ class ActionModule(ActionBase):
         return result
 
     def _pairs(self, variables: Mapping[str, Any]) -> dict[str, dict[str, str]] | str:
-        """What this host needs of the holder, or why it cannot be had."""
+        """The files that this host needs from the holder, or the reason why they cannot be read."""
         arguments = self._task.args
         holder, here = str(arguments.get("holder") or ""), str(variables["inventory_hostname"])
         if not holder or holder == here:
@@ -59,7 +59,7 @@ class ActionModule(ActionBase):
 
 
 def _pair(planes: ControlPlanes, holder: str, place: Place, with_key: bool) -> dict[str, str]:
-    """What the holder has; an empty text where it has none."""
+    """The holder's files; a missing file is an empty string."""
     paths = {"certificate": place.next_cert, **({"key": place.next_key} if with_key else {})}
     return {part: _content(planes, holder, path) for part, path in paths.items()}
 

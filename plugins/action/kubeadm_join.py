@@ -22,7 +22,7 @@ MODULE = "kubeops.cluster.kubeadm_join"
 TOKEN_MODULE = "kubeops.cluster.kubeadm_token"
 ALPHABET = string.ascii_lowercase + string.digits
 CERTIFICATE_KEY_BYTES = 32
-# As long as kubeadm may take on one node.
+# The longest time that kubeadm may take on one node.
 TURN_SECONDS = 1200.0
 # Earlier hosts were started first. One that has not begun by then is running other tasks, such as a rescue.
 BEGIN_SECONDS = 60.0
@@ -131,7 +131,7 @@ class ActionModule(ActionBase):
 
 
 def _credentials(request: dict[str, Any], granted: dict[str, Any]) -> dict[str, Any]:
-    """What the node gets; in check mode nothing was granted."""
+    """The node's join credentials; check mode creates none."""
     return {
         "endpoint": granted.get("endpoint", ""),
         "token": request["token"],

@@ -25,7 +25,7 @@ class ActionModule(ActionBase):
     _requires_connection = True
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Run the module with what the roles' variables say."""
+        """Run the module with options from the roles' variables."""
         result: dict[str, Any] = super().run(tmp, task_vars)
         here = host.of_task(self, task_vars or {})
         given = self._task.args.get("parts")
@@ -49,7 +49,7 @@ class ActionModule(ActionBase):
 
 
 def parts_of(node: host.Host) -> Iterator[dict[str, Any]]:
-    """What the module is asked about this node."""
+    """The module options for this node."""
     for name, module, options in comparison.of_host(node):
         files = {"files": [file.as_dict() for file in selected(options)]} if module == "bundle_install" else {}
         yield {"name": name, "module": module, "options": {**options, **files}}

@@ -28,7 +28,7 @@ class ActionModule(ActionBase):
     _requires_connection = True
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Return what the module returns; nothing changes where the host has no use for the step."""
+        """Return the module's result; unchanged if the step does not apply to the host."""
         result: dict[str, Any] = super().run(tmp, task_vars)
         __, given = self.validate_argument_spec(
             {

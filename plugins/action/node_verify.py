@@ -13,7 +13,7 @@ from ..plugin_utils._run import several_lines
 
 
 class ActionModule(ActionBase):
-    """The module on the node, and its table on the screen."""
+    """Runs the module on the node, and prints its table."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Run the module."""

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Controller half of package_lists: reads the signing keys that are files on the controller."""
+"""Controller side of package_lists: reads the signing keys that are files on the controller."""
 
 from __future__ import annotations
 

@@ -9,6 +9,6 @@ from ..plugin_utils._run.control_plane import OnAnyControlPlane
 
 
 class ActionModule(OnAnyControlPlane):
-    """Addresses and pod subnets, asked of one control plane."""
+    """Reads node addresses and pod CIDRs from one control plane."""
 
     MODULE = "kubeops.cluster.pod_cidr_info"

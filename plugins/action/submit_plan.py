@@ -39,7 +39,7 @@ class ActionModule(OnceForAllHosts):
     """Writes the plan, and requires its approval."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Return the plan, or fail with what refuses it."""
+        """Return the plan, or fail with the reason why it is refused."""
         result: dict[str, Any] = super().run(tmp, task_vars)
         __, options = self.validate_argument_spec(OPTIONS, required_one_of=[["changes", "upgrade", "results"]])
         here = host.of_task(self, task_vars or {})
@@ -71,7 +71,7 @@ def changes_of(here: host.Host, options: Mapping[str, Any]) -> Iterator[Change]:
 
 
 def planned(here: host.Host, playbook: str, changes: Iterable[Change]) -> document.Document:
-    """The plan; the fingerprint takes time, so only files and the dry runs of workflows have it."""
+    """The plan. Its fingerprint is slow to compute, so only files and workflow dry runs include it."""
     hosts = tuple(here["ansible_play_hosts"])
     kept = plan_file(here, playbook) or (here["ansible_check_mode"] and here.get("awx_workflow_job_id"))
     return document.Document(
@@ -99,18 +99,18 @@ def outcome(here: host.Host, plan: document.Document) -> dict[str, Any]:
 
 
 def plan_file(here: host.Host, playbook: str) -> str:
-    """Where the plan goes; nowhere if it is empty. A drift check must not replace a plan that awaits its approval."""
+    """The plan file's path; empty for none. A drift check must not replace a plan that awaits approval."""
     name = "drift" if here.get(approval.APPROVERS) and checks_drift(here) else playbook
     return str(here.get("kubeops_plan_file", output_path(here.variables, f"plans/{name}.json")))
 
 
 def checks_drift(here: host.Host) -> bool:
-    """Whether the run is to find out if anything differs from the inventory."""
+    """Whether this run is a drift check."""
     return bool(here.get("kubeops_fail_on_drift")) and here.yes("kubeops_fail_on_drift")
 
 
 def write(here: host.Host, plan: document.Document) -> None:
-    """The files that were asked for."""
+    """Write the requested files."""
     named = (plan_file(here, plan.playbook), here.get("kubeops_approved_plan"), here.get("kubeops_drift_metrics"))
     path, signed, metrics = (Path(name).expanduser().absolute() if name else None for name in named)
     try:

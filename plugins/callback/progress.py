@@ -94,7 +94,7 @@ def is_message(found: Mapping[str, Any]) -> bool:
 
 
 class CallbackModule(DefaultCallback):
-    """Ansible's events, handed on to Run, and its lines to Screen."""
+    """Passes Ansible's events to Run, and Run's lines to Screen."""
 
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "stdout"
@@ -106,7 +106,7 @@ class CallbackModule(DefaultCallback):
         self._run = run.Run(time.monotonic())
         self._tasks: dict[str, str] = {}
         self._diffs: dict[str, str] = {}
-        # Results of a loop's items, by host, until the task ends there.
+        # Results of a loop's items by host, kept until the task finishes on that host.
         self._done: dict[str, list[Mapping[str, Any]]] = {}
         self._failed: dict[str, list[Mapping[str, Any]]] = {}
 
@@ -140,7 +140,7 @@ class CallbackModule(DefaultCallback):
 
     @unless_verbose
     def v2_runner_retry(self, result: Any) -> None:
-        # Its number of attempts is that of the last in some ansible-cores and that of the next in others.
+        # Depending on the ansible-core version, the attempt number is that of the last or the next attempt.
         self._run.retry(part(result, "host").get_name(), part(result, "result")["retries"])
 
     @unless_verbose
@@ -202,7 +202,7 @@ class CallbackModule(DefaultCallback):
         items.setdefault(host, []).append(found)
 
     def _end(self, result: Any, failure: str = "") -> None:
-        """A host is done with a task; failure is the kind of one."""
+        """A host has finished a task. failure: the kind of failure, if any."""
         host, task, found = part(result, "host").get_name(), part(result, "task"), part(result, "result")
         self._handle_warnings(dict(found))
         done, failed = self._done.pop(host, None), self._failed.pop(host, None)
@@ -213,7 +213,7 @@ class CallbackModule(DefaultCallback):
         self._run.end(host, label(host, task), entries, time.monotonic())
 
     def _successes(self, host: str, task: Any, done: list[Mapping[str, Any]]) -> Iterator[Entry]:
-        """What changed, and what debug and others of its kind have to say."""
+        """The changes, and the messages of debug and similar tasks."""
         changed, diff = [one for one in done if one.get("changed")], self._diffs.pop(host, "")
         if changed:
             yield Entry(run.CHANGED, self._name(task), results.changes(changed, host), diff)
@@ -243,7 +243,7 @@ def silent(name: str) -> Callable[..., None]:
     """An event that only the default callback shows."""
 
     def event(self: CallbackModule, *given: Any, **named: Any) -> None:
-        """Nothing to say."""
+        """Print nothing."""
 
     event.__name__ = name
     return unless_verbose(event)

@@ -69,7 +69,7 @@ BUILTIN_PREFIXES = ("ansible.builtin.", "ansible.legacy.")
 
 
 class StageTimes:
-    """What happened so far; the clock gives seconds and never goes back."""
+    """The stages so far. The clock is monotonic and returns seconds."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
@@ -78,7 +78,7 @@ class StageTimes:
         self._hosts: dict[str, Counter[str]] = {}
 
     def begin(self, name: str) -> None:
-        """A play begins; a play that goes on with its next batch of hosts is the same stage."""
+        """A play starts. Further batches of the same play belong to the same stage."""
         if not self._stages or self._stages[-1][0] != name:
             self._stages.append((name, self._clock()))
 
@@ -100,14 +100,14 @@ class StageTimes:
 
 
 def runs_on_controller(action: str) -> bool:
-    """Whether Ansible carries out the action by itself, without asking the host."""
+    """Whether Ansible runs the action on the controller, without contacting the host."""
     for prefix in BUILTIN_PREFIXES:
         action = action.removeprefix(prefix)
     return action in CONTROLLER_ONLY
 
 
 def lines(summary: dict[str, Any], least: float = 0.0) -> list[str]:
-    """The table that is shown at the end of a run, with the stages that took at least so many seconds."""
+    """The table for the end of a run, with the stages that took at least the given number of seconds."""
     stages = [row for row in summary["stages"] if row["seconds"] >= least]
     rows = [*stages, {"name": "All stages", "seconds": summary["seconds"]}]
     width = max(len(row["name"]) for row in rows)
@@ -120,7 +120,7 @@ def part(result: Any, name: str) -> Any:
 
 
 class CallbackModule(CallbackBase):
-    """Ansible's events, handed on to StageTimes."""
+    """Passes Ansible's events to StageTimes."""
 
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "aggregate"

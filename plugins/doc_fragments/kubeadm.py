@@ -185,7 +185,7 @@ options:
     default: fail
 """
 
-    # What allows on_partial to reset a node that was a member.
+    # The confirmation that on_partial needs to reset a former cluster member.
     CONFIRMED = r"""
 options:
   confirm:

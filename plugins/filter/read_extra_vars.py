@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Text given with -e, read as what the variables take."""
+"""Converts strings given with -e to the types that the variables expect."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Lookup of the place of a file below kubeops_output_directory."""
+"""Lookup of a file's path below kubeops_output_directory."""
 
 from __future__ import annotations
 

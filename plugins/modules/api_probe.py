@@ -111,7 +111,7 @@ def main() -> None:
 
 
 def ensure(module: AnsibleModule) -> dict[str, Any]:
-    """Start, ask or stop. Nothing of the cluster changes, so no change is reported."""
+    """Start, query or stop the probe. The cluster does not change, so no change is reported."""
     runner, params = Runner(module), module.params
     state = params["state"]
     if module.check_mode:

@@ -101,7 +101,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     """Read the CA, or create it if its certificate is missing and make is true."""
     params = module.params
     valid_for = duration.parse(params["valid_for"], "valid_for")
-    # A key alone is what a killed run leaves: it has signed nothing yet.
+    # A key without a certificate was left by an interrupted run, and has signed nothing yet.
     missing = params["make"] and not Path(params["cert"]).exists()
     if missing and module.check_mode:
         return {"changed": True, "certificate": "", "not_after": ""}

@@ -191,7 +191,7 @@ def _roll_back(runner: Runner, started: float, seconds: float, *, addons_moved: 
 
 
 def _explained(error: KubeopsError, target: str, name: str, outcome: str) -> KubeopsError:
-    """The failure with what became of the node."""
+    """The failure, with the node's resulting state."""
     return KubeopsError(
         f"the upgrade of {name} to {target} failed: {error.what}",
         seen=f"{error.seen}. {name}: {outcome}",

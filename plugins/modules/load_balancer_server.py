@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Edge of load_balancer_server."""
+"""Entry point of the module load_balancer_server."""
 
 from __future__ import annotations
 
@@ -146,7 +146,7 @@ def observe() -> dict[str, server.Server]:
 
 
 def ask(command: str) -> str:
-    """haproxy's answer; raises KubeopsError where it does not run."""
+    """haproxy's response; raises KubeopsError if it is not running."""
     try:
         return admin_socket.ask(command)
     except OSError as error:
@@ -168,7 +168,7 @@ def _wait(name: str, state: str, timeout: float) -> None:
 
 
 def _close(name: str, linger: float) -> None:
-    """Give what is under way its time, and end the rest."""
+    """Let requests in flight finish, then close the remaining sessions."""
     deadline = clock.monotonic() + linger
     while server.sessions(name, ask(server.STATISTICS)):
         if clock.monotonic() > deadline:

@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Edge of node_reset: looks, acts stage by stage, and looks again."""
+"""Entry point of the module node_reset."""
 
 from __future__ import annotations
 
@@ -78,13 +78,13 @@ from ..module_utils._operations.reset.probe import Request
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
-    """The whole reset, with this node to ourselves."""
+    """Run the whole reset under this node's lock."""
     runner, params = Runner(module), module.params
     request = Request(params["etcd_data_dirs"], [path for path in params["metric_dirs"] if path])
     if module.check_mode:
         return reset.planned(runner, request).as_result()
     with journal.exclusive(params["lock_timeout"]):
-        # What this run has read of the machine is no longer true.
+        # The facts that this run has gathered about the machine are now out of date.
         return {**reset.carry_out(runner, request).as_result(), "ansible_facts": {"kubeops_node": {}}}
 
 

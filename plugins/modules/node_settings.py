@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Edge of node_settings: swap, kernel modules and sysctls in one call."""
+"""Entry point of the module node_settings: swap, kernel modules and sysctls in one call."""
 
 from __future__ import annotations
 

@@ -57,7 +57,7 @@ from ..module_utils._kube.kubelet_api import as_kubelet
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
-    """Look, and recreate until every pod can be reached."""
+    """Recreate pods until every pod is reachable."""
     with as_kubelet() as client:
         here = recreate.Here(Runner(module), client, module.params["node_ranges"])
         planned = here.plan()

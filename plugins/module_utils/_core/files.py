@@ -21,7 +21,7 @@ from .clock import now
 from .errors import KubeopsError
 from .paths import BACKUPS
 
-# Outside the directories whose files daemons all read (static pods, conf.d, sysctl.d).
+# Outside the directories in which daemons read every file (static pods, conf.d, sysctl.d).
 BACKUP_ROOT = BACKUPS
 CHUNK = 1024 * 1024
 SELINUX_XATTR = "security.selinux"
@@ -193,7 +193,7 @@ def _gid(group: str | int | None) -> int:
 
 
 def _number(given: str | int | None, kind: str, look_up: Callable[[str], int]) -> int:
-    """The id of a user or group, -1 (leave it) for none."""
+    """The ID of a user or group; -1 (unchanged) if none is given."""
     if given is None or isinstance(given, int):
         return -1 if given is None else given
     try:

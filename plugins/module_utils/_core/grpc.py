@@ -171,7 +171,7 @@ def _require_ok(kind: int, payload: memoryview) -> None:
 
 
 def _size(buffer: bytearray, start: int) -> int:
-    """Bytes of the frame that begins at start, its head included."""
+    """The length of the frame that begins at start, including its header."""
     return (buffer[start] << 16 | buffer[start + 1] << 8 | buffer[start + 2]) + _HEAD.size
 
 
@@ -190,22 +190,22 @@ def _messages(frames: Iterator[memoryview]) -> Iterator[bytes]:
 
 
 def field(message: bytes, wanted: int) -> bytes:
-    """Return a field of bytes of a protobuf message, empty where it is not there."""
+    """Return a bytes field of a protobuf message; empty if it is missing."""
     return next(iter(repeated(message, wanted)), b"")
 
 
 def repeated(message: bytes, wanted: int) -> list[bytes]:
-    """Return every field of bytes of this number."""
+    """Return every bytes field with this field number."""
     return [value for number, value in _fields(message) if number == wanted and isinstance(value, bytes)]
 
 
 def number(message: bytes, wanted: int) -> int:
-    """Return a number of a protobuf message, 0 where it is not there."""
+    """Return an integer field of a protobuf message; 0 if it is missing."""
     return next((value for at, value in _fields(message) if at == wanted and isinstance(value, int)), 0)
 
 
 def signed(message: bytes, wanted: int) -> int:
-    """Return a number that may be below 0, an int64."""
+    """Return a signed int64 field."""
     value = number(message, wanted)
     return value - 2**64 if value >= 2**63 else value
 

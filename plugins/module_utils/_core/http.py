@@ -76,7 +76,7 @@ def request(
         connection = _connection(parts, context, server_name, timeout)
         try:
             connection.connect()
-            # A server that refuses an upload before its end has said why.
+            # A server that rejects an upload early has already sent the reason.
             with suppress(BrokenPipeError, ConnectionResetError):
                 connection.request(method, target or "/", body=payload, headers=sent)
             answer = connection.getresponse()

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a pure plan function returns: steps, refusals, and the diff they amount to."""
+"""The result of a pure plan function: steps, refusals and the diff."""
 
 from __future__ import annotations
 

@@ -46,18 +46,18 @@ class PrivateModule(AnsibleModule):
     """Masks secret options in the journal and in results."""
 
     def log(self, msg: str, log_args: Mapping[str, Any] | None = None) -> None:
-        """Write into the journal; options come with log_args, and in msg too."""
+        """Write to the journal. Options are passed in log_args, and also in msg."""
         if log_args:
             log_args = shown(self.params, self.argument_spec)
             msg = "Invoked with " + " ".join(f"{name}={value}" for name, value in log_args.items())
         super().log(msg, log_args)
 
     def exit_json(self, **kwargs: Any) -> None:
-        """End with a result."""
+        """Exit with a result."""
         super().exit_json(**{"invocation": self._invocation(), **kwargs})
 
     def fail_json(self, msg: str, **kwargs: Any) -> None:
-        """End with an error."""
+        """Exit with an error."""
         super().fail_json(msg, **{"invocation": self._invocation(), **kwargs})
 
     def _invocation(self) -> dict[str, Any]:

@@ -11,7 +11,7 @@ _ESCAPES = str.maketrans({"\\": "\\\\", '"': '\\"', "\n": "\\n"})
 
 
 def labels(values: Mapping[str, object]) -> str:
-    """The labels of one sample, whatever characters their values have. Empty without any."""
+    """The escaped labels of one sample; empty if there are none."""
     if not values:
         return ""
     return "{" + ",".join(f'{name}="{str(value).translate(_ESCAPES)}"' for name, value in values.items()) + "}"

@@ -146,8 +146,8 @@ class Runner:
     ) -> subprocess.Popen[str]:
         program = self._program(command[0])
         try:
-            # A session of its own, so that a timeout reaches the children too.
-            # run_command has no timeout and hands nothing on while the command runs.
+            # Use a new session, so that a timeout also kills the children. Ansible's run_command has no timeout and
+            # does not stream output.
             return subprocess.Popen(  # pylint: disable=ansible-bad-function
                 (program, *command[1:]),
                 stdin=subprocess.PIPE if with_stdin else subprocess.DEVNULL,

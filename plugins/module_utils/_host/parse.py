@@ -127,7 +127,7 @@ def sockets(proc_net: str, protocol: str) -> list[dict[str, Any]]:
 
 
 def _listens(fields: list[str], protocol: str) -> bool:
-    """A UDP socket without a peer waits for anyone."""
+    """A UDP socket without a peer is listening."""
     if protocol == "tcp":
         return fields[3] == TCP_LISTEN
     return set(fields[2]) <= set("0:")
@@ -164,7 +164,7 @@ def program_version(name: str, output: str) -> str | None:
 
 
 def runtime_endpoint(kubelet_config: str, kubeadm_flags: str) -> str | None:
-    """The container runtime socket the kubelet is told to use, as a path; config goes before flags."""
+    """The path of the kubelet's container runtime socket. The configuration takes precedence over flags."""
     for text in (kubelet_config, kubeadm_flags):
         match = re.search(r"container-?[rR]untime-?[eE]ndpoint[\"']?[=:]\s*[\"']?(?:unix://)?(/[^\s\"']+)", text)
         if match:

@@ -34,7 +34,7 @@ def stopped_manifest(name: str) -> Path:
 
 
 def manifest_text(name: str) -> str:
-    """The manifest, in use or set aside; empty where there is none."""
+    """The active or moved-aside manifest; empty if there is none."""
     return files.read_text(str(manifest(name))) or files.read_text(str(stopped_manifest(name))) or ""
 
 

@@ -68,7 +68,7 @@ class ApiClient:
         return self._send("DELETE", path) is not None
 
     def delete_unchanged(self, path: str, seen: Mapping[str, Any]) -> bool:
-        """Delete an object as it was seen; False where it is gone, or has changed since."""
+        """Delete an object unless it has changed since it was read; False if it is gone or has changed."""
         options = {"preconditions": {"resourceVersion": seen["metadata"]["resourceVersion"]}}
         try:
             return self._send("DELETE", path, options) is not None
@@ -188,7 +188,7 @@ def _identity(text: str | None) -> str:
 
 
 def own_url() -> str:
-    """Return the URL of this node's own API server by its manifest as it stands now; empty where that names none."""
+    """Return the URL of this node's API server from its current manifest; empty if that has no address."""
     return static_pod.local_url(static_pod.parse(files.read_text(API_SERVER_MANIFEST) or ""))
 
 

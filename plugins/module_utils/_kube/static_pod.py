@@ -64,7 +64,7 @@ def uses_local_etcd(apiserver: StaticPod) -> bool:
 
 
 def etcd_urls(etcd: StaticPod, others: Sequence[str]) -> list[str]:
-    """Client URLs of this node's member, and of those at other addresses on the same port."""
+    """Client URLs of this node's member, and of members at other addresses on the same port."""
     own = etcd.argument("advertise-client-urls")
     port = own.rpartition(":")[2]
     hosts = [f"[{address}]" if ":" in address else address for address in others]

@@ -60,7 +60,7 @@ NODE: dict[str, Any] = {
 }
 
 ON_PARTIAL: dict[str, Any] = {"type": "str", "choices": ["fail", "resume", "reset"], "default": "fail"}
-# What allows on_partial to reset a node that was a member.
+# The confirmation that on_partial needs to reset a former cluster member.
 CONFIRMED: dict[str, Any] = {
     "confirm": {"type": "str", "default": ""},
     "cluster_name": {"type": "str", "default": "kubernetes"},

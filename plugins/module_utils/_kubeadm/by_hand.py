@@ -16,7 +16,7 @@ from .._core import simple_yaml
 
 Volume = dict[str, Any]
 
-# Each node has its own.
+# These flags differ between nodes.
 PER_NODE = (
     "advertise-address",
     "name",
@@ -41,7 +41,7 @@ class Settings:
         return asdict(self)
 
     def __bool__(self) -> bool:
-        """Tell whether there is any."""
+        """Whether there are any flags or volumes."""
         return bool(self.flags or self.volumes)
 
 

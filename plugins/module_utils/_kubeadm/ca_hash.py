@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Hash of a CA's public key as kubeadm's discovery wants it (pure).
+"""The hash of a CA's public key, for kubeadm's token-based discovery (pure).
 
 https://kubernetes.io/docs/reference/setup-tools/kubeadm/kubeadm-join/#token-based-discovery-with-ca-pinning
 """
@@ -14,7 +14,7 @@ import re
 
 _CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----(.+?)-----END CERTIFICATE-----", re.DOTALL)
 _EXPLICIT_VERSION = 0xA0
-# serialNumber, signature, issuer, validity, subject stand before subjectPublicKeyInfo (RFC 5280, 4.1).
+# serialNumber, signature, issuer, validity and subject precede subjectPublicKeyInfo (RFC 5280, 4.1).
 _FIELDS_BEFORE_KEY = 5
 
 

@@ -24,7 +24,7 @@ LOG_LINES = 20
 
 
 def run(runner: Runner, argv: Sequence[str], timeout: float) -> list[output.Phase]:
-    """Run kubeadm, which holds the node's lock with us, and return its phases.
+    """Run kubeadm, which inherits the node's lock, and return its phases.
 
     Raises KubeopsError with cause and evidence.
     """

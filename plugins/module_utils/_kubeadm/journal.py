@@ -1,12 +1,11 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Marks an operation that began on this node, and lets one run at a time.
+"""Records which operation has started on this node, and allows only one at a time.
 
-The mark is evidence for the next run, never the only ground of a decision. The
-lock outlives no process: it is handed on to kubeadm, so that a kubeadm which
-survived its module still holds it, and the next run waits for it instead of
-starting a second one.
+The record is evidence for the next run, but never the only basis for a decision. The lock is released when its last
+process exits. kubeadm inherits it, so a kubeadm that outlives its module still holds it, and the next run waits instead
+of starting a second one.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ from .._core import clock, files, locks, paths
 from .._core.errors import KubeopsError
 
 POLL_SECONDS = 0.5
-# Files this process has locked, with their descriptors: an own lock is not another run.
+# The files that this process has locked, with their descriptors. Its own lock does not count as another run.
 _held: dict[str, int] = {}
 
 
@@ -58,7 +57,7 @@ def failed(message: str) -> None:
 
 
 def end() -> None:
-    """Record that the operation reached its end."""
+    """Record that the operation has finished."""
     files.remove(paths.UNFINISHED)
 
 
@@ -99,7 +98,7 @@ def exclusive(timeout: float) -> Iterator[None]:
 
 
 def descriptors() -> list[int]:
-    """What a command has to inherit to hold the node's lock until it ends; nothing where it is not held."""
+    """The descriptors that a command must inherit to hold the node's lock; empty if it is not held."""
     return [_held[paths.LOCK]] if paths.LOCK in _held else []
 
 

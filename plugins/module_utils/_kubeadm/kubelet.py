@@ -65,12 +65,12 @@ def plan(target: str, seen: Observed, *, predicting: bool = False) -> Plan:
 
 
 def replaces_static_pods(running: str, target: str) -> bool:
-    """Whether a kubelet of another minor follows: it hashes the containers' specifications in another way."""
+    """Whether the kubelet changes its minor version, and so may hash container specs differently."""
     return not running or KubeVersion.parse(running).line != KubeVersion.parse(target).line
 
 
 def wait_for_replacement(runner: Runner, before: Mapping[str, Container]) -> bool:
-    """Wait until none of these containers of static pods is the newest any more; False where some still are.
+    """Wait until all of these static pod containers have been replaced; False if some have not.
 
     A kubelet reports Ready before it replaces them, and until then they look healthy.
     """

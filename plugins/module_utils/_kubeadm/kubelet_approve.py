@@ -70,7 +70,7 @@ def run(api: ApiClient, nodes: Sequence[kubelet_serving.Wanted], timeout: float,
 
 
 def fault(outcomes: Sequence[Outcome]) -> KubeopsError | None:
-    """What is wrong with the nodes: requests that were refused, then kubelets that did not do their part."""
+    """The problem to report: refused CSRs first, then kubelets that failed."""
     refused = [f"{each.node} ({each.request}): {'; '.join(each.reasons)}" for each in outcomes if each.reasons]
     failed = [f"{each.node}: {each.failure}" for each in outcomes if each.failure]
     seen = " | ".join([*refused, *failed])
@@ -127,7 +127,7 @@ def _without_request(wanted: kubelet_serving.Wanted, endpoint: Endpoint, settled
 def _wait_for_request(
     api: ApiClient, wanted: kubelet_serving.Wanted, endpoint: Endpoint, timeout: float
 ) -> tuple[bool, Mapping[str, Any] | None]:
-    """Whether there is nothing to wait for: a request, or a certificate of the cluster in use."""
+    """Whether the wait is over: there is a CSR, or a certificate signed by the cluster CA is in use."""
 
     def look() -> tuple[bool, Mapping[str, Any] | None]:
         listed = api.items(object_path("certificatesigningrequests", "", group=GROUP))

@@ -28,7 +28,7 @@ WRITE = "write"
 REMOVE = "remove"
 RESTART = "restart"
 SERVING = f"{paths.KUBELET}/pki/kubelet.crt"
-# What check_certificates warns of.
+# The warning threshold of check_certificates.
 SERVING_RENEW_BEFORE = policy.Threshold(timedelta(days=30), 0.1)
 
 
@@ -109,7 +109,7 @@ def needs_signature(planned: Plan) -> bool:
 
 
 def unsignable(planned: Plan, node_name: str, no_signer: str) -> tuple[Refused, ...]:
-    """Return a refusal where the CA has to sign and no_signer says why no control plane does."""
+    """Return a refusal if the plan needs a signature and no_signer says why no control plane can sign."""
     if not (no_signer and needs_signature(planned)):
         return ()
     reason = next(step.reason for step in planned.steps if step.action == ISSUE)

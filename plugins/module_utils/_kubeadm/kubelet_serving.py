@@ -62,7 +62,7 @@ def pending(requests: Iterable[Mapping[str, Any]], user: str) -> Mapping[str, An
 
 
 def why_not(request: Mapping[str, Any], wanted: Wanted, node: Mapping[str, Any] | None) -> list[str]:
-    """Every reason against this request; none means that it may be approved. node is the Node object."""
+    """All reasons to refuse this CSR; empty if it may be approved. node is the Node object."""
     spec = request["spec"]
     reasons = list(_of_requester(spec, wanted))
     if node is None:

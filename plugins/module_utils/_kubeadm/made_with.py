@@ -23,17 +23,16 @@ _KUBELET_SCALAR = r"^{name}:\s*[\"']?([^\s\"']+)"
 
 @dataclass(frozen=True)
 class MadeWith:
-    """As the files of a control plane have it, or as the variables want it; empty where that is not known.
+    """The settings of a live control plane or of the inventory; each is empty if unknown.
 
-    Attributes:
-        etcd: STACKED or EXTERNAL.
-        encryption: path of the EncryptionConfiguration that the API server reads.
-        cgroup_driver: of the kubelets, by their configuration.
-        audit_policy: path of the audit policy that the API server reads. It may change.
-        shutdown: seconds for which an API server that ends waits for watches, as its flag has them. They may change.
-        endpoint: host:port that clients and nodes are told.
-        address: of this node's API server and etcd.
-        etcd_servers: URLs at which the API server finds etcd. They may change.
+    etcd: STACKED or EXTERNAL.
+    encryption: path of the API server's EncryptionConfiguration.
+    cgroup_driver: from the kubelet configuration.
+    audit_policy: path of the API server's audit policy. It may change.
+    shutdown: seconds that a terminating API server waits for watches, as in its flag. It may change.
+    endpoint: the control plane endpoint, host:port.
+    address: the address of this node's API server and etcd.
+    etcd_servers: the API server's etcd URLs. They may change.
     """
 
     etcd: str = ""
@@ -53,7 +52,7 @@ class MadeWith:
         return asdict(self)
 
 
-# Field, variable, what breaks. A live value is kept; where there is none nothing can be lost.
+# Field, variable, and what a change would break. A field without a live value may be set freely.
 _KEPT = (
     ("etcd", "kubeops_external_etcd", "the API servers would start with a different, empty etcd"),
     ("service_subnet", "kubeops_service_subnet", "existing Services keep their addresses, and kubelets would get a "
@@ -119,7 +118,7 @@ def _kept(wanted: MadeWith, live: MadeWith) -> list[Refused]:
     refused = []
     for name, variable, harm in _KEPT:
         new, old = str(getattr(wanted, name)), str(getattr(live, name))
-        # Without a subnet for pods, but with one for services, none is wanted.
+        # A service subnet without a pod subnet means that no pod subnet is wanted.
         known = new or (name == "pod_subnet" and wanted.service_subnet)
         if known and old and not _goes_on(name, new, old):
             what = name.replace("_", " ")
@@ -136,7 +135,7 @@ def _kept(wanted: MadeWith, live: MadeWith) -> list[Refused]:
 
 
 def _goes_on(name: str, new: str, old: str) -> bool:
-    """A second family behind the first is how a cluster becomes dual-stack."""
+    """Adding a second IP family after the first makes a cluster dual-stack."""
     if name not in _SUBNETS:
         return new == old
     networks = [_network(part) for part in old.split(",")]

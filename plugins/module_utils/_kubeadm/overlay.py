@@ -27,7 +27,7 @@ _ONE_LINE = {
 
 @dataclass(frozen=True)
 class Problem:
-    """What is wrong with a field, by its path below the document, and what to write instead."""
+    """A problem with a field, with its path in the document and the fix."""
 
     path: str
     what: str
@@ -36,7 +36,7 @@ class Problem:
 
 @dataclass(frozen=True)
 class Overlay:
-    """The fields as the document takes them, and what could not be read."""
+    """The converted fields, and the problems with those that could not be converted."""
 
     fields: Mapping[str, Any]
     problems: tuple[Problem, ...] = ()
@@ -90,7 +90,7 @@ def suggestion(name: str, known: Sequence[str]) -> str:
 
 
 class _Reader:
-    """Walks a value beside its type and notes what does not fit."""
+    """Walks a value together with its type, and records mismatches."""
 
     def __init__(self, problems: list[Problem]) -> None:
         self._problems = problems
@@ -137,7 +137,7 @@ class _Reader:
         return [self.value(each, kind, f"{path}[{number}]") for number, each in enumerate(value)]
 
     def _flags(self, value: Any, path: str) -> Any:
-        """Flags as v1beta4 has them, or as a mapping, which v1beta3 had."""
+        """Flags as v1beta4's list, or as v1beta3's mapping."""
         if isinstance(value, Mapping):
             value = [
                 {"name": name, "value": each}

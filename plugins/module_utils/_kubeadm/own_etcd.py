@@ -42,7 +42,7 @@ def _etcd_client() -> tuple[str, str]:
 
 
 def _is_taken(cert_file: str, key_file: str) -> bool:
-    # Only now: cryptography takes longer to load than most modules that import this file take to run.
+    # Imported late: loading cryptography takes longer than running most modules that import this file.
     from .._pki import load  # noqa: PLC0415
     from .._pki.model import CLIENT_AUTH, Unreadable  # noqa: PLC0415
 
@@ -56,12 +56,12 @@ def _is_taken(cert_file: str, key_file: str) -> bool:
 
 
 def api_server() -> static_pod.StaticPod:
-    """Return what this node's API server is started with."""
+    """Return the flags of this node's API server."""
     return static_pod.parse(files.read_text(f"{paths.MANIFESTS}/kube-apiserver.yaml") or "")
 
 
 def external_etcd() -> list[Gateway]:
-    """Return a gateway for each endpoint of an etcd that is not this node's own, as its API server uses it."""
+    """Return a gateway for each external etcd endpoint, with the API server's settings."""
     apiserver = api_server()
     if not apiserver.arguments or static_pod.uses_local_etcd(apiserver):
         return []
@@ -70,10 +70,10 @@ def external_etcd() -> list[Gateway]:
 
 
 def await_votes(etcd: Gateway | None, joining: Mapping[str, str]) -> list[str]:
-    """Wait a moment until a quorum lists these control planes, addresses by name, as voters; return the others.
+    """Wait briefly until a quorum lists these control planes (addresses by name) as voters; return the others.
 
-    kubeadm join fetches the uploaded certificates before it adds its member, and has no more to do with etcd's members
-    after the promotion (cmd/kubeadm/app/cmd/join.go, phases/etcd/local.go). An external etcd shows none of this.
+    kubeadm join fetches the uploaded certificates before it adds its member, and changes no etcd membership after the
+    promotion (cmd/kubeadm/app/cmd/join.go, phases/etcd/local.go). With external etcd, none of this is visible.
     """
     if not joining:
         return []
@@ -88,10 +88,10 @@ def await_votes(etcd: Gateway | None, joining: Mapping[str, str]) -> list[str]:
 
 
 def members_for_a_join(etcd: Gateway, *, overlaps: bool) -> list[Member]:
-    """Return the members with their health. overlaps: another join is under way, whose member has just got its vote.
+    """Return the members with their health. overlaps: a concurrent join has just promoted its member.
 
-    That one may answer clients only seven seconds later (publishV3 in server/etcdserver/server.go). So the answer of
-    a quorum counts for all then; etcd itself takes no member unless it hears enough of them.
+    That member may not respond to clients for seven more seconds (publishV3 in server/etcdserver/server.go). So a
+    response from a quorum is enough then. etcd itself rejects a new member unless enough members are connected.
     """
     if overlaps:
         return [replace(member, healthy=True) for member in etcd.members_by_quorum()]
@@ -99,7 +99,7 @@ def members_for_a_join(etcd: Gateway, *, overlaps: bool) -> list[Member]:
 
 
 def require_room(members: Sequence[Member], name: str, address: str) -> None:
-    """Raise Refusal unless etcd can take another member now, or has this one already."""
+    """Raise Refusal unless etcd can add a member now, or already has this one."""
     reason = "" if quorum.find(members, name, address) else quorum.why_not_add(members)
     if reason:
         raise Refusal(

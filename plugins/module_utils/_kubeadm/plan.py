@@ -28,7 +28,7 @@ MEMBER = "member"
 
 @dataclass(frozen=True)
 class Known:
-    """What the cluster knows of a node that wants to join; asked on a healthy control plane."""
+    """What the cluster knows about a joining node, queried on a healthy control plane."""
 
     node: bool
     etcd_member: bool
@@ -36,7 +36,7 @@ class Known:
 
 
 def plan_init(observed: Mapping[str, Any], node_name: str, on_partial: str) -> Plan:
-    """Decide what makes this node the first control plane.
+    """Plan the steps that make this node the first control plane.
 
     observed is what probe_kubernetes returns.
     """
@@ -59,9 +59,9 @@ def plan_init(observed: Mapping[str, Any], node_name: str, on_partial: str) -> P
 
 
 def plan_join(observed: Mapping[str, Any], node_name: str, role: str, on_partial: str, known: Known | None) -> Plan:
-    """Decide what makes this node a member with the given role.
+    """Plan the steps that join this node with the given role.
 
-    known is None as long as no control plane was asked.
+    known is None until a control plane has been queried.
     """
     if observed["state"] == state.COMPLETE:
         return _already(observed, node_name, role)
@@ -99,7 +99,7 @@ def _has_member_data(markers: Mapping[str, Any]) -> bool:
 
 
 def forget(observed: Mapping[str, Any], on_partial: str) -> str:
-    """Tell what the cluster has to forget: kubeadm refuses to join under the name of a Ready Node.
+    """Return what to remove from the cluster: kubeadm refuses to join under the name of a Ready Node.
 
     https://github.com/kubernetes/kubernetes/blob/v1.36.0/cmd/kubeadm/app/cmd/phases/join/kubelet.go
     """
@@ -149,7 +149,7 @@ def _spared(observed: Mapping[str, Any], on_partial: str) -> str:
 
 
 def needs_cluster(plan: Plan) -> bool:
-    """Tell whether a join plan cannot go on, or not be judged, without a healthy control plane."""
+    """Whether a healthy control plane is needed to evaluate or apply a join plan."""
     return any(step.action == JOIN for step in plan.steps) or any(
         refusal.rule == "partial_node" for refusal in plan.refusals
     )
@@ -181,7 +181,7 @@ def refuse_newer(programs: Mapping[str, str], server: str) -> tuple[Refused, ...
 
 
 def leftovers(observed: Mapping[str, Any]) -> bool:
-    """Tell whether kubeadm's preflight would stumble over what an earlier attempt left."""
+    """Whether kubeadm's preflight checks would fail on the leftovers of an earlier attempt."""
     return bool(observed["state"] == state.PARTIAL)
 
 

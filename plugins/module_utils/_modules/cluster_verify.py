@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the module cluster_verify does with its options."""
+"""Implementation of the module cluster_verify."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ OPTIONS: dict[str, Any] = {
 
 
 def expected(params: dict[str, Any]) -> Expected:
-    """The module's options as what the cluster should be."""
+    """Build the expected cluster state from the module's options."""
     version = params["version"].lstrip("v")
     return Expected(
         nodes=tuple(Node(**node) for node in params["nodes"]),

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the module cni_bridge does with its options."""
+"""Implementation of the module cni_bridge."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ OPTIONS: dict[str, Any] = {
 
 
 def require_plugins(directories: list[str]) -> None:
-    """Refuse a configuration that names plugins which are not there."""
+    """Refuse a configuration whose plugins are not installed."""
     missing = node.missing_plugins(directories)
     if missing:
         raise KubeopsError(
@@ -51,7 +51,7 @@ def run(module: Call) -> dict[str, Any]:
         return plan.WITHOUT_CLUSTER.as_result()
     own = bridge.find(params["node_name"], nodes)
     routes = bridge.routes(own.name, nodes)
-    # The list comes last: with it, the kubelet calls the node ready.
+    # Write the CNI configuration last: once it exists, the kubelet reports the node as Ready.
     contents = {
         bridge.ROUTES: bridge.routes_file(routes),
         bridge.UNIT: bridge.unit(runner.which("ip") or "/sbin/ip"),

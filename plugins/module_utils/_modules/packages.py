@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the module packages does with its options."""
+"""Implementation of the module packages."""
 
 from __future__ import annotations
 
@@ -132,7 +132,7 @@ def _require_version(runner: Runner, name: str, version: str, advice: str) -> No
 
 
 def _merged(results: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
-    """One result of several, in their order."""
+    """Merge several results, in order."""
     diffs = [result["diff"] if isinstance(result["diff"], list) else [result["diff"]] for result in results]
     return {
         "changed": any(result["changed"] for result in results),

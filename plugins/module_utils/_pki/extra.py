@@ -20,7 +20,7 @@ KUBECONFIG_SUFFIXES = (".kubeconfig", "/.kube/config")
 # What a directory is searched for.
 SUFFIXES = (*CERTIFICATE_SUFFIXES, *KUBECONFIG_SUFFIXES, ".key", ".conf")
 MAX_FILES = 50_000
-# A key is named after its certificate by a word, besides by the ending .key.
+# Words in a key's file name that relate it to its certificate, besides the extension .key.
 KEY_WORDS = (("fullchain", "privkey"), ("cert", "privkey"), ("cert", "key"), ("crt", "key"))
 KEY_ENDINGS = (".key", "-key.pem", "_key.pem", ".key.pem")
 

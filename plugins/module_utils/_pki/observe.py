@@ -24,7 +24,7 @@ from .expected_certificates import KEY, KEY_PAIR, KUBECONFIG, MANIFEST, Endpoint
 from .model import Certificate, File, Key, Unreadable
 from .read import read
 
-# Where a kubelet that does not run would get its flags from: kubeadm's file, then the packages' own.
+# The files with a stopped kubelet's flags: kubeadm's, then those of the packages.
 KUBELET_FLAGS = (paths.KUBELET_FLAGS, "/etc/default/kubelet", "/etc/sysconfig/kubelet")
 COMPONENTS = (
     expected_certificates.API_SERVER,
@@ -384,7 +384,7 @@ def kubelet_name() -> str:
 
 
 def _kubelet_flags() -> str:
-    """Its command line; where it does not run, the files that its unit reads."""
+    """The kubelet's command line, or the files that its unit reads if it is not running."""
     running = [" ".join(processes.arguments(pid)) for pid in processes.running(expected_certificates.KUBELET)]
     return "\n".join(running or [read(path).data.decode("utf-8", "replace") for path in KUBELET_FLAGS])
 

@@ -1,10 +1,10 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""PEM text (pure): reads what people save and mail, tells what Kubernetes would read of it, writes it clean.
+"""Reads PEM text leniently, reports what Kubernetes would miss in it, and writes it in canonical form (pure).
 
-People's files have byte order marks, indentation and blocks that are joined on one line. Kubernetes and etcd read PEM
-with Go's encoding/pem, which skips such blocks without an error.
+Files that people save or mail may have byte order marks, indentation and blocks joined on one line. Kubernetes and etcd
+read PEM with Go's encoding/pem, which skips such blocks without an error.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ def blocks_for_go(data: bytes) -> Iterator[Block]:
 
 
 def why_not_for_go(data: bytes) -> str:
-    """Say why Kubernetes misses blocks that are there; empty where it reads them all."""
+    """Why Kubernetes would skip some blocks; empty if it reads them all."""
     if list(blocks(data)) == list(blocks_for_go(data)):
         return ""
     if data.startswith(codecs.BOM_UTF8):

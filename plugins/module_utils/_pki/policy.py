@@ -487,7 +487,7 @@ def as_dict(found: Found, reasons: Sequence[Reason], standard: Standard) -> dict
 
 
 def served_as_dict(served: Served, reasons: Sequence[Reason], now: datetime) -> dict[str, Any]:
-    """An entry for what is served and is in no file."""
+    """An entry for a served certificate that has no file."""
     empty = {"key_path": "", "form": "served", "managed_by": served.endpoint.name, "mode": "", "owner": "", "group": ""}
     name = f"{served.endpoint.name} (served)" if served.endpoint.name else str(served.endpoint)
     shown = [_served(served, None)]

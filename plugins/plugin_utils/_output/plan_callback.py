@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints the plan behind everything else: with --check, and where the plan was refused."""
+"""Prints the plan at the end of the output, with --check or if the plan was refused."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Adds what the tasks of a run have told to the report that kubeops_report asks for."""
+"""Adds the task results of a run to the report file named by kubeops_report."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ from .report.state import Failure, Run
 
 COLLECTION = "kubeops.cluster."
 PREFLIGHT = "preflight playbook"
-# What the task was asked for, by the option that says it.
+# The option that selects what each of these tasks does.
 ASKED = ("role", "name", "state", "phase")
 ACTIONS = ("role_plan", "node_step", "api_probe", "preflight")
 SILENT = "the host is unreachable"
 
 
 class ReportCallback(CallbackBase):
-    """Sees all results; the first that counts says whether a report is wanted."""
+    """Receives all results. The first relevant one determines whether a report is written."""
 
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "aggregate"
@@ -70,7 +70,7 @@ class ReportCallback(CallbackBase):
         check, hosts = bool(context.CLIARGS.get("check")), sorted(stats.processed)
         run = Run(self._playbook, self._started, clock.now(), check, hosts, failures)
         path = Path(self._report["file"]).expanduser().absolute()
-        # It takes a moment, which runs without a report have not to wait.
+        # Imported late, so that runs without a report do not pay for it.
         from .report import store  # noqa: PLC0415
 
         try:
@@ -86,7 +86,7 @@ class ReportCallback(CallbackBase):
             self._report = self._report or found.get("report") or {}
         elif self._report and asked:
             place = task.delegate_to or part(result, "host").get_name()
-            # Newer ansible-cores mark where each text comes from.
+            # Newer versions of ansible-core tag each string with its origin.
             plain = json.loads(json.dumps(found, default=str))
             self._found.take(Told(asked, CONTROLLER if place == "localhost" else place, plain))
 
@@ -95,7 +95,7 @@ class ReportCallback(CallbackBase):
 
 
 def asked_for(action: str, arguments: Mapping[str, Any]) -> str:
-    """The task as the sources of the report have it; empty where it is none of this collection."""
+    """The task's name as a report source; empty if the task is not from this collection."""
     if not action.startswith(COLLECTION):
         return ""
     name = action.removeprefix(COLLECTION)
@@ -104,7 +104,7 @@ def asked_for(action: str, arguments: Mapping[str, Any]) -> str:
 
 
 def failures(task: Any, found: Mapping[str, Any]) -> Iterator[Failure]:
-    """Why a task failed, in full: each error of a preflight, each item of a loop that failed."""
+    """All reasons why a task failed: each preflight error, and each failed loop item."""
     name, errors = str(task.name or task.action), [one for one in found.get("findings") or () if one["level"] == ERROR]
     for error in errors:
         value = f"{error['variable']} = {error['value']}: " if error["variable"] else ""

@@ -16,7 +16,8 @@ from ...module_utils._version.version import KubeVersion
 RARE = {"crio": "cri-o", "docker": "cri-dockerd"}
 # One repository for each minor, which is that of Kubernetes: https://github.com/cri-o/packaging#usage
 CRIO = "https://download.opensuse.org/repositories/isv:/cri-o:/stable:"
-# Packages are files: https://github.com/Mirantis/cri-dockerd/releases. Later versions of a distribution take them too.
+# Packages are release files: https://github.com/Mirantis/cri-dockerd/releases. They also work on later versions of a
+# distribution.
 CRI_DOCKERD = (
     "https://github.com/Mirantis/cri-dockerd/releases/download/v{version}/cri-dockerd_{version}.3-0.{system}_{arch}.deb"
 )
@@ -40,10 +41,10 @@ class Source:
 
 
 def source(runtime: str, manager: str, listed: str, version: str, system: str, arch: str) -> Source:
-    """What has to be added to a node's own repositories, nothing where they have the package.
+    """The source to add to a node's repositories; empty if they have the package.
 
-    listed: what `apt-cache policy` or `dnf repoquery` says about it. version: of CRI-O or of Kubernetes. system: ID in
-    os-release.
+    listed: the output of `apt-cache policy` or `dnf repoquery` for it. version: the CRI-O or Kubernetes version.
+    system: ID in os-release.
     """
     if runtime not in RARE or (_has(listed) and CRIO not in listed):
         return Source()
@@ -77,11 +78,11 @@ def containerd(system: Mapping[str, Any]) -> dict[str, str]:
 
 
 def preferred(live: str) -> list[str]:
-    """Versions of containerd for a new node, the best first. live: what a kubelet of the cluster says, if any."""
+    """The containerd versions for a new node, best first. live: the runtime that a cluster's kubelet reports."""
     found = re.match(r"containerd://v?((\d+\.\d+)\.\d+)", live)
     return [*(found.groups() if found else ()), CONTAINERD_LINE]
 
 
 def _has(listed: str) -> bool:
-    """ "Candidate: (none)" is apt's word for a name that it only heard of. dnf prints "cri-o-0:1.36.1-1.x86_64"."""
+    """apt prints "Candidate: (none)" for a known name without a package. dnf prints "cri-o-0:1.36.1-1.x86_64"."""
     return bool(re.search(r"^\s*Candidate: [^(]|^cri-\S+:\S", listed, re.MULTILINE))

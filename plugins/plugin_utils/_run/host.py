@@ -179,5 +179,5 @@ def named(hosts: Any) -> list[str]:
 
 
 def unique(*lists: Sequence[str]) -> list[str]:
-    """Everything in the lists, once, in their order."""
+    """Merge the lists in order, without duplicates."""
     return list(dict.fromkeys(name for names in lists for name in names))

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What this run of ansible-playbook calls itself, and whether another is still at work."""
+"""Identifies this run of ansible-playbook, and checks whether another run is still active."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from typing import Any
 
 from ...module_utils._core import processes
 
-# A run elsewhere gives a sign with every control plane and every batch. None of these takes so long.
+# A run on another controller renews its record for every control plane and batch. None takes this long.
 SILENT_SECONDS = 3600
 
 
 def this_run() -> str:
-    """Host, process and its start: plugins run in children of ansible-playbook."""
+    """Host name, process ID and start time of ansible-playbook. Plugins run in its child processes."""
     return _named(os.getppid())
 
 
@@ -28,9 +28,9 @@ def _named(pid: int) -> str:
 
 
 def other(run: Mapping[str, Any]) -> str:
-    """A run that still works on the cluster and is not this one, in words; empty where there is none.
+    """Describe another run that is still changing the cluster; empty if there is none.
 
-    run: holder, and the seconds for which it has been silent. On this controller its process is looked for.
+    run: the holder, and the seconds since its last renewal. For a run on this controller, its process is checked.
     """
     if not run or run["holder"] == this_run():
         return ""
@@ -41,13 +41,13 @@ def other(run: Mapping[str, Any]) -> str:
 
 
 def is_alive(run: str) -> bool:
-    """Whether a run of this controller still has its process."""
+    """Whether the process of a run on this controller still exists."""
     _host, pid, began = run.rsplit(" ", 2)
     return _runs(int(pid), int(began))
 
 
 def _runs(pid: int, began: int) -> bool:
-    """Numbers are used again. Where there is no /proc, as on macOS, the number has to do."""
+    """Process IDs are reused. Without /proc, as on macOS, only the ID can be compared."""
     try:
         os.kill(pid, 0)
     except OSError as error:

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Why hosts are unreachable, without what differs from host to host (pure)."""
+"""Groups unreachable hosts by cause, ignoring host-specific parts of the message (pure)."""
 
 from __future__ import annotations
 

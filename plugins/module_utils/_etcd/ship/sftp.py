@@ -106,7 +106,7 @@ class Account:
         with tempfile.NamedTemporaryFile("w", encoding="utf-8", prefix="kubeops-known-") as known:
             known.write(f"{_ALIAS} {host_key}\n")
             known.flush()
-            # With -q, ssh would not say why it refuses.
+            # With -q, ssh would not print why the connection failed.
             argv = ["sftp", "-b", "-", "-i", self.key_file, "-P", str(self.port), "-F", "/dev/null"]
             for option in (*_OPTIONS, f"UserKnownHostsFile={known.name}"):
                 argv += ["-o", option]

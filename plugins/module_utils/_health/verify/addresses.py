@@ -1,11 +1,10 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pods with addresses from outside their node's range, which are unreachable (pure).
+"""Finds pods that are unreachable because their IP is outside their node's pod CIDR (pure).
 
-A Node that was deleted and registers again gets another range, while the pods that run there keep their addresses.
-Some pod networks, as Calico and Cilium may, hand out addresses by rules of their own: there, new pods have addresses
-from outside too.
+A Node that is deleted and registers again gets a new pod CIDR, while its running pods keep their IPs. Some pod
+networks, such as Calico and Cilium, may use their own IPAM. There, new pods also have IPs outside the pod CIDR.
 """
 
 from __future__ import annotations
@@ -17,19 +16,20 @@ from typing import Any
 
 from .model import SeenNode, pod_condition
 
-# What the kubelet writes on pods that come from files.
+# The annotation that the kubelet sets on mirror pods.
 MIRROR = "kubernetes.io/config.mirror"
-# Who mounts it brings the pod network.
+# A pod that mounts this directory is a CNI agent.
 CNI = "/etc/cni"
 
 
 @dataclass(frozen=True)
 class Pod:
-    """A pod that runs, as far as it matters.
+    """The relevant fields of a running pod.
 
     Attributes:
-        made_at: ISO 8601. controlled: something makes it anew when it is deleted.
-        agent: it runs in the node's network and brings that of the pods.
+    made_at: the creation time, in ISO 8601.
+    controlled: a controller recreates it when it is deleted.
+    agent: it uses the host network and provides the pod network.
     """
 
     namespace: str
@@ -44,17 +44,17 @@ class Pod:
 
     @property
     def label(self) -> str:
-        """How people call it."""
+        """The pod's name for messages."""
         return f"{self.namespace}/{self.name} ({self.address})"
 
 
 def pods_from_api(answer: Mapping[str, Any]) -> list[Pod]:
-    """Pods of a PodList that run and are meant to go on, those from files aside."""
+    """The running pods of a PodList, except terminating pods and static pods."""
     return [_pod(item) for item in answer.get("items", []) if _goes_on(item)]
 
 
 def is_outside(address: str, ranges: Sequence[str]) -> bool:
-    """Whether an address is of none of these ranges; False where either is unknown."""
+    """Whether an address is outside all of these CIDRs; False if either is unknown."""
     try:
         found = ipaddress.ip_address(address)
     except ValueError:
@@ -64,7 +64,7 @@ def is_outside(address: str, ranges: Sequence[str]) -> bool:
 
 
 def suspects(table: Mapping[str, Any], nodes: Mapping[str, SeenNode]) -> list[str]:
-    """Nodes with pods from outside their range, from a list of pods in the form of a table."""
+    """Nodes with pods outside their pod CIDR, from a pod list in Table format."""
     names = [column["name"] for column in table.get("columnDefinitions", [])]
     if not {"IP", "Node"} <= set(names):
         return []
@@ -74,17 +74,17 @@ def suspects(table: Mapping[str, Any], nodes: Mapping[str, SeenNode]) -> list[st
 
 
 def misplaced(pods: Iterable[Pod], node: SeenNode) -> list[Pod]:
-    """Those of a node that have addresses from outside its range."""
+    """A node's pods whose IPs are outside its pod CIDR."""
     return [pod for pod in pods if not pod.host_network and is_outside(pod.address, node.ranges)]
 
 
 def by_other_rules(found: Iterable[Pod], node: SeenNode) -> bool:
-    """Whether misplaced pods show that the ranges do not matter: they were created after the node got its own."""
+    """Whether the pod network ignores pod CIDRs: misplaced pods were created after the node got its CIDR."""
     return any(pod.made_at >= node.made_at for pod in found)
 
 
 def old_agents(pods: Iterable[Pod], node: SeenNode) -> list[Pod]:
-    """Those that brought the pod network to the Node that was deleted: they know nothing of the new range."""
+    """CNI agents that started before the Node was deleted, and so do not know the new pod CIDR."""
     return [pod for pod in pods if pod.agent and pod.controlled and pod.made_at < node.made_at]
 
 

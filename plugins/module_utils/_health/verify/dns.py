@@ -21,14 +21,14 @@ CODES = {0: "NOERROR", 1: "FORMERR", 2: "SERVFAIL", 3: "NXDOMAIN", 5: "REFUSED"}
 
 
 def query(name: str, number: int, kind: str = "A") -> bytes:
-    """The packet that asks for a name; number identifies the answer."""
+    """The query packet for a name. number identifies the response."""
     labels = b"".join(bytes([len(label)]) + label.encode("ascii") for label in name.rstrip(".").split("."))
     header = struct.pack("!6H", number, RECURSION_DESIRED, 1, 0, 0, 0)
     return header + labels + b"\0" + struct.pack("!2H", TYPES[kind], CLASS_IN)
 
 
 def verdict(packet: bytes, number: int) -> str:
-    """Empty where the packet answers query `number` with at least one record, else what is wrong."""
+    """Empty if the packet answers query `number` with at least one record; otherwise the problem."""
     if len(packet) < 12:
         return f"a truncated response of {len(packet)} bytes"
     answered, flags, __, answers = struct.unpack("!4H", packet[:8])
@@ -41,7 +41,7 @@ def verdict(packet: bytes, number: int) -> str:
 
 
 def ask(server: str, name: str, timeout: float = 2.0, attempts: int = 3) -> str:
-    """Empty where the server knows the name, else what happened at the last attempt."""
+    """Empty if the server resolves the name; otherwise the error of the last attempt."""
     family = socket.AF_INET6 if ":" in server else socket.AF_INET
     seen = ""
     for __ in range(attempts):

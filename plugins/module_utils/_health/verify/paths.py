@@ -1,9 +1,9 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Ways that pods use: to DNS, to each other, to Services and to the API's endpoint. Tries them and changes nothing.
+"""Tests the network paths to DNS, other pods, Services and the API endpoint. Changes nothing.
 
-They are tried from the node and, where it has one, from the network of a pod.
+Each path is tested from the node and, if the node has a pod, from that pod's network namespace.
 """
 
 from __future__ import annotations
@@ -34,9 +34,9 @@ DNS_SERVICE, DNS_POD, LARGE, API_SERVICE, ENDPOINT = (
     "api_service",
     "endpoint",
 )
-# Where CoreDNS says that it is healthy, as kubeadm sets it up.
+# CoreDNS's health endpoint, as kubeadm configures it.
 HEALTH_PORT = 8080
-# More than two packets of any network: what is too large for one on the way shows.
+# Larger than two packets on any network, so that MTU problems show up.
 PADDING = "x" * 20000
 NETWORK_NAMESPACE = 0x40000000  # CLONE_NEWNET, setns(2)
 
@@ -44,7 +44,7 @@ Attempt = tuple[str, str, Callable[[], str]]
 
 
 def look(options: Mapping[str, Any]) -> list[dict[str, Any]]:
-    """Every path with kind, target, source, milliseconds and what was seen, which is empty where it works."""
+    """Every path with its kind, target, source, milliseconds and error, which is empty if the path works."""
     attempts, pod = list(_attempts(options)), options["pod"]
     found = _tried(attempts, "node", None)
     process = owner(pod["address"]) if pod else None
@@ -97,13 +97,13 @@ def _answers(url: str, headers: Mapping[str, str] | None = None) -> str:
 
 
 def _large(address: str) -> str:
-    """Empty where large packets arrive as small ones do, and where no small ones do, which another path says."""
+    """Empty if large packets arrive. Also empty if small ones do not, because another test reports that."""
     url = f"http://{bracket(address)}:{HEALTH_PORT}/health"
     return "" if _answers(url) else _answers(url, {"X-Padding": PADDING})
 
 
 def owner(address: str) -> int | None:
-    """A process in the network of the pod with this address; None where there is none here."""
+    """A process in the network namespace of the pod with this IP; None if there is none on this node."""
     seen: set[str] = set()
     for process in sorted(Path("/proc").glob("[0-9]*")):
         try:
@@ -117,7 +117,7 @@ def owner(address: str) -> int | None:
 
 
 def addresses(directory: Path) -> set[str]:
-    """Addresses of a network's interfaces, of /proc/PID/net."""
+    """The interface addresses of a network namespace, from /proc/PID/net."""
     local = re.findall(r"\|-- (\S+)\n\s+/32 host LOCAL", (directory / "fib_trie").read_text())
     six = directory / "if_inet6"
     listed = [line.split()[0] for line in six.read_text().splitlines()] if six.exists() else []

@@ -24,7 +24,7 @@ POLL_SECONDS = 2.0
 
 
 def plan(pods: Iterable[addresses.Pod], node: SeenNode, node_ranges: bool | None) -> Plan:
-    """Return a step for each pod, those that bring the pod network first (pure)."""
+    """Return a step for each pod, CNI agents first (pure)."""
     listed = list(pods)
     outside = addresses.misplaced(listed, node)
     if not outside or (node_ranges is None and addresses.by_other_rules(outside, node)):
@@ -40,14 +40,14 @@ def plan(pods: Iterable[addresses.Pod], node: SeenNode, node_ranges: bool | None
 
 @dataclass(frozen=True)
 class Here:
-    """This node: its container runtime, and the API as its kubelet has it."""
+    """This node's container runtime, and the API with its kubelet's credentials."""
 
     runner: Runner
     client: ApiClient
     node_ranges: bool | None
 
     def plan(self) -> Plan:
-        """What is to be done now."""
+        """The remaining steps."""
         name = node_probe.own_node_name()
         node = self.client.get(object_path("nodes", name)) if name else None
         return plan(pods_of(self.client, name), node_from_api(node), self.node_ranges) if node else Plan()
@@ -69,7 +69,7 @@ class Here:
             )
 
     def _renew(self, pod: addresses.Pod, timeout: float) -> None:
-        """The others need the network that its successor brings."""
+        """The other pods need the network that the new agent provides."""
         self._delete(pod)
         if not clock.until(self._has_agents, timeout, POLL_SECONDS):
             raise KubeopsError(
@@ -86,7 +86,7 @@ class Here:
         self.client.delete(object_path("pods", pod.name, pod.namespace))
 
     def _new_sandbox(self, pod: addresses.Pod) -> None:
-        """Nothing would recreate it: the kubelet restarts its containers, in a sandbox with another address."""
+        """No controller would recreate it. The kubelet restarts its containers in a new sandbox with a new IP."""
         runtime = cri.local()
         for sandbox in runtime.sandboxes():
             if sandbox.ready and sandbox.uid == pod.uid:

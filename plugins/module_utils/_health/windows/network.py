@@ -38,7 +38,7 @@ class Check:
 
     @property
     def passed(self) -> bool:
-        """Whether nothing has to be done."""
+        """Whether the check passed."""
         return not self.fix
 
 

@@ -18,7 +18,7 @@ from .plan import DAEMON_RELOAD, DISABLE, ENABLE, RELOAD, REMOVE, RESTART, START
 
 
 def missing_validator(runner: Runner, request: FileRequest) -> str | None:
-    """Name of the validate command that is not on the node (yet), None when it is."""
+    """The name of the validate command if it is not installed yet; otherwise None."""
     command = request.validate.split()[0]
     return None if runner.which(command) else command
 

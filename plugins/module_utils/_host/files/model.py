@@ -11,7 +11,7 @@ from typing import Any
 
 # The marker in the first line of every file that this collection's roles write. Only such files are pruned.
 MARKER = "Managed by kubeops.cluster"
-# Shorter lines of a secret file, such as a bracket, would hide half of every message.
+# Masking shorter lines of a secret file, such as a bracket, would hide half of every message.
 BEGIN, END = "# BEGIN kubeops.cluster", "# END kubeops.cluster"
 SHORT_LINE = 8
 
@@ -38,7 +38,7 @@ class FileRequest:
 
 @dataclass(frozen=True)
 class FileState:
-    """One observed file; `content` is None where there is none. `mtime` in seconds since the epoch."""
+    """One observed file. `content` is None if it is missing. `mtime` is in seconds since the epoch."""
 
     content: bytes | None
     mode: int = 0
@@ -57,7 +57,7 @@ ABSENT = FileState(content=None)
 
 @dataclass(frozen=True)
 class ServiceRequest:
-    """A systemd unit that follows the files in `when_changed` (empty: all files of the call)."""
+    """A systemd unit that reacts to changes of the files in `when_changed` (empty: all files of the call)."""
 
     name: str
     state: str = "restarted"

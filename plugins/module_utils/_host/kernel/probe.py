@@ -98,6 +98,6 @@ def read_sysctl(name: str) -> Sysctl:
 
 
 def _writable(path: Path) -> bool:
-    """Root may write everything but what a container mounts read-only, or what the kernel marks so."""
+    """Root can write every sysctl, unless it is read-only in the kernel or mounted read-only in a container."""
     read_only_mount = bool(os.statvfs(path).f_flag & os.ST_RDONLY)
     return not read_only_mount and bool(path.stat().st_mode & 0o222)

@@ -31,8 +31,8 @@ ENVIRONMENT = {"DEBIAN_FRONTEND": "noninteractive", "NEEDRESTART_SUSPEND": "1"}
 SOURCES = Path("/etc/apt/sources.list.d")
 DEB_BYTES = 1 << 28
 FIELD = re.compile(r"^[\w-]+:", re.MULTILINE)
-# Asked before a package starts or restarts a service. One that a killed run left behind allows everything: only the apt
-# of this collection has the variable.
+# policy-rc.d runs before a package starts or restarts a service. A copy left by a killed run allows everything, because
+# only this collection's apt calls set the variable.
 POLICY = Path("/usr/sbin/policy-rc.d")
 NO_SERVICES = {"KUBEOPS_NO_SERVICES": "1"}
 POLICY_TEXT = f'#!/bin/sh\n# {MARKER}\n[ -z "$KUBEOPS_NO_SERVICES" ] || exit 101\n'
@@ -51,12 +51,12 @@ class Apt:
         return parsed(self._runner.run(QUERY).stdout)
 
     def files(self, source: Source, wanted: Wanted) -> list[FileRequest]:
-        """The source, unless an unmanaged one exists, and the version that apt is to prefer."""
+        """The source file, unless an unmanaged one exists, and the apt pin for the version."""
         url = source.url.replace("{format}", "deb")
         return [*([] if others_have(url, source.suite) else [_source(source, url)]), *_preferences(source, wanted)]
 
     def offers(self, name: str) -> bool:
-        """Whether a repository has the package. "(none)" is apt's word for a name that it only heard of."""
+        """Whether a repository has the package. apt prints "(none)" for a known name without a candidate."""
         listed = self._runner.run(["apt-cache", "policy", name]).stdout
         return "Candidate: " in listed and "Candidate: (none)" not in listed
 
@@ -75,12 +75,12 @@ class Apt:
                 self._runner.run([*APT, *options, "install", *names], env=environment)
 
     def hold(self, names: Sequence[str]) -> None:
-        """Keep updates of the system from these packages."""
+        """Hold these packages, so that OS updates do not change them."""
         self._runner.run(["apt-mark", "hold", *names])
 
 
 def rows(listed: str) -> list[list[str]]:
-    """Lines of QUERY. The second field has the wanted and the present state: "hi", or "hn" of what is not installed."""
+    """Parse the output of QUERY. The second field is the desired and current state: "hi", or "hn" if not installed."""
     return [line.split("\t") for line in listed.splitlines()]
 
 
@@ -98,17 +98,17 @@ def parsed(listed: str) -> Seen:
 
 
 def spec(package: Package) -> str:
-    """Name and version, as apt takes them.
+    """The name and version as an apt argument.
 
-    A pattern that ends with * would stand for the literal beginning of a version, brackets and all.
+    apt would treat a pattern that ends with * as a literal version prefix, including the brackets.
     """
     return f"{package.name}={package.version}[-~+]*?" if package.version else package.name
 
 
 def arguments(packages: Sequence[Package], wanted: Wanted, seen: Seen) -> list[str]:
-    """Options that say what apt may change.
+    """Options that control what apt may change.
 
-    A hold ends with the version that it was for. apt itself puts it back, since this run may not live to do it.
+    Changing a package's version clears its hold. apt restores the hold itself, in case this run is interrupted.
     """
     named = {package.bare for package in packages}
     held = sorted({*wanted.hold, *seen.held.intersection({*seen.installed, *named})})
@@ -122,7 +122,7 @@ def arguments(packages: Sequence[Package], wanted: Wanted, seen: Seen) -> list[s
 
 @contextmanager
 def no_services(policy: Path = POLICY) -> Iterator[None]:
-    """Packages start and restart nothing meanwhile: roles do that, with their configuration and one node at a time."""
+    """Prevent packages from starting or restarting services. Roles do that later, one node at a time."""
     kept = policy.with_name(f"{policy.name}.before-kubeops")
     if policy.exists() and MARKER not in policy.read_text("utf-8", "replace"):
         policy.rename(kept)
@@ -163,7 +163,7 @@ def _preferences(source: Source, wanted: Wanted) -> Iterator[FileRequest]:
 def others_have(url: str, suite: str, sources: Path = SOURCES) -> bool:
     """Whether an unmanaged source has this suite of the repository.
 
-    apt reads no list at all where two sources have different keys for one.
+    apt reads no package lists at all if two sources name different keys for one repository.
     """
     files = [sources.with_name("sources.list"), *sorted(sources.glob("*"))]
     others = [path for path in files if path.is_file() and path.name[:8] != "kubeops-"]
@@ -172,7 +172,7 @@ def others_have(url: str, suite: str, sources: Path = SOURCES) -> bool:
 
 
 def _entries(path: Path) -> Iterator[set[str]]:
-    """The words of each entry: a line, or a paragraph with a field a line."""
+    """The words of each entry, in the one-line format or the deb822 format."""
     lines = [line.partition("#")[0] for line in path.read_text("utf-8", "replace").splitlines()]
     between = "\n\n" if path.suffix == ".sources" else "\n"
     for entry in "\n".join(map(str.rstrip, lines)).split(between):

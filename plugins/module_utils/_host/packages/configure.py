@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Configures a package repository: its files, its signing key, its lists."""
+"""Configures a package repository: its files, signing key and package lists."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ from .refresh import Refresh
 
 @dataclass(frozen=True)
 class Configuration:
-    """Of one node."""
+    """The package repositories of one node."""
 
     runner: Runner
     manager: Manager
     refresh: Refresh
 
     def apply(self, wanted: Wanted, due: bool) -> Iterator[dict[str, Any]]:
-        """Results of files, then of keys and lists. due: whether packages will come from them.
+        """Return the results for files, then for keys and lists. due: whether packages will be installed from them.
 
         An up-to-date node contacts no repository unless a key expires soon, so an unreachable one causes no failure.
         """

@@ -15,12 +15,12 @@ from ..files.model import MARKER, FileRequest
 from .model import Package, Seen, Source, Wanted
 
 QUERY = ("rpm", "--query", "--queryformat", "%{VERSION}-%{RELEASE}\n")
-# Of the plugin versionlock, and of dnf 5.
+# Lock files of the versionlock plugin and of dnf 5.
 LOCKS = ("/etc/dnf/plugins/versionlock.list", "/etc/dnf/versionlock.toml")
 
 
 def locks(text: str, names: Sequence[str]) -> list[str]:
-    """Names that one of LOCKS has, as kubelet-0:1.36.2-150500.1.1.* or as name = "kubelet"."""
+    """The names locked in a file of LOCKS, as kubelet-0:1.36.2-150500.1.1.* or as name = "kubelet"."""
     return [name for name in names if re.search(rf'^(name = "{re.escape(name)}"|{re.escape(name)}-\d)', text, re.M)]
 
 
@@ -38,12 +38,12 @@ class Dnf:
         self._runner = runner
 
     def observe(self, wanted: Wanted) -> Seen:
-        """Installed versions. The repository's file keeps updates from packages, so that they count as held."""
+        """Installed versions. Packages that the repository file excludes from updates count as held."""
         found = {package.bare: self._version(package.bare) for package in wanted.packages}
         return Seen({name: version for name, version in found.items() if version}, frozenset(wanted.hold))
 
     def _version(self, name: str) -> str:
-        """Of the package, or of one that provides the name. rpm says on stdout, too, that there is none."""
+        """The version of the package, or of one that provides it. rpm also prints "not installed" on stdout."""
         for argv in ((*QUERY, name), (*QUERY, "--whatprovides", name)):
             told = self._runner.run(argv, check=False)
             if told.rc == 0:
@@ -51,7 +51,7 @@ class Dnf:
         return ""
 
     def files(self, source: Source, wanted: Wanted) -> list[FileRequest]:
-        """The repository, closed to everything but this module."""
+        """The repository file, with excludes that only this module overrides."""
         lines = [
             f"# {MARKER}",
             f"[{source.name}]",
@@ -83,7 +83,7 @@ class Dnf:
 
     @contextmanager
     def _unlocked(self, names: Sequence[str]) -> Iterator[None]:
-        """An operator's lock goes along with the version: it would hide every other one."""
+        """Move an operator's version lock to the new version. Otherwise it would hide that version."""
         locked = locks("".join(read_text(path) or "" for path in LOCKS), names)
         if locked:
             self._runner.run(["dnf", "versionlock", "delete", *locked])

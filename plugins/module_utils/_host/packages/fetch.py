@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files from elsewhere, through the node's proxies."""
+"""Downloads files through the node's proxies."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from contextlib import contextmanager
 from http.client import HTTPException
 
 SECONDS = 15
-# A key has a few thousand.
+# A key is only a few kilobytes.
 KEY_BYTES = 1 << 20
 
 
 def fetch(url: str, limit: int = KEY_BYTES) -> bytes:
     """Redirects are followed, but not from HTTPS to HTTP."""
-    # Only now: it loads cryptography, and most calls have nothing to fetch.
+    # Imported late: it loads cryptography, and most calls download nothing.
     from ansible.module_utils.urls import open_url  # noqa: PLC0415
 
     try:
@@ -31,7 +31,7 @@ def fetch(url: str, limit: int = KEY_BYTES) -> bytes:
 
 @contextmanager
 def through(proxies: Mapping[str, str]) -> Iterator[None]:
-    """Environment variables for what is fetched or run meanwhile."""
+    """Set environment variables for the downloads and commands inside the context."""
     before = dict(os.environ)
     os.environ.update(proxies)
     try:

@@ -17,7 +17,7 @@ from .plan import HOLD, INSTALL, missing, plan_packages
 
 @dataclass
 class Installation:
-    """What is wanted of one node's package manager."""
+    """The requested packages of one node."""
 
     manager: Manager
     wanted: Wanted
@@ -42,7 +42,7 @@ class Installation:
         return any(read_bytes(file.path) for file in files) or not self.manager.offers(fallback.package)
 
     def resolve_newest(self) -> Plan:
-        """Give each package that is to be the newest its exact version, from the present package lists. Plan again."""
+        """Resolve each package marked newest to an exact version from the current lists, then plan again."""
         packages = tuple(
             package.upgraded(
                 self.manager.versions(package.bare, self.wanted), self.seen.installed.get(package.bare, "")

@@ -1,10 +1,11 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Signing keys of package repositories: which have to be replaced, and by what.
+"""Decides which repository signing keys must be replaced, and finds their replacements.
 
-pkgs.k8s.io keeps its key and publishes it again with a later end. Minors that have no support any more keep the old
-copy, although the key of a later minor verifies them too (https://github.com/kubernetes/release/issues/3818).
+pkgs.k8s.io keeps its key and republishes it with a later expiry date. Repositories of end-of-life minor versions keep
+the old copy, but the key of a later minor version verifies them too
+(https://github.com/kubernetes/release/issues/3818).
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ class Named:
 
 @dataclass(frozen=True)
 class Renewal:
-    """A key for a file. path is empty where the package manager fetches the key itself."""
+    """A key to write. path is empty if the package manager downloads the key itself."""
 
     path: str
     content: bytes
@@ -43,17 +44,17 @@ class Renewal:
 
 @dataclass
 class Search:
-    """Looks for a valid key for one repository. complaints: why a place had none."""
+    """Finds a valid key for one repository. complaints: why each source had none."""
 
     repository: Repository
     fetch: Callable[[str], bytes]
     moment: datetime
-    # Ask for a later end though there is time left.
+    # Look for a later expiry date even if the key does not expire soon.
     always: bool = True
     complaints: list[str] = field(default_factory=list)
 
     def renewal(self, named: Named) -> Renewal | None:
-        """The key to write, None where that on the node stays."""
+        """The key to write; None to keep the node's key."""
         path = "" if "://" in self.repository.key else self.repository.key
         held = held_key(path)
         if named.content and not self.repository.foreign:
@@ -67,7 +68,7 @@ class Search:
         return Renewal(path, openpgp.as_named(path, found[0]), found[1])
 
     def _newest(self, urls: Iterable[str], held: PublicKey | None) -> tuple[bytes, PublicKey] | None:
-        """The first place may have another key; all others are asked for a later end of the same one only."""
+        """Only the first source may supply a different key. The others may only extend the expiry of the same key."""
         best, content = held, b""
         for place, url in enumerate(urls):
             try:
@@ -95,7 +96,7 @@ class Search:
 
 
 def held_key(path: str) -> PublicKey | None:
-    """The key in a file, None where there is none that can be read. Of several, the one that is valid for longest."""
+    """The longest-valid key in a file; None if the file has no readable key."""
     try:
         keys = openpgp.read((read_bytes(path) or b"") if path else b"")
     except ValueError:

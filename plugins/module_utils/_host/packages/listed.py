@@ -1,9 +1,9 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Versions of Kubernetes that the package repositories of its minors list, asked with the node's package manager.
+"""Lists the Kubernetes versions in the package repositories, using the node's package manager.
 
-That one knows the node's proxies, certificates and credentials. Nothing of what it is configured with is changed.
+The package manager knows the node's proxies, certificates and credentials. Its configuration is not changed.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ CONNECT_SECONDS = 15
 
 
 def minors(running: Sequence[KubeVersion], target: KubeVersion) -> list[Minor]:
-    """Those that an upgrade may stop at: from the newest that runs to the target's."""
+    """The minor versions of an upgrade path, from the newest running version to the target."""
     oldest = min(max(running, default=target), target).line
     return [oldest.plus(step) for step in range(target.minor - oldest.minor + 1)]
 
 
 def versions(runner: Runner, url: str, lines: Sequence[Minor]) -> tuple[list[KubeVersion], str]:
-    """What the repositories below url list, oldest first, and what the package manager complained about."""
+    """The versions in the repositories below url, oldest first, and the package manager's errors."""
     ask = _apt if runner.which("apt-get") else _dnf
     listed, complaint = ask(runner, url, lines)
     return sorted(set(parsed(listed))), complaint
@@ -44,7 +44,7 @@ def parsed(listed: str) -> Iterator[KubeVersion]:
 
 
 def _apt(runner: Runner, url: str, lines: Sequence[Minor]) -> tuple[str, str]:
-    """With lists of its own. Nothing is installed from them, so that they need no key."""
+    """Use separate package lists. Nothing is installed from them, so they need no signing key."""
     with workdir.work_directory(workdir.room(), "apt-") as directory:
         Path(directory, "lists/partial").mkdir(parents=True)
         sources = Path(directory, "sources.list")
@@ -67,7 +67,7 @@ def _apt(runner: Runner, url: str, lines: Sequence[Minor]) -> tuple[str, str]:
 
 
 def _dnf(runner: Runner, url: str, lines: Sequence[Minor]) -> tuple[str, str]:
-    """Each by itself: dnf gives up at the first that is not there."""
+    """Query each repository separately: dnf stops at the first one that does not exist."""
     limits = (f"--setopt=timeout={CONNECT_SECONDS}", "--setopt=retries=1")
     query = ("repoquery", "--queryformat=%{version}\n", PACKAGE)
     asked = []
@@ -79,7 +79,7 @@ def _dnf(runner: Runner, url: str, lines: Sequence[Minor]) -> tuple[str, str]:
 
 
 def _said(runner: Runner, argv: Sequence[str]) -> tuple[str, str]:
-    """What it found and what it complained about, of which a timeout is one more."""
+    """Return the command's output and its errors. A timeout is reported as an error."""
     try:
         done = runner.run(argv, timeout=TIMEOUT_SECONDS, check=False)
     except KubeopsError as error:

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads the lists of all package repositories. One that fails is no reason to leave out the others."""
+"""Refreshes the lists of all package repositories, and continues if one of them fails."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from .repositories import Repository
 
 LOCK_SECONDS = 300
 TIMEOUT_SECONDS = 600.0
-# Transient failures count as failures too, which apt tells by its exit code then.
+# Make apt exit with an error on transient failures, too.
 APT = ("apt-get", "--quiet", "--option=APT::Update::Error-Mode=any", "--option=Acquire::Retries=3", "update")
 
 
 def read(runner: Runner, repositories: Sequence[Repository], needed: Sequence[str], known: Sequence[str] = ()) -> str:
-    """What failed, empty where nothing did; raises KubeopsError where it is the list of a repository that is needed.
+    """Return the errors, or an empty string; raises KubeopsError if a required repository failed.
 
-    known: what is known to be wrong, for that error.
+    known: problems that were found earlier, to include in that error.
     """
     failed = _apt(runner) if runner.which("apt-get") else _dnf(runner, repositories)
     missing = [one for one in repositories if one.name in needed and _names(failed, one)]
@@ -35,12 +35,12 @@ def read(runner: Runner, repositories: Sequence[Repository], needed: Sequence[st
 
 
 def _names(failed: str, repository: Repository) -> bool:
-    """apt tells the URL, dnf the name."""
+    """apt's errors contain the URL, and dnf's the repository name."""
     return repository.url.rstrip("/") in failed or repository.name in failed
 
 
 def _apt(runner: Runner) -> str:
-    """Waits while another apt reads them."""
+    """Refresh the lists; wait if another apt process holds the lock."""
     last: list[Result] = []
 
     def done() -> bool:
@@ -60,7 +60,7 @@ def _complaints(result: Result) -> str:
 
 
 def _dnf(runner: Runner, repositories: Sequence[Repository]) -> str:
-    """Those of this collection may fail; dnf gives up at others, unless they say that they may."""
+    """This collection's repositories may fail. Any other stops dnf, unless it sets skip_if_unavailable."""
     may_fail = [f"--setopt={one.name}.skip_if_unavailable=1" for one in repositories]
     result = runner.run(["dnf", *may_fail, "makecache"], timeout=TIMEOUT_SECONDS, check=False)
     return result.stderr.strip() if result.rc != 0 or "Failed to download metadata" in result.stderr else ""

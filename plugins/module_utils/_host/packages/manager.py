@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What every package manager can do for a node."""
+"""The interface that apt and dnf share."""
 
 from __future__ import annotations
 
@@ -36,9 +36,9 @@ class Manager(Protocol):
         """Install, or download, these packages."""
 
     def hold(self, names: Sequence[str]) -> None:
-        """Keep updates of the system from these packages."""
+        """Hold these packages, so that OS updates do not change them."""
 
 
 def of_node(runner: Runner) -> Manager:
-    """The one that the node has."""
+    """Return the node's package manager."""
     return Apt(runner) if runner.which("apt-get") else Dnf(runner)

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packages and repositories as a node is to have them, and as it has them. Pure."""
+"""The desired and observed state of a node's packages and repositories (pure)."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 
-# Which installed versions another one may replace.
+# Which installed versions may be replaced by another version.
 NOTHING, OLDER, ANY = "nothing", "older", "any"
 # "2.3.4-1~debian.12~bookworm", but not the candidate "2.3.4~rc.1-1".
 _RELEASE = re.compile(r"([\d.]+)(?:[-+]|$)")
@@ -18,14 +18,14 @@ _RELEASE = re.compile(r"([\d.]+)(?:[-+]|$)")
 
 @dataclass(frozen=True)
 class Package:
-    """A wanted package.
+    """A requested package.
 
-    name: as the package manager takes it, so that it may have an exact version, as "docker-ce=5:29.1.0-1" for apt.
-    version: without the revision that a distribution adds; empty for any.
-    downloaded: only fetched, for a later installation.
-    deb: a file that apt installs, as https URL or path on the node.
-    prefer: versions, or their first numbers as in "2.3", to take if none is wanted and a repository has them.
-    newest: upgrade it to the newest release that the repositories have.
+    name: the package manager's argument, which may include an exact version, such as "docker-ce=5:29.1.0-1" for apt.
+    version: without the distribution's revision; empty for any version.
+    downloaded: only download it, for a later installation.
+    deb: an https URL or a path on the node of a file for apt to install.
+    prefer: versions or prefixes such as "2.3" to use if no version is requested and a repository has them.
+    newest: upgrade it to the newest release in the repositories.
     """
 
     name: str
@@ -37,21 +37,21 @@ class Package:
 
     @property
     def bare(self) -> str:
-        """The name without the exact version of apt."""
+        """The name without apt's =version suffix."""
         return self.name.partition("=")[0]
 
     def is_met_by(self, installed: str) -> bool:
-        """Whether that version will do; it is empty where there is none."""
+        """Whether this installed version satisfies the request. An empty version means not installed."""
         exact = self.name.partition("=")[2] or "*"
         ours = not self.version or re.match(rf"{re.escape(self.version)}([-~+]|$)", installed)
         return bool(installed and ours and fnmatchcase(installed, exact))
 
     def is_newer_than(self, installed: str) -> bool:
-        """Whether the wanted version is; false where none is wanted."""
+        """Whether the requested version is newer than the installed one; false if no version is requested."""
         return _numbers(self.version) > _numbers(installed)
 
     def preferred(self, offered: Iterable[str]) -> Package:
-        """The same with the newest release that fits the first possible preference; itself if none does."""
+        """The package with the newest release that matches the first available preference; unchanged if none does."""
         releases = [found[1] for found in map(_RELEASE.match, offered) if found]
         for start in () if self.version else self.prefer:
             fitting = [version for version in releases if f"{version}.".startswith(f"{start}.")]
@@ -71,10 +71,12 @@ def _numbers(version: str) -> list[int]:
 
 @dataclass(frozen=True)
 class Source:
-    """A package repository that is to be configured.
+    """A package repository to configure.
 
-    name: of its file. url: "{format}" in it stands for deb or rpm. signed_by: file of the signing key for apt.
-    gpgkey: URL of the signing key for dnf.
+    name: the name of its file.
+    url: "{format}" in it stands for deb or rpm.
+    signed_by: the signing key file, for apt.
+    gpgkey: the signing key URL, for dnf.
     """
 
     name: str
@@ -90,7 +92,7 @@ class Source:
 class Fallback:
     """What to do if no repository of the node has a package: add a repository, or install a file with apt.
 
-    advice: what to do where there is neither.
+    advice: the fix to suggest if neither is available.
     """
 
     package: str
@@ -101,10 +103,9 @@ class Fallback:
 
 @dataclass(frozen=True)
 class Wanted:
-    """Everything that is wanted.
+    """The desired packages and repositories.
 
-    hold: packages that updates of the system leave alone. replace: NOTHING, OLDER or ANY. advice: for errors about
-    versions.
+    hold: packages that OS updates must not change. replace: NOTHING, OLDER or ANY. advice: the fix for version errors.
     """
 
     packages: tuple[Package, ...]
@@ -118,7 +119,7 @@ class Wanted:
 
 @dataclass(frozen=True)
 class Seen:
-    """installed: version by name, also by names that a package provides. held: not to be updated, installed or not."""
+    """installed: versions by package name, including provided names. held: held packages, installed or not."""
 
     installed: Mapping[str, str] = field(default_factory=dict)
     held: frozenset[str] = frozenset()

@@ -61,7 +61,7 @@ def _minor(version: str) -> tuple[int, ...]:
 
 
 def _lines(runner: Runner, names: Sequence[str]) -> list[Line]:
-    """Those of the packages that an upgrade would take to another minor version."""
+    """The packages that an upgrade would move to another minor version."""
     manager = of_node(runner)
     seen = manager.observe(Wanted(tuple(map(Package, names))))
     installed = [name for name in names if _minor(seen.installed.get(name, "")) and name not in seen.held]
@@ -115,7 +115,7 @@ def _automatically_installed(runner: Runner, lines: Sequence[Line]) -> list[str]
 
 
 def named(listed: str, keep: Sequence[str]) -> list[str]:
-    """Installed packages that stay, with their versions. Held ones stay anyway."""
+    """The installed packages to keep, with their versions. Held packages need no extra protection."""
     return [
         f"{name}={version}"
         for name, state, version, _provided in rows(listed)
@@ -124,7 +124,7 @@ def named(listed: str, keep: Sequence[str]) -> list[str]:
 
 
 def simulated(output: str) -> list[Step]:
-    """What apt says it would do."""
+    """Parse the output of apt's simulation."""
     return [
         Step(REMOVE if action == "Remv" else UPGRADE if old else INSTALL, name, f"{old or 'none'} to {new or 'none'}")
         for action, name, old, new in SIMULATED.findall(output)
@@ -132,5 +132,5 @@ def simulated(output: str) -> list[Step]:
 
 
 def listed(output: str) -> list[Step]:
-    """What dnf has newer versions of."""
+    """Parse the updates that dnf lists."""
     return [Step(UPGRADE, name, f"to {new}") for name, new in LISTED.findall(output.partition("Obsoleting")[0])]

@@ -1,9 +1,9 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""OpenPGP public keys: who they are and until when they are valid.
+"""Reads the fingerprints and expiry dates of OpenPGP public keys.
 
-Nodes need not have gpg. Formats: RFC 4880 and RFC 9580. Signatures are not verified here, apt and rpm do that.
+Nodes do not need gpg. Formats: RFC 4880 and RFC 9580. Signatures are not verified here; apt and rpm do that.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from ..._core import saved_text
 ARMOR = re.compile(rb"-----BEGIN PGP PUBLIC KEY BLOCK-----\r?\n(.*?)-----END PGP PUBLIC KEY BLOCK-----", re.DOTALL)
 SIGNATURE, PUBLIC_KEY = 2, 6
 CREATED, KEY_EXPIRES, ISSUER, ISSUER_FINGERPRINT = 2, 9, 16, 33
-# Certifications of a user id. A signature directly on the key may be there for something else, as to name a revoker.
+# User ID certifications. A direct-key signature may have another purpose, such as naming a revocation key.
 CERTIFICATIONS = (0x10, 0x11, 0x12, 0x13)
 DIRECT = 0x1F
 
@@ -33,16 +33,16 @@ class PublicKey:
     expires: datetime | None
 
     def valid_at(self, moment: datetime) -> bool:
-        """Whether it has not expired by then."""
+        """Whether the key is still valid at that time."""
         return self.expires is None or self.expires > moment
 
     def outlives(self, other: PublicKey) -> bool:
-        """Whether it is valid for longer."""
+        """Whether this key expires later than the other."""
         return other.expires is not None and (self.expires is None or self.expires > other.expires)
 
 
 def read(data: bytes) -> tuple[PublicKey, ...]:
-    """The primary keys of a file, armored or binary; raises ValueError where it has none."""
+    """The primary keys of an armored or binary file; raises ValueError if it has none."""
     try:
         found = tuple(_keys(_binary(data)))
     except (IndexError, OverflowError) as error:
@@ -53,13 +53,13 @@ def read(data: bytes) -> tuple[PublicKey, ...]:
 
 
 def clean(data: bytes) -> bytes:
-    """An armored key as plain text, however it was saved; a binary one stays as it is."""
+    """Normalize the encoding of an armored key. A binary key is returned unchanged."""
     text = data.decode(saved_text.encoding(data), "replace")
     return text.replace("\r\n", "\n").encode() if "-----BEGIN PGP " in text else data
 
 
 def as_named(path: str, data: bytes) -> bytes:
-    """The keys in the format that apt expects of a file with this name; of others, it takes what is given."""
+    """Convert the keys to the format that apt expects for this file name. Other names need no conversion."""
     armored = bool(ARMOR.search(data))
     if path.endswith(".gpg") and armored:
         return _binary(data)
@@ -114,7 +114,7 @@ def _packets(data: bytes) -> Iterator[tuple[int, bytes]]:
 
 
 def _length(data: bytes, position: int) -> tuple[int, int]:
-    """A length of one, two or five bytes, and where it ends."""
+    """Decode a length of one, two or five bytes; also return the offset after it."""
     first = data[position]
     if first < 192:
         return first, position + 1
@@ -124,7 +124,7 @@ def _length(data: bytes, position: int) -> tuple[int, int]:
 
 
 def _key(body: bytes, signatures: list[bytes]) -> PublicKey:
-    """Its latest signature on itself says until when it is valid."""
+    """Parse a key. Its latest self-signature determines its expiry."""
     fingerprint = _fingerprint(body)
     created = int.from_bytes(body[1:5], "big")
     latest, expires = -1, 0
@@ -138,13 +138,13 @@ def _key(body: bytes, signatures: list[bytes]) -> PublicKey:
 
 def _fingerprint(body: bytes) -> str:
     if body[0] == 4:
-        # The standard's own name for a key, no protection of anything here.
+        # The standard defines the fingerprint with this hash. It only identifies the key.
         return hashlib.sha1(b"\x99" + len(body).to_bytes(2, "big") + body, usedforsecurity=False).hexdigest().upper()
     return hashlib.sha256(b"\x9b" + len(body).to_bytes(4, "big") + body).hexdigest().upper()
 
 
 def _self_signature(body: bytes, fingerprint: str) -> dict[int, int] | None:
-    """What a signature of the key on itself says, as numbers by kind; None for signatures of others."""
+    """The subpackets of a self-signature, as numbers by type; None for a signature by another key."""
     if body[0] not in (4, 6) or body[1] not in (*CERTIFICATIONS, DIRECT):
         return None
     width = 2 if body[0] == 4 else 4
@@ -166,6 +166,6 @@ def _fields(area: bytes) -> Iterator[tuple[int, int]]:
     position = 0
     while position < len(area):
         length, position = _length(area, position)
-        # The highest bit says that a field must be understood.
+        # The highest bit is the critical flag.
         yield area[position] & 0x7F, int.from_bytes(area[position + 1 : position + length], "big")
         position += length

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What has to be done for a node to have its packages. Pure."""
+"""Plans the package changes of a node (pure)."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ INSTALL, DOWNLOAD, HOLD = "install", "download", "hold"
 
 
 def plan_packages(wanted: Wanted, seen: Seen) -> Plan:
-    """Steps with the Package as data, or refusals where a version may not be replaced."""
+    """Return steps with the Package as data, or refusals for versions that must not be replaced."""
     due = missing(wanted, seen)
     steps = [_step(package, seen.installed.get(package.bare, "")) for package in due]
     installed = [package.bare for package in due if not package.downloaded]
@@ -35,7 +35,7 @@ def plan_packages(wanted: Wanted, seen: Seen) -> Plan:
 
 
 def missing(wanted: Wanted, seen: Seen) -> list[Package]:
-    """Packages that are not there, or in another version."""
+    """Packages that are missing, or installed in another version."""
     return [package for package in wanted.packages if not package.is_met_by(seen.installed.get(package.bare, ""))]
 
 
@@ -55,7 +55,7 @@ def _refusals(wanted: Wanted, seen: Seen) -> Iterator[Refused]:
 
 
 def with_fallback(wanted: Wanted, deb: bool) -> Wanted:
-    """The same from where the fallback says. deb: whether the node installs such files."""
+    """The request with the fallback's source. deb: whether the node can install .deb files."""
     fallback = wanted.fallback
     if fallback is None:
         return wanted

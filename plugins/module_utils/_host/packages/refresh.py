@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Signing keys that are valid, then package lists, for the repositories that a node has."""
+"""Renews expiring signing keys, then refreshes the package lists of a node's repositories."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .fetch import fetch
 from .keys import Named
 from .renew import Keyring
 
-# Of every module that calls this. contents: keys that are files on the controller.
+# Options of every module that uses this file. contents: the content of key files on the controller.
 OPTIONS: dict[str, Any] = {
     "keys": {"type": "dict", "default": {}, "no_log": False},
     "contents": {"type": "dict", "default": {}},
@@ -27,7 +27,7 @@ OPTIONS: dict[str, Any] = {
 
 @dataclass(frozen=True)
 class Refresh:
-    """keys: those that the user names, by repository."""
+    """keys: the keys that the user specifies, by repository."""
 
     runner: Runner
     keys: Mapping[str, Named]
@@ -35,7 +35,7 @@ class Refresh:
 
     @classmethod
     def from_params(cls, runner: Runner, params: Mapping[str, Any], check_mode: bool) -> Refresh:
-        """From OPTIONS."""
+        """Build the settings from the module options in OPTIONS."""
         urls, contents = params["keys"], params["contents"]
         named = {
             name: Named(urls.get(name) or "", base64.b64decode(contents.get(name) or "")) for name in {*urls, *contents}
@@ -43,9 +43,9 @@ class Refresh:
         return cls(runner, named, check_mode)
 
     def run(self, needed: Sequence[str], read: bool) -> dict[str, Any]:
-        """Replace keys and read lists; a result.
+        """Replace keys, refresh the package lists, and return the result.
 
-        needed: repositories that packages will come from. read: without it, only keys that end soon are looked for.
+        needed: repositories that packages will be installed from. read: if false, only renew keys that expire soon.
         """
         found = repositories.of_apt() if self.runner.which("apt-get") else repositories.of_dnf()
         keyring = Keyring(self.runner, fetch, clock.now(), always=read)

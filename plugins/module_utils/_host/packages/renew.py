@@ -31,7 +31,7 @@ class Keyring:
     always: bool = True
 
     def plan(self, repositories: Sequence[Repository], named: Mapping[str, Named]) -> Plan:
-        """What has to be replaced. Keys that have expired and stay are warnings."""
+        """Plan the key replacements. An expired key without a replacement is a warning."""
         extra = superfluous(repositories)
         plans = [self._plan_one(one, named[one.name]) for one in repositories if one not in extra]
         plans += [_removal(one) for one in extra]
@@ -64,7 +64,7 @@ class Keyring:
             yield Step(REPLACE, name, described(key), {"file": repository.key})
 
     def _warnings(self, repository: Repository, key: PublicKey | None, complaints: Sequence[str]) -> Iterator[str]:
-        # A URL is for the package manager to read.
+        # The package manager downloads a key URL itself.
         if "://" not in repository.key and (key is None or not key.valid_at(self.moment)):
             yield (
                 f"There is no valid signing key for {repository.url}. Seen: {described(key)}. {'. '.join(complaints)}. "

@@ -14,7 +14,7 @@ from pathlib import Path
 
 APT = "/etc/apt/sources.list.d"
 DNF = "/etc/yum.repos.d"
-# How far a later minor's key is looked for. Repositories of minors without support keep the key that they ended with.
+# How many later minor versions are searched for a key. End-of-life repositories do not get a renewed key.
 LATER_MINORS = 3
 MINOR = re.compile(r"(?<=/v1\.)\d+(?=/)")
 OURS = "kubeops-"
@@ -25,9 +25,9 @@ SIGNED_BY = re.compile(r"signed-by=(/\S+)")
 
 @dataclass(frozen=True)
 class Repository:
-    """name: as its file is called. key: the file that packages or lists are verified with, or a URL with dnf.
+    """name: the name of its file. key: the file that verifies packages or lists, or a URL for dnf.
 
-    foreign: somebody else configured it, so that only the same key may replace its key.
+    foreign: the repository is unmanaged, so its key may only be replaced by a renewed copy of the same key.
     """
 
     name: str
@@ -38,7 +38,7 @@ class Repository:
     file: str = ""
 
     def key_urls(self) -> Iterator[str]:
-        """Where its key is published, and the same one of later minors of Kubernetes."""
+        """The URLs of its key, and of the same key in the repositories of later Kubernetes minor versions."""
         if not self.own_key:
             return
         yield self.own_key
@@ -48,7 +48,7 @@ class Repository:
 
 
 def of_apt(directory: str = APT) -> list[Repository]:
-    """Those of the roles, and Kubernetes' own as its manual has them."""
+    """The repositories that the roles configured, and one configured as the Kubernetes documentation describes."""
     files = sorted(Path(directory).glob("*.sources"))
     found = [*map(_of_apt, files), *_of_lines(sorted(Path(directory).glob("*.list")))]
     return [one for one in found if not one.foreign or (KUBERNETES in one.url and one.key.startswith("/"))]
@@ -71,24 +71,24 @@ def _of_lines(paths: Iterable[Path]) -> Iterator[Repository]:
 
 
 def superfluous(repositories: Sequence[Repository]) -> list[Repository]:
-    """Our sources that an unmanaged one repeats with another key: apt reads no list at all then."""
+    """Managed sources that an unmanaged source duplicates with another key. apt then reads no lists at all."""
     foreign = {one.url.rstrip("/"): one.key for one in repositories if one.foreign}
     return [one for one in repositories if not one.foreign and foreign.get(one.url.rstrip("/"), one.key) != one.key]
 
 
 def _own_key(url: str, suite: str) -> str:
-    """Only a repository without distributions has its key beside its lists."""
+    """Only a flat repository has its key next to its package lists."""
     return f"{url.rstrip('/')}/Release.key" if suite == "/" else ""
 
 
 def of_dnf(directory: str = DNF) -> list[Repository]:
-    """Those in files of yum and dnf."""
+    """The repositories in yum and dnf files."""
     return [_of_dnf(path) for path in sorted(Path(directory).glob("kubeops-*.repo"))]
 
 
 def _of_dnf(path: Path) -> Repository:
     parser = configparser.RawConfigParser(strict=False)
-    # dnf reports files that were broken manually.
+    # dnf itself reports a file with syntax errors.
     with contextlib.suppress(configparser.Error):
         parser.read_string(path.read_text("utf-8"))
     fields = dict(parser[path.stem]) if parser.has_section(path.stem) else {}

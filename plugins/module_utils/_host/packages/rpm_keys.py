@@ -1,10 +1,10 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keys that rpm itself keeps, each as a package gpg-pubkey.
+"""The keys in the rpm database, where each is a gpg-pubkey package.
 
-Before version 6, rpm leaves a key that it has as it is, also when the same one comes with a later end
-(https://github.com/rpm-software-management/rpm/issues/2577). So it has to be erased first.
+Before version 6, importing a key with a later expiry date does not update rpm's copy
+(https://github.com/rpm-software-management/rpm/issues/2577). So the old copy must be erased first.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ QUERY = ("rpm", "--query", "gpg-pubkey", "--queryformat", "%{NAME}-%{VERSION}-%{
 
 
 def outlived(runner: Runner, key: PublicKey) -> list[str]:
-    """Names of packages that have the same key with an earlier end."""
+    """Names of the packages that contain the same key with an earlier expiry date."""
     listed = runner.run(QUERY, check=False).stdout
     return [name for name, held in parsed(listed) if held.fingerprint == key.fingerprint and key.outlives(held)]
 
 
 def parsed(listed: str) -> Iterator[tuple[str, PublicKey]]:
-    """Names with their keys, without those of formats that are too old to be read."""
+    """The package names with their keys. Keys in unsupported old formats are skipped."""
     before, *blocks = listed.split(BEGIN)
     for block in blocks:
         with contextlib.suppress(ValueError):
@@ -36,7 +36,7 @@ def parsed(listed: str) -> Iterator[tuple[str, PublicKey]]:
 
 
 def replace(runner: Runner, name: str, key: str) -> None:
-    """Erase that one, and import the key of a file. Where it ends in between, dnf asks for the key by itself."""
+    """Erase the old key, and import the new one. After an interruption in between, dnf imports the key itself."""
     runner.run(["rpm", "--erase", "--allmatches", name])
     if "://" not in key:
         runner.run(["rpm", "--import", key])

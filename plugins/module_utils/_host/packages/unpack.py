@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Takes a program out of a package that is not installed."""
+"""Extracts a binary from a package without installing the package."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ UNPACK_RPM = 'rpm2cpio "$1" | env --chdir="$2" cpio --extract --make-directories
 
 
 def unpack(runner: Runner, package: Package, repository: str, target: str) -> None:
-    """Write /usr/bin/NAME of the package to target. repository: dnf takes it from there, though it is excluded."""
+    """Write the package's /usr/bin/NAME to target. repository: dnf downloads from it, despite its excludes."""
     with workdir.work_directory(workdir.room(), "package-") as directory:
         if runner.which("apt-get"):
             # apt-get writes into its working directory.

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Mirrors of image registries, as the user names them and as each container runtime asks for them. Pure."""
+"""Registry mirrors: parses the user's settings and renders them for each container runtime (pure)."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from urllib.parse import urlsplit
 # Every registry that has no mirrors of its own.
 ALL = "*"
 DOCKER_HUB = "docker.io"
-# What containerd asks for images of docker.io, and looks up credentials by (core/remotes/docker/config/hosts.go,
-# since 2.0; remotes/docker/config/hosts.go before).
+# The host that containerd contacts for docker.io images, and uses to look up credentials
+# (core/remotes/docker/config/hosts.go since 2.0; remotes/docker/config/hosts.go before).
 DOCKER_HUB_HOST = "registry-1.docker.io"
-# A user name or a password is no part of a name.
+# A registry name must not contain a user name or a password.
 NAME = re.compile(r"[A-Za-z0-9.\[\]:_-]+")
 Entry = Union[str, Mapping[str, Any]]
 
 
 @dataclass(frozen=True)
 class Mirror:
-    """One place that has the images of a registry, or the registry itself.
+    """A mirror of a registry, or the registry itself.
 
-    ca: PEM text of the authorities to trust, beside those of the system.
+    ca: PEM text of the CAs to trust, in addition to the system's.
     """
 
     url: str
@@ -40,17 +40,17 @@ class Mirror:
 
     @property
     def path(self) -> str:
-        """Path in the URL, without a slash at its end."""
+        """The URL's path, without a trailing slash."""
         return urlsplit(self.url).path.rstrip("/")
 
     @property
     def has_api_root(self) -> bool:
-        """Whether the path says where in the registry the images are, behind the API's own /v2: Harbor's proxies do."""
+        """Whether the path starts with the API's /v2 and adds a project, as with Harbor's proxy caches."""
         return self.path.startswith("/v2/")
 
 
 def mirrors(registry: str, entries: Any) -> tuple[Mirror, ...]:
-    """Mirrors of one registry, best first; raises ValueError that says what is wrong."""
+    """The mirrors of one registry, best first; raises ValueError with the problem."""
     if registry != ALL and not NAME.fullmatch(registry):
         raise ValueError(f"{registry!r} is not a registry name: use host, host:port, or * for all registries")
     if isinstance(entries, (str, Mapping)) or not isinstance(entries, Sequence):
@@ -59,7 +59,7 @@ def mirrors(registry: str, entries: Any) -> tuple[Mirror, ...]:
 
 
 def problem(registry: str, entries: Any, runtime: str = "containerd") -> str:
-    """What preflight says about them, empty where all is well."""
+    """The problem for preflight to report; empty if the mirrors are valid."""
     try:
         found = mirrors(registry, entries)
     except ValueError as error:
@@ -86,14 +86,14 @@ def _mirror(entry: Entry) -> Mirror:
 def containerd_hosts(registry: str, entries: Sequence[Mirror]) -> dict[str, Any]:
     """hosts.toml: https://github.com/containerd/containerd/blob/main/docs/hosts.md (read at every pull)."""
     hosts = {mirror.url: dict(_containerd_host(mirror)) for mirror in entries}
-    # Without a server, containerd goes on with the registry that the image names.
+    # Without a server entry, containerd falls back to the registry in the image name.
     server = {} if registry == ALL else {"server": f"https://{containerd_login_host(registry)}"}
     return {**server, "host": hosts}
 
 
 def _containerd_host(mirror: Mirror) -> Iterator[tuple[str, Any]]:
     yield "capabilities", ["pull", "resolve"]
-    # Else it asks for PATH/v2, which is right where a whole registry stands below a path (parseHostConfig in hosts.go).
+    # Otherwise containerd requests PATH/v2, which suits a whole registry below a path (parseHostConfig in hosts.go).
     if mirror.has_api_root:
         yield "override_path", True
     if mirror.ca:
@@ -108,17 +108,17 @@ def containerd_directory(registry: str) -> str:
 
 
 def containerd_login_host(registry: str) -> str:
-    """The host that containerd asks, by which it knows credentials."""
+    """The host that containerd contacts, and uses to look up credentials."""
     return DOCKER_HUB_HOST if registry == DOCKER_HUB else registry
 
 
 def ca_file(mirror: Mirror) -> str:
-    """Its name beside hosts.toml."""
+    """The name of the CA file next to hosts.toml."""
     return f"{mirror.host.replace(':', '_')}.crt"
 
 
 def crio_registry(registry: str, entries: Sequence[Mirror]) -> dict[str, Any]:
-    """One registry of containers-registries.conf(5), which takes hosts and what is put before an image's name."""
+    """One registry in containers-registries.conf(5), whose mirrors are hosts with an image name prefix."""
     if registry == ALL:
         raise ValueError("CRI-O does not support * as a registry: list each registry")
     return {"prefix": registry, "location": registry, "mirror": [_crio_mirror(mirror) for mirror in entries]}

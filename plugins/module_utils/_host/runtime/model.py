@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Container runtimes: what is wanted, and the names each of them uses. Pure."""
+"""Container runtimes: the desired settings, and each runtime's binary, units and socket (pure)."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class Runtime:
     socket: str
 
 
-# The order decides which one counts on a node whose kubelet has not been told yet.
+# The order of preference on a node whose kubelet has no runtime configured yet.
 RUNTIMES = {
     "containerd": Runtime("containerd", ("containerd",), paths.CRI_SOCKETS["containerd"]),
     "crio": Runtime("crio", ("crio",), paths.CRI_SOCKETS["crio"]),

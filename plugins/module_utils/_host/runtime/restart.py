@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Restarts a service and waits until what depends on it answers again."""
+"""Restarts a service, and waits until its sockets and the API server respond again."""
 
 from __future__ import annotations
 

@@ -60,7 +60,7 @@ def _key(key: Any) -> str:
 
 
 def _string(text: str) -> str:
-    # JSON's escapes are TOML's, but for DEL, which TOML wants escaped; a lone surrogate is neither.
+    # JSON's escapes are valid in TOML, but TOML also requires escaping DEL. A lone surrogate is invalid.
     if any("\ud800" <= char <= "\udfff" for char in text):
         raise ValueError(f"TOML cannot represent the text {text!r}")
     return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
@@ -87,5 +87,5 @@ def _float(value: float) -> str:
         return "nan"
     if math.isinf(value):
         return "inf" if value > 0 else "-inf"
-    # 1e+16 is Python's word and also TOML's.
+    # Python's notation 1e+16 is valid TOML.
     return repr(value)

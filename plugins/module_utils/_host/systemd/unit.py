@@ -88,11 +88,10 @@ def unit_state(name: str, values: Mapping[str, str], boot_epoch: float) -> UnitS
 
 
 def runs_another(executable: str, program: str) -> bool:
-    """Whether a process runs another copy of a program than the next start would.
+    """Whether a process runs a different copy of a binary than the next start would.
 
-    Args:
-        executable: what ``/proc/<pid>/exe`` points to; the kernel adds `` (deleted)`` once the file was replaced.
-        program: the unit's program, links resolved. One that hands over to another (a script) tells nothing.
+    executable: the target of ``/proc/<pid>/exe``; the kernel appends `` (deleted)`` once the file was replaced.
+    program: the unit's binary, with links resolved. A wrapper script that runs another binary is inconclusive.
     """
     running = executable.removesuffix(" (deleted)")
     return PurePosixPath(running).name == PurePosixPath(program).name and executable != program

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Kubernetes objects as a manifest has them. Pure."""
+"""Kubernetes objects in manifests (pure)."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def from_answer(text: str) -> dict[Key, Object]:
 
 
 def comparable(item: Object) -> dict[str, Any]:
-    """The part of an object that a manifest decides, and the server's defaults for it."""
+    """The fields of an object that a manifest sets, and the server's defaults for them."""
     kept = {name: value for name, value in item.items() if name != "status"}
     metadata = item.get("metadata") or {}
     kept["metadata"] = {name: value for name, value in metadata.items() if name not in _SERVER_SIDE}

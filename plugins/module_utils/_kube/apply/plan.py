@@ -14,7 +14,7 @@ from .objects import Key, Object, comparable, custom_kinds, key
 
 SECRET_PARTS = ("data", "stringData")
 HIDDEN, CHANGED = "(secret)", "(secret, new)"
-# kubectl keeps the whole object there, values included, where it was applied by the client.
+# Client-side apply stores the whole object in this annotation, including secret values.
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 

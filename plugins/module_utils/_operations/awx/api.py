@@ -64,7 +64,7 @@ class Api:
             path = found["next"]
 
     def get(self, path: str) -> Answer:
-        """What is at a path below the API's version."""
+        """GET a path below the versioned API root."""
         return self._ask("GET", self._root + path)
 
     def post(self, path: str, body: Answer) -> Answer:

@@ -32,7 +32,7 @@ class Reconciler:
         self.steps: list[Step] = []
 
     def ensure(self, wanted: Wanted) -> None:
-        """One object with all that belongs to it."""
+        """Reconcile one object and its related objects."""
         fields, target = self._resolved(wanted.fields), f"{wanted.kind} {wanted.name}"
         before = self.find(wanted.kind, name=wanted.name, **{name: fields[name] for name in wanted.within})
         if before is None:
@@ -139,7 +139,7 @@ class Reconciler:
         place = {"workflow_job_template": workflow, "identifier": node.identifier}
         found = self._with_fields(kind, target, self.find(kind, **place), place)
         if node.template:
-            # AWX refuses a new node whose template asks for its inventory, which the workflow gives it.
+            # AWX refuses a new node whose template prompts for an inventory, although the workflow supplies it.
             found = self._with_fields(kind, target, found, {"unified_job_template": self._id(node.template)})
         if node.approval:
             self._approval(target, found, node.approval)

@@ -54,7 +54,7 @@ class Settings:
 
     @property
     def own_repository(self) -> bool:
-        """Whether jobs run in the repository of the inventories, and so have the files beside them."""
+        """Whether jobs run in the inventory repository, and so can read the files next to the inventories."""
         return self.playbooks_url == self.inventories_url
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The kubeconfigs of this node, and who reads them."""
+"""This node's kubeconfigs, and the components that read them."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ COMPONENTS = {"controller-manager": "kube-controller-manager", "scheduler": "kub
 # A kubelet that joins writes its kubeconfig some seconds after its start.
 JOINING_SECONDS = 300.0
 TIMEOUT_SECONDS = 10.0
-# keepalived takes a new virtual address only after it has listened for others that hold it.
+# keepalived takes a new virtual address only after it has listened for another holder.
 REACHED_SECONDS = 60.0
 
 
@@ -46,7 +46,7 @@ def require_reached(wanted: plan.Wanted) -> None:
 
 
 def _why_not_reached(wanted: plan.Wanted) -> str:
-    """Any answer will do: who gives it has a certificate of this cluster that names the endpoint."""
+    """Any response is enough: the server has shown a certificate from this cluster that names the endpoint."""
     try:
         http.request(f"{wanted.url}/readyz", ca_file=paths.CA_CERT, timeout=TIMEOUT_SECONDS)
     except KubeopsError as error:

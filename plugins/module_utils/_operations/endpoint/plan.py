@@ -78,12 +78,11 @@ class Node:
 
 @dataclass(frozen=True)
 class Cluster:
-    """What the cluster tells its nodes and those that join.
+    """The endpoints that the cluster publishes.
 
-    Attributes:
-        configuration: kubeadm's ClusterConfiguration.
-        proxy, info: URLs that kube-proxy and joining nodes are told; empty where there is none.
-        proxy_behind: kube-proxy's pods were not replaced since it is told another endpoint.
+    configuration: kubeadm's ClusterConfiguration.
+    proxy, info: the URLs for kube-proxy and for joining nodes; empty if there is none.
+    proxy_behind: kube-proxy's pods have not been replaced since its endpoint changed.
     """
 
     configuration: str

@@ -54,7 +54,7 @@ class Daemon(Protocol):
         """Clear the local API server's cache of the discarded data."""
 
     def reconnect_client(self) -> None:
-        """Make its client on this host connect now, after the member was down."""
+        """Make the etcd client on this host reconnect now, after the member was down."""
 
     def restart(self) -> None:
         """Stop and start."""
@@ -146,7 +146,7 @@ class StaticPod:
         static_pods.stop(["etcd"], STOP_TIMEOUT)
 
     def drop_caches(self) -> None:
-        """The API server would go on watching from a revision of the old data, and never read what came before."""
+        """The API server would keep watching from a revision of the old data, and miss all earlier changes."""
         static_pods.stop_sandboxes(["kube-apiserver"])
 
     def reconnect_client(self) -> None:

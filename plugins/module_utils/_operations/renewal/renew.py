@@ -27,7 +27,7 @@ from .renewal import RECOVER, RENEW, RESTART, WAKE, Found, not_permitted
 
 # kube-apiserver reloads its files at once, and polls every minute in case it missed the change.
 SERVED_TIMEOUT = 90.0
-# In a cluster that is down the others have to come up too before etcd serves.
+# If the whole cluster is down, etcd serves only after the other members have started too.
 RECOVERY_TIMEOUT = 300.0
 POLL_SECONDS = 0.5
 AT_ONCE = "renew all control planes at once (playbook recover_certificates)"
@@ -192,7 +192,7 @@ def _renew(found: Found, valid_for: timedelta, now: datetime) -> None:
 
 
 def write(entry: expected_certificates.Entry, key: bytes, certificate: bytes) -> None:
-    """Replace a certificate and its key where they stand: two files, or a kubeconfig."""
+    """Replace a certificate and its key in place: in two files, or in a kubeconfig."""
     if entry.form == expected_certificates.KUBECONFIG:
         _write_kubeconfig(entry.path, key, certificate)
     else:

@@ -190,7 +190,7 @@ def _too_short(requested: RenewalRequest) -> list[Refused]:
 
 
 def restarts(found: Sequence[Found], components: Mapping[str, Container], renewed: Collection[str] = ()) -> list[Step]:
-    """Return what restarts for files as they are, or as they will be once these are renewed."""
+    """Return the components to restart, for the current files and for those about to be renewed."""
     steps = (_restart(found, name, container, renewed) for name, container in components.items())
     return [step for step in steps if step]
 
@@ -358,7 +358,7 @@ def _externally_signed(found: Found) -> list[Refused]:
 
 
 def foreign(certificate: bytes, ca_cert: bytes | None) -> str:
-    """Why a kubeconfig that kubeadm did not write is not this cluster's to renew; empty where it is."""
+    """Why a kubeconfig that kubeadm did not write does not belong to this cluster; empty if it does."""
     try:
         certificates = load.certificates(certificate)
     except Unreadable:

@@ -16,18 +16,18 @@ from ..._kube import api, kubeconfig
 
 INTERVAL = 0.1
 TIMEOUT = 5.0
-# Without a resourceVersion an object comes out of etcd, by its quorum, and out of no cache:
+# A GET without a resourceVersion is a quorum read from etcd, and bypasses the cache:
 # https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions
 READ = "/api/v1/namespaces/default"
 
 
 @dataclass
 class Watch:
-    """Requests at 10 Hz, a new connection each; ask sends one and returns why it failed.
+    """Sends ten requests a second, each on a new connection. ask sends one and returns why it failed.
 
-    A request failed when it was refused, reset, answered with anything but 200, by a server whose certificate the
-    cluster's CA did not sign, or not answered within five seconds. longest_outage is the longest time between two
-    answers in seconds, whether anything failed in between or an answer was slow.
+    A request fails if it is refused or reset, gets a status other than 200, meets a certificate that the cluster CA did
+    not sign, or gets no response within five seconds. longest_outage is the longest time between two responses, in
+    seconds, whether requests failed in between or one was slow.
     """
 
     ask: Callable[[], str]
@@ -41,7 +41,7 @@ class Watch:
         return {"requests": self.requests, "failed": self.failed, "longest_outage": round(self.longest_outage, 2)}
 
     def loop(self, stop: threading.Event) -> None:
-        """Ask until told to stop."""
+        """Send requests until stopped."""
         answered = clock.monotonic()
         while not stop.wait(INTERVAL):
             failure = self.ask()

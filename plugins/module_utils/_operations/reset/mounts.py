@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where file systems are mounted, by /proc/self/mounts (pure). https://man7.org/linux/man-pages/man5/fstab.5.html"""
+"""Parses mount points from /proc/self/mounts (pure). https://man7.org/linux/man-pages/man5/fstab.5.html"""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable, Mapping
 from pathlib import PurePosixPath
 
-# The kernel writes this behind a mount point that was deleted elsewhere. Nothing leads there any more.
+# The kernel appends this to a mount point that was deleted. No path leads to it any more.
 DELETED = "//deleted"
 
 
@@ -21,20 +21,20 @@ def parse(text: str) -> tuple[str, ...]:
 
 
 def below(mounts: Iterable[str], directory: str) -> tuple[str, ...]:
-    """Mount points in a directory, itself not among them; the newest first, as they have to be unmounted."""
+    """The mount points below a directory, newest first, which is the order for unmounting."""
     return tuple(reversed([place for place in mounts if PurePosixPath(directory) in PurePosixPath(place).parents]))
 
 
 def at_or_below(mounts: Iterable[str], path: str) -> tuple[str, ...]:
-    """The same with the path itself."""
+    """The mount points below a path, including the path itself."""
     found = tuple(mounts)
     return (*below(found, path), *(place for place in found if place == path))
 
 
 def renamed(mounts: Iterable[str], links: Mapping[str, str]) -> tuple[str, ...]:
-    """The kernel knows mount points by their real paths; this gives them the paths by which they are looked for.
+    """Translate the kernel's real paths of mount points to the symbolic link paths that the reset uses.
 
-    links: the path of each directory that is reached by a link, by its real one.
+    links: the link path of each such directory, by its real path.
     """
     found = []
     for place in mounts:

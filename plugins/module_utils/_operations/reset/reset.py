@@ -21,17 +21,17 @@ ROUNDS = 3 * len(plan.STAGES)
 
 
 def planned(runner: Runner, request: Request) -> Plan:
-    """What would be done; raises Refusal where it may not."""
+    """Return the plan; raises Refusal if the reset is not allowed."""
     found = plan.make(probe.observe(runner, request))
     safety.refuse(found.refusals)
     return found
 
 
 def carry_out(runner: Runner, request: Request) -> Plan:
-    """Do it, and return what was planned first."""
+    """Run the reset, and return its initial plan."""
     first = left = planned(runner, request)
     if first.changed and Path(paths.KUBERNETES).exists():
-        # Until the end, the machine is one whose reset has begun, and no machine that never was in a cluster.
+        # Until the reset is complete, the machine must count as partially reset, not as one that never joined.
         journal.begin(kubeadm_plan.RESET, journal.unfinished().get("role", ""))
     for __ in range(ROUNDS):
         if not left.changed:

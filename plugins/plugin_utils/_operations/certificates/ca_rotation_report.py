@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Jinja face of the report on a rotation of CAs."""
+"""The CA rotation report, for use in Jinja."""
 
 from __future__ import annotations
 

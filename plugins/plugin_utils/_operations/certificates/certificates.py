@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Certificates on many hosts: the report, and what was named although no control plane has it."""
+"""The certificate report for all hosts, and requested certificates that no control plane has."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from .certificate_report import certificate_report
 
 
 def checked(host: Host) -> dict[str, Any]:
-    """What cert_check found on all hosts: the whole report, and the same as data without the table for people."""
+    """The results of cert_check on all hosts: the full report, and its data without the printed table."""
     hosts = [name for group in ("control_plane", "workers", WINDOWS, "etcd") for name in host.group(group)]
     took_part, fail_on = host["ansible_play_hosts_all"], host["check_certificates_fail_on"]
     report = certificate_report(hosts, host.hostvars, took_part, "__check_certificates_result", fail_on)
@@ -45,7 +45,7 @@ def checked(host: Host) -> dict[str, Any]:
 
 
 def _nowhere(host: Host, result: str) -> list[str]:
-    """What was named and no control plane has, once the last has answered. result: the variable with each answer."""
+    """The requested names that no control plane has, once all have responded. result: the registered variable."""
     if host.name != host["ansible_play_hosts"][-1]:
         return []
     answers = [host.hostvars[name][result]["named"] for name in host["ansible_play_hosts"]]
@@ -54,10 +54,10 @@ def _nowhere(host: Host, result: str) -> list[str]:
 
 
 def renewed(host: Host) -> dict[str, Any]:
-    """What was named in vain: kubeconfigs, by their path, and certificates.
+    """The requested kubeconfigs (by path) and certificates that were not found.
 
-    copied: whether the controller's admin.conf follows now. One after the other, it does with each control plane, since
-    nobody knows yet whether the next answers; at once, when all are renewed.
+    copied: whether to update the controller's admin.conf now. A rolling renewal updates it after each control plane,
+    because the next one may be unreachable. A simultaneous renewal updates it at the end.
     """
     missing = [] if host["renew_certificates_restore"] else _nowhere(host, "__renew_certificates_result")
     return {

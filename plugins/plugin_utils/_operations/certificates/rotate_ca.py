@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The stages of a rotation of CAs."""
+"""The stages of a CA rotation."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ from ..windows.linux_only import refuse_windows
 from .ca_rotation_report import ca_rotation_report
 from .ca_rotation_start import ca_rotation_start
 
-# The controller's admin.conf trusts both CAs before the new ones sign, is signed by a new one before the old ones go,
-# and trusts that one alone then.
+# The controller's admin.conf must trust both CAs before the new one signs, and be reissued before the old one is
+# removed. Afterwards it trusts only the new CA.
 COPIED = (PUBLISHED, model.SIGNED, WITHDRAWN)
 
 
@@ -31,7 +31,7 @@ def started(host: Host) -> dict[str, Any]:
 
 
 def progress(host: Host) -> dict[str, Any]:
-    """How far every node is, and what forbids to go on."""
+    """The stage of every node, and the reasons not to continue."""
     nodes = host["__rotate_ca_cluster"]["ansible_facts"]["kubeops_cluster"]["nodes"]
     present, groups = host["ansible_play_hosts"], host["groups"]
     return ca_rotation_report(host["__rotate_ca_started"], host.hostvars, "__rotate_ca_seen", groups, present, nodes)
@@ -40,8 +40,9 @@ def progress(host: Host) -> dict[str, Any]:
 def stage(host: Host) -> dict[str, Any]:
     """What this stage does on a host.
 
-    going: something is rotated, so clients are watched. due: the stage itself is carried out, by the file `tasks`.
-    copied: the controller's admin.conf follows, once the last control plane is there.
+    going: a rotation is in progress, so API availability is measured.
+    due: the stage runs, with the task file `tasks`.
+    copied: the controller's admin.conf is updated after the last control plane.
     """
     name = host["rotate_ca_stage"]
     going = name in ORDER and bool(host["__rotate_ca_started"]["authorities"]) and not host["ansible_check_mode"]
@@ -69,7 +70,7 @@ def disruption(host: Host, dry_run: DryRun) -> Disruption | None:
 
 
 def clients(host: Host) -> dict[str, str]:
-    """What clients saw of the API during the rotation."""
+    """The API availability during the rotation."""
     return {"text": availability(host["__rotate_ca_probe"], host.group("control_plane")[0])}
 
 

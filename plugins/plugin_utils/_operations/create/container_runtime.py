@@ -43,7 +43,7 @@ def found_version(host: Host) -> str:
 
 
 def wanted_version(host: Host) -> str:
-    """The version that was asked for, or that new nodes get from the bundle; empty for any."""
+    """The requested version, or the bundle's version for new nodes; empty for any."""
     return _asked(host) or _bundled(host)
 
 
@@ -82,7 +82,7 @@ def another_version(host: Host) -> bool:
 
 
 def missing(host: Host) -> bool:
-    """Whether the runtime is to be installed, or installed in another version."""
+    """Whether the runtime must be installed, or changed to another version."""
     return not program(host) or another_version(host)
 
 
@@ -106,7 +106,7 @@ def settings(host: Host) -> list[str]:
 
 
 def unit(host: Host) -> str:
-    """The unit of a containerd from the bundle; empty where a package brings it.
+    """The unit for a containerd from the bundle; empty if a package provides it.
 
     It is written with the configuration, so that an interrupted run cannot leave the old binary running with the new
     version's configuration.
@@ -117,7 +117,7 @@ def unit(host: Host) -> str:
 
 
 def version(host: Host) -> str:
-    """The version to write for: what check mode would install, or what is there."""
+    """The version to configure: the one that check mode would install, or the installed one."""
     if host.get("ansible_check_mode") and missing(host) and wanted_version(host):
         return wanted_version(host)
     return str(program(host).get("version") or "")
@@ -159,7 +159,7 @@ def files(host: Host) -> dict[str, Any] | None:
     if externally_managed(host):
         return None
     wanted = configuration(host)
-    # An older version does not know what is written for a newer one, and check mode has installed nothing.
+    # Check mode has installed nothing, and an older version cannot validate a newer version's configuration.
     predicted = host.get("ansible_check_mode") and another_version(host)
     found = [{**file, "validate": ""} if predicted else file for file in wanted["files"]]
     return {"files": found, "prune": wanted["prune"], "services": wanted["services"]}
@@ -188,7 +188,7 @@ def restarts(host: Host) -> dict[str, list[list[str]]]:
 
 
 def _restarts(variables: Mapping[str, Any], check_mode: bool) -> bool:
-    """Check mode installs nothing that a restart could be due for."""
+    """Check mode installs nothing, so no restart is due."""
     predicted = check_mode and (variables.get("__container_runtime_program") or {}).get("changed")
     return bool((variables.get("__container_runtime_files") or {}).get("restarts_due") or predicted)
 

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Jinja face of the container runtimes' configuration files."""
+"""The container runtimes' configuration files, for use in Jinja."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def container_runtime_files(variables: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _subjects(variables: Iterable[str] | None) -> tuple[str, ...]:
-    """By the last word of kubeops_registry_mirrors, container_runtime_http_proxy or kubeops_registry_auth."""
+    """Keyed by the last word of kubeops_registry_mirrors, container_runtime_http_proxy or kubeops_registry_auth."""
     if variables is None:
         return SUBJECTS
     ends = [name.rsplit("_", 1)[-1] for name in variables if name.startswith(("kubeops_", "container_runtime_"))]

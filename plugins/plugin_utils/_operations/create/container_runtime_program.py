@@ -114,7 +114,7 @@ def _not_installable(host: Host) -> Iterator[Refusal]:
 
 
 def bundle(host: Host) -> dict[str, Any] | None:
-    """containerd and runc from a bundle; None where nothing is missing, or comes from elsewhere."""
+    """containerd and runc from a bundle; None if they are installed or have another source."""
     if source(host) != "bundle" or not missing(host):
         return None
     return {
@@ -127,7 +127,7 @@ def bundle(host: Host) -> dict[str, Any] | None:
 
 
 def packages(host: Host) -> dict[str, Any] | None:
-    """Packages of the runtime; None where nothing is missing, or comes from elsewhere.
+    """The runtime's packages; None if it is installed or has another source.
 
     The services are started later, after they are configured, and on one control plane at a time.
     """
@@ -158,7 +158,7 @@ def _access(host: Host) -> dict[str, Any]:
 
 
 def named(host: Host) -> list[dict[str, str]]:
-    """The packages that were asked for, or those that have the runtime."""
+    """The requested packages, or the runtime's default packages."""
     name, deb = host["container_runtime_name"], host["container_runtime_cri_dockerd"]
     version = "" if name == "docker" else wanted_version(host)
     given = [(package, "") for package in host["container_runtime_packages"]]

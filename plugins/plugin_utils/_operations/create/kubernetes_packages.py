@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""kubeadm, kubelet and kubectl of a node, and what comes with them."""
+"""Installs kubeadm, kubelet, kubectl and their dependencies on a node."""
 
 from __future__ import annotations
 
@@ -92,7 +92,7 @@ def image_importer(host: Host) -> dict[str, Any]:
 
 
 def kubelet_unit(host: Host) -> dict[str, Any] | None:
-    """The kubelet's unit, which a bundle does not have; a package brings its own, and it is only enabled.
+    """The kubelet's unit: written for a bundle, and only enabled for a package, which provides its own.
 
     None if the binaries are preinstalled.
     """

@@ -45,7 +45,7 @@ def newest(host: Host) -> dict[str, Any]:
 
 
 def keyring(repository: str, key: str) -> str:
-    """The file of a repository's key with apt, which expects a binary key below this name only."""
+    """The path of a repository's apt key. apt expects a binary key only with this file extension."""
     return f"/etc/apt/keyrings/{repository}.{'gpg' if key.endswith('.gpg') else 'asc'}"
 
 

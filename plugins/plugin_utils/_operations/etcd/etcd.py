@@ -76,7 +76,7 @@ def result(host: Host, name: str, of: str) -> Mapping[str, Any]:
 
 
 def listed(names: Iterable[str], none: str = "none") -> str:
-    """Names for a message."""
+    """Join names for a message."""
     return ", ".join(names) or none
 
 

@@ -66,7 +66,7 @@ def refuse_request(host: Host) -> None:
 
 
 def _names(given: Any) -> list[str]:
-    """A list, or with -e a string, in which "in" would find parts of names."""
+    """With -e the value is a string, in which "in" would match parts of names."""
     text = given if isinstance(given, str) else ",".join(given)
     return [name.strip() for name in text.split(",") if name.strip()]
 
@@ -178,7 +178,7 @@ def refuse_quorum(host: Host) -> dict[str, Any]:
             "on that host, so that its data is read from disk; or discard its data with -e "
             f"etcd_rescue_ignore={','.join(unasked)}",
         )
-    # A cluster restored beside them would be a second one, under the same CA.
+    # A cluster restored next to them would be a second cluster with the same CA.
     elsewhere = [name for name in told["elsewhere"] if name not in _names(host["etcd_rescue_gone"])]
     if elsewhere:
         raise Refusal(
@@ -246,7 +246,7 @@ def salvage(host: Host) -> dict[str, Any] | None:
 
 
 def _choice(host: Host) -> dict[str, Any]:
-    """The newest of what the hosts saved."""
+    """The newest of the snapshots that the hosts saved."""
     names = {"running": "__etcd_rescue_running", "salvaged": "__etcd_rescue_salvaged", "disk": "__etcd_rescue_disk"}
     kept = [name for name in hosts(host) if name not in ignored(host)]
     seen: list[Mapping[str, Any]] = [

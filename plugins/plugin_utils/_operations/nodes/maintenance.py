@@ -66,7 +66,7 @@ def steps(name: str, disruption: Callable[[Host], Disruption | None]) -> Steps:
 
 
 def _shutdown(under_way: Maintenance, _options: Mapping[str, Any]) -> dict[str, Any]:
-    """The guard is asked again, because installing packages may have taken minutes."""
+    """Run the guard again, because installing packages may have taken minutes."""
     under_way.prepare()
     return {"changed": bool(under_way.hand_over_address().get("changed"))}
 

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What callbacks have to know of an event of Ansible, whichever ansible-core it is."""
+"""Reads Ansible's callback events, in every supported version of ansible-core."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ def part(found: Any, name: str) -> Any:
 
 
 def name_of(task: Any) -> str:
-    """As people know it. Before a role, Ansible checks its variables in a task with a long name."""
+    """The task's display name. Shortens the long name of a role's argument validation task."""
     role = (task.args.get("validate_args_context") or {}).get("name")
     return f"Check the variables of {role.rpartition('.')[2]}" if role else str(task.name or task.action)
 
 
 def label(host: str, task: Any) -> str:
-    """The host, and the one that the task was delegated to. A loop keeps the template, and its items are named."""
+    """The host and its delegate. In a loop the delegate is still a template, so the items name it."""
     target = task.delegate_to
     return f"{host} -> {target}" if target and target != host and "{{" not in target else host
 

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Turns what hosts do into lines: the same from several hosts is one entry. Pure; the caller tells the time."""
+"""Turns host results into lines, and merges identical results (pure; the caller supplies the time)."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ STAGE, SUMMARY, DIFF = "stage", "summary", "diff"
 INDENTATION = " " * 6
 BELOW = INDENTATION + "  "
 LEAST_REMARK = 12
-# Results of other hosts that come within this time join the entry of the first.
+# Results of other hosts that arrive within this time are merged into the first entry.
 GATHER_SECONDS = 3.0
 WORTH_MENTIONING_SECONDS = 5
 SHORT = 80
@@ -35,14 +35,14 @@ OUTCOMES = {
 
 
 class Line(NamedTuple):
-    """Text, of one line or more, and what it is about, for its colour."""
+    """One or more lines of text, and their kind, which selects the colour."""
 
     text: str
     kind: str
 
 
 class Entry(NamedTuple):
-    """What a task did. Of changes, the text is a remark that may be cut; of everything else it is shown whole."""
+    """The outcome of a task. The text of a change may be truncated; any other text is shown in full."""
 
     kind: str
     task: str
@@ -52,7 +52,7 @@ class Entry(NamedTuple):
 
 @dataclass
 class Work:
-    """A task that a host is at."""
+    """A task that a host is running."""
 
     task: str
     since: float
@@ -61,7 +61,7 @@ class Work:
 
 
 class Run:
-    """A run so far, and what of it is still to be shown."""
+    """The state of a run, and the entries that have not been printed yet."""
 
     def __init__(self, now: float) -> None:
         self._began = now
@@ -87,18 +87,18 @@ class Run:
         return [Line(f"{text.clock(now - self._began):>4}  {text.harmless(self._stage)}", STAGE)]
 
     def retry(self, host: str, attempts: int) -> None:
-        """A host tries its task once more, of so many times."""
+        """Record a retry of a host's task, with the maximum number of attempts."""
         if host in self._work:
             self._work[host].attempt += 1
             self._work[host].attempts = attempts
 
     def next_item(self, host: str) -> None:
-        """A loop goes on, and has all attempts again."""
+        """A loop continues with its next item, which resets the attempts."""
         if host in self._work:
             self._work[host].attempt = 1
 
     def end(self, host: str, label: str, entries: Iterable[Entry], now: float) -> None:
-        """A host is done with its task; the label names it in what is shown."""
+        """A host has finished its task. label is the host's name in the output."""
         work = self._work.pop(host, None)
         for entry in entries:
             if not self._entries:
@@ -118,7 +118,7 @@ class Run:
         return [line for entry, hosts in entries.items() for line in self._lines(entry, hosts, columns)]
 
     def first_failure(self) -> list[Line]:
-        """The first failure of the run once more, since later ones tend to follow from it; nothing if all went well."""
+        """Repeat the run's first failure, since later ones often follow from it; empty if nothing failed."""
         entries = sorted(_together(self._fatal).items(), key=lambda pair: pair[0].kind == UNREACHABLE)
         if not entries:
             return []
@@ -139,13 +139,13 @@ class Run:
         elif entry.kind == MESSAGE:
             yield Line(f"{INDENTATION}{some(names)}: {task}\n{_table(entry.text, columns)}", MESSAGE)
         else:
-            # Of failures, every host is named.
+            # A failure lists every host.
             head = f"{INDENTATION}{', '.join(names)}: {task}: {OUTCOMES[entry.kind]}{took}"
             below = text.indented(self._once(entry.text, names), BELOW)
             yield Line("\n".join(filter(None, [head, below])), entry.kind)
 
     def _once(self, failure: str, names: list[str]) -> str:
-        """The message, or where it was shown already; a short one takes no more room than that."""
+        """The message, or a reference to its earlier output. Short messages are repeated."""
         before = self._failures.get(failure)
         if before is None or len(failure) <= SHORT:
             self._failures[failure] = some(names)
@@ -153,7 +153,7 @@ class Run:
         return f"The message is the same as above, for {before}."
 
     def waiting(self, now: float, columns: int) -> str:
-        """What the hosts are at that began first; empty where none is at anything."""
+        """The longest-running task and its hosts; empty if no task is running."""
         if not self._work:
             return ""
         first = min(self._work.values(), key=lambda work: work.since)
@@ -168,7 +168,7 @@ class Run:
         return text.cut(text.cut(line, max(columns - len(end), 12)) + end, columns)
 
     def summary(self, hosts: Mapping[str, Mapping[str, int]], check: bool, now: float) -> Line:
-        """The last line; hosts have the counts of Ansible's recap."""
+        """The summary line. hosts contains the counts of Ansible's recap."""
         failed = [host for host, counts in hosts.items() if counts["failures"]]
         silent = [host for host, counts in hosts.items() if counts["unreachable"]]
         number = sum(counts["changed"] for counts in hosts.values())
@@ -180,7 +180,7 @@ class Run:
 
 
 def _together(entries: Mapping[Entry, Mapping[str, float]]) -> dict[Entry, dict[str, float]]:
-    """Changes of one task that begin with the same steps are one entry, or a large cluster has a line for each host."""
+    """Merge changes of one task that start with the same steps, so that there is not one line for each host."""
     found: dict[Entry, dict[str, float]] = {}
     causes: dict[tuple[str, str], Entry] = {}
     for entry, hosts in entries.items():
@@ -197,7 +197,7 @@ def _together(entries: Mapping[Entry, Mapping[str, float]]) -> dict[Entry, dict[
 
 
 def _shared(one: str, other: str) -> str:
-    """The steps that both begin with; empty where there are none."""
+    """The common leading steps; empty if there are none."""
     if one == other:
         return one
     pairs = takewhile(lambda pair: pair[0] == pair[1], zip(one.split(", "), other.split(", ")))
@@ -215,6 +215,6 @@ def _with_remark(line: str, remark: str, end: str, columns: int) -> str:
 
 
 def _table(block: str, columns: int) -> str:
-    """Below the line that it belongs to; a table that would not fit there begins at the left."""
+    """Indent the text below its entry. A table that would not fit is not indented."""
     widest = max((text.width(line) for line in block.splitlines()), default=0)
     return text.indented(block, BELOW if "\n" not in block or widest + len(BELOW) <= columns else "")

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The screen: lines that stay, and below them one that is updated in place."""
+"""Terminal output: permanent lines, and below them a status line that is updated in place."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ from ansible import constants
 from ..._run import output
 
 PERIOD_SECONDS = 0.5
-# Where no line can be updated, nobody waits longer than this for a sign of life.
+# Without a terminal, print the status after this many seconds of silence.
 SILENCE_SECONDS = 30
-# The cursor waits below the live line, so that a question of ssh stays readable.
+# The cursor stays below the status line, so that an ssh prompt remains readable.
 _UP_AND_ERASE = "\x1b[1A\r\x1b[K"
 
 
 class Screen:
-    """Takes the place of Ansible's Display.display for a run, because warnings and other callbacks print there too.
+    """Replaces Ansible's Display.display during a run, because warnings and other callbacks print through it.
 
-    Ansible holds the lock of its display whenever it forks, so that no worker begins while this prints.
+    Ansible holds its display lock whenever it forks, so no worker starts while this prints.
     """
 
     def __init__(self, display: Any) -> None:
@@ -41,26 +41,26 @@ class Screen:
         self.warnings: list[str] = []
 
     def open(self, every_moment: Callable[[], None]) -> None:
-        """From now on everything is printed here."""
+        """Redirect all display output through this object."""
         self._display.display = self._from_others
         threading.Thread(target=self._repeat, args=(every_moment,), daemon=True).start()
 
     def close(self) -> None:
-        """Leave the display as it was."""
+        """Restore the original display."""
         self._ended.set()
         with self.lock:
             self._erase()
             self._display.__dict__.pop("display", None)
 
     def line(self, text: str, color: str | None) -> None:
-        """A line that stays."""
+        """Print a permanent line."""
         with self.lock:
             self._erase()
             self._print(text, color=color)
             self._printed()
 
     def live(self, text: str) -> None:
-        """What is going on; in a log, only where nothing else was printed for a while."""
+        """Show the current status. In a log, print it only after a period without output."""
         with self.lock:
             if not output.terminal():
                 if text and time.monotonic() - self._printed_at >= SILENCE_SECONDS:
@@ -72,7 +72,7 @@ class Screen:
                 self._flush()
 
     def _from_others(self, *given: Any, **named: Any) -> None:
-        """Display.display of everybody else; workers have a copy of this, and Ansible brings their messages here."""
+        """Handle other callers of Display.display. Workers have a copy, and Ansible forwards their messages here."""
         if os.getpid() != self._process:
             self._print(*given, **named)
             return

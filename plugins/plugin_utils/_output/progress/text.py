@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Text for terminals: how wide it is, and without characters that steer them. Pure."""
+"""Measures terminal text and removes control characters (pure)."""
 
 from __future__ import annotations
 
@@ -9,19 +9,19 @@ import re
 import unicodedata
 from collections.abc import Iterable
 
-# Escape sequences, and control characters but for tabs and line breaks.
+# Escape sequences, and control characters except tabs and line breaks.
 _STEERING = re.compile("\x1b\\[[0-?]*[ -/]*[@-~]|\x1b\\][^\x07\x1b]*(?:\x07|\x1b\\\\)?|[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 _NUMBER = re.compile(r"(\d+)")
 _LEFT_OUT = "..."
 
 
 def harmless(text: str) -> str:
-    """The same for people: output of programs can hold colours and worse."""
+    """Remove colours and other control sequences, which command output may contain."""
     return _STEERING.sub("", text).rstrip()
 
 
 def width(text: str) -> int:
-    """Columns that it takes."""
+    """The width of the text in columns."""
     return sum(_columns(character) for character in text)
 
 
@@ -32,7 +32,7 @@ def _columns(character: str) -> int:
 
 
 def cut(text: str, columns: int) -> str:
-    """One line that fits."""
+    """Truncate the text to one line of the given width."""
     text = " ".join(harmless(text).split())
     if width(text) <= columns:
         return text
@@ -42,7 +42,7 @@ def cut(text: str, columns: int) -> str:
 
 
 def indented(text: str, indentation: str) -> str:
-    """Every line moved to the right."""
+    """Indent every line."""
     return "\n".join(f"{indentation}{line}".rstrip() for line in text.splitlines())
 
 

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Snapshots of etcd: how old, whether they were tested, and where they are (pure)."""
+"""The etcd snapshots in the report: age, verification and location (pure)."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ AGAIN = "run backup_etcd"
 
 @dataclass(frozen=True)
 class Snapshot:
-    """One snapshot, in one place or more. good: nothing is said against it."""
+    """One snapshot, stored in one or more places. good: it has no known problem."""
 
     name: str
     taken: str
@@ -34,14 +34,14 @@ class Snapshot:
 
 @dataclass(frozen=True)
 class Snapshots:
-    """The newest, and how many are older."""
+    """The newest snapshots, and the number of older ones."""
 
     rows: tuple[Snapshot, ...]
     older: int
 
 
 def topic(part: Part, now: datetime) -> Topic:
-    """The age of the newest good one."""
+    """The age of the newest usable snapshot."""
     places: dict[str, list[str]] = {}
     known: dict[str, Part] = {}
     for place, rows in part["places"].items():

@@ -18,11 +18,11 @@ from .model import ERROR, OK, WARNING, Concern, Part, Topic, worst
 from .state import moment
 
 OF_VERDICT = {"ok": OK, "warning": WARNING, "critical": ERROR, "expired": ERROR, "broken": ERROR}
-# A renewal settles all of them, whenever they end.
+# One renewal fixes all of these, regardless of their expiry dates.
 ENDING = ("expired", "expires_soon")
 DAY = 86400
 TICKS = ((7, "1 week"), (30, "1 month"), (365, "1 year"), (3650, "10 years"))
-# Where today is on the line; expired certificates are before it.
+# Today's position on the timeline. Expired certificates are to its left.
 TODAY = 6.0
 
 
@@ -41,7 +41,7 @@ class Certificate:
 
 @dataclass(frozen=True)
 class End:
-    """Certificates of one kind that end on one day. place: where on the line, in percent."""
+    """Certificates of one kind that expire on the same day. place: the position on the timeline, in percent."""
 
     day: str
     left: str
@@ -63,7 +63,7 @@ class Timeline:
 
 
 def topic(part: Part, now: datetime) -> Topic:
-    """The first to end, and what is wrong with any."""
+    """The certificate that expires first, and all certificate problems."""
     rows = sorted((_certificate(row, now) for row in part["certificates"]), key=_order)
     level = worst({row.level for row in rows})
     dated = [row for row in rows if row.ends]
@@ -83,7 +83,7 @@ def topic(part: Part, now: datetime) -> Topic:
 
 
 def place(days: float) -> float:
-    """Where on the line a day is: the near future has most of it, ten years the end."""
+    """A day's position on the timeline. The near future gets most of the space, and the end is at ten years."""
     if days < 0:
         return 0.0
     share = math.log1p(days) / math.log1p(TICKS[-1][0])
@@ -130,7 +130,7 @@ def _expiry(row: Certificate, now: datetime) -> str:
 
 
 def _concerns(rows: Sequence[Certificate], now: datetime) -> Iterator[Concern]:
-    """What is the same of several is said once."""
+    """Merge identical problems of several certificates."""
     found: dict[tuple[str, str, str], list[Certificate]] = {}
     for row in rows:
         for reason in row.reasons:

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What check_cluster found (pure). Its document is described in the role check_cluster."""
+"""The results of check_cluster in the report (pure). The role check_cluster describes the input document."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ FIGURES = {OK: "OK", UNKNOWN: "Unknown"}
 
 @dataclass(frozen=True)
 class Check:
-    """One of its checks."""
+    """The result of one check."""
 
     title: str
     level: str
@@ -30,7 +30,7 @@ class Check:
 
 @dataclass(frozen=True)
 class Measure:
-    """The host that is nearest to the limit. share: of the limit, in percent; None where less is worse."""
+    """The host that is closest to the limit. share: percent of the limit; None if lower values are worse."""
 
     title: str
     value: str
@@ -42,14 +42,14 @@ class Measure:
 
 @dataclass(frozen=True)
 class Checks:
-    """All of them."""
+    """The results of all checks."""
 
     checks: tuple[Check, ...]
     measures: tuple[Measure, ...]
 
 
 def topic(document: Part, now: datetime, others: Collection[str] = (), has_support: bool = False) -> Topic:
-    """others: those whose findings newer parts of the report have. has_support: one has the end of life."""
+    """others: checks that newer parts of the report cover. has_support: another part shows the end of life."""
     rows = tuple(Check(one["title"], one["status"], one["summary"], tuple(findings(one))) for one in document["checks"])
     own = [one for one in document["checks"] if one["name"] not in others]
     found = tuple(concern for one in own for concern in findings(_without_end_of_life(one) if has_support else one))
@@ -65,13 +65,13 @@ def _without_end_of_life(check: Part) -> Part:
 
 
 def of_check(check: Part) -> Topic:
-    """One check, for a subject that has no part of its own, or an older one."""
+    """One check, for a subject whose own part is missing or older."""
     figure = FIGURES.get(check["status"]) or words.count(len(check["findings"]), "finding")
     return Topic(check["status"], figure, check["summary"])
 
 
 def findings(check: Part) -> Iterator[Concern]:
-    """What it found, what is alike on several hosts once, or why it could not run."""
+    """The check's findings, merged across hosts, or the reason why it could not run."""
     alike: dict[tuple[str, str, str], list[Part]] = {}
     for one in check["findings"]:
         alike.setdefault((one["rule"], one["level"], one["fix"]), []).append(one)
@@ -82,7 +82,7 @@ def findings(check: Part) -> Iterator[Concern]:
 
 
 def _sentence(same: Sequence[Part]) -> str:
-    """Figures may differ between hosts: the first has its own."""
+    """Numbers may differ between hosts, so show those of the first host."""
     text, hosts = same[0]["message"], [host for host in same[0]["hosts"] if host != CLUSTER]
     others = [host for one in same[1:] for host in one["hosts"]]
     if all(one["message"] == text for one in same):
@@ -92,7 +92,7 @@ def _sentence(same: Sequence[Part]) -> str:
 
 
 def _measures(document: Part) -> Iterator[Measure]:
-    """Those with a limit. Of days that are left, the fewest count."""
+    """The measurements that have a limit. For remaining days, the lowest value counts."""
     titles = {check["name"]: check["title"] for check in document["checks"]}
     levels = {check["name"]: check["status"] for check in document["checks"]}
     rows = [row for row in document["measures"] if None not in (row["value"], row["limit"])]

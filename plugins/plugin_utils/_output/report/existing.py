@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A report that is there already: it keeps the parts that it was made from."""
+"""Reads an existing report, which embeds the data that it was generated from."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ DATA = re.compile(r'<script type="application/json" id="kubeops-report">(.*?)</s
 
 
 def read(path: Path) -> Plain:
-    """Its cluster and parts, none where there is no file. Raises ValueError where it is something else."""
+    """Its cluster name and parts; empty if the file is missing. Raises ValueError if it is not a report."""
     if not path.exists():
         return {"cluster": "", "parts": {}}
     found = DATA.search(path.read_text(encoding="utf-8"))
@@ -29,7 +29,7 @@ def read(path: Path) -> Plain:
 
 
 def fault(file: str, cluster: str) -> Finding | None:
-    """Why the report could not be written there, before the run does anything else."""
+    """Why the report cannot be written to this path. It is checked before the run starts."""
     path = Path(file).expanduser().absolute()
     above = next(directory for directory in path.parents if directory.exists())
     if not (above.is_dir() and os.access(above, os.W_OK | os.X_OK)) or path.is_dir() or path.is_symlink():

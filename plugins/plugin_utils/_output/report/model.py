@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a report is made of, whatever it is about (pure)."""
+"""The building blocks that all sections of the report share (pure)."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from datetime import timedelta
 from typing import Any
 
 ERROR, WARNING, OK, UNKNOWN = LEVELS = ("error", "warning", "ok", "unknown")
-# As the alert rules in docs/monitoring have it.
+# The same threshold as in the alert rules in docs/monitoring.
 STALE = timedelta(days=2)
 
 Part = Mapping[str, Any]
@@ -19,7 +19,7 @@ Part = Mapping[str, Any]
 
 @dataclass(frozen=True)
 class Concern:
-    """Something that needs attention. topic: where the report says more."""
+    """Something that needs attention. topic: the section with the details."""
 
     level: str
     text: str
@@ -29,7 +29,7 @@ class Concern:
 
 @dataclass(frozen=True)
 class Topic:
-    """A subject. figure: the one thing to know, which text explains. detail: what its section shows."""
+    """A subject. figure: its headline value, which text explains. detail: the content of its section."""
 
     level: str
     figure: str
@@ -39,5 +39,5 @@ class Topic:
 
 
 def worst(levels: Mapping[str, Any] | set[str]) -> str:
-    """The first that there is, in the order of LEVELS; ok without any."""
+    """The worst level, in the order of LEVELS; ok if there is none."""
     return next((level for level in LEVELS if level in levels), OK)

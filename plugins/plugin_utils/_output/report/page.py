@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The report as a page: one file without scripts, which also keeps the parts that it was made from."""
+"""Renders the report as one HTML file without scripts, which embeds the data that it was generated from."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class Page:
 
 
 def page(cluster: str, parts: Mapping[str, Part], now: datetime) -> Page:
-    """Decide what is said first."""
+    """Build the page, with the most important items first."""
     sections = topics.sections(parts, now)
     found = topics.concerns(parts, sections)
     unknown = tuple(section.title.lower() for section in sections if section.topic.level == UNKNOWN)
@@ -69,7 +69,7 @@ def verdict(found: Sequence[Concern], unknown: Sequence[str]) -> tuple[str, str]
 
 @cache
 def template() -> Template:
-    """Everything in it is escaped, unless it says otherwise."""
+    """The template environment. It escapes all values by default."""
     environment = Environment(
         loader=FileSystemLoader(HERE), autoescape=True, undefined=StrictUndefined, trim_blocks=True, lstrip_blocks=True
     )

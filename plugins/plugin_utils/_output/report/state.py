@@ -1,10 +1,12 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a report knows: its parts, each with the time it is from, and what a run adds to them (pure).
+"""The report's data: its parts with their timestamps, and how a run updates them (pure).
 
-drift: the last plan of create_cluster. plan: that of another playbook that nobody has carried out yet. upgrade: the
-last one, with what clients saw of the API. failures: runs that failed, until one of the same playbook does not.
+drift: the last plan of create_cluster.
+plan: another playbook's plan that has not been applied yet.
+upgrade: the last upgrade, with the measured API availability.
+failures: failed runs, kept until the same playbook succeeds.
 """
 
 from __future__ import annotations
@@ -18,17 +20,17 @@ from ..._plan.decide import MEMBERSHIP
 from .gathered import Gathered, Plain
 
 DRIFT_CHECK = "create_cluster"
-# These fail because of what they report.
+# A failure of these only repeats what they report.
 REPORTING = {"check_certificates": "certificates", "check_cluster": "check"}
 FORGOTTEN = timedelta(days=7)
 MOST_SNAPSHOTS = 100
-# Parts that a run can bring to an end.
+# Parts that a run can remove.
 SETTLED = ("plan", "failures")
 
 
 @dataclass(frozen=True)
 class Failure:
-    """Why a task failed, on hosts. fix and rule are empty where there is none."""
+    """Why a task failed, and on which hosts. fix and rule may be empty."""
 
     hosts: tuple[str, ...]
     task: str
@@ -39,7 +41,7 @@ class Failure:
 
 @dataclass(frozen=True)
 class Run:
-    """A run that has ended. hosts: those that took part."""
+    """A finished run. hosts: the hosts that took part."""
 
     playbook: str
     started: datetime
@@ -50,12 +52,12 @@ class Run:
 
     @property
     def command(self) -> str:
-        """As people name it."""
+        """The playbook's short name."""
         return f"{self.playbook} --check" if self.check else self.playbook
 
 
 def merged(before: Mapping[str, Any], found: Gathered, run: Run) -> Plain:
-    """The parts after a run: those that it knows nothing of stay."""
+    """The parts after a run. Parts that the run did not touch are kept."""
     at = {"at": text(run.ended)}
     new: Plain = {
         "certificates": found.certificates and {**at, **found.certificates},
@@ -72,12 +74,12 @@ def merged(before: Mapping[str, Any], found: Gathered, run: Run) -> Plain:
 
 
 def text(moment: datetime) -> str:
-    """As plans have it, 2026-11-21T12:00:00Z."""
+    """Format a time as in plans: 2026-11-21T12:00:00Z."""
     return f"{moment:%Y-%m-%dT%H:%M:%SZ}"
 
 
 def moment(text: str) -> datetime:
-    """The time that a part has, with any offset."""
+    """Parse a part's timestamp, with any UTC offset."""
     return datetime.fromisoformat(text.replace("Z", "+00:00"))
 
 
@@ -86,7 +88,7 @@ def _versions(found: Gathered) -> dict[str, str]:
 
 
 def _drift(found: Gathered, run: Run) -> Plain:
-    """Once it was carried out, what no run changes is left."""
+    """After the plan was applied, only drift that no run corrects remains."""
     if found.plan.get("playbook") != DRIFT_CHECK:
         return {}
     done = not run.check and not run.failures
@@ -95,7 +97,7 @@ def _drift(found: Gathered, run: Run) -> Plain:
 
 
 def _plan(before: Mapping[str, Any], found: Gathered, run: Run) -> Mapping[str, Any]:
-    """Of another playbook than create_cluster, whose plan is the drift. Once it was carried out, there is none."""
+    """The plan of a playbook other than create_cluster, whose plan is the drift. It is removed once applied."""
     upgrade = {name: value for name, value in found.road.items() if name != "changes"}
     asked = found.road and {"playbook": "upgrade_cluster", "hosts": run.hosts, "changes": found.road["changes"]}
     plan = found.plan or asked
@@ -123,7 +125,7 @@ def _upgrade(found: Gathered, run: Run) -> Plain:
 
 
 def _places(before: Mapping[str, Any], found: Gathered) -> Plain:
-    """A list replaces what was known of a place, a copy joins it."""
+    """A listing replaces the known snapshots of a location; a copy is added to them."""
     own = {place: [row for row in rows if row["cluster"] == found.cluster] for place, rows in found.places.items()}
     places = {**before.get("places", {}), **own}
     for place, copies in found.copies.items():
@@ -133,9 +135,9 @@ def _places(before: Mapping[str, Any], found: Gathered) -> Plain:
 
 
 def _failures(before: Mapping[str, Any], found: Gathered, run: Run) -> Plain:
-    """A run that ends well settles what its playbook failed with before, on the same hosts."""
+    """A successful run clears the earlier failures of its playbook on the same hosts."""
     reported = run.playbook in REPORTING and bool(getattr(found, REPORTING[run.playbook]))
-    # kubeops_fail_on_drift; the part drift says it.
+    # A failure from kubeops_fail_on_drift is already shown as drift.
     well = reported or all(failure.rule == "drift" for failure in run.failures)
     settled = {run.command, f"{run.playbook} --check"} if not run.check else {run.command}
     left = {

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Brings the file of a report up to date."""
+"""Updates the report file."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ....module_utils._core.clock import until
 from . import existing, page, state
 from .gathered import Gathered
 
-# It names hosts and what is wrong with them. An existing file keeps its mode.
+# The report lists hosts and their problems. An existing file keeps its mode.
 MODE = 0o600
 LOCK_SECONDS = 30
 

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The end of life of the running version, beside newer ones, as a timeline (pure)."""
+"""A timeline of the end-of-life dates of the running and newer versions (pure)."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SOON = timedelta(days=60)
 
 @dataclass(frozen=True)
 class Bar:
-    """A minor release: where its fixes begin, where security fixes alone, and where none, in percent."""
+    """A minor release: the positions of its release, maintenance mode and end of life, in percent."""
 
     minor: str
     runs: bool
@@ -31,7 +31,7 @@ class Bar:
 
 @dataclass(frozen=True)
 class Support:
-    """today: where on the line. as_of: when the collection was told these days."""
+    """today: its position on the timeline. as_of: the date of the collection's release data."""
 
     bars: tuple[Bar, ...]
     today: float
@@ -39,7 +39,7 @@ class Support:
 
 
 def topic(part: Part, now: datetime) -> Topic:
-    """The oldest version of a kubelet counts."""
+    """The support status of the oldest kubelet version."""
     running = sorted({KubeVersion.parse(version) for version in part["kubelets"].values()})
     oldest, today = running[0], now.date()
     known = KNOWN.release(oldest.line)
@@ -61,7 +61,7 @@ def _upgrade(text: str) -> Concern:
 
 
 def timeline(running: set[Minor], today: date) -> Support:
-    """The releases that run, and all newer ones."""
+    """The running releases, and all newer ones."""
     shown = [release for release in KNOWN.releases if release.minor in running or release.end_of_life >= today]
     begin = min(release.released for release in shown)
     whole = (max(release.end_of_life for release in shown) - begin).days

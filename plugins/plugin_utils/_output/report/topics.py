@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""All subjects of a report in their order, and what of them needs attention (pure)."""
+"""The subjects of the report in order, and the items that need attention (pure)."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ SUBJECTS = {
     "upgrade": Subject("Last upgrade", "upgrade_cluster", plans.upgrade),
     "plan": Subject("Plan", "plan_upgrade", plans.plan),
 }
-# Nothing is missing where there is none.
+# These subjects are optional, so their absence is not reported.
 OPTIONAL = ("upgrade", "plan")
 
 
@@ -83,7 +83,7 @@ def _guarded(name: str, subject: Subject, parts: Mapping[str, Part], now: dateti
 
 
 def _section(name: str, subject: Subject, parts: Mapping[str, Part], now: datetime) -> Section:
-    """By its own part, or by check_cluster where that has looked since and sees it otherwise."""
+    """Use the subject's own part, or check_cluster's result if that is newer and differs."""
     part, document = parts.get(name), parts.get("check") or {}
     check = next((one for one in document.get("checks", ()) if one["name"] == name), None)
     newer = check if check and not (part and part["at"] >= document["at"]) else None

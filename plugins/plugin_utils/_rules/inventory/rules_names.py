@@ -25,7 +25,7 @@ COMMON_PREFIXES = ("addons", "bundle", "cni", "container_runtime", "control_plan
 OF_OTHERS = ("ansible_", "awx_", "tower_", "_")
 # Ratios of difflib: a typing error, and a name that is merely worth a suggestion.
 TYPO, SIMILAR = 0.88, 0.75
-# What to use for a variable that similarity does not lead to, by playbook and the last word or name of the variable.
+# Suggestions that name similarity would not find, by playbook and by the variable's name or last word.
 INSTEAD = {
     ("renew_certificates", "force"): "renew_certificates_select=all",
     ("renew_certificates", "all"): "renew_certificates_select=all",
@@ -115,7 +115,7 @@ def _without_prefix(name: str, given: Given) -> str:
 
 
 def _instead(name: str, given: Given) -> str:
-    """What does in this playbook what the variable was meant to do."""
+    """The option of this playbook that does what the variable was meant to do."""
     if _ending(name) in HOST_WORDS and not _without_prefix(name, given):
         return "-e node=HOST" if _is_read("node", given) else "--limit HOST"
     keys = ((playbook, key) for playbook in given.playbooks for key in (name, name.rpartition("_")[2]))

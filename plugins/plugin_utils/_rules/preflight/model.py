@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the rules about nodes are given (pure)."""
+"""The input of the preflight rules about nodes (pure)."""
 
 from __future__ import annotations
 
@@ -35,13 +35,13 @@ class Thresholds:
 
 @dataclass(frozen=True)
 class Observed:
-    """The whole play: facts by host, what reachability found by host, and the unreachable hosts.
+    """The whole play: facts and reachability results by host, and the unreachable hosts.
 
     unreachable: hosts of the play that Ansible could not reach.
-    left_out: hosts of the inventory that this run is not about (--limit).
-    cluster_answers: a control plane has answered, which may be one of these.
-    live_runtime: the container runtime that it has, as its kubelet says it.
-    live_nodes: name, addresses and pod_cidrs of each of its Nodes.
+    left_out: hosts of the inventory that --limit excludes.
+    cluster_answers: a control plane has responded, which may be an excluded one.
+    live_runtime: that control plane's container runtime, as its kubelet reports it.
+    live_nodes: name, addresses and pod_cidrs of each Node in the cluster.
     """
 
     inventory: Inventory
@@ -61,7 +61,7 @@ class Observed:
                 yield host, self.facts[host]
 
     def windows(self) -> Iterator[tuple[str, Facts]]:
-        """Observed hosts with Windows, and what windows_node_facts said of each."""
+        """Observed Windows hosts, each with its result of windows_node_facts."""
         for host in self.inventory.group("windows_workers"):
             if "windows" in self.facts.get(host, {}):
                 yield host, self.facts[host]["windows"]
@@ -75,16 +75,16 @@ class Observed:
                 yield host, self.facts[host]
 
     def only_balances(self, host: str) -> bool:
-        """haproxy is all that the host is for."""
+        """Whether the host is a dedicated load balancer."""
         return host not in (*self.inventory.nodes, *self.inventory.group(ETCD))
 
     def keeps_etcd(self, host: str) -> bool:
-        """A member of etcd is, or will be, on the host."""
+        """Whether the host runs, or will run, an etcd member."""
         members = self.inventory.group(ETCD) if self.inventory.external_etcd else self.inventory.control_planes
         return host in members
 
     def works(self, host: str) -> bool:
-        """What the host is for is there already."""
+        """Whether the host is already set up for its role."""
         listening = self.facts.get(host, {}).get("listening") or ()
         return self.state(host) == "complete" or (
             host in self.inventory.group(ETCD) and any(entry["process"] == ETCD for entry in listening)
@@ -109,7 +109,7 @@ class Observed:
 
     @property
     def cluster_exists(self) -> bool:
-        """Its API answers, or some observed node is a finished member of it."""
+        """Whether the API responds, or an observed node has completely joined the cluster."""
         return self.cluster_answers or any(self.state(host) == "complete" for host in self.facts)
 
 
