@@ -44,8 +44,10 @@ def run(module: Call) -> dict[str, Any]:
     """Apply the manifest. If that changes the running agents, suspend their rolling update and name their nodes."""
     params = module.params
     items = kube_apply.read_manifest(None, params["content"])
+    settings = calico_settings.Settings(**(params["calico"] or {}))
     if module.check_mode and not Path(paths.ADMIN_CONF).exists():
-        return plan.make(items, {}, {}).as_result()
+        first = calico_settings.configure(items, settings, None) if params["plugin"] == "calico" else items
+        return plan.make(first, {}, {}).as_result()
     kubectl = Kubectl(Runner(module), paths.ADMIN_CONF, force_conflicts=params["force_conflicts"], server=ready_url())
     agent = _agent(items, params["plugin"])
     if agent is None:
@@ -53,7 +55,7 @@ def run(module: Call) -> dict[str, Any]:
     with admin() as api:
         agents, removed = DaemonSet(api, key(agent).namespace, key(agent).name), list[Object]()
         if params["plugin"] == "calico":
-            items, removed = _calico(api, agents, items, calico_settings.Settings(**(params["calico"] or {})))
+            items, removed = _calico(api, agents, items, settings)
         if params["finish"]:
             kubectl.apply([item for item in items if key(item) == key(agent)])
             agents.mark(None)
@@ -64,7 +66,8 @@ def run(module: Call) -> dict[str, Any]:
 
 
 def _agent(items: list[Object], plugin: str) -> Object | None:
-    return next((item for item in items if (item["kind"], key(item).name) == ("DaemonSet", AGENTS.get(plugin))), None)
+    daemon_sets = (item for item in items if key(item).kind == "DaemonSet")
+    return next((item for item in daemon_sets if key(item).name == AGENTS.get(plugin)), None)
 
 
 def _apply(kubectl: Kubectl, items: list[Object], check_mode: bool) -> Plan:
@@ -93,7 +96,7 @@ def _custom(api: ApiClient, resource: str) -> list[dict[str, Any]]:
 
 def _update(kubectl: Kubectl, agents: DaemonSet, items: list[Object], check_mode: bool) -> dict[str, Any]:
     decided, live = kube_apply.observed_plan(kubectl, items), agents.read()
-    (wanted,) = (item for item in items if (item["kind"], key(item).name) == ("DaemonSet", agents.name))
+    (wanted,) = (item for item in items if (key(item).kind, key(item).name) == ("DaemonSet", agents.name))
     if not (decided.changed and live and _needs_rollout(kubectl, wanted, live)):
         if decided.changed and not check_mode:
             kube_apply.apply(kubectl, items)

@@ -159,7 +159,8 @@ def _delete_table(_runner: Runner, step: Step) -> None:
 
 
 def _delete_set(_runner: Runner, step: Step) -> None:
-    netlink.delete_set(step.target)
+    """The kernel releases a set a moment after the last rule that refers to it was deleted."""
+    clock.watch(partial(netlink.delete_set, step.target), lambda _done: True, NETWORK_SECONDS)
 
 
 def _close_firewall(runner: Runner, step: Step) -> None:

@@ -187,8 +187,8 @@ def _replace_agent(rollout: Rollout, found: Mapping[str, Any], node: str) -> Non
 
 def proxy_settings(host: Host) -> dict[str, Any]:
     """The inventory's fields of KubeProxyConfiguration."""
-    extra = host["control_plane_kubeadm_extra"].get("KubeProxyConfiguration") or {}
-    return merge(host["control_plane_kube_proxy_config"], extra)
+    extra = (host["control_plane_kubeadm_extra"] or {}).get("KubeProxyConfiguration") or {}
+    return merge(host["control_plane_kube_proxy_config"] or {}, extra)
 
 
 def proxy_mode(host: Host) -> dict[str, Any] | None:
