@@ -64,6 +64,7 @@ JOBS = {
     "diagnose_cluster": Job(writes="diagnosis.json"),
     "drill_node_failure": Job({"node": "w1", **CONFIRMED}, CHECK),
     "drill_restore": Job({"drill_restore_host": "spare1"}),
+    "encrypt_secrets": Job({"encrypt_secrets_remove_old_keys": "false"}, CHECK),
     "external_ca": Job({"external_ca_state": "requested", "external_ca_api_required": "true"}, CHECK),
     "install_addons": Job(
         {"kubeops_extra_addons": "metrics-server,kube-state-metrics\nnode-problem-detector, dns-autoscaler"}, CHECK
