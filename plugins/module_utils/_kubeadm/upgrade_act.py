@@ -10,7 +10,7 @@ import operator
 import shutil
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -50,6 +50,8 @@ from . import (
 TIMEOUT_SECONDS = 2400.0
 VERIFY_SECONDS = 180.0
 READY_SECONDS = 60.0
+LEADERS = ("kube-controller-manager", "kube-scheduler")
+LEADER_SECONDS = 60.0
 # kubeadm keeps the manifests that it replaced here, and copies of etcd's data, one directory for each run.
 BACKUPS = f"{paths.KUBERNETES}/tmp"
 MANIFEST_BACKUPS = "kubeadm-backup-manifests-*"
@@ -120,9 +122,27 @@ def prepare() -> str:
 
 def act(runner: Runner, target: str, action: str, settings: upgrade.Settings) -> list[output.Phase]:
     """Run kubeadm upgrade apply or node; raises KubeopsError with cause and evidence."""
+    if action == upgrade.APPLY:
+        with suppress(KubeopsError), admin() as api:  # kubeadm's own checks report an unhealthy cluster
+            await_leaders(api, LEADER_SECONDS)
     with command.config_file(config.dump([upgrade.document(target, settings, addons=not _others_in_trial())])) as path:
         argv = ["upgrade", action, "--config", path, *(["--yes"] if action == upgrade.APPLY else [])]
         return command.run(runner, argv, TIMEOUT_SECONDS)
+
+
+def await_leaders(api: ApiClient, seconds: float) -> bool:
+    """Wait until a controller manager and a scheduler renew their Leases; False on timeout.
+
+    They lose them when etcd restarts without a quorum, and lead again only after the Leases have expired. Before 1.36,
+    kubeadm waits just 15 s for its test Job (createJob in cmd/kubeadm/app/phases/upgrade/health.go).
+    """
+
+    def renewals() -> set[tuple[str, str]]:
+        leases = {name: object_path("leases", name, "kube-system", "coordination.k8s.io/v1") for name in LEADERS}
+        return {(name, lease["spec"].get("renewTime", "")) for name, path in leases.items() if (lease := api.get(path))}
+
+    before = renewals()
+    return clock.until(lambda: before.isdisjoint(renewals()), seconds)
 
 
 def _others_in_trial() -> bool:

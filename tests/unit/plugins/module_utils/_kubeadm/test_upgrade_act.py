@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 from contextlib import nullcontext
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -217,3 +218,19 @@ def test_a_first_member_with_others_begins_no_second_cluster(
     monkeypatch.setattr(upgrade_act, "ETCD_MANIFEST", str(tmp_path / "etcd.yaml"))
     monkeypatch.setattr(upgrade_act.own_etcd, "local_etcd", Etcd)
     assert initial_flags.begins_a_cluster(upgrade_act.static_pod.parse(upgrade_act.etcd_with_initial_flags())) is begins
+
+
+@pytest.mark.parametrize(
+    ("manager", "scheduler", "leading"),
+    [(["1", "2"], ["1", "2"], True), (["1", "2"], ["1", "1"], False), ([None, None], [None, None], True)],
+    ids=["both renew", "the scheduler does not lead yet", "no leader election"],
+)
+def test_leaders_count_once_they_renew_their_leases(manager: list[Any], scheduler: list[Any], leading: bool) -> None:
+    times = {"kube-controller-manager": iter(manager), "kube-scheduler": iter(scheduler)}
+
+    def get(path: str) -> dict[str, Any] | None:
+        renewed = next(times[path.rpartition("/")[2]])
+        return {"spec": {"renewTime": renewed}} if renewed else None
+
+    api: Any = SimpleNamespace(get=get)
+    assert upgrade_act.await_leaders(api, 0) is leading
