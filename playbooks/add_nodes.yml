@@ -40,7 +40,7 @@
 
     - name: Nothing to add
       ansible.builtin.debug:
-        msg: All hosts of the inventory are nodes of the cluster already.
+        msg: All hosts in the inventory have already joined the cluster.
       run_once: true
       when: __add_nodes.hosts | length == 0
 

@@ -43,7 +43,7 @@
     node: "{{ old }}"
     playbook_keeps_lock: true
     remove_node_returning: "{{ new | default(old) | kubeops.cluster.host_names }}"
-    # Another one joins right away.
+    # A replacement joins right away.
     remove_node_single_control_plane: true
 
 - name: Replace - add the new control planes

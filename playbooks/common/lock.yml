@@ -2,7 +2,7 @@
 # Takes the cluster lock. If the playbook fails before common/unlock.yml, the lock ends with its process.
 ---
 - name: Lock - only one run changes the cluster
-  # A refusal stops only the hosts of this play, so it has all that the playbook may change.
+  # A refusal stops only the hosts of this play, so it includes every host that the playbook may change.
   hosts: >-
     {{ ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd'] | kubeops.cluster.hosts_due('whole')
        + ['control_plane', 'workers'] | kubeops.cluster.hosts_due('balancers')
@@ -19,5 +19,5 @@
     - name: Return API servers that an interrupted run left out of the load balancers
       kubeops.cluster.node_step: {name: resume_maintenance}
       run_once: true
-      # The plan of create_cluster lists them, whoever drained them.
+      # The plan of create_cluster lists all drained API servers, regardless of who drained them.
       when: __cluster_lock.interrupted | default(false) or playbook_locks_if_due | default(false)

@@ -41,7 +41,7 @@ ansible_facts:
           type: int
           returned: always
         version:
-          description: Version of the API server that was asked.
+          description: Version of the API server that was queried.
           type: str
           returned: always
           sample: v1.36.3

@@ -39,7 +39,7 @@ options:
     type: bool
     default: true
   dns:
-    description: Whether CoreDNS has to be there.
+    description: Whether CoreDNS must be installed.
     type: bool
     default: true
   pod_network:
@@ -106,7 +106,7 @@ unverified:
   elements: str
   sample: [w1]
 awaits_network:
-  description: Whether nodes lack a pod network that O(pod_network) did not ask for. No pod can answer there.
+  description: Whether nodes have no pod network, which O(pod_network) allows. Pods cannot respond on them.
   returned: always
   type: bool
 dns_address:

@@ -13,11 +13,11 @@ short_description: Take one API server out of a running haproxy before it stops,
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
-  - Speaks to haproxy on this load balancer through its admin socket. No file changes, no reload.
-  - A drained API server gets no new connections. Requests under way have O(linger) seconds; then connections that are
+  - Uses haproxy's admin socket on this load balancer. It changes no file, and does not reload haproxy.
+  - A drained API server gets no new connections. Requests in flight have O(linger) seconds; then connections that are
     still open are closed, so that clients that keep theirs (kubelets, watches) go to another API server. Otherwise they
     would wait for an API server without etcd, and the node of a kubelet that waits for a minute becomes NotReady.
-  - Refuses to drain the last API server that serves. A server that an operator has put into maintenance is left so.
+  - Refuses to drain the last healthy API server. A server that an operator has put into maintenance stays there.
   - haproxy forgets a drain when it is reloaded or restarted.
 requirements:
   - a haproxy set up by M(kubeops.cluster.load_balancer)
@@ -35,7 +35,7 @@ options:
     required: true
   linger:
     description:
-      - Seconds that open connections have with O(state=drain), counted from this call, also where the server was
+      - Seconds until open connections are closed with O(state=drain), counted from this call, also where the server was
         drained before. A negative number leaves them open.
     type: int
     default: 3

@@ -56,7 +56,7 @@ plan:
     - {action: remove, target: pods, reason: the container runtime has pods}
     - {action: delete, target: /etc/kubernetes, reason: "created by Kubernetes, its pod network or this collection"}
 ansible_facts:
-  description: Makes the run forget what M(kubeops.cluster.node_facts) has read.
+  description: Clears the facts that M(kubeops.cluster.node_facts) has gathered.
   returned: success, without check mode
   type: dict
   contains:

@@ -12,7 +12,7 @@ short_description: Verify a node from its own point of view (internal)
 version_added: 1.0.0
 description:
   - The kubelet, and on control planes kube-controller-manager and kube-scheduler, answer at their local health
-    endpoints. Pods on other nodes answer to this node, and the cluster's DNS knows its own name.
+    endpoints. Pods on other nodes answer to this node, and cluster DNS resolves its own name.
   - Never changes anything. In check mode, errors are returned as findings only, and a node that is not
     part of a cluster yet has none.
 author:
@@ -23,7 +23,7 @@ options:
     type: str
     required: true
   pods:
-    description: Pods to ask, as M(kubeops.cluster.verify_pods) returns them. Those of this node are skipped.
+    description: Pods to probe, as M(kubeops.cluster.verify_pods) returns them. Those of this node are skipped.
     type: list
     elements: dict
     default: []

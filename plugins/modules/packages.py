@@ -29,7 +29,7 @@ options:
         type: str
         required: true
       dnf_name:
-        description: Name with dnf, if it is another one.
+        description: Package name for dnf, if it differs.
         type: str
         default: ""
       version:
@@ -138,7 +138,7 @@ options:
         type: str
         required: true
       version:
-        description: Text that its answer must contain.
+        description: Text that its output must contain.
         type: str
         required: true
   advice:

@@ -2,7 +2,7 @@
 ---
 galaxy_info:
   author: kubeops.cluster contributors
-  description: Verify that a cluster is what its inventory says
+  description: Verify that a cluster matches its inventory
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

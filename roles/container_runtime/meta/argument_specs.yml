@@ -102,7 +102,7 @@ argument_specs:
         default: {}
         description:
           - Registry host to the list of its mirrors, best first. C(*) stands for every registry without mirrors of its
-            own, with containerd. Docker knows mirrors of C(docker.io) only.
+            own, with containerd. Docker supports mirrors only for C(docker.io).
           - A mirror is a URL, or a mapping of C(url), C(ca) (PEM certificate of its CA) and
             C(skip_verify) (true turns verification off). If a registry itself needs one of these, name it as its own
             mirror.

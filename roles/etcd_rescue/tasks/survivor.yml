@@ -2,7 +2,7 @@
 # After quorum loss: reads the data of every host, from its member or its disk, and copies the newest to the controller.
 # Unreachable hosts leave the run here, and a later task lists them.
 ---
-# Those that do not answer leave the run here, and the next task names them.
+# Unreachable hosts leave the run here, and the next task lists them.
 - name: Contact the hosts
   ansible.builtin.ping:
   any_errors_fatal: false

@@ -24,7 +24,7 @@ argument_specs:
         type: list
         elements: str
         default: []
-        description: Hosts that join again afterwards, so that their lines stay in the inventory.
+        description: Hosts that rejoin afterwards, and therefore stay in the inventory.
       remove_node_single_control_plane:
         type: bool
         default: false

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Reads only. Hosts that leave are never asked about the cluster.
+# Changes nothing. The cluster is never queried through a host that is being removed.
 ---
 # Without ignore_errors, an unreachable host would end the run.
 - name: Find out which hosts are reachable
@@ -16,7 +16,7 @@
     - inventory_hostname in kubeops_leaving | kubeops.cluster.host_names
     - ansible_facts | kubeops.cluster.observed_node | length > 0
 
-# For those that stay: a host that leaves may join again, at another address.
+# Only for the remaining hosts: a removed host may rejoin at another address.
 - name: Read settings that the inventory does not have
   ansible.builtin.include_role:
     name: kubeops.cluster.preflight

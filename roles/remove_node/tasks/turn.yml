@@ -4,7 +4,7 @@
 - name: "Remove {{ __remove_node_turn.host }}"
   when: inventory_hostname == __remove_node_turn.host
   block:
-    # Its API server fails once its etcd member is gone, so by then it may have no clients.
+    # Its API server fails once its etcd member is gone, so by then it must have no clients.
     - name: Take the node out of service
       block:
         - name: Take the API server out of the load balancers

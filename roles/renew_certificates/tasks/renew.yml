@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A separate file: renew_certificates.yml asks first what is due on all control planes.
+# A separate file: renew_certificates.yml first checks what is due on all control planes.
 ---
 - name: Renew certificates and check that they are in use
   kubeops.cluster.cert_renew:

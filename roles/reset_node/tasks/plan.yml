@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The same in check mode, so that a playbook can show it before anything is deleted.
+# Runs the reset in check mode, so that a playbook can show the plan before anything is deleted.
 ---
 - name: List what would be removed
   kubeops.cluster.node_reset:
