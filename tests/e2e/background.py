@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Something that goes on while a test does something else."""
+"""Runs a function in the background during a test."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks etcd on a node over its gateway, with the node's own certificates."""
+"""Queries etcd on a node through its gateway, with the node's own certificates."""
 
 from __future__ import annotations
 

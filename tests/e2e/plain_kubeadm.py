@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster as somebody makes it with kubeadm alone, by the upstream guides, with other settings than our defaults."""
+"""A cluster created with plain kubeadm by the upstream guides, with settings that differ from our defaults."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A workload, and what clients have of it while its nodes are drained."""
+"""A workload, and its availability while its nodes are drained."""
 
 from __future__ import annotations
 

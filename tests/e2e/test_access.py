@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Kubeconfigs for people, and control planes whose CA's key is kept elsewhere."""
+"""User kubeconfigs, and control planes with an external CA."""
 
 from __future__ import annotations
 
@@ -122,7 +122,7 @@ def test_certificates_of_a_ca_kept_elsewhere(cluster: Cluster, tmp_path: Path) -
 
 
 def shorten(cluster: Cluster, node: str, file: str, authority: tuple[bytes, bytes], seconds: int) -> None:
-    """Give a key of a node another certificate, which ends soon."""
+    """Give a node's key a new certificate that expires soon."""
     key, certificate = (cluster.sh(node, f"cat {PKI}/{file}.{part}").encode() for part in ("key", "crt"))
     csr, now = issue.make_csr(key, issue.leaf_of(certificate)), datetime.now(timezone.utc)
     short = issue.sign(csr, issue.leaf_of(certificate), *authority, now, timedelta(seconds=seconds))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The API moves to a virtual address, and nodes get new addresses, while clients go on."""
+"""The API moves to a virtual address, and nodes get new addresses, while clients keep working."""
 
 from __future__ import annotations
 

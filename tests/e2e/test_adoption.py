@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster that others made is adopted with one command, and then kept, backed up, renewed, extended and upgraded."""
+"""An unmanaged cluster is adopted with one command, then backed up, renewed, extended and upgraded."""
 
 from __future__ import annotations
 

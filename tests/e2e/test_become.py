@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes whose administrator is no root: a login of its own, and sudo that asks for a password."""
+"""Nodes with a non-root login, whose sudo requires a password."""
 
 from __future__ import annotations
 

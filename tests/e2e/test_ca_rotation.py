@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""CAs are rotated under workloads; the run is killed within every stage and taken up by the next."""
+"""CAs are rotated under workloads. The run is killed in every stage, and resumed by the next run."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ MOMENTS = {
 }
 # Kubeconfigs that the collection keeps: one on a control plane, besides the controller's copy.
 OWNED = "/root/.kube/owned.conf"
-# The default of rotate_ca_error_budget. An API server that has to read the CA of etcd anew restarts, and the load
-# balancer learns of it from its next check: what it had been sent by then is cut off. Who tries again is served.
+# The default of rotate_ca_error_budget. An API server restarts to load the new etcd CA. Requests sent to it before the
+# load balancer's next health check are cut off, and succeed on a retry.
 BUDGET = 10
 WEB = {
     "apiVersion": "apps/v1",

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Certificates that end within minutes, made so by kubeadm's configuration: reported, renewed, recovered.
+"""Certificates that kubeadm is configured to let expire within minutes: reported, renewed and recovered.
 
-A request of the client counts as failed when it is refused, reset, answered with anything but 200, or takes longer than
-five seconds; it opens a new connection each time, through the virtual address.
+A client request fails if it is refused or reset, gets a status other than 200, or takes longer than five seconds. Each
+request opens a new connection through the virtual address.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from .conftest import own_lab
 CONTROL_PLANES = ("cp1", "cp2", "cp3")
 NODES = (*CONTROL_PLANES, "w1")
 LAYOUT = "cp1:control_plane,cp2:control_plane,cp3:control_plane,w1:workers"
-# Long enough to make the cluster and to look at it, short enough to wait for.
+# Long enough to create and check the cluster, short enough to wait for.
 LIFETIME = timedelta(minutes=30)
 SHORT = {
     "kubeops_kubeadm_extra": {"ClusterConfiguration": {"certificateValidityPeriod": "30m0s"}},

@@ -29,7 +29,7 @@ def overlaid(cluster: Cluster, variable: str, **values: object) -> dict[str, obj
 
 
 def apply(cluster: Cluster, **variables: object) -> None:
-    """Predict, apply under a 10 Hz client, and see that a second run is quiet."""
+    """Run a dry run, apply under a 10 Hz client, and check that a second run changes nothing."""
     cluster.extra_vars.update(variables)
     predicted = cluster.run("--check", "--diff")
     assert predicted.rc == 0, predicted.tail()
@@ -158,7 +158,7 @@ def what_runs(cluster: Cluster, node: str) -> str:
 def test_an_api_server_that_a_setting_keeps_down_comes_back_with_the_right_one(
     cluster: Cluster, options: tuple[str, ...]
 ) -> None:
-    """As a run leaves it that was cut off, by a reboot say, before it could put the old manifest back."""
+    """The state after a run was interrupted, for example by a reboot, before it could restore the old manifest."""
     manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml"
     cluster.sh("cp1", f"sed -i 's/^    - kube-apiserver$/&\\n    - --event-ttl=soon/' {manifest}")
     assert "--event-ttl=soon" in cluster.sh("cp1", f"cat {manifest}")

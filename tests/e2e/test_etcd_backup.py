@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Backups of the shared cluster: proved, encrypted, shipped, and taken by the node itself."""
+"""Backups of the shared cluster: test-restored, encrypted, uploaded, and taken by the node's timer."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""etcd on hosts of its own: made by one inventory, upgraded under quorum, a member replaced, data lost and restored."""
+"""External etcd: created, upgraded without losing quorum, a member replaced, and lost data restored."""
 
 from __future__ import annotations
 
@@ -115,7 +115,7 @@ def test_an_upgrade_under_writes_takes_one_member_at_a_time(external: Cluster, v
 
 
 def test_recovery_reissues_what_members_and_api_server_use(external: Cluster) -> None:
-    """Certificates of etcd are gone, as if they had ended, and no API server starts without its own."""
+    """The etcd certificates are missing, which acts like expiry. No API server starts without its own."""
     client = "/etc/kubernetes/kubeops/external-etcd/client.crt"
     external.sh("e1", "rm /etc/etcd/pki/server.crt")
     external.sh("cp1", f"rm {client}")

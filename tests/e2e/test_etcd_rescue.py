@@ -77,7 +77,7 @@ def revision(cluster: Cluster) -> int:
 
 
 def crash(cluster: Cluster, *nodes: str) -> None:
-    """End etcd without a farewell, and keep the kubelet from starting it again."""
+    """Kill etcd, and keep the kubelet from restarting it."""
     aside = "/etc/kubernetes/kubeops/stopped"
     for node in nodes:
         cluster.sh(node, f"mkdir -p {aside} && mv /etc/kubernetes/manifests/etcd.yaml {aside}/; pkill -9 -x etcd; true")
@@ -112,7 +112,7 @@ def test_two_of_three_disks_lost_under_writes(stacked: Cluster, tmp_path: Path) 
 
 
 def start(cluster: Cluster, node: str) -> None:
-    """Let the kubelet start what crash ended."""
+    """Let the kubelet restart the etcd that crash() killed."""
     cluster.sh(node, "mv /etc/kubernetes/kubeops/stopped/etcd.yaml /etc/kubernetes/manifests/")
 
 
@@ -127,7 +127,7 @@ def voters(cluster: Cluster, node: str) -> int:
 
 
 def wait_for_voters(cluster: Cluster, node: str, count: int) -> None:
-    """A kubelet waits up to five minutes before it starts a container again that ended often."""
+    """A kubelet backs off for up to five minutes before it restarts a crash looping container."""
     deadline = time.monotonic() + 330
     while voters(cluster, node) != count:
         assert time.monotonic() < deadline, f"{node} does not list {count}"
@@ -250,7 +250,7 @@ def test_members_that_run_and_cannot_be_asked_are_no_lost_quorum(stacked: Cluste
 
 
 def test_a_member_that_began_anew_is_no_quorum(stacked: Cluster, tmp_path: Path) -> None:
-    """The first member of all starts on an empty disk as kubeadm has written it: as a cluster of its own."""
+    """On an empty disk, the first member bootstraps a new cluster, as kubeadm's manifest tells it to."""
     stacked.kubectl("cp1", "create configmap on-the-survivor")
     crash(stacked, *CONTROL_PLANES)
     unsettled = "sed -i -e '/--initial-cluster-state/d' -e 's#--initial-cluster=.*#--initial-cluster=cp1={}#' {}"
@@ -453,7 +453,7 @@ def test_one_member_replaced_while_the_others_serve(stacked: Cluster, damage: st
 
 
 def test_a_member_that_diverged_silently_is_replaced(stacked: Cluster) -> None:
-    """It runs, is asked, votes, and serves what nobody wrote."""
+    """It runs, responds and votes, but serves data that nobody wrote."""
     diverge(stacked, CONTROL_PLANES, "cp3", STACKED)
     run = stacked.run(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes", "member": "cp3"})
     print(f"replaced in {run.seconds:.1f} s")

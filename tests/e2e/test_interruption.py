@@ -24,7 +24,7 @@ def bare(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iter
 
 
 def converge(cluster: Cluster, way_out: str = "reset") -> int:
-    """Run until it converges; where a run refuses, follow the way out that it names. Returns the runs needed."""
+    """Run until it converges, applying the fix that each refusal names. Returns the number of runs."""
     run = cluster.run()
     if run.rc == 0:
         return 1
@@ -33,7 +33,7 @@ def converge(cluster: Cluster, way_out: str = "reset") -> int:
 
 
 def follow_the_way_out(cluster: Cluster, refused: PlaybookRun, way_out: str = "reset") -> None:
-    """A run that refuses says which variable leads on; with it, the next one converges."""
+    """A refusal names the variable to set. With it, the next run converges."""
     assert f"kubeops_on_partial={way_out}" in refused.output, refused.tail()
     print(f"refused, with kubeops_on_partial={way_out} as the way out")
     run = cluster.run(extra={"kubeops_on_partial": way_out})
@@ -42,7 +42,7 @@ def follow_the_way_out(cluster: Cluster, refused: PlaybookRun, way_out: str = "r
 
 @FULL_ONLY
 def test_controller_killed_again_and_again(bare: Callable[..., Cluster]) -> None:
-    """Each killed run is the next run of the one killed before it; the last one is let through."""
+    """Each killed run resumes the one before it. The last run is not killed."""
     cluster = bare()
     killed_and_completed(cluster, "create_cluster")
     cluster.assert_healthy(NAMES)
@@ -69,7 +69,7 @@ NO_PIPELINING = {"ANSIBLE_PIPELINING": "False", "ANSIBLE_SSH_PIPELINING": "False
 def test_controller_killed_while_kubeadm_works(
     bare: Callable[..., Cluster], node: str, phase: str, environment: dict[str, str]
 ) -> None:
-    """kubeadm goes on without its controller: the next run waits for it, and needs no way out."""
+    """kubeadm continues without its controller. The next run waits for it, and needs no extra variable."""
     cluster = bare()
     cluster.extra_environment.update(environment)
     assert cluster.run_killed_when(lambda: kubeadm_works(cluster, node, phase)) is None

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Any one control plane may be down, and a node may be added while it is."""
+"""Any one control plane may be down, and a node can be added meanwhile."""
 
 from __future__ import annotations
 
@@ -82,7 +82,7 @@ def etcd_members(cluster: Cluster) -> dict[str, str]:
 
 
 def refused(cluster: Cluster, on_partial: str) -> PlaybookRun:
-    """A run for cp3 that says no, and leaves its kubelet as it was."""
+    """A run for cp3 that is refused, and leaves its kubelet unchanged."""
     run = cluster.run("--limit", "cp3", extra={"kubeops_on_partial": on_partial, "preflight_reachability": False})
     assert run.rc != 0, run.tail()
     assert cluster.sh("cp3", "systemctl is-active kubelet", check=False).strip() == "active"
@@ -91,7 +91,7 @@ def refused(cluster: Cluster, on_partial: str) -> PlaybookRun:
 
 @FULL_ONLY
 def test_a_control_plane_taken_out_by_hand_joins_its_own_cluster_again(cluster: Cluster) -> None:
-    """Never a cluster of its own, whatever --limit hides; and what cannot be done now stops nothing."""
+    """It never bootstraps a new cluster, whatever --limit hides. A step that must wait blocks nothing else."""
     names = list(cluster.nodes())
     cluster.kubectl("cp1", "delete node cp3")
     member = json.dumps({"ID": etcd_members(cluster)["cp3"]})

@@ -225,7 +225,7 @@ def test_an_upgrade_that_ends_before_the_first_node_has_changed_nothing(old: Clu
 
 
 def test_upgraded(old: Cluster, tmp_path: Path) -> None:
-    """The package repositories go away as soon as the first node has its turn."""
+    """The package repositories go down as soon as the first node is being upgraded."""
     hooks = hook(tmp_path, f"ansible.builtin.file: {{path: {Site.away}, state: touch, mode: '0644'}}")
     run = old.run(playbook="upgrade_cluster", extra={"kubeops_version": target(), "upgrade_cluster_hooks": hooks})
     print(f"{old.version} to {target()} in {run.seconds:.0f} s")

@@ -20,7 +20,7 @@ pytestmark = FULL_ONLY
 CONTROL_PLANES = ("cp1", "cp2", "cp3")
 NODES = "cp1:control_plane,cp2:control_plane,cp3:control_plane,w1:workers"
 ALL = [*CONTROL_PLANES, "w1"]
-# Longer than an etcd takes to begin a cluster of its own, and haproxy to send clients there.
+# Longer than etcd needs to bootstrap a new cluster, and haproxy to send clients there.
 NOTICED_SECONDS = 30.0
 # Longer than it takes haproxy to find all API servers unhealthy.
 SLOW_SECONDS = 9.0

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Another version of the container runtime on a live cluster, from the bundle."""
+"""Changing the container runtime's version on a live cluster, from the bundle."""
 
 from __future__ import annotations
 

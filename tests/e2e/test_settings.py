@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every typed setting of a control plane at once, seen at work on a cluster made with them, then taken back."""
+"""A cluster is created with every typed control plane setting. The tests check their effects, and revert them."""
 
 from __future__ import annotations
 

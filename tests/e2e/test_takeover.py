@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster that others made with kubeadm is taken over with five lines of settings, and nobody notices."""
+"""A plain kubeadm cluster is taken over with five lines of settings, without any disruption."""
 
 from __future__ import annotations
 

@@ -81,7 +81,7 @@ def test_an_api_server_ends_within_seconds(cluster: Cluster) -> None:
 
 
 def holders(cluster: Cluster, state: str) -> list[str]:
-    """Which control planes get their way, if all ask for the Lease at the same time, each for a run of its own."""
+    """The control planes that acquire the Lease if all request it at once, each for a different run."""
     ansible = str(Path(sys.executable).with_name("ansible"))
     asked = f"state={state} holder={{{{ inventory_hostname }}}}"
     argv = [ansible, "control_plane", "-i", str(cluster.inventory), "-m", "kubeops.cluster.api_probe", "-a", asked]
@@ -229,7 +229,7 @@ def test_no_road(old: Cluster, wanted: str, available: list[str]) -> None:
 
 @FULL_ONLY
 def test_a_node_left_out_holds_the_road(old: Cluster) -> None:
-    """With more than one hop to go, --limit is refused before the first change."""
+    """With more than one upgrade step, --limit is refused before the first change."""
     if len(bundle_versions()) < 3:
         pytest.skip("the road of this bundle has one hop only")
     run = upgrade(old, "--limit", "!w2")
@@ -244,9 +244,9 @@ def assert_never_away(*workloads: Replicas) -> None:
 
 @FULL_ONLY
 def test_one_command_to_the_newest(old: Cluster, tmp_path: Path) -> None:
-    """All minors of the road, a client at 10 Hz through the endpoint, a workload that never loses its last replica.
+    """The whole upgrade path, with a 10 Hz client on the endpoint and a workload that keeps its last replica.
 
-    Where the bundle has a container runtime, nodes get that too while they are drained.
+    If the bundle has a container runtime, nodes get that too while they are drained.
     """
     runtime = old.bundled_runtime()
     host, port = str(old.inventory_vars()["kubeops_endpoint"]).rsplit(":", 1)
@@ -293,7 +293,7 @@ def versions_of(cluster: Cluster) -> dict[str, str]:
 
 @FULL_ONLY
 def test_every_option_of_a_hop(make_cluster: Callable[[str, str, str], Cluster], tmp_path: Path) -> None:
-    """One hop with hooks, reboots, a group with a pace of its own and a canary."""
+    """One upgrade step with hooks, reboots, a group with its own batch size, and a canary."""
     made = make_cluster(LAB, start_version(), FIVE_NODES).created()
     apply(made, WORKLOADS)
     made.kubectl("cp1", "wait --for=condition=Available deployment/web deployment/unguarded --timeout=120s")
@@ -413,7 +413,7 @@ def kill_upgrade_apply(cluster: Cluster) -> None:
 
 @FULL_ONLY
 def test_kubeadm_killed(make_cluster: Callable[[str, str, str], Cluster]) -> None:
-    """Workers wait for the last hop meanwhile, so of two hops they meet the second kubeadm only; etcd comes last."""
+    """Workers are upgraded only in the last step, so they see only the second kubeadm. etcd comes last."""
     made = make_cluster(LAB, start_version(), FIVE_NODES)
     made.created()
     first: list[PlaybookRun] = []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The life of a cluster with Linux nodes and a Windows worker, which is simulated. The API server is real."""
+"""The lifecycle of a cluster with Linux nodes and a simulated Windows worker. The API server is real."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the bundle's kubeadm makes of documents, in dry runs that touch nothing: no node and no cluster is needed."""
+"""Dry runs of the bundle's kubeadm on the generated documents. They need no node and no cluster."""
 
 from __future__ import annotations
 

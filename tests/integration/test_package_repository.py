@@ -310,7 +310,7 @@ EVERY_LIST = "apt-get update -o APT::Update::Error-Mode=any"
 
 @dataclass(frozen=True)
 class Expired:
-    """A key whose copy on the node has expired, though it was published again with a later end."""
+    """A key whose copy on the node has expired, although it was republished with a later expiry date."""
 
     old: str
     new: str

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A lab's way out: this host forwards for its nodes, and stands for them (masquerading)."""
+"""A lab's uplink: this host forwards and masquerades its nodes' traffic."""
 
 from __future__ import annotations
 

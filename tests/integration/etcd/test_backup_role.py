@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""backup_etcd against a real etcd of this machine, where its snapshots cannot be proven."""
+"""backup_etcd against a real local etcd, when the test restore cannot run."""
 
 from __future__ import annotations
 

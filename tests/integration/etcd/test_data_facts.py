@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a member has a leader, which one that was started without a quorum tells nobody but its metrics."""
+"""Whether a member has a leader. One that started without quorum reports that only in its metrics."""
 
 from __future__ import annotations
 

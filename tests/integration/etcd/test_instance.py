@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""etcd_instance with real etcd, as processes instead of units: a cluster begins, grows, is restarted, stands still."""
+"""etcd_instance with real etcd processes instead of units: bootstrap, joins, restarts and a full outage."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ NAMES = ("e1", "e2", "e3")
 
 @dataclass
 class Process:
-    """etcd as its unit would run it: settings from a file, and a birth certificate for the first start alone."""
+    """etcd as its unit would run it: settings from a file, and initial flags for the first start only."""
 
     name: str
     folder: Path

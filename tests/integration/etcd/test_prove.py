@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Snapshots proven by an etcd that starts on them, packed ones, and etcd without its gateway."""
+"""Test restores, compressed and encrypted snapshots, and etcd without its gateway."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What members that run say against an upgrade."""
+"""Findings about running members that block an upgrade."""
 
 from __future__ import annotations
 

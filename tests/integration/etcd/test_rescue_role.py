@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a rescue asks before it gives anything up, against real etcd of this machine."""
+"""The checks of a rescue before it discards data, against a real local etcd."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The backup that a node takes by itself."""
+"""The backup that a node's timer takes."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An upgrade to the next minor, half done, taken back and ended, as real etcd lets it."""
+"""A half-finished minor upgrade is rolled back, and then completed, with real etcd."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ OLD = (3, 5, 26)
 
 
 def restart(cluster: EtcdCluster, number: int, binary: Path) -> None:
-    """Go on with another program on the same data."""
+    """Restart with another binary on the same data."""
     member = cluster.members[number]
     member.kill()
     member.binary = binary

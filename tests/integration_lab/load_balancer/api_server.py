@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Stands for an API server on a node: answers every path over TLS with the node's name, on connections kept open.
+"""A stand-in API server: answers every path over TLS with the node's name, and keeps connections open.
 
 Usage: api_server.py PORT CERTIFICATE KEY
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which requests come to lie on the controller."""
+"""Which CSRs are written on the controller."""
 
 from __future__ import annotations
 

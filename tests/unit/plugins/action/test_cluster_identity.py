@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whom cluster_identity asks: a control plane that serves, else the files of one, and nobody is no failure."""
+"""cluster_identity queries a healthy control plane, or else reads files. Finding none is not a failure."""
 
 from __future__ import annotations
 

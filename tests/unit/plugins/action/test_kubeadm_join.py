@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""In which order a node and its cluster are asked: nothing is stopped or forgotten before both agreed."""
+"""The order of calls to a node and its cluster: nothing is stopped or removed before both checks pass."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Labels and taints by Node name; no list of taints is another wish than an empty one."""
+"""Labels and taints by Node name. Unset taints differ from an empty list."""
 
 from __future__ import annotations
 

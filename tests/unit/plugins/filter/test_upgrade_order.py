@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Order and batches of a hop."""
+"""The order and batches of one upgrade step."""
 
 from __future__ import annotations
 

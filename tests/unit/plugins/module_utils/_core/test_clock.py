@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Waiting: until it is good, until the time is up, and through looks that fail."""
+"""Waiting until success or timeout, with failed attempts in between."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who answers for the cluster as a whole, and when that answer counts."""
+"""Which host checks the cluster-wide parts, and when its result is used."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What apt is told, and what it may change."""
+"""The arguments that apt gets, and what they allow it to change."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ HELD = "--allow-change-held-packages"
     ids=["nothing held", "something else held", "itself held", "another version", "download"],
 )
 def test_what_apt_may_change(package: Package, replace: str, held: tuple[str, ...], options: list[str]) -> None:
-    """apt itself holds again what it installs: nobody else may be left to do it."""
+    """apt restores the holds itself, because the run may be interrupted."""
     seen = Seen(dict.fromkeys(held, "1"), frozenset(held))
     assert apt.arguments([package], Wanted((package,), replace=replace), seen) == options
 
 
 def test_services_of_others_start(tmp_path: Path) -> None:
-    """Only apt with the variable is told not to. What was there before comes back."""
+    """Only apt calls with the variable are blocked from starting services. An earlier policy file is restored."""
     policy, own = tmp_path / "policy-rc.d", "#!/bin/sh\nexit 104\n"
     # As a killed run leaves them.
     policy.write_text(apt.POLICY_TEXT)
@@ -55,7 +55,7 @@ def test_services_of_others_start(tmp_path: Path) -> None:
     ],
 )
 def test_sources_of_others(tmp_path: Path, name: str, text: str, found: list[str]) -> None:
-    """Another suite of a mirror that the node has is no reason to leave out the one that was asked for."""
+    """Another suite of the same mirror does not replace the requested one."""
     sources = tmp_path / "sources.list.d"
     sources.mkdir()
     (sources / name).write_text(f"{text}\n")

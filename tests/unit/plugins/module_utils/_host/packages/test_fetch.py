@@ -11,7 +11,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._host.packages imp
 
 
 class Answer:
-    """What urllib returns, from the place that a server sent it on to."""
+    """urllib's response after a redirect."""
 
     def __init__(self, url: str, content: bytes | Exception) -> None:
         self.url, self.content = url, content

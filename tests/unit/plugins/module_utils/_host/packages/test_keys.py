@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which key replaces which, with real keys: one that was published again with a later end, and another."""
+"""Key replacement with real keys: one that was republished with a later expiry date, and a different one."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def texts(tmp_path_factory: pytest.TempPathFactory) -> dict[str, bytes]:
 
 
 class Site:
-    """Answers with keys by minor, with 403 where a minor has none, and with nothing where it is away."""
+    """Serves keys by minor version, returns 403 for one without a key, and does not respond while it is down."""
 
     def __init__(self, published: dict[str, bytes], away: bool = False) -> None:
         self.published, self.away = published, away
@@ -102,7 +102,7 @@ def test_what_a_repository_publishes(
 
 
 def test_a_mirror_that_is_away_is_no_reason_to_stop(tmp_path: Path, texts: dict[str, bytes]) -> None:
-    """It is asked once; only a key that has expired is worth a warning."""
+    """The server is queried once. Only an expired key causes a warning."""
     path, site = tmp_path / "key.asc", Site({}, away=True)
     path.write_bytes(texts["new"])
     assert planned(path, site) == Plan()
@@ -139,7 +139,7 @@ def test_no_key_comes_over_http(tmp_path: Path, texts: dict[str, bytes]) -> None
 
 
 def test_a_file_of_the_user(tmp_path: Path, texts: dict[str, bytes]) -> None:
-    """It wins over what is there, in the format that the name on the node stands for, and nobody is asked."""
+    """It replaces the node's key, in the format that the file name implies, without any download."""
     site, named = Site({}), Named(content=texts["other"])
     for path in (tmp_path / "key.asc", tmp_path / "key.gpg"):
         path.write_bytes(texts["new"])
@@ -155,7 +155,7 @@ def test_a_file_of_the_user(tmp_path: Path, texts: dict[str, bytes]) -> None:
 
 @pytest.mark.parametrize(("published", "replaced"), [("new", True), ("other", False)])
 def test_a_repository_of_somebody_else(tmp_path: Path, texts: dict[str, bytes], published: str, replaced: bool) -> None:
-    """As kubeadm's manual has it. The same key may last longer; another one is for its owner to accept."""
+    """A source from the kubeadm documentation. Its key may be renewed, but only its owner may accept another key."""
     key, url = tmp_path / "theirs.gpg", "https://pkgs.k8s.io/core:/stable:/v1.33/deb/"
     key.write_bytes(openpgp.as_named("x.gpg", texts["old"]))
     (tmp_path / "kubernetes.list").write_text(f"# old\ndeb [arch=amd64 signed-by={key}] {url} /\n")
@@ -197,7 +197,7 @@ class Rpm(Runner):
 
 @pytest.mark.skipif(shutil.which("rpm") is None, reason="no rpm on this machine")
 def test_rpm_forgets_its_copy(tmp_path: Path, texts: dict[str, bytes]) -> None:
-    """By itself it would keep the old one for ever."""
+    """rpm itself would keep the old key forever."""
     runner, path = Rpm(tmp_path / "db"), tmp_path / "key"
     repository = Repository("kubeops-kubernetes", "https://mirror/v1.33/rpm/", str(path), MIRROR % 33)
     path.write_bytes(texts["old"])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What package repositories are said to have, by a real apt and a dnf that is none."""
+"""Versions listed in package repositories, with a real apt and a fake dnf."""
 
 from __future__ import annotations
 

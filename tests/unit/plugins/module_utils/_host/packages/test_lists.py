@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Package lists of which one cannot be read, by a real apt, and by a dnf whose words are those of a real one."""
+"""Package lists of which one is unreadable, with a real apt and recorded dnf output."""
 
 from __future__ import annotations
 

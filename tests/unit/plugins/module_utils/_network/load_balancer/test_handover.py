@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A virtual address leaves a host that goes, and only new connections wait."""
+"""Handing over a virtual address delays only new connections."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One API server behind haproxy: what is read, what is decided."""
+"""Parsing and planning the state of one API server in haproxy."""
 
 from __future__ import annotations
 

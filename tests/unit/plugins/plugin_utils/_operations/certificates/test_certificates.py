@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What was named in vain, and the stages of a rotation of CAs."""
+"""Requested certificates that do not exist, and the stages of a CA rotation."""
 
 from __future__ import annotations
 

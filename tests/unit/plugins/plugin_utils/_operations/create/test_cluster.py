@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the cluster as a whole is to be."""
+"""The desired state of the cluster as a whole."""
 
 from __future__ import annotations
 

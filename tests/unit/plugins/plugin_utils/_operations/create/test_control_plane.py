@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What kubeadm is told about a control plane."""
+"""The kubeadm configuration of a control plane."""
 
 from __future__ import annotations
 

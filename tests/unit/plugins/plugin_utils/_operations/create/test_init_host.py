@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where a cluster is initialised, and where never."""
+"""Which host runs kubeadm init, and when none does."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Members of an etcd on hosts of its own: what they are told, when they act, and what is refused."""
+"""External etcd members: their settings, their order, and the refusals."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ GONE, EMPTY, KEPT = looked(False, True), looked(False, False), looked(True, True
     [
         ({"e1": GONE, "e2": GONE, "cp1": control_plane("none")}, "run on e1, e2; existing control planes: none found"),
         ({"e1": GONE, "e2": KEPT, "cp1": {}}, ""),
-        # Hosts set up anew, and a cluster of before there was a mark.
+        # Reinstalled hosts, and a cluster that was created before the marker file existed.
         (
             {"e1": EMPTY, "e2": EMPTY, "cp1": control_plane("control_plane")},
             "run on none of them; existing control planes: cp1",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a rescue of etcd refuses to give up."""
+"""The data that an etcd rescue refuses to discard."""
 
 from __future__ import annotations
 
@@ -93,7 +93,7 @@ def test_one_member_is_replaced_at_a_time(member: str, others: list[str], messag
         # Stopped to read its disk, and the others had a quorum again before anything was restored.
         ({"e1": {"__etcd_rescue_unit": {"status": {"ActiveState": "inactive"}}}, "cp1": {}}, True),
         ({"e1": {"__etcd_rescue_unit": {"skipped": True}}, "cp1": {"__etcd_rescue_aside": {"names": ["etcd"]}}}, True),
-        # It crashes again and again.
+        # It is crash looping.
         ({"e1": {"__etcd_rescue_unit": {"status": {"ActiveState": "activating"}}}, "cp1": {}}, False),
     ],
     ids=["all run", "a unit", "a static pod", "no start helps"],

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What nodes in trouble are asked, and by which control plane's word."""
+"""Which probes unhealthy nodes run, and which control plane supplies the targets."""
 
 from __future__ import annotations
 

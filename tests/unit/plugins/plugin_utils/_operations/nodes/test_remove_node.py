@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a removal asks for, and who else has to know of it."""
+"""The options of a node removal, and the other hosts that it affects."""
 
 from __future__ import annotations
 

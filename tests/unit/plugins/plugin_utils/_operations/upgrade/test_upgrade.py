@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Who takes part in an upgrade, when it stops, and what it says. Options may be texts, as -e name=value gives them."""
+"""An upgrade's hosts, stop conditions and messages. Options may be strings, as with -e name=value."""
 
 from __future__ import annotations
 
@@ -193,7 +193,7 @@ def test_a_worker_that_was_never_there_did_not_fail() -> None:
     ],
 )
 def test_no_canary_may_fail(canary: int | str, index: int, most: int) -> None:
-    """Looked at before each batch, so before the second for the first."""
+    """Nodes are checked before each batch, so the first batch is checked before the second."""
     turn = {"upgrade_cluster_group": "workers", "__upgrade_cluster_batch": ORDER["batches"][index]}
     assert upgrade.may_fail(host(upgrade_cluster_canary=canary, **turn)) == most
 
@@ -211,7 +211,7 @@ def test_no_canary_may_fail(canary: int | str, index: int, most: int) -> None:
     ],
 )
 def test_broken_nodes_stop_the_run(group: str, gone: list[str], not_ready: list[str], said: str) -> None:
-    """Before a hop none may be broken, and never a control plane."""
+    """No node may be broken before an upgrade step, and a control plane never may."""
     turn = {"upgrade_cluster_group": group, "__upgrade_cluster_batch": ["w4"]} if group else {}
     seen = {"not_ready": {f"node-{name}": "Ready is Unknown" for name in not_ready}}
     left = [name for name in CONTROL_PLANES + WORKERS if name not in gone]
@@ -257,7 +257,7 @@ def test_workers_that_failed_count_as_away(
     ],
 )
 def test_who_is_left_when_the_window_ends(turn: dict[str, Any], to: str, left: list[str]) -> None:
-    """A control plane has two turns in an upgrade. Without one, only those that need something have any."""
+    """An upgrade visits each control plane twice. Patching visits only those that need something."""
     kubelets = ["cp1", "cp2"] if to else ["cp2"]
     plan = planned(kubelets=kubelets, batches=[["w1"], ["w2", "w3"]])
     plan["road"]["hops"] = [{**HOP, "to": to}]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What modules are told in an upgrade. Options may be texts, as -e name=value gives them."""
+"""The module options of an upgrade. Options may be strings, as with -e name=value."""
 
 from __future__ import annotations
 

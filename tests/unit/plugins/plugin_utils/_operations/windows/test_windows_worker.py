@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a Windows worker is to be, from variables, a bundle and what Windows said."""
+"""The desired state of a Windows worker, from variables, a bundle and its facts."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How subjects stand, in one figure, and what of them needs attention."""
+"""The status and headline value of each subject, and what needs attention."""
 
 from __future__ import annotations
 
