@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A minute with etcd's backups (``make demo``): no root, no Kubernetes, nothing left behind.
+"""A demo of etcd backups (``make demo``). It needs no root and no Kubernetes, and leaves nothing behind.
 
-Three etcd members with TLS run as plain processes on loopback. The collection's own modules take a snapshot of them
-and prove it, notice one flipped byte, and bring the cluster back after two of three members lost their disks.
+Three etcd members with TLS run as plain processes on loopback. The collection's own modules take a snapshot, verify it
+with a test restore, detect one flipped byte, and recover the cluster after two of three members lost their disks.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ class Tour:
         return f"{KEYS} keys written to three members"
 
     def take(self) -> str:
-        """A snapshot that was proven before it got its name."""
+        """A snapshot that was verified by a test restore before it got its name."""
         taken = expect(self.snapshots(state="taken", prove=True), "snapshot", failed=False)
         self.snapshot, proof = taken["snapshot"], taken["proof"]
         return (

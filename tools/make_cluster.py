@@ -51,7 +51,7 @@ Version = tuple[int, ...]
 
 
 class HostError(Exception):
-    """Why a cluster can't be made here, with the way out."""
+    """Why a cluster cannot be created here, with the fix."""
 
 
 @dataclass(frozen=True)

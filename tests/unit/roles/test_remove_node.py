@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The course of a removal, also of hosts that do not answer, and what is undone when it fails."""
+"""The steps of a removal, also for unreachable hosts, and what is undone after a failure."""
 
 from __future__ import annotations
 

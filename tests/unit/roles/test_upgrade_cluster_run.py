@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The course of an upgrade, and what it still does when something goes wrong on the way."""
+"""The steps of an upgrade, and what still runs after a failure."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ ORDER = {
 PLAN = {"allowed": True, "run": "ctl 7 99", "road": {"hops": [HOP], "target": "1.36.3"}, "order": ORDER, "verdicts": []}
 # Which option says what a call is for, where it is not the state.
 DETAIL = {"hook": "moment", "container_runtime": "step"}
-# What is known by the time that the first control plane has its turn.
+# The facts that are known when the first control plane is upgraded.
 KNOWN = {
     "plan_upgrade_result": {**PLAN, "verdicts": [{"rule": "gate.nodes", "status": "skipped"}]},
     "upgrade_cluster_package_source": "bundle",
@@ -114,14 +114,14 @@ def test_a_run_that_another_was_faster_than_touches_nothing(tmp_path: Path) -> N
 
 @pytest.mark.parametrize("fails", ["node_drain", "nodes_ready"])
 def test_a_run_that_fails_leaves_the_cluster_to_others(tmp_path: Path, fails: str) -> None:
-    """Before its first hop, and in it."""
+    """Before its first upgrade step, and during it."""
     stage = Rehearsal(tmp_path, GROUPS, answers=planned(**{fails: {"failed": True}}))
     assert stage.run([{"include_role": {"name": ROLE}}], kubeops_version="1.36.3").returncode != 0
     assert stage.calls[-1] == ("cluster_lock", "controller", {"state": "released"})
 
 
 def test_a_cluster_at_the_version_is_cleaned_up_and_verified(tmp_path: Path) -> None:
-    """A run killed while it verified leaves one, whose road has no hop."""
+    """A run that was killed during verification leaves one, with an empty upgrade path."""
     nothing = {**PLAN, "road": {"hops": [], "target": "1.36.3"}, "order": {}}
     stage = Rehearsal(
         tmp_path, GROUPS, answers=planned(upgrade_plan=nothing, load_balancer_server={"drained": ["cp2"]})
@@ -283,7 +283,7 @@ def test_the_course_of_patches(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(("fails", "code"), [(False, 0), (True, 2)])
 def test_the_end_of_the_maintenance_window(tmp_path: Path, fails: bool, code: int) -> None:
-    """The hook of the first node's turn moves the window away. What was begun is ended; no other node is started."""
+    """The first node's hook moves the window. That node is finished, and no other node is started."""
     moment = {"set_fact": {"upgrade_cluster_not_before": "{{ '%H:%M' | strftime(now().timestamp() + 7200) }}"}}
     end = {"set_fact": {"upgrade_cluster_not_after": "{{ '%H:%M' | strftime(now().timestamp() + 10800) }}"}}
     (tmp_path / "after_node.yml").write_text(json.dumps([{**moment, "delegate_facts": False}, end]))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When a member is chosen, and what is told of snapshots whose time is yet to come."""
+"""When a member is chosen, and the warnings about future-dated snapshots."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ OPTIONS = {
 
 @pytest.mark.parametrize(
     ("check_mode", "order"),
-    # What was true of the members before another run's proof need not be true after it.
+    # The members' state may change during another run's test restore.
     [(False, ["its turn", "choose", "take", "turn over"]), (True, ["choose"])],
 )
 def test_a_member_is_chosen_once_other_runs_have_ended(

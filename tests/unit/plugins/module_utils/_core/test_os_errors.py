@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the system refuses is told with its cause."""
+"""Operating system errors are reported with their cause."""
 
 from __future__ import annotations
 

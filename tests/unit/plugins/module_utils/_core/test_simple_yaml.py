@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""YAML as people and programs write it, read without a library; what is not read is told without a word of it."""
+"""The YAML subset parser. Its errors never quote the input."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""No refusal comes without a way out."""
+"""Every refusal has a fix."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Refused
 
 PLUGINS = Path(__file__).parents[5] / "plugins"
-# Where the way out stands among the positional arguments.
+# The position of the fix among the positional arguments.
 POSITIONS = {"Refusal": 2, "Refused": 3, "Finding": 3}
 
 
 def calls(tree: ast.AST) -> Iterator[tuple[int, str, ast.expr | None]]:
-    """Line, class and way out of each refusal and finding that is made; some come as one packed argument."""
+    """Line, class and fix of each refusal and finding. Some get their arguments unpacked from one value."""
     for node in ast.walk(tree):
         if isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id in POSITIONS:
             packed = any(isinstance(one, ast.Starred) for one in node.args) or any(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whose an alarm is. The texts are what etcd 3.6.8 says."""
+"""Which member an alarm belongs to. The texts are recorded from etcd 3.6.8."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ NO_LEADER = "etcdserver: no leader"
         ((MINE,), (MINE,)),
         ((THEIRS,), ()),
         ((THEIRS, MINE), (MINE,)),
-        # etcd that cannot tell who is corrupt raises the alarm without an id: then nobody is known to be well.
+        # If etcd cannot tell which member is corrupt, the alarm has no ID, and no member counts as healthy.
         ((NOBODYS,), (NOBODYS,)),
         ((NO_LEADER, THEIRS), (NO_LEADER,)),
         (("alarm: what no version says",), ("alarm: what no version says",)),

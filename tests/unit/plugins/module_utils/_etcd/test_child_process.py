@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whether a program ended for want of something."""
+"""Whether a process exited for lack of resources."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What etcd's gateway says no with, and a snapshot that ends too early."""
+"""Error responses of etcd's gateway, and a truncated snapshot."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Of which cluster a database is."""
+"""Which cluster a database belongs to."""
 
 from __future__ import annotations
 

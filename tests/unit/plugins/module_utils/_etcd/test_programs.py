@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Where etcd's programs are found."""
+"""Where the etcd binaries are found."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a proof compares."""
+"""What a test restore compares."""
 
 from __future__ import annotations
 

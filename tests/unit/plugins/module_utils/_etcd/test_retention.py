@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which snapshots may go."""
+"""Which snapshots may be pruned."""
 
 from __future__ import annotations
 
@@ -42,11 +42,11 @@ def test_only_what_is_older_than_the_newest_verified_goes(
     assert all(reason for __, reason in found)
 
 
-# Newest first, one a day: P is proven and u is not. verified: the place of the one that was checked just now.
+# Newest first, one a day; P was tested and u was not. verified: the index of the one that was just checked.
 @pytest.mark.parametrize(
     ("row", "rule", "verified", "gone"),
     [
-        # A lasting cause: behind an unproven one just unproven ones go.
+        # If the test keeps failing to run, an untested snapshot displaces only untested ones.
         ("uuuuPPP", Rule(count=2), 0, [3, 2]),
         ("uuuuPPP", Rule(count=2), 1, [3, 2]),
         ("uuuu", Rule(count=2), 0, [3, 2]),
@@ -54,7 +54,7 @@ def test_only_what_is_older_than_the_newest_verified_goes(
         ("uuuPPP", Rule(days=1), 0, [2]),
         ("u", Rule(count=0), 0, []),
         ("uuP", Rule(count=0), 0, [1]),
-        # Nothing proven goes for the sake of unproven ones, newer or between.
+        # Untested snapshots never displace a tested one.
         ("uuuuPPP", Rule(count=2), 4, [6]),
         ("PuuPPu", Rule(count=2), 0, [5, 4, 2]),
         ("PuPuPu", Rule(count=3), 0, [5, 3]),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a trial that fails says of the snapshot."""
+"""What a failed test restore implies about the snapshot."""
 
 from __future__ import annotations
 

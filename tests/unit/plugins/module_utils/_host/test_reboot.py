@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reasons for a reboot, and what is none."""
+"""What requires a reboot, and what does not."""
 
 from __future__ import annotations
 

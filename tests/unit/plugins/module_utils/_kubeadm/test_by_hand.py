@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What somebody wrote into a manifest is told from what kubeadm makes, and is not taken away in silence."""
+"""Manual edits of a manifest are distinguished from kubeadm's output, and are never removed silently."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What one kubelet does not do is said at the end, and keeps no other from its certificate."""
+"""One kubelet's failure is reported at the end, and does not block the other nodes' certificates."""
 
 from __future__ import annotations
 

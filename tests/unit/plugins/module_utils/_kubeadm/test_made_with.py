@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a cluster was made with: read from its files, and refused where it would be rolled out as another."""
+"""Settings fixed at cluster creation: read from the files, and refused if a run would change them."""
 
 from __future__ import annotations
 

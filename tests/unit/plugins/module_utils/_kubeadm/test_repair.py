@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a control plane gets that works and lacks something."""
+"""Repairs of a working control plane with missing files or objects."""
 
 from __future__ import annotations
 

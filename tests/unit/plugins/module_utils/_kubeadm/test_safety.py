@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Init never beside another control plane, reset never of a cluster's member."""
+"""kubeadm init never runs next to another control plane, and a cluster member is never reset."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When a replica of CoreDNS has to move so that one node's loss is not the loss of DNS."""
+"""When a CoreDNS replica must move so that DNS survives the loss of one node."""
 
 from __future__ import annotations
 

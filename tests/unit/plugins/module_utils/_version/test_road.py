@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The road: its hops, their order, what refuses one, and that no step of it breaks the skew policy."""
+"""The upgrade path: its steps, their order, the refusals, and that no step violates the skew policy."""
 
 from __future__ import annotations
 

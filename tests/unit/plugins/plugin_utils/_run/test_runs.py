@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run that was killed is in nobody's way on its own controller; one elsewhere is judged by its last sign."""
+"""A killed run blocks nothing on its own controller. One elsewhere is judged by its last renewal."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What goes at a place, and what is said where it does not."""
+"""Which snapshots are pruned on a target, and the errors if pruning fails."""
 
 from __future__ import annotations
 
@@ -83,7 +83,7 @@ def test_what_may_be_all_that_is_left_stays(tmp_path: Path, revisions: list[int]
 def test_nothing_proven_goes_for_the_sake_of_an_unproven_one(
     tmp_path: Path, row: str, gone: list[int], known: bool
 ) -> None:
-    """Oldest first, P is proven and u is not; two are kept."""
+    """Oldest first; P was verified by a test restore and u was not. Two are kept."""
     made = [Path(path) for path in snapshots(tmp_path, list(range(len(row))))]
     manifests: list[dict[str, object]] = [
         {"revision": revision, "proof": None if kind == "u" else {"revision": revision}}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which member the timer of a host takes its snapshot from, and what becomes of that."""
+"""Which member a host's timer takes its snapshot from, and what happens to the snapshot."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import 
         (False, "m2", False, "m1"),
         (True, "m2", False, None),
         (True, "m1", False, "m1"),
-        # Who led last is not spared what the others cannot do for the cluster.
+        # The leader's host takes the snapshot if no follower can.
         (True, "m2", True, "m1"),
         (None, "m2", True, "m2"),
     ],
@@ -115,6 +115,6 @@ def test_no_step_depends_on_another_and_all_that_failed_is_told(
     else:
         line, warning = unattended.run(SETTINGS).splitlines()
         assert "uploaded to 1 target" in line and "hourly.db is dated in the future" in warning
-    # What is true of the members is asked for once the other run has ended, and nobody waits for what is shipped.
+    # The members are queried after the other run has finished, and uploads do not block other runs.
     taken = ["turn begins", "reach begins", "choose", "prune", "take", "reach ends", "turn ends"]
     assert done == [*taken, "prune", "ship", "tell", *([f"success={success}"] if "tell" not in failing else [])]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""When an account is believed, and when clients saw too much."""
+"""When the probe's statistics are trusted, and when they exceed the error budget."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What may pass gets a while to do so."""
+"""Temporary problems get time to clear."""
 
 from __future__ import annotations
 

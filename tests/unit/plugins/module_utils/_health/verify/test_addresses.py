@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Pods that nobody reaches, and pod networks in which that means nothing."""
+"""Unreachable pods outside their pod CIDR, and pod networks with their own IPAM."""
 
 from __future__ import annotations
 

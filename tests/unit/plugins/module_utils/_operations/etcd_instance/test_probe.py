@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whose quorum counts."""
+"""Which cluster's quorum counts."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def test_quorum_of_the_cluster_that_most_are_known_of(views: dict[str, View], at
 @pytest.mark.parametrize(
     ("listed", "on_disk", "at", "silence"),
     [
-        # what answers began anew, and the data that would be given up is the last of the cluster
+        # The responding member bootstrapped a new cluster, and the data to discard is the old cluster's last copy.
         (1, 3, "", "a: it lists 1 of the 3 voters that the data on this host lists"),
         # this host was removed
         (2, 3, "a", ""),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What programs say of settings that they do not take."""
+"""Log messages about rejected settings."""
 
 from __future__ import annotations
 

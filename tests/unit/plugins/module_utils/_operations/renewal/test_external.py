@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is asked of the holder of a CA, and which of its answers are refused."""
+"""The CSRs for an external CA, and which signed certificates are refused."""
 
 from __future__ import annotations
 

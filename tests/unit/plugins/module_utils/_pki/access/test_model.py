@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whom a kubeconfig is for, and when it is made anew."""
+"""The user of a kubeconfig, and when it is reissued."""
 
 from __future__ import annotations
 

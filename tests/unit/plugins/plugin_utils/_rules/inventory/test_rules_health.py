@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Settings with which nobody can ask a component how it is."""
+"""Settings that break a component's health probes."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What travels unprotected, and what breaks out of configuration files, is refused before anything changes."""
+"""Unencrypted traffic and values that would inject lines are refused before any change."""
 
 from __future__ import annotations
 

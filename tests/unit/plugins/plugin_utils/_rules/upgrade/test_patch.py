@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The plan of a run that patches nodes: who has a turn, what refuses it, and how it reads."""
+"""The plan of patch_nodes: which nodes it visits, its refusals, and its text."""
 
 from __future__ import annotations
 
