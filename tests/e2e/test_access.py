@@ -98,7 +98,7 @@ def kept_elsewhere(cluster: Cluster, *nodes: str) -> Iterator[Authorities]:
             cluster.sh(node, f"mv {path}.away {path}.key")
 
 
-def test_certificates_of_a_ca_kept_elsewhere(cluster: Cluster, tmp_path: Path) -> None:
+def test_certificates_of_an_external_ca(cluster: Cluster, tmp_path: Path) -> None:
     wanted: dict[str, object] = {"external_ca_directory": str(tmp_path), "external_ca_select": "all"}
     with kept_elsewhere(cluster, "cp2") as authorities:
         asked = cluster.run("--limit", "cp2", playbook="external_ca", extra=wanted)
@@ -129,7 +129,7 @@ def shorten(cluster: Cluster, node: str, file: str, authority: tuple[bytes, byte
     cluster.sh(node, f"cat > {PKI}/{file}.crt <<'END'\n{short.decode()}END")
 
 
-def test_a_cluster_of_a_ca_kept_elsewhere_has_wholly_ended(cluster: Cluster, tmp_path: Path) -> None:
+def test_all_certificates_of_an_external_ca_have_expired(cluster: Cluster, tmp_path: Path) -> None:
     """etcd and API servers are down: requests of all control planes at once, certificates in at once."""
     files = {"apiserver": "ca", "etcd/server": "etcd/ca", "etcd/peer": "etcd/ca", "apiserver-etcd-client": "etcd/ca"}
     with kept_elsewhere(cluster, *CONTROL_PLANES) as authorities:

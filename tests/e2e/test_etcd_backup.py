@@ -51,7 +51,7 @@ def vaulted(cluster: Cluster, directory: str = "") -> list[str]:
     return snapshots
 
 
-def test_backup_is_proved_and_shipped_and_the_nodes_take_their_own(cluster: Cluster, tmp_path: Path) -> None:
+def test_backup_is_tested_and_uploaded_and_the_nodes_take_their_own(cluster: Cluster, tmp_path: Path) -> None:
     for node in ("cp1", "cp2", "cp3"):
         cluster.sh(node, f"rm -rf {METRICS}; (umask 077; echo correct horse battery staple > {PASSPHRASE})")
     asked = {

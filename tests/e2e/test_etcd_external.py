@@ -296,7 +296,7 @@ def test_the_whole_cluster_back_to_a_snapshot(external: Cluster, tmp_path: Path)
     external.assert_healthy(["cp1", "cp2", "w1"])
 
 
-def test_all_hosts_of_etcd_were_installed_anew(external: Cluster, tmp_path: Path) -> None:
+def test_all_etcd_hosts_were_reinstalled(external: Cluster, tmp_path: Path) -> None:
     external.kubectl("cp1", "create configmap before-the-fire")
     run = external.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path)})
     assert run.rc == 0, run.tail()
@@ -331,7 +331,7 @@ def test_a_member_that_a_rescue_has_stopped_is_started_where_there_is_a_quorum(e
     assert refused.rc != 0 and "etcd has a quorum" in refused.output, refused.tail()
 
 
-def test_the_only_disk_left_is_that_of_a_host_that_was_installed_anew(external: Cluster, tmp_path: Path) -> None:
+def test_the_only_disk_left_belongs_to_a_reinstalled_host(external: Cluster, tmp_path: Path) -> None:
     external.kubectl("cp1", "create configmap before-the-disaster")
     external.sh("e1", "systemctl kill --signal=KILL etcd; systemctl stop etcd; rm -rf /var/lib/etcd/member")
     install_anew(external, "e2")

@@ -249,7 +249,7 @@ def test_members_that_run_and_cannot_be_asked_are_no_lost_quorum(stacked: Cluste
     stacked.assert_healthy([*CONTROL_PLANES, "w1"])
 
 
-def test_a_member_that_began_anew_is_no_quorum(stacked: Cluster, tmp_path: Path) -> None:
+def test_a_member_that_bootstrapped_a_new_cluster_is_no_quorum(stacked: Cluster, tmp_path: Path) -> None:
     """On an empty disk, the first member bootstraps a new cluster, as kubeadm's manifest tells it to."""
     stacked.kubectl("cp1", "create configmap on-the-survivor")
     crash(stacked, *CONTROL_PLANES)

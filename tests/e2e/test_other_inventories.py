@@ -55,7 +55,7 @@ def test_it_makes_the_cluster_that_kubespray_would(theirs: Cluster) -> None:
     assert "etcd.yaml" not in theirs.sh("cp1", "ls /etc/kubernetes/manifests")
 
 
-def test_a_second_run_is_quiet(theirs: Cluster) -> None:
+def test_a_second_run_changes_nothing(theirs: Cluster) -> None:
     again = theirs.run()
     assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks
 

@@ -27,7 +27,7 @@ def statuses(plan: dict[str, object]) -> dict[str, str]:
     return {entry["rule"]: entry["status"] for entry in verdicts}
 
 
-def test_the_version_that_runs_is_no_road_and_no_refusal(cluster: Cluster, tmp_path: Path) -> None:
+def test_the_running_version_needs_no_step_and_is_not_refused(cluster: Cluster, tmp_path: Path) -> None:
     plan = planned(cluster, tmp_path)
     assert plan["road"] == {"target": cluster.version, "hops": []}
     assert plan["allowed"], plan["table"]

@@ -112,7 +112,7 @@ def test_an_api_server_of_another_cluster_gets_no_clients(whole: Cluster) -> Non
     assert probe.failures == []
 
 
-def test_what_somebody_deleted_is_made_anew_and_nothing_is_reset(whole: Cluster) -> None:
+def test_what_was_deleted_is_regenerated_and_nothing_is_reset(whole: Cluster) -> None:
     before = etcd_members(whole)
     whole.kubectl("cp1", "delete node cp3")
     whole.sh("cp1", "rm /etc/kubernetes/admin.conf")

@@ -23,7 +23,7 @@ def cluster(make_cluster: Callable[[str, str, str], Cluster], version: str) -> C
     return made.created(container_runtime_source="preinstalled")
 
 
-def test_it_is_refused_without_leave(cluster: Cluster) -> None:
+def test_it_is_refused_unless_allowed(cluster: Cluster) -> None:
     """A variable that is set for the next upgrade does not restart every runtime today."""
     before = cluster.runtimes()
     run = cluster.run(extra=cluster.bundled_runtime())

@@ -195,7 +195,7 @@ IN_THE_WAY = {
 
 
 @FULL_ONLY
-def test_all_that_would_hurt_is_named_at_once(old: Cluster) -> None:
+def test_all_blockers_are_reported_at_once(old: Cluster) -> None:
     """Each with its rule."""
     apply(old, WEBHOOK)
     old.kubectl("cp1", COREDNS % '{"hostAliases":[{"ip":"192.0.2.1","hostnames":["by.hand"]}]}')
@@ -220,7 +220,7 @@ def test_all_that_would_hurt_is_named_at_once(old: Cluster) -> None:
 @pytest.mark.parametrize(
     ("wanted", "available"), [("1.33.0", []), (target(), [target()])], ids=["downgrade", "skipped minor"]
 )
-def test_no_road(old: Cluster, wanted: str, available: list[str]) -> None:
+def test_no_upgrade_path(old: Cluster, wanted: str, available: list[str]) -> None:
     if available and len(bundle_versions()) < 3:
         pytest.skip("the bundle has no minor version to skip")
     run = upgrade(old, kubeops_version=wanted, plan_upgrade_available=available)
@@ -228,7 +228,7 @@ def test_no_road(old: Cluster, wanted: str, available: list[str]) -> None:
 
 
 @FULL_ONLY
-def test_a_node_left_out_holds_the_road(old: Cluster) -> None:
+def test_a_node_left_out_blocks_the_upgrade_path(old: Cluster) -> None:
     """With more than one upgrade step, --limit is refused before the first change."""
     if len(bundle_versions()) < 3:
         pytest.skip("the road of this bundle has one hop only")
@@ -292,7 +292,7 @@ def versions_of(cluster: Cluster) -> dict[str, str]:
 
 
 @FULL_ONLY
-def test_every_option_of_a_hop(make_cluster: Callable[[str, str, str], Cluster], tmp_path: Path) -> None:
+def test_every_option_of_an_upgrade_step(make_cluster: Callable[[str, str, str], Cluster], tmp_path: Path) -> None:
     """One upgrade step with hooks, reboots, a group with its own batch size, and a canary."""
     made = make_cluster(LAB, start_version(), FIVE_NODES).created()
     apply(made, WORKLOADS)
@@ -504,7 +504,7 @@ ILL = """
 
 
 @FULL_ONLY
-def test_a_worker_that_falls_ill_after_its_turn_stops_the_run(
+def test_a_worker_that_fails_after_its_upgrade_stops_the_run(
     make_cluster: Callable[[str, str, str], Cluster], tmp_path: Path
 ) -> None:
     """Its kubelet ends while the soak lasts, long enough that the API notices; the next batch is not begun."""

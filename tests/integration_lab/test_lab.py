@@ -119,7 +119,7 @@ def test_two_labs_side_by_side(lab: LabRunner) -> None:
     assert lab("ssh", "--id", "two", "cp1", "hostname").strip() == "cp1"
 
 
-def test_a_way_out_is_opened_for_one_lab_alone(lab: LabRunner) -> None:
+def test_an_uplink_is_opened_for_only_one_lab(lab: LabRunner) -> None:
     """The other lab is the world outside: whoever gets there comes from this host."""
     listen = "import socket; s = socket.create_server(('', 7000)); print(s.accept()[1][0])"
     connect = "import socket, sys; socket.create_connection((sys.argv[1], 7000), 5)"

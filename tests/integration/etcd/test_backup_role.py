@@ -49,7 +49,7 @@ def names(directory: Path) -> list[str]:
 
 
 @FULL_ONLY
-def test_what_cannot_be_proven_is_shipped_and_bounded_and_fails_the_run(single: EtcdCluster, tmp_path: Path) -> None:
+def test_untested_snapshots_are_uploaded_and_bounded_and_fail_the_run(single: EtcdCluster, tmp_path: Path) -> None:
     (tmp_path / "metrics").mkdir()
     (tmp_path / "none").mkdir()
     code, said = backup(single, tmp_path)

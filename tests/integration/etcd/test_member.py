@@ -178,7 +178,7 @@ def wait_until(done: Callable[[], bool]) -> None:
         time.sleep(0.2)
 
 
-def test_a_member_that_began_anew_is_none_of_the_cluster(make_cluster: Callable[..., EtcdCluster]) -> None:
+def test_a_member_that_bootstrapped_a_new_cluster_is_ignored(make_cluster: Callable[..., EtcdCluster]) -> None:
     cluster = make_cluster(3)
     known = probe.Cluster(cluster.gateway(), [member.url for member in cluster.members])
     begin_anew(cluster, 0)

@@ -45,7 +45,7 @@ def works_in(process: Path) -> str:
         return ""
 
 
-def test_proven_while_taken_and_once_more_later(single: EtcdCluster, tmp_path: Path) -> None:
+def test_verified_by_a_restore_while_taken_and_once_more_later(single: EtcdCluster, tmp_path: Path) -> None:
     taken = snapshot(single, tmp_path, prove=True, canary="/registry/namespaces/kube-system")
     proof = taken["proof"]
     assert proof == taken["manifest"]["proof"]
@@ -87,7 +87,7 @@ def test_without_programs_a_snapshot_is_kept_and_nothing_proven_removed_behind_i
     assert [str(path) for path in tmp_path.glob("*.db")] == [newest]
 
 
-def test_what_a_killed_proof_leaves_is_removed_by_the_next(single: EtcdCluster, tmp_path: Path) -> None:
+def test_the_next_test_restore_removes_what_a_killed_one_left(single: EtcdCluster, tmp_path: Path) -> None:
     taken = snapshot(single, tmp_path)
     wanted = {"state": "verified", "prove": True, "path": taken["snapshot"], "bin_dir": PROGRAMS}
     argv = [sys.executable, "-m", f"{ansible_module.MODULES}.etcd_snapshot"]

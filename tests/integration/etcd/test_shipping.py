@@ -95,7 +95,7 @@ def sshd(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sshd]:
     process.wait()
 
 
-def test_over_ssh_whole_and_thinned_out(sshd: Sshd, tmp_path: Path) -> None:
+def test_over_ssh_complete_and_pruned(sshd: Sshd, tmp_path: Path) -> None:
     made = snapshots(tmp_path / "here", 4)
     send(made, sshd.target(tmp_path / "there" / "etcd"))
     arrived = sorted((tmp_path / "there" / "etcd" / "cp1").iterdir())
@@ -246,7 +246,7 @@ def storage() -> Iterator[Storage]:
     server.server_close()
 
 
-def test_to_a_bucket_whole_and_thinned_out(storage: Storage, tmp_path: Path) -> None:
+def test_to_a_bucket_complete_and_pruned(storage: Storage, tmp_path: Path) -> None:
     made = snapshots(tmp_path / "here", 4)
     send(made, storage.target())
     kept = [path for snapshot in made[-2:] for path in (snapshot, snapshot.with_name(snapshot.name + ".json"))]

@@ -48,7 +48,7 @@ def test_a_place_that_is_away_does_not_fill_the_disk(single: EtcdCluster, tmp_pa
     assert json.loads((tmp_path / f"{left[1]}.json").read_text())["kubernetes_version"] == "v1.36.3"
 
 
-def test_what_cannot_be_proven_goes_its_way_and_does_not_fill_the_disk(single: EtcdCluster, tmp_path: Path) -> None:
+def test_untested_snapshots_are_uploaded_and_do_not_fill_the_disk(single: EtcdCluster, tmp_path: Path) -> None:
     here, metrics, none = tmp_path / "here", tmp_path / "metrics", tmp_path / "none"
     for made in (metrics, none):
         made.mkdir()

@@ -64,7 +64,7 @@ def test_a_load_balancer_that_dies_is_named_and_the_others_get_the_api_server_ba
     assert [call.host for call in stage.calls if call.module == "kubeadm_upgrade"] == ["cp1"], "only the dry run"
 
 
-def test_a_worker_that_may_fail_keeps_nobody_from_its_turn(tmp_path: Path) -> None:
+def test_a_worker_that_may_fail_blocks_no_other_node(tmp_path: Path) -> None:
     """It lacks what the other has; what it was told stays among its variables."""
     program = tmp_path / "w2/v1.36.3/kubeadm"
     for path in (program, program.with_name("kubelet"), program.with_name("kubectl"), tmp_path / "w2/bin/kubeadm"):
@@ -174,7 +174,7 @@ def course(calls: Sequence[Call]) -> str:
     return " ".join(f"{hosts}: {', '.join(steps)}" for hosts, steps in turns)
 
 
-def test_the_course_of_a_hop(tmp_path: Path) -> None:
+def test_the_order_of_an_upgrade_step(tmp_path: Path) -> None:
     """With all that may be done on the way, but a reboot. Options are texts, as -e name=value gives them."""
     for host in ("cp1", "w1"):
         for program in ("bin/kubeadm", *(f"releases/v1.36.3/{name}" for name in ("kubeadm", "kubelet", "kubectl"))):
@@ -317,7 +317,7 @@ def test_a_worker_that_is_a_load_balancer_hands_over_the_virtual_address_before_
     assert sorted(calls[1:]) == [("reboot", "lb1"), ("reboot", "w1")]
 
 
-def test_no_program_of_a_hop_stays_behind(tmp_path: Path) -> None:
+def test_no_binary_of_an_upgrade_step_stays_behind(tmp_path: Path) -> None:
     """Not even on workers that have waited for another; a control plane keeps kubeadm, which gate.drift asks."""
     stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w1"]})
     programs = [f"{version}/{name}" for version in ("v1.35.6", "v1.36.3") for name in ("kubeadm", "kubectl", "kubelet")]

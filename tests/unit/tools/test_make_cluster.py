@@ -67,7 +67,7 @@ def offline(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("offline")
-def test_no_source_names_the_cause_and_the_ways_out(monkeypatch: pytest.MonkeyPatch):
+def test_no_source_names_the_cause_and_the_fixes(monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setenv("PATH", "")
     with pytest.raises(make_cluster.HostError, match=r"(?s)(micromamba|amd64).*pkgs\.k8s\.io.*KUBEOPS_BUNDLE"):
         make_cluster.find_source()

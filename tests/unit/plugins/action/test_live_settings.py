@@ -118,7 +118,7 @@ def balancer(request: pytest.FixtureRequest) -> Iterator[tuple[dict[str, Any], b
     }[request.param]
 
 
-def test_the_balancer_of_others_stays(balancer: tuple[dict[str, Any], bool]) -> None:
+def test_an_unmanaged_load_balancer_stays(balancer: tuple[dict[str, Any], bool]) -> None:
     given, external = balancer
     kept = live_settings.compare(ANSWER, given).kept
     assert (kept["cp1"].get("kubeops_load_balancer") == "external") is external

@@ -11,7 +11,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 
 
 @pytest.mark.parametrize(("mode", "reason"), [(0o600, ""), (0o644, "the file has mode 0644 instead of 0600")])
-def test_a_key_that_others_could_read_is_made_anew(tmp_path: Path, mode: int, reason: str) -> None:
+def test_a_key_that_others_could_read_is_regenerated(tmp_path: Path, mode: int, reason: str) -> None:
     dest = tmp_path / "jane.conf"
     dest.touch()
     dest.chmod(mode)

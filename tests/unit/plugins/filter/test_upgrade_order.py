@@ -27,7 +27,7 @@ def order(found: dict[str, list[str]], **options: Any) -> dict[str, Any]:
     return upgrade_order(found, NODES, CONTROL_PLANES, **options)
 
 
-def test_control_planes_in_the_road_s_order_those_without_work_first() -> None:
+def test_control_planes_in_upgrade_order_those_without_work_first() -> None:
     found = order(hop(["cp3", "cp1"], ["cp2", "cp3", "w1"]))
     assert found["control_planes"] == ["cp2", "cp3", "cp1"]
     assert found["kubelets"] == ["cp2", "cp3"]
@@ -107,7 +107,7 @@ def test_drains_name_nodes_that_are_away_at_the_same_time(options: dict[str, Any
 
 
 @pytest.mark.parametrize("value", ["many", "-1", "x%", ""])
-def test_a_size_that_is_none(value: str) -> None:
+def test_an_invalid_size(value: str) -> None:
     with pytest.raises(ValueError, match=r"invalid literal|negative"):
         size(value, 10)
 

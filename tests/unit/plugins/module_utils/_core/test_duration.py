@@ -24,7 +24,7 @@ def test_what_is_one(text: str, span: timedelta) -> None:
 
 
 @pytest.mark.parametrize("text", ["", "10", "10y", "-1d", "1d1h", "36526d", "1000000000d", f"{'9' * 400}d"])
-def test_what_is_none_names_its_option(text: str) -> None:
+def test_an_invalid_value_names_its_option(text: str) -> None:
     with pytest.raises(KubeopsError, match="valid_for") as refused:
         duration.parse(text, "valid_for")
     assert refused.value.fix

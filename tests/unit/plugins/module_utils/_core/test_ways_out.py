@@ -35,7 +35,7 @@ def may_be_empty(fix: ast.expr | None) -> bool:
     return fix is None or (isinstance(fix, ast.Constant) and not fix.value)
 
 
-def test_every_refusal_is_given_a_way_out() -> None:
+def test_every_refusal_is_given_a_fix() -> None:
     found = [
         (path, *call) for path in sorted(PLUGINS.rglob("*.py")) for call in calls(ast.parse(path.read_text("utf-8")))
     ]

@@ -32,7 +32,7 @@ def test_own(errors: tuple[str, ...], own: tuple[str, ...]) -> None:
     ("errors", "hindering"),
     [((MINE,), ()), ((MINE, NO_LEADER), (NO_LEADER,)), ((NOBODYS, MINE), (NOBODYS,)), ((THEIRS,), ())],
 )
-def test_a_full_database_hinders_nobody_to_vote(errors: tuple[str, ...], hindering: tuple[str, ...]) -> None:
+def test_a_member_with_a_full_database_still_votes(errors: tuple[str, ...], hindering: tuple[str, ...]) -> None:
     assert alarms.hindering(errors, "7") == hindering
 
 

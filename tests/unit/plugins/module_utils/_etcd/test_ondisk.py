@@ -77,7 +77,7 @@ def test_the_unit_s_etcd_is_told_by_its_environment(monkeypatch: pytest.MonkeyPa
         ({}, "", []),
     ],
 )
-def test_the_newest_is_none_whose_time_is_yet_to_come(
+def test_a_future_dated_snapshot_is_not_the_newest(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, days: dict[str, str], newest: str, postdated: list[str]
 ) -> None:
     """days: of which cluster the snapshot of a day is by its manifest; empty for one without a manifest."""

@@ -106,7 +106,7 @@ def test_programs_come_whole_out_of_an_image(ctr: Path, text: str) -> None:
     assert not Path(found["etcdutl"]).exists()
 
 
-def test_an_archive_that_is_cut_off_is_an_error_with_a_way_out(ctr: Path) -> None:
+def test_a_truncated_archive_is_an_error_with_a_fix(ctr: Path) -> None:
     ctr.write_text(CUT_OFF)
     ctr.chmod(0o755)
     source = programs.Source(Runner(Programs()), image="etcd:3.6.8")

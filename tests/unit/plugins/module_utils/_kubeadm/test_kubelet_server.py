@@ -143,7 +143,7 @@ def test_a_killed_run_is_settled_by_the_next(node: Node, runner: Runner) -> None
     assert node.starts == [ENDPOINT, OWN], "nothing is left to settle"
 
 
-def test_a_file_made_anew_since_is_nobody_elses_business(node: Node, runner: Runner) -> None:
+def test_a_regenerated_file_is_left_alone(node: Node, runner: Runner) -> None:
     with pytest.raises(KeyboardInterrupt), kubelet_server.at_endpoint(runner, OWN):
         raise KeyboardInterrupt
     node.file.write_text(KUBECONFIG.format(ANOTHER))

@@ -117,7 +117,7 @@ def test_etcd_is_asked_with_a_pair_that_it_takes(etcd_pki: Path) -> None:
     assert asked() == "apiserver-etcd-client.crt"
 
 
-def test_a_pair_that_has_ended_is_none(etcd_pki: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_expired_certificate_is_not_used(etcd_pki: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(own_etcd.clock, "now", lambda: NOW + 91 * DAY)
     pairs = [(str(etcd_pki / f"{name}.crt"), str(etcd_pki / f"{name}.key")) for name in own_etcd.ETCD_CLIENTS]
     assert not any(own_etcd._is_taken(*pair) for pair in pairs)

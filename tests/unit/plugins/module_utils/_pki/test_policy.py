@@ -239,7 +239,7 @@ def test_an_operators_certificate_of_a_kubelet_is_renewed_by_nobody_else() -> No
     ],
     ids=["signed by the cluster", "a client", "kubeadm's"],
 )
-def test_what_ends_names_the_way_out(entry: Entry, fix: str) -> None:
+def test_an_expiring_certificate_names_the_fix(entry: Entry, fix: str) -> None:
     reasons = policy.judge(replace(SOUND, entry=entry), standard(now=NOW + timedelta(days=340)))
     assert [reason.fix.endswith(fix) for reason in reasons if reason.id == "expires_soon"] == [True]
 
@@ -384,7 +384,7 @@ def test_a_chain_leads_to_the_ca(
     assert ids(found, standard(certificates[0])) == reasons
 
 
-def test_a_ca_that_ends_before_its_leaf() -> None:
+def test_a_ca_that_expires_before_its_leaf() -> None:
     key, pem = authority(days=100)
     short = load.certificates(pem)
     long = load.certificates(issue.make_ca(key, "kubernetes", NOW, timedelta(days=3650)))[0]
@@ -422,7 +422,7 @@ def test_what_was_cut_short_by_its_ca(ca_days: int, leaf_days: int, said: list[t
 
 
 @pytest.mark.parametrize("text", ["", "10", "10x", "200%", "soon"])
-def test_a_threshold_that_is_none_names_its_option(text: str) -> None:
+def test_an_invalid_threshold_names_its_option(text: str) -> None:
     with pytest.raises(KubeopsError, match="warning"):
         policy.threshold(text, "warning")
 

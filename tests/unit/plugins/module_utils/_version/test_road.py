@@ -62,7 +62,7 @@ def moments(observed: Observation, found: road.UpgradePath) -> Iterator[Observat
             yield observed
 
 
-def test_two_minors_are_two_hops() -> None:
+def test_two_minors_are_two_steps() -> None:
     found = built(FIVE, "1.36.3")
     assert shape(found) == [("minor", "1.34.9", "1.35.6"), ("minor", "1.35.6", "1.36.3")]
     first = found.hops[0]
@@ -96,7 +96,7 @@ def test_no_step_breaks_the_policy(workers: str, lag: str) -> None:
     assert not built(moment, "1.36.3", workers=workers).hops, "at the end nothing is left"
 
 
-def test_workers_may_wait_for_the_last_hop() -> None:
+def test_workers_may_wait_for_the_last_step() -> None:
     found = built(FIVE, "1.36.3", workers=road.LAST_HOP)
     assert [hop.nodes(road.KUBELETS) for hop in found.hops] == [
         ("cp2", "cp3", "cp1"),
@@ -129,7 +129,7 @@ def test_no_node_is_drained_for_a_client(component: str) -> None:
     assert {step.component for step in hop.steps} == {"kubelet", component}, "but it goes with the kubelet"
 
 
-def test_a_begun_hop_is_ended_first() -> None:
+def test_an_unfinished_step_is_completed_first() -> None:
     observed = cluster(control_plane("cp1", "1.35.6", kubelet="1.34.9"), control_plane("cp2", "1.34.9"))
     found = built(observed, "1.36.3")
     assert shape(found) == [("minor", "1.34.9", "1.35.6"), ("minor", "1.35.6", "1.36.3")]
@@ -151,7 +151,7 @@ BEGUN = cluster(control_plane("cp1", "1.35.4"), worker("w1", "1.34.9"))
         (("1.36.3",), []),
     ],
 )
-def test_a_begun_hop_ends_at_what_can_be_installed(
+def test_an_unfinished_step_ends_at_an_installable_version(
     available: tuple[str, ...], hops: list[tuple[str, str, str]]
 ) -> None:
     wishes = road.UpgradeRequest(V("1.36.3"), available=tuple(map(V, available)))
@@ -195,7 +195,7 @@ def test_a_version_that_runs_everywhere_may_be_gone_from_the_repository() -> Non
     ("available", "way_out"),
     [(BUNDLE, "add a {} release to"), ((), "plan_upgrade_available or in plan_upgrade_release_data")],
 )
-def test_the_way_out_of_a_missing_minor(available: tuple[KubeVersion, ...], way_out: str) -> None:
+def test_the_fix_for_a_missing_minor(available: tuple[KubeVersion, ...], way_out: str) -> None:
     """Release data know no stop at the minor after the newest."""
     missing, newest = KNOWN.newest.plus(1), f"{KNOWN.newest}.0"
     target = V(f"{KNOWN.newest.plus(2)}.0")

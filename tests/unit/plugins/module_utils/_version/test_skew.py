@@ -131,7 +131,7 @@ def test_kubectl(servers: list[str], version: str, good: bool) -> None:
         ("1.32.0", "1.34.11", ["use kubectl 1.34"]),
     ],
 )
-def test_kubectl_on_the_controller_after_the_road(version: str, target: str, said: list[str]) -> None:
+def test_kubectl_on_the_controller_after_the_upgrade(version: str, target: str, said: list[str]) -> None:
     observed = {"nodes": [server("cp1", "1.34.9")], "clients": {"controller": version}}
     found = judge.judge_mapping(observed, {"target": target}, date(2026, 11, 21))
     (verdict,) = [one for one in found.verdicts if one.rule == "skew.kubectl"]
@@ -148,7 +148,7 @@ def test_kubeadm(version: str, good: bool) -> None:
     assert statuses(control_plane) == ({} if good else {"skew.kubeadm": "warning"})
 
 
-def test_the_same_on_many_nodes_is_one_finding_with_the_way_out() -> None:
+def test_the_same_on_many_nodes_is_one_finding_with_a_fix() -> None:
     nodes = [{"name": f"w{number}", "components": {"kubelet": "1.32.1"}} for number in range(3)]
     observed = observation_from_mapping({"nodes": [server("cp1", "1.36.3"), *nodes]})
     (finding,) = next(each for each in skew.verdicts(observed) if each.rule == "skew.kubelet").findings

@@ -80,7 +80,7 @@ def test_what_may_be_all_that_is_left_stays(tmp_path: Path, revisions: list[int]
     [("PPPu", []), ("PPuuuu", [2, 3]), ("uuuu", [0, 1]), ("PuPuP", [0, 1]), ("PPPP", [0, 1])],
 )
 @pytest.mark.parametrize("known", [True, False], ids=["the sender has them", "the place alone has them"])
-def test_nothing_proven_goes_for_the_sake_of_an_unproven_one(
+def test_an_untested_snapshot_never_displaces_a_tested_one(
     tmp_path: Path, row: str, gone: list[int], known: bool
 ) -> None:
     """Oldest first; P was verified by a test restore and u was not. Two are kept."""

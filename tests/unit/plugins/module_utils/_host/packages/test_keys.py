@@ -113,7 +113,7 @@ def test_a_mirror_that_is_away_is_no_reason_to_stop(tmp_path: Path, texts: dict[
 
 
 @pytest.mark.parametrize(("held", "asked"), [("new", 0), ("old", 1), ("other", 0)])
-def test_without_reading_lists_only_a_key_that_ends_is_asked_for(
+def test_without_reading_lists_only_an_expiring_key_is_fetched(
     tmp_path: Path, texts: dict[str, bytes], held: str, asked: int
 ) -> None:
     path, site = tmp_path / "key.asc", Site({MIRROR % 33: texts["new"]})

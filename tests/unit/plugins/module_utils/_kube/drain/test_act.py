@@ -112,7 +112,7 @@ def test_an_eviction_that_is_refused_is_asked_for_again(monkeypatch: pytest.Monk
     assert seen.evicted_at == [30.0]
 
 
-def test_a_drain_that_ends_in_vain_says_what_was_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_failed_drain_reports_the_rejected_evictions(monkeypatch: pytest.MonkeyPatch) -> None:
     seen = Simulated(("w1",), "w2", refuses_until=1e9)
     simulate(monkeypatch, seen)
     api: Any = seen

@@ -112,7 +112,7 @@ def test_what_would_never_be_replaced_is_refused_at_once(spec: dict[str, Any], w
     assert all(one.variable == "rotate_ca_restart_workloads" and one.fix for one in refused)
 
 
-def test_what_is_waited_for_in_vain_is_named_with_the_way_out() -> None:
+def test_a_wait_that_times_out_is_reported_with_a_fix() -> None:
     with pytest.raises(publish.KubeopsError) as raised:
         publish._wait(lambda: ["/deployments/web"], "the rolling restart has not finished for", -1.0, publish.UNREADY)
     assert "/deployments/web" in str(raised.value)

@@ -142,7 +142,7 @@ def test_an_archive_holds_what_is_behind_a_link(tmp_path: Path, monkeypatch: pyt
     assert backup.read(backup.save()) == {str(top / "pki" / "apiserver.crt"): (b"certificate", 0o644)}
 
 
-def test_an_archive_that_holds_a_link_alone_is_not_whole(tmp_path: Path) -> None:
+def test_an_archive_with_only_a_link_is_incomplete(tmp_path: Path) -> None:
     link = tarfile.TarInfo("etc/kubernetes/pki/apiserver.crt")
     link.type, link.linkname = tarfile.SYMTYPE, "/elsewhere.crt"
     with tarfile.open(tmp_path / "a.tar.gz", "w:gz") as made:

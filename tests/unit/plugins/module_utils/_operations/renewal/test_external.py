@@ -149,7 +149,7 @@ def test_nobody_asked() -> None:
 @pytest.mark.parametrize(
     ("at_once", "fix"), [((), "recover_certificates"), ((external.AT_ONCE,), "external_ca_api_required=false")]
 )
-def test_the_way_out_of_a_cluster_that_is_down_is_of_who_signs(
+def test_the_fix_for_a_cluster_that_is_down_depends_on_the_signer(
     tmp_path: Path, at_once: tuple[str, ...], fix: str
 ) -> None:
     path = tmp_path / "server.crt"

@@ -98,7 +98,7 @@ ENDED = issue.make_ca(CA_KEY, "kubernetes", NOW - 9 * DAY, 8 * DAY)
         (replace(ESTATE[0], ca_cert=ENDED), "ca_expired"),
     ],
 )
-def test_what_cannot_be_renewed_is_refused_with_the_way_out(each: renewal.Found, rule: str) -> None:
+def test_what_cannot_be_renewed_is_refused_with_a_fix(each: renewal.Found, rule: str) -> None:
     refusals = renewal.plan((each,), STARTED, renewal.RenewalRequest("all"), NOW).refusals
     assert [(refusal.rule, bool(refusal.fix)) for refusal in refusals] == [(rule, True)]
 
@@ -243,7 +243,7 @@ def test_an_unknown_name_is_refused() -> None:
     assert [refusal.rule for refusal in refusals] == ["certificate_unknown"]
 
 
-def test_an_admin_conf_that_was_put_away_is_not_made_anew() -> None:
+def test_a_removed_admin_conf_is_not_regenerated() -> None:
     admin = replace(ESTATE[0], certificate=None, entry=Entry("admin.conf", "/admin.conf", required=False))
     assert renewal.plan((admin,), STARTED, renewal.RenewalRequest("all"), NOW) == Plan()
     assert renewal.plan((admin,), STARTED, renewal.RenewalRequest(names=("admin.conf",)), NOW) == Plan()
@@ -289,7 +289,7 @@ def test_what_is_over() -> None:
         (Refusal("gone", fix="make one", rule="admin_conf_missing"), [], "admin_conf_missing", "make one"),
     ],
 )
-def test_the_way_out_of_a_refused_renewal(error: KubeopsError, ended: list[str], rule: str, way_out: str) -> None:
+def test_the_fix_for_a_refused_renewal(error: KubeopsError, ended: list[str], rule: str, way_out: str) -> None:
     refused = renewal.not_permitted(error, ended)
     assert isinstance(refused, Refusal)
     assert (refused.rule, way_out in refused.fix) == (rule, True)

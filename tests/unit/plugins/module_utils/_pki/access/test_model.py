@@ -56,7 +56,9 @@ def test_a_kubeconfig_that_serves_is_left_alone(
     ],
     ids=["as asked", "a shorter life", "no namespace", "another current context", "other names"],
 )
-def test_one_that_is_not_as_asked_is_made_anew(text: str, namespace: str, span: timedelta, expected: str) -> None:
+def test_one_that_differs_from_the_request_is_reissued(
+    text: str, namespace: str, span: timedelta, expected: str
+) -> None:
     reason = model.why_due(text, JANE, CLUSTER, namespace, span, NOW)
     assert expected in reason
     assert bool(reason) is bool(expected)
@@ -93,14 +95,14 @@ def test_a_file_that_holds_another_thing_is_neither_replaced_nor_removed(text: s
     assert (refused.value.rule, seen in refused.value.seen) == ("kubeconfig_not_own", True)
 
 
-def test_one_that_another_ca_signed_is_made_anew() -> None:
+def test_one_that_another_ca_signed_is_reissued() -> None:
     cluster = replace(CLUSTER, ca=OTHER_CA.decode())
     text = yaml.safe_dump(model.document(cluster, "jane", model.certificate_user(CERT.decode(), KEY.decode()), ""))
     assert "signed by a different CA" in model.why_due(text, JANE, cluster, "", 8 * HOUR, NOW)
 
 
 @pytest.mark.parametrize("text", ["", "a: b", "users: []\nclusters: []", "{"])
-def test_what_is_no_kubeconfig_is_made_anew(text: str) -> None:
+def test_an_invalid_kubeconfig_is_regenerated(text: str) -> None:
     assert model.why_due(text, JANE, CLUSTER, "", 8 * HOUR, NOW)
     assert model.not_after(text) is None
 

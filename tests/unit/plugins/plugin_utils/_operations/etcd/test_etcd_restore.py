@@ -90,7 +90,7 @@ def test_snapshots_are_looked_for_where_backups_are_kept(given: dict[str, str], 
         assert seen_by(role, {"cp1": {}}, **given)[f"{role}_snapshot_directory"] == directory
 
 
-def test_hosts_of_etcd_that_were_installed_anew() -> None:
+def test_reinstalled_etcd_hosts() -> None:
     there, gone = ({"__etcd_restore_unit": {"stat": {"exists": exists}}} for exists in (True, False))
     hosts: dict[str, dict[str, Any]] = {"e1": there, "e2": gone, "e3": {}, "cp1": {}}
     first = etcd_restore.roles(seen_by(ROLE, hosts))

@@ -134,7 +134,7 @@ def test_stops(wanted: int | str, check: bool, stops: int) -> None:
     assert upgrade.stops(here) == ["1.36.3"] * stops
 
 
-def test_a_hop_is_announced() -> None:
+def test_an_upgrade_step_is_announced() -> None:
     said = "From 1.35.6 to 1.36.3: control planes cp1, cp2; workers w1, then w2 and w3, then w4, then w5; left out none"
     assert upgrade.announcement(host()) == said
     nobody = planned(control_planes=[], batches=[], left_out=["w1", "w2"])
@@ -300,7 +300,9 @@ def test_windows_are_looked_at_first(given: dict[str, Any], said: str) -> None:
         (1, "every_hop", ["w1"], {"all": False, "version": ""}),
     ],
 )
-def test_what_every_node_has_after_a_hop(hops: int, workers: str, gone: list[str], end: dict[str, Any]) -> None:
+def test_what_every_node_has_after_an_upgrade_step(
+    hops: int, workers: str, gone: list[str], end: dict[str, Any]
+) -> None:
     left = [name for name in CONTROL_PLANES + WORKERS if name not in gone]
     here = host(plan_upgrade_result=planned(hops), plan_upgrade_workers=workers, ansible_play_hosts=left)
     assert upgrade.hop_end(here) == end

@@ -431,7 +431,7 @@ FAULTS: list[tuple[Callable[[Data, Data], None], dict[str, str]]] = [
 
 
 @pytest.mark.parametrize(("fault", "expected"), FAULTS, ids=[fault.__name__ for fault, _expected in FAULTS])
-def test_each_fault_has_its_gate_with_a_way_out(fault: Callable[[Data, Data], None], expected: dict[str, str]) -> None:
+def test_each_fault_has_its_gate_with_a_fix(fault: Callable[[Data, Data], None], expected: dict[str, str]) -> None:
     cluster, nodes = copy.deepcopy(everything())
     fault(cluster, nodes)
     made = planned(cluster, nodes)
@@ -485,7 +485,7 @@ def test_workloads_that_a_drain_interrupts_are_named() -> None:
 
 
 @pytest.mark.parametrize(("fault", "playbook"), [(expired, "recover_certif"), (ends_today, "renew_certif")])
-def test_the_way_out_of_certificates(fault: Callable[[Data, Data], None], playbook: str) -> None:
+def test_the_fix_for_certificates(fault: Callable[[Data, Data], None], playbook: str) -> None:
     cluster, nodes = everything()
     fault(cluster, nodes)
     assert playbook in planned(cluster, nodes).as_dict()["table"]
@@ -535,7 +535,7 @@ def test_a_gate_is_switched_off_with_a_reason_alone_or_with_its_family() -> None
         assert made.as_dict()["allowed"]
 
 
-def test_a_road_that_is_none_cannot_be_switched_off() -> None:
+def test_an_invalid_upgrade_path_cannot_be_skipped() -> None:
     made = planned(*everything(), target="1.35.5", road="we know")
     assert verdicts(made)["road"] == "error"
     assert not made.as_dict()["allowed"]
