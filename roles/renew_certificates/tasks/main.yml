@@ -18,7 +18,8 @@
 - name: List kubeconfigs that no control plane has
   ansible.builtin.debug:
     msg: >-
-      Not renewed, because no control plane in this run has these kubeconfigs: {{ __renew_certificates_end.kubeconfigs | join(', ') }}.
+      Not renewed, because no control plane in this run has these kubeconfigs:
+      {{ __renew_certificates_end.kubeconfigs | join(', ') }}.
       Fix: correct renew_certificates_kubeconfigs, unless they are on a control plane that --limit excludes.
   when: __renew_certificates_end.kubeconfigs | length > 0
 
@@ -35,7 +36,7 @@
 - name: Fail if a named certificate is on no control plane
   ansible.builtin.fail:
     msg: >-
-      No control plane of this run has {{ __renew_certificates_end.certificates | join(', ') }}, so it was not renewed. All other
-      requested certificates were. Fix: correct renew_certificates_names, include a control plane that has it in --limit, or
-      generate it with kubeadm init phase kubeconfig.
+      No control plane of this run has {{ __renew_certificates_end.certificates | join(', ') }}, so it was not
+      renewed. All other requested certificates were. Fix: correct renew_certificates_names, include a control plane
+      that has it in --limit, or generate it with kubeadm init phase kubeconfig.
   when: __renew_certificates_end.certificates | length > 0
