@@ -52,7 +52,7 @@
   roles:
     - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: signed}
 
-- name: CAs - see whether the cluster signs the kubelets' serving certificates
+- name: CAs - check whether the cluster signs the kubelets' serving certificates
   hosts: control_plane:workers
   gather_facts: false
   tasks:

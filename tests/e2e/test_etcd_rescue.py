@@ -188,9 +188,7 @@ def test_what_is_written_once_the_network_has_healed_in_a_rescue_stays(
         stacked.sh("cp2", "systemctl stop e2e-writer")
     written = {int(line) for line in stacked.sh("cp2", "cat /root/acknowledged").split()}
     print(f"{len(written)} writes were acknowledged after the snapshot; refused after {run.seconds:.1f} s")
-    assert run.rc != 0 and "etcd regained its quorum during the rescue" in run.refusals and seen in run.refusals, (
-        run.tail()
-    )
+    assert run.rc != 0 and "etcd regained its quorum while" in run.refusals and seen in run.refusals, run.tail()
     assert written, "nothing was written"
     again = stacked.run(playbook="rescue_etcd", extra=rescue)
     if "disks" in seen:

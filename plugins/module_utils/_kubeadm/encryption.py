@@ -61,9 +61,9 @@ def install(path: str, content: str) -> bool:
         return False
     if not content:
         raise KubeopsError(
-            "no control plane has an encryption configuration to copy",
+            "the cluster has no encryption configuration to copy to this node",
             seen=f"{path} is missing on the control plane that issued the join credentials",
-            fix="run the playbook encrypt_secrets with the existing control planes first",
+            fix="run encrypt_secrets while the new control plane node is not in the inventory, then add the node",
         )
     _write(path, content)
     return True

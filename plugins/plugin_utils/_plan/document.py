@@ -113,7 +113,7 @@ def metrics(plan: Document, checked_at: float) -> str:
     samples = [({**common, "host": host}, found[host]) for host in hosts]
     return prometheus.textfile(
         ("kubeops_drift_changes", f"Changes that {plan.playbook} would make.", samples),
-        ("kubeops_drift_checked_timestamp_seconds", "When that was checked.", [(common, int(checked_at))]),
+        ("kubeops_drift_checked_timestamp_seconds", "When drift was checked.", [(common, int(checked_at))]),
     )
 
 

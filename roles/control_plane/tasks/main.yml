@@ -9,7 +9,7 @@
     role: control_plane_revival
   register: __control_plane_revival
 
-- name: Repair it if a setting is the cause
+- name: Repair the API server if a setting is the cause
   ansible.builtin.include_tasks: revive.yml
   when: __control_plane_revival.due
 

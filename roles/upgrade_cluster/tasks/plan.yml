@@ -18,5 +18,5 @@
     fail_msg: >-
       The plan above refuses the upgrade:
       {{ plan_upgrade_result.verdicts | selectattr('status', 'eq', 'error') | map(attribute='rule') | join(', ') }}.
-      Nothing more is changed. Follow the fixes it names, or switch a rule off with a reason in plan_upgrade_skip.
+      Nothing more is changed. Follow the fixes it names, or skip a rule with a reason in plan_upgrade_skip.
   run_once: true

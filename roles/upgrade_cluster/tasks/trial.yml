@@ -33,7 +33,7 @@
     - name: Verify the cluster in the trial
       ansible.builtin.include_tasks: verify_trial.yml
   rescue:
-    - name: Note the failed verification
+    - name: Record the failed verification
       kubeops.cluster.role_plan: {role: upgrade_cluster_failure}
       register: __upgrade_cluster_trial_failure
 

@@ -106,6 +106,6 @@ def test_nothing_is_given_up_that_others_have_or_that_was_written_meanwhile(
     cluster.stop()
     (tmp_path / "refused.over").touch()
     output = said(process)
-    __, running, stopped = output.split("REFUSED etcd regained its quorum during the rescue")
+    __, running, stopped = output.split("REFUSED etcd regained its quorum while rescue_etcd was running")
     assert "a quorum on e1; data newer than the saved revision 2 on the disks of no host" in running, output
     assert "a quorum on no host; data newer than the saved revision 2 on the disks of e1" in stopped, output

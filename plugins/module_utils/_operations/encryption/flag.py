@@ -85,7 +85,7 @@ def _after(text: str, line: str, lines: str) -> str:
 
 def _checked(edited: str, expected: Any) -> str:
     if simple_yaml.parse(edited) != expected:
-        raise ValueError("the edited text has another meaning")
+        raise ValueError("the edit would change other settings")
     return edited
 
 

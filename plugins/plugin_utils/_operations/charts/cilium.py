@@ -128,10 +128,10 @@ def refuse_unsafe(package: Package, force: bool, live: Release) -> None:
     """Raise Refusal for a change that would interrupt the pod network."""
     if release.REVISION not in live.labels and not force:
         raise Refusal(
-            "Cilium was installed with helm by somebody else, and its settings differ from the inventory",
+            "Cilium was not installed by this collection, and its Helm release differs from the inventory",
             f"revision {live.revision} has version {live.version}, and the inventory has {package.version}",
             f"set kubeops_cni to none to leave it alone. To manage it, copy its version and values, including "
-            f"ipam.mode, into {VARIABLE}, and review --check --diff with cni_force_conflicts=true",
+            f"ipam.mode, into {VARIABLE}, and run with cni_force_conflicts=true, first with --check --diff",
             rule="network.cilium_unmanaged",
         )
     # https://docs.cilium.io/en/stable/operations/upgrade/

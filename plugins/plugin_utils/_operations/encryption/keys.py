@@ -208,7 +208,7 @@ def _require_safe_restart(cluster: Cluster, node: Node) -> None:
             f"after a restart, the API server on {node.host} would write Secrets that others may not be able to read",
             f"{paths.ENCRYPTION} has changed since it started. Its first key is {key}, which may not be loaded on "
             f"{some(unready)}",
-            f"in that file on {node.host}, put the key first that Secrets have now "
+            f"in that file on {node.host}, move the key that encrypts the Secrets now to the top "
             f"({some(sorted(cluster.secrets)) or 'none'}), then run again",
             rule="encryption_not_loaded",
         )

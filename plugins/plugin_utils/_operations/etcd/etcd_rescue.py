@@ -286,10 +286,10 @@ def refuse_older(host: Host) -> None:
     told, found = _told(host), _choice(host)
     if told["quorum"] or found["ahead"]:
         raise Refusal(
-            "etcd regained its quorum during the rescue, so the saved snapshot is out of date",
+            "etcd regained its quorum while rescue_etcd was running, so the saved snapshot is out of date",
             f"a quorum on {listed(told['quorum'], 'no host')}; data newer than the saved revision {found['revision']} "
             f"on the disks of {listed(found['ahead'], 'no host')}; nothing was restored",
-            "run the same playbook again",
+            "run the same playbook again; it starts from etcd's current data, and does not use that snapshot",
         )
 
 

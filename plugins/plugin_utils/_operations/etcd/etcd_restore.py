@@ -35,14 +35,18 @@ def refuse_request(host: Host) -> None:
     """Require the confirmation, a snapshot, and every host."""
     name, confirm, snapshot = (host[f"etcd_restore_{option}"] for option in ("cluster_name", "confirm", "snapshot"))
     away = left_out(host)
-    if confirm != name or not snapshot or host.get("kubeops_external_etcd") or away:
+    problems = {
+        f"kubeops_confirm is {json.dumps(confirm)}": confirm != name,
+        f"etcd_restore_snapshot is {json.dumps(snapshot)}": not snapshot,
+        f"kubeops_external_etcd {describe_external(host)}": host.get("kubeops_external_etcd"),
+        f"the run leaves out {listed(away, 'no host')}": away,
+    }
+    if any(problems.values()):
         raise Refusal(
             "A restore replaces all cluster data, so it needs a confirmation, a snapshot and all etcd and control "
             "plane hosts",
-            f"this is {host['__etcd_restore_identity']['text']}; kubeops_confirm is {json.dumps(confirm)}, "
-            f"etcd_restore_snapshot is {json.dumps(snapshot)}, kubeops_external_etcd {describe_external(host)}, and "
-            "the run "
-            f"leaves out {listed(away, 'no host')}",
+            f"this is {host['__etcd_restore_identity']['text']}; "
+            + "; ".join(text for text, failed in problems.items() if failed),
             f"run without --limit, with every host up, with -e kubeops_confirm={name} and -e "
             "etcd_restore_snapshot=FILE (a file on the controller). Remove permanently lost hosts from the inventory. "
             "Restore an externally managed etcd with its own tools",

@@ -95,5 +95,5 @@ def metrics(document: Document, checked_at: float) -> str:
     return prometheus.textfile(
         ("kubeops_check_status", f"Result of each check: {scale}.", statuses),
         ("kubeops_check_value", "Values that check_cluster measured.", values),
-        ("kubeops_check_timestamp_seconds", "When that was checked.", [(common, int(checked_at))]),
+        ("kubeops_check_timestamp_seconds", "When drift was checked.", [(common, int(checked_at))]),
     )

@@ -48,7 +48,9 @@ def test_a_wrong_passphrase_says_nothing_against_the_snapshot(
         pass
     assert error.value.what == f"{path} was encrypted with another passphrase"
     assert "decryption_file" in error.value.fix and "another snapshot" not in str(error.value)
-    monkeypatch.setattr(snapshot, "pages", lambda _path: SimpleNamespace(revision=7, raft_index=9, members={}))
+    monkeypatch.setattr(
+        snapshot, "pages", lambda _path: SimpleNamespace(encryption_keys=(), revision=7, raft_index=9, members={})
+    )
     with stored_snapshot.opened(path, Packer(runner, str(tmp_path / "right"))) as (plain, facts):
         assert (Path(plain).read_bytes()[:-32], facts.revision) == (DATABASE, 7)
     assert sorted(tmp_path.iterdir()) == there
@@ -58,7 +60,9 @@ def test_what_goes_wrong_with_the_snapshot_in_hand_is_no_passphrase(
     tmp_path: Path, runner: Runner, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     path = kept(tmp_path, runner, Packing("none", "openssl"))
-    monkeypatch.setattr(snapshot, "pages", lambda _path: SimpleNamespace(revision=7, raft_index=9, members={}))
+    monkeypatch.setattr(
+        snapshot, "pages", lambda _path: SimpleNamespace(encryption_keys=(), revision=7, raft_index=9, members={})
+    )
     packer = Packer(runner, str(tmp_path / "right"))
     with pytest.raises(KubeopsError, match="of another cluster"), stored_snapshot.opened(path, packer):
         raise KubeopsError("of another cluster", details={"check": "proof"})
