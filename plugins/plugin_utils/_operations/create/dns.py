@@ -34,7 +34,9 @@ def settings(host: Host) -> dict[str, Any] | None:
         or set(host.group("control_plane")).isdisjoint(host["ansible_play_hosts"])
     ):
         return None
-    return {**options, "domain": host.setting("kubeops_dns_domain"), "pod_network": host["cni_plugin"] != "none"}
+    # With an external cloud provider, CoreDNS cannot be scheduled until its controller manager has been installed.
+    starts = host["cni_plugin"] != "none" and host.get("kubeops_cloud_provider") != "external"
+    return {**options, "domain": host.setting("kubeops_dns_domain"), "pod_network": starts}
 
 
 def only_cache(host: Host) -> dict[str, Any] | None:

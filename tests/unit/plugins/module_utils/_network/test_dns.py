@@ -14,7 +14,9 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._network.dns impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._network.dns.corefile import Record, Settings
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import live_settings
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model import Inventory, Surroundings
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import dns
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory import rules_dns
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 COREFILE = """.:53 {
     errors
@@ -172,3 +174,10 @@ def test_a_live_cache_is_kept_by_its_own_variable() -> None:
     )
     assert live_settings.kept(live, {}) == {"kubeops_dns_cache": True}
     assert live_settings.kept(live, {"kubeops_dns_cache": True}) == {}
+
+
+@pytest.mark.parametrize(("provider", "waits"), [("", True), ("external", False)])
+def test_it_does_not_wait_for_coredns_on_uninitialized_nodes(provider: str, waits: bool) -> None:
+    play = {"groups": {"control_plane": ["cp1"]}, "ansible_play_hosts": ["cp1"], "cni_plugin": "calico"}
+    options = dns.settings(Host({**play, "kubeops_dns_cache": True, "kubeops_cloud_provider": provider}))
+    assert options and options["pod_network"] == waits
