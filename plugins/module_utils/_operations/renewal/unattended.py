@@ -16,6 +16,7 @@ Settings are a JSON object:
 from __future__ import annotations
 
 import json
+import os
 import signal
 import sys
 from collections.abc import Mapping, Sequence
@@ -38,6 +39,8 @@ LOCK_SECONDS = 900.0
 def renew(options: dict[str, Any]) -> list[str]:
     """Renew what is due, and return lines for the journal. The cluster lock is taken only if something is due."""
     runner = Runner(Programs())
+    # As Ansible does for the module's option. Unlike Path.expanduser, it accepts a user that this node does not have.
+    options = {**options, "kubeconfigs": list(map(os.path.expanduser, options["kubeconfigs"]))}
 
     def planned() -> dict[str, Any]:
         return procedure.ensure(runner, {**options, "api_required": False}, check_mode=True)

@@ -11,7 +11,7 @@ from typing import Any
 
 from ....module_utils._core import duration
 from ....module_utils._core.errors import Refusal
-from ..._run.host import Host
+from ..._run.host import Host, named
 from ..._run.step import Plans, Steps, on_demand
 
 ROLE = "renew_certificates"
@@ -87,7 +87,7 @@ def settings(host: Host) -> dict[str, Any]:
             "renew_before": str(host["renew_certificates_before"]),
             "valid_for": str(host["renew_certificates_valid_for"]),
             "max_outage": float(host["renew_certificates_max_outage"]),
-            "kubeconfigs": host["renew_certificates_kubeconfigs"],
+            "kubeconfigs": named(host["renew_certificates_kubeconfigs"]),
             "api_required": True,
             "restore": "",
             "lock_timeout": 600,

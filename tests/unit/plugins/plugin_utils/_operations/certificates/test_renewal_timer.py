@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.renewal import unattended
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.renewal import procedure, unattended
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates import renewal_timer
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import node_program
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
@@ -48,3 +48,16 @@ def test_the_program_needs_no_ansible(tmp_path: Path) -> None:
         [sys.executable, "-c", start, tmp_path / "missing"], capture_output=True, text=True, check=False
     )
     assert (done.returncode, done.stderr.partition(":")[0]) == (1, "certificate renewal failed"), done.stderr
+
+
+def test_kubeconfigs_may_be_in_a_home_directory(monkeypatch: pytest.MonkeyPatch) -> None:
+    seen: list[str] = []
+
+    def ensure(_runner: object, options: dict[str, list[str]], **_flags: bool) -> dict[str, object]:
+        seen.extend(options["kubeconfigs"])
+        return {"changed": False, "plan": [], "warnings": []}
+
+    monkeypatch.setenv("HOME", "/root")
+    monkeypatch.setattr(procedure, "ensure", ensure)
+    unattended.renew({"kubeconfigs": ["~/.kube/config", "~no-such-user/config"]})
+    assert seen == ["/root/.kube/config", "~no-such-user/config"]
