@@ -211,6 +211,32 @@ def test_a_dead_pod_network_fails_the_run(node: server.Server) -> None:
 
 
 @FULL_ONLY
+def test_add_nodes_finishes_an_interrupted_first_node(bare: server.Server) -> None:
+    """The first run stops after the join, before the cluster has the DaemonSets for Windows."""
+    add = ("kubeops.cluster.add_nodes", "-e", "kubeops_cni=flannel")
+    live = json.loads((ANSWERING.parent / "answers.json").read_text())["live_settings"]["live"]
+    settings = {"live": {**live, "network": "flannel", "vxlan": "windows"}}
+    unjoined = {"nodes": {"cp1": "10.8.0.3"}, "unfinished": []}
+    lost = {"failed": True, "msg": "lost the API server"}
+    run = Run(bare, *add, live_settings=settings, registered_nodes=unjoined, kube_apply=lost)
+    assert run.code != 0 and "lost the API server" in run.text, run.text
+
+    create_daemon_set = {"action": "create", "target": "DaemonSet windows-flannel", "reason": "it is missing"}
+    again = Run(
+        bare,
+        *add,
+        live_settings=settings,
+        registered_nodes=UNFINISHED,
+        node_compare={"parts": {"windows_pods": {"changed": True, "plan": [create_daemon_set]}}},
+        kube_apply={"changed": True, "msg": "applied the DaemonSets"},
+        windows_verify={"msg": "verified the pod network"},
+    )
+    assert again.code == 0, again.text
+    assert re.search("applied the DaemonSets.*verified the pod network", again.text, re.DOTALL), again.text
+    assert len(join_tokens(bare)) == 1
+
+
+@FULL_ONLY
 def test_verify_windows_writes_a_report(node: server.Server) -> None:
     report = node.file.with_name("report.txt")
     arguments = ("kubeops.cluster.verify_windows", "-e", f"windows_worker_verify_dest={report}")
@@ -239,8 +265,9 @@ def test_its_part_of_an_upgrade(node: server.Server) -> None:
     ]
     play = node.file.with_name("play.json")
     play.write_text(json.dumps([{"hosts": "windows_workers", "gather_facts": False, "tasks": tasks}]))
-    run = Run(node, str(play))
+    run = Run(node, str(play), windows_verify={"msg": "verified the pod network"})
     assert run.code == 0, run.text
+    assert "verified the pod network" in run.text
     with node.opened() as seen:
         assert {name: service.state for name, service in seen.services.items()} == {
             "containerd": "running",

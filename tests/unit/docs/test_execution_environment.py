@@ -29,4 +29,5 @@ def test_the_image_gets_the_collection(tmp_path: Path) -> None:
     assert made.returncode == 0, made.stdout + made.stderr
     assert (context / "_build/collection" / artifact.name).exists()
     steps = (context / "Containerfile").read_text()
+    assert "pywinrm" in (context / "_build/requirements.txt").read_text()
     assert steps.index("COPY _build/collection") < steps.index("ansible-galaxy collection install")

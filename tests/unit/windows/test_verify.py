@@ -3,13 +3,16 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from dataclasses import asdict, replace
 from datetime import datetime, timezone
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.verify.model import Condition, SeenNode
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.windows import network, workload
+from ansible_collections.kubeops.cluster.plugins.modules import registered_nodes
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._windows import report
 
 NOW = datetime(2026, 12, 9, 9, tzinfo=timezone.utc)
@@ -86,6 +89,13 @@ def test_add_nodes_finishes_interrupted_nodes(ready: Condition, created: str, ve
         "win1": SeenNode(ready, verified_network=verified, made_at=created, testable=False),
     }
     assert network.unfinished(nodes, NOW) == ["win1"] * unfinished
+
+
+def test_registered_nodes_reports_an_interrupted_first_node(monkeypatch: pytest.MonkeyPatch) -> None:
+    nodes = {"cp1": SeenNode(Condition(True)), "win1": SeenNode(NO_NETWORK, testable=False)}
+    monkeypatch.setattr(registered_nodes, "admin", lambda: nullcontext(SimpleNamespace(require_healthy=lambda: None)))
+    monkeypatch.setattr(registered_nodes.probe, "nodes", lambda _client: nodes)
+    assert registered_nodes.run(None)["unfinished"] == ["win1"]
 
 
 def client(**states: dict[str, Any]) -> dict[str, Any]:

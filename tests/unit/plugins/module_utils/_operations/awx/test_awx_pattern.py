@@ -14,6 +14,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.awx import merge, verify
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.awx.reconcile import Reconciler
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.awx.wanted import Pattern, Settings, objects
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import extra_vars
 from jinja2 import Template
 
 from tools import paths
@@ -264,3 +265,30 @@ def test_settings_with_which_jobs_would_fail_are_refused(galaxy: int, given: dic
     awx.answers["organizations/1/galaxy_credentials/"] = {"count": galaxy}
     with pytest.raises(KubeopsError, match=refusal):
         verify.refuse_unusable(awx, *completed(awx, **given))
+
+
+def test_a_failed_project_update_fails_the_setup(applied: Awx) -> None:
+    reconciler, settings = completed(applied)
+    path = f"projects/{applied.named('projects', pattern().project)['id']}/"
+    update = {"id": 5, "type": "project_update", "status": "failed"}
+    applied.answers[path] = {"status": "running"}
+    applied.answers[f"{path}project_updates/?order_by=-id&page_size=1"] = {"results": [update]}
+    applied.answers["project_updates/5/stdout/?format=json"] = {"content": "\x1b[0;31mRepository not found\x1b[0m"}
+    with pytest.raises(KubeopsError, match=r"(?s)AWX could not update.*Repository not found"):
+        verify.wait_for_projects(applied, reconciler, pattern(), settings)
+
+
+@pytest.mark.parametrize("blank", ["", None])
+def test_every_blank_survey_answer_is_dropped(blank: str | None) -> None:
+    surveys = (wanted.survey for wanted in objects(pattern(), replace(SETTINGS, approvers="/srv/approvers")))
+    answers = {question["variable"]: blank for survey in surveys for question in survey.get("spec", ())}
+    assert "etcd_backup_controller_directory" in answers
+    assert extra_vars.blank_answers({**answers, "awx_job_id": 7}, ["@/runner/env/extravars"]) == list(answers)
+
+
+def test_the_upgrade_workflow_passes_on_the_plan_that_was_approved(applied: Awx) -> None:
+    node = next(one for one in applied.every("workflow_job_template_nodes") if one["identifier"] == "upgrade")
+    variables = json.loads(applied.objects["job_templates"][node["unified_job_template"]]["extra_vars"])
+    artifacts = {"kubeops_plan_result": {"fingerprint": "0a:0b", "file": "/srv/plan.json"}}
+    passed = {name: Template(value).render(artifacts) for name, value in variables.items()}
+    assert passed == {"kubeops_plan_fingerprint": "0a:0b", "kubeops_approved_plan": "/srv/plan.json"}

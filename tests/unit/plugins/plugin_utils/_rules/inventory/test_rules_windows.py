@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model import Inventory, Surroundings
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.schema import LEFT_ALONE
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory import rules_windows
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory import rules, rules_windows
 
 SSH = {"ansible_shell_type": "powershell"}
 
@@ -21,7 +21,7 @@ def found(groups: dict[str, list[str]], variables: dict[str, Any], installed: bo
 
 
 @pytest.mark.parametrize(
-    ("variables", "installed", "rules"),
+    ("variables", "installed", "expected"),
     [
         (SSH, True, []),
         ({"ansible_connection": "psrp"}, True, []),
@@ -30,8 +30,8 @@ def found(groups: dict[str, list[str]], variables: dict[str, Any], installed: bo
         ({**SSH, "kubeops_version": "latest"}, True, []),
     ],
 )
-def test_windows_workers(variables: dict[str, Any], installed: bool, rules: list[str]) -> None:
-    assert found({"control_plane": ["cp1"], "windows_workers": ["win1"]}, variables, installed) == rules
+def test_windows_workers(variables: dict[str, Any], installed: bool, expected: list[str]) -> None:
+    assert found({"control_plane": ["cp1"], "windows_workers": ["win1"]}, variables, installed) == expected
 
 
 @pytest.mark.parametrize(
@@ -60,3 +60,19 @@ def test_nobody_else_needs_anything() -> None:
 def test_a_host_has_one_system() -> None:
     groups = {"control_plane": ["cp1"], "workers": ["win1"], "windows_workers": ["win1"]}
     assert found(groups, SSH) == ["windows.linux_too"]
+
+
+@pytest.mark.parametrize(
+    ("variables", "rule"),
+    [
+        ({"kubeops_load_balancer": "local", "kubeops_endpoint": "api.test:8443"}, "windows.local_load_balancer"),
+        ({"kubeops_dns_cache": True}, "windows.dns_cache"),
+        ({"kubeops_cni": "cilium"}, "network.windows_plugin"),
+    ],
+)
+def test_features_that_need_linux_on_every_node_are_refused(variables: dict[str, Any], rule: str) -> None:
+    given = {host: {"kubeops_version": "1.36.3", **SSH, **variables} for host in ("cp1", "node1")}
+    for group in ("workers", "windows_workers"):
+        inventory = Inventory({"control_plane": ["cp1"], group: ["node1"]}, given)
+        errors = [one.rule for one in rules.check(inventory, Surroundings(date(2026, 12, 1))) if one.level == "error"]
+        assert (rule in errors) is (group == "windows_workers")
