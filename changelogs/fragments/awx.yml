@@ -14,4 +14,4 @@ minor_changes:
     to a repository of others.
 bugfixes:
   - configure_awx - a second run keeps the variables, survey questions, prompts and schedule times that users changed.
-  - With ``kubeops_approvers``, a drift check writes ``plans/drift.json`` and no longer replaces a signed plan.
+  - A drift check no longer replaces a signed plan. With ``kubeops_approvers``, it writes ``plans/drift.json``.

@@ -115,7 +115,10 @@ def write(here: host.Host, plan: document.Document) -> None:
     path, signed, metrics = (Path(name).expanduser().absolute() if name else None for name in named)
     try:
         # Only a new dry run may replace a signed plan, or the plan that this run applies.
-        if path and (here["ansible_check_mode"] or not (path == signed or Path(f"{path}.sig").exists())):
+        protected = path and (path == signed or Path(f"{path}.sig").exists())
+        if path and protected and path.exists() and checks_drift(here):
+            display.warning(f"The drift check does not replace {path}, which is a plan for approval.")
+        elif path and (here["ansible_check_mode"] or not protected):
             secret_file.write(path, plan.as_json())
         if metrics and plan.playbook == DRIFT_CHECK and here["ansible_check_mode"]:
             files.write_atomic(str(metrics), document.metrics(plan, clock.now().timestamp()))

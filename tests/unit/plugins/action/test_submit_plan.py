@@ -23,3 +23,20 @@ def test_only_a_check_of_create_cluster_counts_drift(tmp_path: Path, playbook: s
     submit_plan.write(here, Document(playbook, "production", "2026-11-21T12:00:00Z", ("w1",), (change,)))
     assert metrics.exists() == written
     assert not written or 'host="w1"} 1' in metrics.read_text()
+
+
+@pytest.mark.parametrize("own_path", [True, False])
+def test_a_drift_check_keeps_a_signed_plan_at_its_own_path(tmp_path: Path, own_path: bool) -> None:
+    """The inventory may set kubeops_plan_file, or only some job templates may set kubeops_approvers."""
+    path = tmp_path / "kubernetes/plans/create_cluster.json"
+    path.parent.mkdir(parents=True)
+    for file in (path, path.with_suffix(".json.sig")):
+        file.write_text("signed")
+    where = {"kubeops_plan_file": str(path)} if own_path else {"kubeops_output_directory": str(tmp_path)}
+    here = Host({**where, "kubeops_fail_on_drift": True, "ansible_check_mode": True})
+    plan = Document("create_cluster", "kubernetes", "2026-11-21T12:00:00Z", ("w1",), ())
+    submit_plan.write(here, plan)
+    assert path.read_text() == "signed"
+    path.unlink()
+    submit_plan.write(here, plan)
+    assert path.exists()

@@ -17,6 +17,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._windows import la
 
 from tests.role_variables import host
 from tests.windows import internet
+from tools import paths
 
 BARE: dict[str, Any] = {
     "features": {"Containers": "installed"},
@@ -48,6 +49,10 @@ def test_a_server_that_joins_gets_the_versions_of_the_inventory() -> None:
     assert {archive.name: archive.version for archive in wanted.archives} == {"CNI plugins": "", "containerd": "2.2.5"}
     assert wanted.kubernetes == "1.36.3"
     assert "https://dl.k8s.io/v1.36.3/bin/windows/amd64/kubelet.exe" in [program.url for program in wanted.binaries]
+
+
+def test_the_manual_names_the_pause_image_for_mirrors() -> None:
+    assert f"`{windows_worker.worker(worker()).sandbox_image}`" in (paths.ROOT / "docs/windows.md").read_text()
 
 
 def test_all_default_downloads_exist() -> None:
