@@ -93,7 +93,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
 
 def swap_after_reboot() -> list[str]:
     """Swap that would keep the kubelet from starting."""
-    settings = (paths.KUBELET_CONFIG, f"{paths.KUBELET}/kubeadm-flags.env", *KUBELET_ENVIRONMENT)
+    settings = (paths.KUBELET_CONFIG, paths.KUBELET_FLAGS, *KUBELET_ENVIRONMENT)
     return list(swap.stops_kubelet(probe.read_swap(), "\n".join(files.read_text(path) or "" for path in settings)))
 
 

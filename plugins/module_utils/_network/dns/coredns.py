@@ -69,7 +69,8 @@ def act(client: ApiClient, seen: Observed, wanted: Settings, timeout: float) -> 
         _record(client, seen.record, pending=seen.pending)
         raise KubeopsError(
             f"CoreDNS did not become ready with the new DNS settings within {timeout:g} s",
-            seen="the Corefile was restored to what it was before this run",
+            seen="the Corefile was restored to what it was before this run"
+            + (f"; the one before the interrupted run is in the ConfigMap {RECORD}, key previous" * seen.pending),
             fix="check the pods with the label k8s-app=kube-dns in kube-system, and the kubeops_dns_* variables",
         )
     _record(client, record, pending=False)

@@ -21,7 +21,7 @@ FLAG_FILES = (
     paths.KUBELET_FLAGS,
     "/etc/default/kubelet",
     "/etc/sysconfig/kubelet",
-    "/etc/kubernetes/kubelet.env",
+    paths.KUBESPRAY_KUBELET_FLAGS,
     "/etc/systemd/system/kubelet.service",
     "/etc/systemd/system/kubelet.service.d/*.conf",
     "/usr/lib/systemd/system/kubelet.service",

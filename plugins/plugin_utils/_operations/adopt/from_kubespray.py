@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from ....module_utils._core import paths
 from ....module_utils._core.errors import Refusal
 from ....module_utils._version.releases import NEWEST
 from ..._inventory import groups as other_groups
@@ -81,7 +82,7 @@ def _variables(
     found = {**given, **found, **{name: value for name, value in given.items() if value != []}}
     data = found.pop("etcd_data_dir", "")
     if not stacked and host in groups.get("etcd", ()) and data:
-        found["etcd_data_dir"] = other_groups.ETCD_BESIDE if is_node and data.rstrip("/") == "/var/lib/etcd" else data
+        found["etcd_data_dir"] = other_groups.ETCD_BESIDE if is_node and data.rstrip("/") == paths.ETCD_DATA else data
     return found
 
 

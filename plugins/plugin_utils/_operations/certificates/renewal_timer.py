@@ -79,7 +79,7 @@ def request(host: Host) -> dict[str, Any]:
 
 def settings(host: Host) -> dict[str, Any]:
     """As module_utils/_operations/renewal/unattended.py reads them."""
-    checked = ("warning", "critical", "ca_warning", "paths", "endpoints", "api_server_names", "node_addresses")
+    checked = ("warning", "critical", "ca_warning", "api_server_names", "node_addresses")
     return {
         "renew": {
             "select": "due",
@@ -94,6 +94,7 @@ def settings(host: Host) -> dict[str, Any]:
         },
         "check": {
             **{name: host[f"check_certificates_{name}"] for name in checked},
+            **{name: named(host[f"check_certificates_{name}"]) for name in ("paths", "endpoints")},
             "groups": [name for name in ("control_plane", "workers", "etcd") if host.name in host.group(name)],
             "served": True,
             "timeout": 3.0,

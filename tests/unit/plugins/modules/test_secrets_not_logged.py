@@ -63,7 +63,7 @@ def _filled(specification: Mapping[str, Any]) -> Iterator[tuple[str, Any]]:
     for name, option in specification.items():
         inner = dict(_filled(option.get("options") or {}))
         value: Any = SECRET
-        if inner or name in OVERLAYS:
+        if inner or (name in OVERLAYS and option.get("type") != "bool"):
             value = inner or {"deep": [{"token": SECRET}], "password": SECRET}
         elif not _is_secret(name, option):
             continue

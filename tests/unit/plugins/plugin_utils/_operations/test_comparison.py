@@ -63,7 +63,8 @@ def test_create_cluster_does_what_the_cluster_as_a_whole_lacks() -> None:
     plays = yaml.safe_load((paths.ROOT / "playbooks/create_cluster.yml").read_text())
     whole = [play for play in plays if "'whole'" in str(play.get("hosts"))]
     done = {role for play in whole for role in play.get("roles", ())}
-    done |= {task["kubeops.cluster.node_step"]["name"] for play in whole for task in play.get("tasks", ())}
+    tasks = [task for play in whole for task in play.get("tasks", ())]
+    done |= {task["kubeops.cluster.node_step"]["name"] for task in tasks if "kubeops.cluster.node_step" in task}
     compared = {name: step for name, step in comparison.CLUSTER_STEPS.items() if step.compared}
     assert not [name for name, step in compared.items() if not {name, COLLECTION + step.role} & done]
 
