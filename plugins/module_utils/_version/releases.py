@@ -1,11 +1,11 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What is known of each Kubernetes minor release, with the day on which it was known (pure).
+"""The data on each Kubernetes minor release, and the date of that data (pure).
 
-The facts are in release_data. A minor that is newer is handled by the rules of the newest one known, with a warning.
-KEP-5573 is about cgroup v1, KEP-4033 about the cgroup driver from the CRI: containerd 2.0 and CRI-O 1.28 answer
-RuntimeConfig, on which the kubelet insists from 1.38.
+The data is in release_data. A newer minor version gets the rules of the newest known one, with a warning. KEP-5573
+covers cgroup v1, and KEP-4033 the cgroup driver from the CRI: containerd 2.0 and CRI-O 1.28 implement RuntimeConfig,
+which the kubelet requires from 1.38.
 """
 
 from __future__ import annotations
@@ -72,7 +72,7 @@ NEWEST = RELEASES[-1].minor
 
 @dataclass(frozen=True)
 class Catalogue:
-    """Releases, oldest first, as they were known on a day."""
+    """The releases known on a given date, oldest first."""
 
     as_of: date = AS_OF
     releases: tuple[Release, ...] = RELEASES
@@ -88,7 +88,7 @@ class Catalogue:
         return self.releases[-1].minor
 
     def release(self, minor: Minor) -> Release | None:
-        """What is known of it; None for one older or newer than the table."""
+        """The release data; None for a minor version outside the table."""
         return next((entry for entry in self.releases if entry.minor == minor), None)
 
     def floors(self, minor: Minor) -> Release:
@@ -134,7 +134,7 @@ KNOWN = Catalogue()
 
 
 def release(minor: Minor) -> Release | None:
-    """What is known of it; None for one older or newer than the table."""
+    """The release data; None for a minor version outside the table."""
     return KNOWN.release(minor)
 
 
@@ -168,7 +168,7 @@ def _overridden(minor: Minor, known: Release | None, nearest: Release, fields: M
 
 
 def _day(name: str, value: Any) -> date:
-    # YAML makes a date of it by itself.
+    # YAML parses an unquoted date as a date.
     if isinstance(value, date):
         return value
     try:

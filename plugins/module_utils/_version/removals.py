@@ -24,7 +24,7 @@ from .version import Minor
 
 _REMOVED = DATA["removed"]
 
-# Up to here nothing is missing.
+# The data is complete up to this minor version.
 KNOWN_UP_TO = Minor.parse(_REMOVED["known_up_to"])
 
 GATES_SOURCE = "https://kubernetes.io/docs/reference/command-line-tools-reference/feature-gates-removed/"

@@ -199,7 +199,7 @@ def _kubectl_afterwards(
 
 
 def _kubeadm(observed: Observation) -> Iterator[Finding]:
-    """Only a warning: every hop installs the kubeadm it needs."""
+    """Only a warning: every upgrade step installs the kubeadm that it needs."""
     for node, version in observed.running(KUBEADM):
         server, kubelet = node.components.get(APISERVER), node.components.get(KUBELET)
         if server is not None and minors_behind(server, version) not in (0, 1):

@@ -51,7 +51,7 @@
   ansible.builtin.meta: end_host
   when: inventory_hostname in groups['workers'] | default([])
 
-- name: Verify the cluster without them
+- name: Verify the remaining cluster
   ansible.builtin.include_role:
     name: kubeops.cluster.cluster_verify
   vars:

@@ -5,7 +5,7 @@
   vars:
     __upgrade_cluster_programs: [kubeadm]
 
-- name: Read what kubeadm has to do
+- name: Check what kubeadm has to upgrade
   kubeops.cluster.node_step: {name: upgrade_kubeadm}
   check_mode: true
   changed_when: false

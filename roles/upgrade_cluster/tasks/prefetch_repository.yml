@@ -29,7 +29,7 @@
       changed_when: false
       register: __upgrade_cluster_listed
 
-    - name: Choose those that run on workers
+    - name: Select the images that workers need
       kubeops.cluster.role_plan: {role: upgrade_cluster_worker_images}
       register: __upgrade_cluster_worker
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Note the failure
+- name: Record the failure
   kubeops.cluster.role_plan: {role: upgrade_cluster_failure}
   register: __upgrade_cluster_failure
 

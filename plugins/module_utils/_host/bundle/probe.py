@@ -55,7 +55,7 @@ class Probe:
         )
 
     def hash(self, path: str) -> str | None:
-        """sha256 of an installed file, None where there is none."""
+        """The sha256 of an installed file; None if it is missing."""
         try:
             found = fingerprint(path)
         except (FileNotFoundError, NotADirectoryError):

@@ -25,7 +25,7 @@ CONFLIST = f"/etc/cni/net.d/10-{NETWORK}.conflist"
 ROUTES = f"{paths.KUBEOPS}/pod-routes"
 SERVICE = "kubeops-pod-routes"
 UNIT = f"/etc/systemd/system/{SERVICE}.service"
-# Marks our routes in the kernel, so that nobody else's is ever removed. Not in rt_protos.
+# The route protocol number that marks our routes, so that other routes are never removed. Unused in rt_protos.
 PROTOCOL = 147
 PLUGINS = ("bridge", "host-local", "portmap")
 
@@ -50,7 +50,7 @@ WantedBy=multi-user.target
 
 @dataclass(frozen=True)
 class Node:
-    """A node of the cluster; pod_cidrs is empty until the controller manager has given it some."""
+    """A node of the cluster. pod_cidrs is empty until the controller manager has allocated them."""
 
     name: str
     addresses: tuple[str, ...]
@@ -63,7 +63,7 @@ class Node:
 
 @dataclass(frozen=True, order=True)
 class Route:
-    """Pods of one node, by the node's own address of the same family."""
+    """A route to one node's pods, through the node's address of the same IP family."""
 
     destination: str
     gateway: str
@@ -91,7 +91,8 @@ def conflist(node: Node, mtu: int = 0) -> str:
         "isDefaultGateway": True,
         "ipMasq": True,
         "hairpinMode": True,
-        # A Node that was deleted and came back has another subnet than its bridge: https://www.cni.dev/plugins/current/main/bridge/
+        # A Node that was deleted and registered again has a different pod CIDR than its bridge:
+        # https://www.cni.dev/plugins/current/main/bridge/
         "forceAddress": True,
         # No routes here: isDefaultGateway adds the default ones, and a second one fails as "file exists".
         "ipam": {"type": "host-local", "ranges": ranges},
@@ -133,7 +134,7 @@ def from_kernel(shown: Iterable[Mapping[str, Any]]) -> tuple[Route, ...]:
 
 
 def find(name: str, nodes: Iterable[Node]) -> Node:
-    """This node, with its pod subnet; KubeopsError says which of both is missing."""
+    """This node with its pod CIDR; raises KubeopsError if either is missing."""
     known = {node.name: node for node in nodes}
     if name not in known:
         raise KubeopsError(

@@ -22,7 +22,7 @@ FAMILIES = ("-4", "-6")
 
 
 def observe(runner: Runner, paths: Iterable[str]) -> Observed:
-    """Files, routes of ours, and the unit."""
+    """Observe the files, the managed routes and the unit."""
     unit = read_units(runner, [SERVICE])[SERVICE]
     shown = [entry for family in FAMILIES for entry in _routes(runner, family)]
     return Observed({path: files.read_text(path) for path in paths}, bridge.from_kernel(shown), bool(unit.enabled))
@@ -40,7 +40,7 @@ def carry_out(runner: Runner, plan: Plan, contents: Mapping[str, str]) -> None:
         if step.action == "write":
             Path(step.target).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
             files.write_atomic(step.target, contents[step.target])
-            # Where the unit is enabled next, systemctl reloads by itself.
+            # systemctl enable, if it follows, reloads systemd itself.
             if step.target == UNIT and not any(other.action == "enable" for other in plan.steps):
                 runner.run(["systemctl", "daemon-reload"])
         elif step.action == "enable":

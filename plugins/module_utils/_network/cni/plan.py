@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from ..._core.plan import Plan, Step
 from .bridge import CONFLIST, ROUTES, SERVICE, Route, routes_file
 
-# All that check mode can say of a node that has not joined.
+# The only step that check mode can report for a node that has not joined.
 WITHOUT_CLUSTER = Plan((Step("write", CONFLIST, "this node gets its pod CIDR when it has joined the cluster"),))
 
 
@@ -67,6 +67,6 @@ def _route_steps(wanted: tuple[Route, ...], live: tuple[Route, ...]) -> list[Ste
 
 
 def _shown(files: Mapping[str, str], routes: Iterable[Route]) -> str:
-    # The file of routes says the same as the routes themselves.
+    # The routes file would only repeat the routes.
     texts = [f"--- {path}\n{content}" for path, content in sorted(files.items()) if path != ROUTES]
     return "".join([*texts, f"--- routes\n{routes_file(routes)}"])

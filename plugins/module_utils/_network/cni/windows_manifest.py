@@ -1,9 +1,9 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What runs flannel and kube-proxy on Windows nodes, and the RuntimeClasses that lead pods there. Pure.
+"""The flannel and kube-proxy DaemonSets for Windows nodes, and the RuntimeClasses for Windows pods (pure).
 
-HostProcess containers run programs of the node:
+HostProcess containers run the node's binaries:
 https://kubernetes.io/docs/tasks/configure-pod-container/create-hostprocess-pod/
 """
 
@@ -18,17 +18,17 @@ from .vxlan import BACKEND, HNS_NETWORK
 
 Document = dict[str, Any]
 
-# It holds no programs and fits every build of Windows.
+# This image contains no binaries, and runs on every Windows build.
 IMAGE = "mcr.microsoft.com/oss/kubernetes/windows-host-process-containers-base-image:v1.0.0"
 POWERSHELL = r"C:\Windows\System32\WindowsPowerShell\v1.0\powershell.exe"
 FLANNEL, PROXY = "windows-flannel", "windows-kube-proxy"
 OS = "kubernetes.io/os"
 ONLY_WINDOWS = {OS: "windows"}
-# Keeps away what has no selector for Linux, such as the Job with which kubeadm begins an upgrade.
+# Repels pods without a Linux node selector, such as the health check Job of kubeadm upgrade.
 TAINT = {"key": "os", "value": "windows", "effect": "NoSchedule"}
-# By name of the RuntimeClass, what the kubelet says of the build.
+# The Windows build that the kubelet reports, by RuntimeClass name.
 BUILDS = {"windows-server-2022": "10.0.20348", "windows-server-2025": "10.0.26100"}
-# containerd has it without any configuration (internal/cri/config/config_windows.go).
+# containerd provides this handler by default (internal/cri/config/config_windows.go).
 HANDLER = "runhcs-wcow-process"
 # flanneld is ready, and kube-proxy listens, only once the HNS network exists. flannel.ps1 sets flanneld's address.
 READINESS = {FLANNEL: {"host": "127.0.0.1", "port": 10268, "path": "/readyz"}, PROXY: {"port": 10256, "path": "/livez"}}
@@ -61,7 +61,7 @@ def idle(daemon_sets: Iterable[Mapping[str, Any]], nodes: Iterable[Mapping[str, 
 
 
 def _cni(pod_subnet: str, service_subnet: str) -> Document:
-    """flannel.ps1 puts the node's address in the place of NODE_IP."""
+    """flannel.ps1 replaces NODE_IP with the node's address."""
     settings = {
         "OutBoundNAT": {"Exceptions": [pod_subnet, service_subnet]},
         "SDNRoute": {"DestinationPrefix": service_subnet, "NeedEncap": True},
@@ -124,7 +124,7 @@ def _from_pod(name: str, field: str) -> Document:
 
 
 def _proxy_account() -> list[Document]:
-    """kubeadm's own goes with its addon."""
+    """kubeadm's own ServiceAccount exists only with its kube-proxy addon."""
     api = "rbac.authorization.k8s.io"
     subject = {"kind": "ServiceAccount", "name": PROXY, "namespace": "kube-system"}
     return [
@@ -140,7 +140,7 @@ def _proxy_account() -> list[Document]:
 
 
 def _runtime_class(name: str, build: str) -> Document:
-    """A pod that names it gets to nodes of that build, whose taint it tolerates."""
+    """A pod with this RuntimeClass is scheduled on nodes of that build, and tolerates their taint."""
     nodes = {**ONLY_WINDOWS, "node.kubernetes.io/windows-build": build}
     scheduling = {"nodeSelector": nodes, "tolerations": [{**TAINT, "operator": "Equal"}]}
     return {

@@ -17,7 +17,7 @@ from .model import CHECK_SCRIPT, FIRST_STATES, HAPROXY_CONFIG, KEEPALIVED_CONFIG
 
 SETTLE_SECONDS = 60.0
 RELOAD_SECONDS = 10.0
-# The path of the candidate follows.
+# The path of the file to validate is appended.
 VALIDATORS: dict[str, tuple[str, ...]] = {
     HAPROXY_CONFIG: ("haproxy", "-c", "-f"),
     KEEPALIVED_CONFIG: ("keepalived", "--config-test", "--use-file"),
@@ -33,15 +33,16 @@ def validate(runner: Runner, plan: Plan) -> None:
 
 
 def carry_out(runner: Runner, plan: Plan, wanted: Service, states: str) -> None:
-    """All files first, then the services in the plan's order.
+    """Write all files, then change the services in the plan's order.
 
-    wanted: haproxy. states: what it is told of API servers, until it runs with its new configuration.
+    wanted: the haproxy settings. states: the initial API server states, kept until haproxy runs with its new
+    configuration.
     """
-    # keepalived's own check wants the script that its configuration names to exist.
+    # keepalived's validation requires that the check script exists.
     _write(file for file in _writes(plan) if file.path not in VALIDATORS)
     validate(runner, plan)
     _write(file for file in _writes(plan) if file.path in VALIDATORS)
-    # systemctl reloads the manager each time it enables: once is enough.
+    # systemctl enable reloads systemd every time, so call it only once.
     enabled = [step.target for step in plan.steps if step.action == "enable"]
     if enabled:
         _systemctl(runner, "enable", *enabled)
@@ -69,7 +70,7 @@ def _writes(plan: Plan) -> list[File]:
 
 
 def _can_judge(file: File) -> bool:
-    """keepalived refuses a script that is not there, which in check mode it may not be yet."""
+    """keepalived rejects a missing script, and in check mode the script may not exist yet."""
     return file.path != KEEPALIVED_CONFIG or Path(CHECK_SCRIPT).exists()
 
 

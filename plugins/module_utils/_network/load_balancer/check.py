@@ -1,10 +1,10 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The script by which keepalived learns whether this node may hold the virtual address. Pure.
+"""The script that tells keepalived whether this node may hold the virtual address (pure).
 
-bash, since it runs all the time on nodes that may be busy: an interpreter with a TLS
-library would cost them twenty times as much.
+It is written in bash because it runs constantly on nodes that may be busy. An interpreter with a TLS library would cost
+twenty times as much.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Gives virtual addresses to other load balancers without ending the requests that are under way."""
+"""Hands virtual addresses over to other load balancers without interrupting requests in flight."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from .model import KEEPALIVED_CONFIG
 
 SERVICE = "keepalived"
 STOP_SECONDS = 60.0
-# Requests under way end in this time. Whoever connects meanwhile gets no answer, and is served by the next holder when
-# TCP tries again, a second later.
+# Time for requests in flight to finish. New connections are dropped meanwhile, and reach the next holder when TCP
+# retransmits a second later.
 REQUEST_SECONDS = 0.5
 TABLE = "inet kubeops_handover"
-# The kernel lets new connections in again after this time, whatever becomes of us.
+# The kernel accepts new connections again after this time, even if this process dies.
 _RULES = """add table {table}
 add set {table} {family} {{ type {family}_addr; flags timeout; }}
 add element {table} {family} {{ {addresses} }}
@@ -31,13 +31,13 @@ add rule {table} {family} {match} daddr @{family} tcp flags & (fin | syn | rst |
 
 
 def plan(runner: Runner) -> Plan:
-    """Stop keepalived, where it runs."""
+    """Stop keepalived if it is running."""
     active = read_units(runner, [SERVICE])[SERVICE].active
     return Plan((Step("stop", SERVICE, "another load balancer takes the virtual address"),) if active else ())
 
 
 def hand_over(runner: Runner) -> None:
-    """Keep new connections away for a moment, then stop keepalived."""
+    """Briefly block new connections, then stop keepalived."""
     own = probe.addresses(runner)
     held = [one.vip for one in keepalived.held(files.read_text(KEEPALIVED_CONFIG) or "") if one.vip in own]
     guarded = bool(held) and runner.which("nft") is not None
@@ -52,7 +52,7 @@ def hand_over(runner: Runner) -> None:
 
 
 def rules(addresses: Sequence[str]) -> str:
-    """For nft: nobody connects to these addresses for ten seconds; connections that are open stay."""
+    """nft rules that block new connections to these addresses for ten seconds. Open connections are not affected."""
     families = {"ipv4": [one for one in addresses if ":" not in one], "ipv6": [one for one in addresses if ":" in one]}
     return "".join(
         _RULES.format(

@@ -34,13 +34,13 @@ def observe(runner: Runner, services: Iterable[Service]) -> Observed:
 
 
 def addresses(runner: Runner) -> dict[str, str]:
-    """Interface by address, of every address this node has."""
+    """The interface of each of this node's addresses."""
     shown = json.loads(runner.run(["ip", "-json", "address", "show"]).stdout or "[]")
     return {entry["local"]: link["ifname"] for link in shown for entry in link.get("addr_info", []) if "local" in entry}
 
 
 def servers() -> dict[str, server.Server]:
-    """API servers by name, as the running haproxy sees them; none where it does not run."""
+    """The API servers by name, as haproxy sees them; empty if haproxy is not running."""
     try:
         return server.parse(admin_socket.ask(server.SHOW))
     except OSError:

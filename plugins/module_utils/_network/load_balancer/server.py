@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One API server behind a running haproxy: what its state is, and what has to be done. Pure.
+"""Parses and plans the state of one API server in a running haproxy (pure).
 
 https://docs.haproxy.org/2.6/management.html#9.3 (show servers state, set server, show stat, shutdown sessions server)
 """
@@ -21,8 +21,8 @@ READY, DRAIN, OBSERVED = "ready", "drain", "observed"
 LAST_SERVER, UNKNOWN_SERVER = "load_balancer.last_server", "load_balancer.unknown_server"
 NO_HAPROXY = "load_balancer.not_running"
 
-# Of the fields of `show servers state`: operational state 2 is up and running; in the administrative state,
-# 0x08 is a drain that somebody ordered (0x10 one inherited), 0x01 and 0x02 are maintenance.
+# Fields of `show servers state`: operational state 2 means up. In the administrative state, 0x08 is a forced drain
+# (0x10 an inherited one), and 0x01 and 0x02 are maintenance.
 _UP = 2
 _DRAINED = 0x08 | 0x10
 _MAINTENANCE = 0x01 | 0x02 | 0x04
@@ -30,7 +30,7 @@ _MAINTENANCE = 0x01 | 0x02 | 0x04
 
 @dataclass(frozen=True)
 class Server:
-    """up: its health checks pass. drained, maintenance: what an administrator asked for."""
+    """up: its health checks pass. drained, maintenance: the administrative state."""
 
     up: bool
     drained: bool = False
@@ -43,7 +43,7 @@ class Server:
 
 
 def parse(answer: str) -> dict[str, Server]:
-    """Servers by name from the answer to SHOW: a version, a comment with the names of fields, a line for each."""
+    """Parse the response to SHOW: a version, a comment with the field names, and one line for each server."""
     lines = answer.strip().splitlines()
     names = next((line.lstrip("# ").split() for line in lines if line.startswith("# be_id")), [])
     rows = [dict(zip(names, line.split())) for line in lines if names and len(line.split()) >= len(names) > 1]
@@ -51,17 +51,17 @@ def parse(answer: str) -> dict[str, Server]:
 
 
 def command(name: str, state: str) -> str:
-    """What asks haproxy for the state."""
+    """The command that sets the server's state."""
     return f"set server {BACKEND}/{name} state {state}"
 
 
 def close(name: str) -> str:
-    """What asks haproxy to end the server's sessions."""
+    """The command that closes the server's sessions."""
     return f"shutdown sessions server {BACKEND}/{name}"
 
 
 def sessions(name: str, answer: str) -> int:
-    """The server's open sessions, from the answer to STATISTICS: a comment with the names of columns, then CSV."""
+    """The server's open sessions, from the response to STATISTICS: a comment with the column names, then CSV."""
     rows = csv.DictReader(answer.lstrip("# ").splitlines())
     return sum(int(row["scur"] or 0) for row in rows if (row["pxname"], row["svname"]) == (BACKEND, name))
 
@@ -71,7 +71,7 @@ def plan(name: str, state: str, servers: Mapping[str, Server]) -> Plan:
     server = servers.get(name)
     if server is None:
         return Plan(refusals=(_unknown(name, servers),))
-    # Maintenance is an operator's word: nothing is sent to such a server, and it is not for us to end it.
+    # Only an operator sets maintenance. Such a server gets no traffic, and its state is left unchanged.
     if server.maintenance or server.drained == (state == DRAIN):
         return _plan(server)
     if state == DRAIN and not any(other.serves for key, other in servers.items() if key != name):
@@ -95,7 +95,7 @@ def _server(row: Mapping[str, str]) -> Server:
 def _unknown(name: str, servers: Mapping[str, Server]) -> Refused:
     return Refused(
         UNKNOWN_SERVER,
-        f"haproxy has no server {name} in {BACKEND}, but {', '.join(sorted(servers)) or 'none'}",
+        f"haproxy has no server {name} in {BACKEND}; it has {', '.join(sorted(servers)) or 'none'}",
         "kubeops_node_name",
         "run the role load_balancer, which writes a server for every control plane",
     )

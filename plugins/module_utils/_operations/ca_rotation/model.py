@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A node in the rotation of a CA, as found (pure).
+"""The observed state of a node in a CA rotation (pure).
 
 https://kubernetes.io/docs/tasks/tls/manual-rotation-of-ca-certificates/
 """
@@ -20,7 +20,7 @@ CLUSTER, ETCD, FRONT_PROXY = "ca", "etcd-ca", "front-proxy-ca"
 NAMES = (CLUSTER, ETCD, FRONT_PROXY)
 
 OBSERVED = "observed"  # not a stage: changes nothing
-# In this order. A node that is past a stage is left alone by it.
+# The stages in order. A stage does not change a node that is already past it.
 NOTHING, MADE, TRUSTED, SIGNED, MOVED, DROPPED, FINISHED = (
     "nothing",
     "made",
@@ -32,12 +32,12 @@ NOTHING, MADE, TRUSTED, SIGNED, MOVED, DROPPED, FINISHED = (
 )
 STAGES = (MADE, TRUSTED, SIGNED, MOVED, DROPPED, FINISHED)
 
-# Leaves that move a stage later, when every controller manager signs with the incoming CA.
+# Leaf certificates that are replaced one stage later, when every controller manager signs with the new CA.
 KUBELET_LEAVES = ("kubelet-client", "kubelet.conf", "kubelet-server")
-# Only where the cluster signs it (serverTLSBootstrap); somebody has to approve the next one.
+# Only if the cluster signs it (serverTLSBootstrap). The next CSR needs approval.
 KUBELET_SERVER = f"{paths.KUBELET}/pki/kubelet-server-current.pem"
 
-# The controller manager takes no bundle to sign with, and ca.crt is one during the rotation.
+# The controller manager cannot sign with a CA bundle, and ca.crt is a bundle during the rotation.
 SIGNING = f"{paths.PKI}/ca-signing.crt"
 
 
@@ -149,7 +149,7 @@ class Node:
         )
 
     def behind(self, stage: str) -> list[str]:
-        """What keeps this node from the stage after this one: leaves that the old CA signed."""
+        """The leaf certificates that the old CA signed, which block the node's next stage."""
         active = {one.name for one in self.authorities.values() if one.incoming is not None}
         due = [leaf.name for leaf in self.leaves if not leaf.moved and leaf.authority in active]
         return [name for name in due if stage == MOVED or name not in KUBELET_LEAVES]

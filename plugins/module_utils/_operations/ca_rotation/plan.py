@@ -41,7 +41,8 @@ READ_ONCE: Mapping[str, tuple[str, ...]] = {
     for component, names in expected_certificates.READ_ONCE.items()
 }
 API_SERVER = "kube-apiserver"
-# An API server keeps it for up to five minutes after it was replaced, and kubelets drop the CA of the old one earlier.
+# An API server keeps using it for up to five minutes after its replacement, and kubelets stop trusting the old CA
+# sooner than that.
 API_SERVER_CLIENT = "apiserver-kubelet-client"
 _SINGLE = re.compile(r"(--(?:client-ca-file|cluster-signing-cert-file)=)(\S+)")
 
@@ -92,12 +93,12 @@ def wanted(stage: str, authority: Authority) -> tuple[Certificate, ...]:
 
 
 def read_once(kubelet_ca: str) -> Mapping[str, tuple[str, ...]]:
-    """Return what each component reads only when it starts, where the API server verifies kubelets by this file."""
+    """Return the files that each component reads only at startup, given the API server's kubelet CA file."""
     return {**READ_ONCE, API_SERVER: (*READ_ONCE[API_SERVER], kubelet_ca)} if kubelet_ca else READ_ONCE
 
 
 def restarts(node: Node, touched: Collection[str] = ()) -> list[Step]:
-    """Return components that read a file before it was written, or would have."""
+    """Return the components that started before one of their files was, or would be, written."""
     steps = []
     client = tuple(each.path for each in node.leaves if _is_new_client(each, touched))
     for component, files in read_once(node.kubelet_ca).items():
@@ -174,7 +175,7 @@ def _leaves(stage: str, node: Node, active: Collection[str]) -> list[Step]:
 def _kubelet(leaf: model.Leaf) -> list[Step]:
     if leaf.path != model.KUBELET_SERVER:
         return [Step(KUBELET_CLIENT, leaf.path, "the old CA signed it")]
-    # It asks for a serving certificate when it starts and finds none.
+    # The kubelet requests a serving certificate at startup if it has none.
     return [
         Step(KUBELET_SERVER, leaf.path, "the old CA signed it"),
         Step(RESTART, "kubelet", "it requests a certificate when it starts"),

@@ -113,7 +113,7 @@ def _odd(found: Found) -> str:
 
 
 def _trust(owned: Sequence[str]) -> dict[str, tuple[str, ...]]:
-    """What each kubeconfig embeds; one that names a file instead trusts what the file says."""
+    """The CAs that each kubeconfig embeds. One that refers to a CA file trusts that file's content."""
     found = {}
     for path in (*(f"{paths.KUBERNETES}/{name}" for name in KUBECONFIGS), *owned):
         pem = kubeconfig.certificate_authority(files.read_text(path) or "", path)

@@ -144,14 +144,14 @@ def refusals(steps: Sequence[Step]) -> list[Refused]:
 
 
 def publish(client: ApiClient, rule: Rule) -> None:
-    """Bring the ConfigMaps to what the files say, and wait for those that the cluster itself writes."""
+    """Update the ConfigMaps from the CA files, and wait for those that the cluster writes itself."""
     text = _stale_cluster_info(client, rule)
     if text:
         encoded = base64.b64encode((files.read_text(paths.CA_CERT) or "").encode()).decode("ascii")
         text = kubeconfig.with_value(text, kubeconfig.CA_DATA, encoded)
         client.patch(CLUSTER_INFO, {"data": {"kubeconfig": text}}, MERGE_PATCH)
     _wait(lambda: _namespaces_behind(client, rule), f"the ConfigMap {ROOT_CA} is still outdated in the namespaces")
-    # Every API server adds its own CAs; none takes away what another one does not have any more.
+    # Every API server adds its own CAs, but none removes an old one.
     _wait(lambda: _merged(client, rule), "the ConfigMap extension-apiserver-authentication still has outdated CAs in")
 
 
@@ -171,7 +171,7 @@ def restart_workloads(client: ApiClient, steps: Sequence[Step], timeout: float, 
 
 
 def unready(client: ApiClient, scope: str) -> list[str]:
-    """Return what was not ready before its pods were to be replaced, and is not ready now."""
+    """Return the workloads that were not ready before their restart, and still are not."""
     mark = _mark()
     return [one.path for one in workloads(client, scope, mark) if one.was_unready(mark) and not rolled_out(one.item)]
 
@@ -212,7 +212,7 @@ def workloads(client: ApiClient, scope: str, mark: str) -> list[Workload]:
 
 
 def left_behind(client: ApiClient, scope: str) -> list[str]:
-    """Return what owns running pods that hold the CAs they started with, and whose pods are not replaced here."""
+    """Return the owners of running pods that still use the CAs from their startup and are not restarted here."""
     mark = _mark()
     if not mark:
         return []
@@ -263,7 +263,7 @@ def published_at(config_map: Mapping[str, Any], incoming: frozenset[str]) -> str
 
 
 def holds_token(spec: Mapping[str, Any]) -> bool:
-    """Tell whether pods of this spec get a token or the CAs, by themselves or by a volume of their own."""
+    """Whether pods of this spec mount a token or the CAs, automatically or through their own volume."""
     if spec.get("automountServiceAccountToken") is not False:
         return True
     return any(_holds_cas(source) for volume in spec.get("volumes") or [] for source in _sources(volume))
@@ -281,7 +281,7 @@ def _holds_cas(source: Mapping[str, Any]) -> bool:
 
 
 def held(item: Mapping[str, Any]) -> str:
-    """Why a controller would leave its pods as they are; empty where it would not."""
+    """Why a controller would not replace its pods; empty if it would."""
     spec = item["spec"]
     if spec.get("replicas") == 0:
         return ""
@@ -290,7 +290,7 @@ def held(item: Mapping[str, Any]) -> str:
 
 
 def rolled_out(item: Mapping[str, Any] | None) -> bool:
-    """Tell whether every pod of a Deployment, DaemonSet or StatefulSet is of its present template, and ready."""
+    """Whether every pod of a Deployment, DaemonSet or StatefulSet is up to date and ready."""
     if item is None:
         return True
     status = item.get("status", {})
@@ -341,7 +341,7 @@ def _namespaces_behind(client: ApiClient, rule: Rule) -> list[str]:
 
 
 def _stale_client_cas(client: ApiClient, rule: Rule) -> dict[str, str]:
-    """What has to be written, by key: the CAs of the files."""
+    """The ConfigMap entries to write, by key, with the CAs from the files."""
     data = (client.get(AUTHENTICATION) or {}).get("data", {})
     return {
         key: files.read_text(path) or ""

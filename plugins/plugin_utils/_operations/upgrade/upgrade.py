@@ -150,7 +150,7 @@ def announcement(host: Host) -> str:
     ahead, turns = hops(host)[0], order(host)
     batches = ", then ".join(" and ".join(batch) for batch in turns["batches"])
     runtime = f"; with the container runtime {host.get('kubeops_container_runtime_version', '')}"
-    way = f"From {ahead['from']} to {ahead['to']}" if ahead["to"] else "Without an upgrade of Kubernetes"
+    way = f"From {ahead['from']} to {ahead['to']}" if ahead["to"] else "No Kubernetes upgrade"
     control_planes = turns["control_planes"] if ahead["to"] else turns["kubelets"]
     return (
         f"{way}: control planes {', '.join(control_planes) or 'none'}; "

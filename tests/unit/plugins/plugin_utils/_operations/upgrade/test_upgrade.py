@@ -143,7 +143,7 @@ def test_an_upgrade_step_is_announced() -> None:
     assert upgrade.announcement(host(plan_upgrade_result=nobody, **runtime)).endswith(said)
     patched = planned(kubelets=["cp2"], batches=[["w1"]])
     patched["road"]["hops"] = [{**HOP, "from": "", "to": ""}]
-    said = "Without an upgrade of Kubernetes: control planes cp2; workers w1; left out none"
+    said = "No Kubernetes upgrade: control planes cp2; workers w1; left out none"
     assert upgrade.announcement(host(plan_upgrade_result=patched)) == said
 
 
