@@ -4,6 +4,7 @@
   kubeops.cluster.node_step: {name: upgrade_sandbox_image}
   register: __upgrade_cluster_sandbox
 
-- name: Restart the container runtime with the new sandbox image
+# Not a handler: it must run while this node is drained, before its kubelet restarts.
+- name: Restart the container runtime with the new sandbox image  # noqa: no-handler
   kubeops.cluster.node_step: {name: upgrade_runtime_restart}
   when: __upgrade_cluster_sandbox is changed
