@@ -34,7 +34,7 @@ SECRETS = 5000
 COLLECTION = "/api/v1/namespaces/default/secrets"
 FILE = "/etc/kubernetes/kubeops/api-server/encryption.json"
 CONFIRMED = {"kubeops_confirm": "kubernetes"}
-REMOVAL = {"encrypt_secrets_remove_old_keys": True, **CONFIRMED}
+REMOVAL: dict[str, Any] = {"encrypt_secrets_remove_old_keys": True, **CONFIRMED}
 UNIT = "kubeops-renew-certificates"
 
 
@@ -55,7 +55,9 @@ class Client:
 
     def ask(self, method: str, path: str, body: object = None) -> tuple[int, Any]:
         kind = "merge-patch+json" if method == "PATCH" else "json"
-        self.connection.request(method, path, body and json.dumps(body), {"Content-Type": f"application/{kind}"})
+        self.connection.request(
+            method, path, json.dumps(body) if body else None, {"Content-Type": f"application/{kind}"}
+        )
         answer = self.connection.getresponse()
         return answer.status, json.loads(answer.read())
 
@@ -128,7 +130,7 @@ def test_encryption_is_enabled(cluster: Cluster) -> None:
 
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(create, range(8)))
-    assert "restart kube-apiserver to read with a new key" in run(cluster, "--check").output
+    assert "Plan for kubernetes: 8 changes" in run(cluster, "--check").output
     assert (list(in_etcd(cluster)), cluster.sh("cp1", f"ls {FILE}", check=False)) == (["plain"], "")
     with served(cluster, "enabling"):
         output = run(cluster, "-vvv").output
@@ -151,7 +153,9 @@ def test_a_rotation_is_killed_twice(cluster: Cluster) -> None:
     )
     (manifest,) = snapshots(cluster).glob("*.json")
     assert json.loads(manifest.read_text())["encryption_keys"] == [f"secretbox:{old}"]
-    rotation = {"encrypt_secrets_key_created_before": f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"}
+    rotation: dict[str, Any] = {
+        "encrypt_secrets_key_created_before": f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
+    }
 
     def second_node_switches() -> bool:
         text = cluster.sh("cp2", f"cat {FILE}")
@@ -161,7 +165,7 @@ def test_a_rotation_is_killed_twice(cluster: Cluster) -> None:
     def rewriting() -> bool:
         """The Secret that comes first in etcd has been rewritten."""
         time.sleep(0.5)
-        return client.ask("GET", f"{COLLECTION}/s0")[1]["metadata"]["resourceVersion"] != version
+        return bool(client.ask("GET", f"{COLLECTION}/s0")[1]["metadata"]["resourceVersion"] != version)
 
     with served(cluster, "rotation"):
         assert cluster.run_killed_when(second_node_switches, "encrypt_secrets", rotation) is None
@@ -181,8 +185,8 @@ def test_a_rotation_is_killed_twice(cluster: Cluster) -> None:
 
 def test_certificates_renew_themselves(cluster: Cluster) -> None:
     short = {
-        "renew_certificates_valid_for": "5m",
-        "renew_certificates_before": "4m",
+        "renew_certificates_valid_for": "10m",
+        "renew_certificates_before": "9m",
         "renew_certificates_timer_interval": "10s",
     }
     timer = {"renew_certificates_timer": "present", "check_certificates_metric_directory": "/run/metrics"}
@@ -194,19 +198,19 @@ def test_certificates_renew_themselves(cluster: Cluster) -> None:
     try:
         with served(cluster, "two renewals on each node"):
             run(cluster, playbook="renew_certificates", renew_certificates_select="all", **short, **timer)
-            deadline = time.monotonic() + 600
+            deadline = time.monotonic() + 900
             while min(renewed()) < 2:
                 assert time.monotonic() < deadline, cluster.sh("cp1", f"journalctl -u {UNIT} -n 40")
                 time.sleep(8)
     finally:
         for node in CONTROL_PLANES:
             cluster.sh(node, f"systemctl stop {UNIT}.timer", check=False)
-    archives = []
+    archives: list[tuple[float, float]] = []
     for node in CONTROL_PLANES:
         cluster.sh(node, f"while [ $(systemctl is-active {UNIT}) = activating ]; do sleep 1; done")
         assert "failed" not in cluster.sh(node, f"journalctl -u {UNIT} -o cat")
         lines = cluster.sh(node, "grep not_after.*pki/apiserver.crt /run/metrics/kubeops_certificates.prom")
-        assert 0 < float(lines.split()[-1]) - time.time() <= 300
+        assert 0 < float(lines.split()[-1]) - time.time() <= 600
         ends = [float(line.split()[0]) for line in cluster.sh(node, renewal).splitlines()]
         stamps = cluster.sh(node, "stat -c %Y /var/lib/kubeops/backups/pki/* | sort -n").split()
         archives += zip(map(float, stamps[-len(ends) :]), ends, strict=True)

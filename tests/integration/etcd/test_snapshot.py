@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import gzip
 import hashlib
@@ -377,3 +378,20 @@ def _is_damaged(path: Path, *, deep: bool) -> bool:
     except KubeopsError as error:
         return error.details["check"] == "pages"
     return False
+
+
+def test_the_manifest_lists_the_keys_of_current_secrets(
+    make_cluster: Callable[..., EtcdCluster], tmp_path: Path
+) -> None:
+    """Old revisions and deleted Secrets are still in the file, but no API server reads them."""
+    cluster, names = make_cluster(), [b"/registry/secrets/default/s%03d" % number for number in range(120)]
+    for key in (b"old", b"new"):
+        cluster.write(dict.fromkeys(names, b"k8s:enc:secretbox:v1:%s:" % key + os.urandom(300)))
+    cluster.put(b"/registry/secrets/z/deleted", b"k8s:enc:secretbox:v1:gone:x")
+    cluster.ask("/v3/kv/deleterange", {"key": base64.b64encode(b"/registry/secrets/z/deleted").decode()})
+    cluster.put(names[-1], b"k8s:enc:aescbc:v1:other:x")
+    cluster.put(b"/registry/secretstores/a", b"k8s:enc:aescbc:v1:unrelated:x")
+    expected = ["aescbc:other", "secretbox:new"]
+    assert run(taking(cluster, tmp_path))["manifest"]["encryption_keys"] == expected
+    assert run({"state": "verified", "directory": str(tmp_path)})["verification"]["encryption_keys"] == expected
+    assert [key for key, _ in cluster.gateway().below(b"/registry/secrets")] == names
