@@ -279,7 +279,7 @@ def test_a_signed_bundle(site: Site) -> None:
     site.build()
     with pytest.raises(Refusal, match="the bundle is not signed"):
         signatures.of_inventory(host)
-    assert [site.build(signing_key=str(site.directory / "key"))["changed"] for _ in range(2)] == [True, False]
+    assert [site.build(signing_key=str(site.directory / "key"))["changed"] for __ in range(2)] == [True, False]
     signatures.of_inventory(host)
     with pytest.raises(Refusal, match="a key that may not sign bundles"):
         signatures.of_inventory(site.host(kubeops_bundle_signers=str(others)))

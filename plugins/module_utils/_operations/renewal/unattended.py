@@ -73,9 +73,14 @@ def report(settings: Mapping[str, Any]) -> None:
         files.write_atomic(f"{settings['metric_directory']}/{metrics.FILE}", text)
 
 
+def _terminate(number: int, _frame: object) -> None:
+    """Unwind, so that the locks are released."""
+    raise SystemExit(128 + number)
+
+
 def main(arguments: Sequence[str]) -> int:
     """Entry point: the settings' path as only argument. Metrics are also written after a failure, for the alerts."""
-    signal.signal(signal.SIGTERM, lambda number, _frame: sys.exit(128 + number))  # releases the lock
+    signal.signal(signal.SIGTERM, _terminate)
     try:
         settings = json.loads(Path(arguments[0]).read_text(encoding="utf-8"))
         try:
