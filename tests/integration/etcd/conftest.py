@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
 from typing import Any
 
 import pytest
@@ -13,9 +13,9 @@ import pytest
 from tests.embedded_etcd import EtcdCluster, binaries
 
 
-@pytest.fixture(scope="session")
-def make_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., EtcdCluster]]:
-    """Make and start clusters; all are stopped at the end."""
+@contextmanager
+def clusters(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., EtcdCluster]]:
+    """Create and start clusters; all are stopped at the end."""
     if not binaries():
         pytest.skip("no etcd binary: neither in a bundle nor on PATH")
     with ExitStack() as stack:
@@ -30,10 +30,18 @@ def make_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[
         yield make
 
 
+@pytest.fixture
+def make_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., EtcdCluster]]:
+    """Clusters for one test. Idle members use processor time, so they do not outlive it."""
+    with clusters(tmp_path_factory) as make:
+        yield make
+
+
 @pytest.fixture(scope="session")
-def single(make_cluster: Callable[..., EtcdCluster]) -> EtcdCluster:
+def single(tmp_path_factory: pytest.TempPathFactory) -> Iterator[EtcdCluster]:
     """One member with a few thousand keys; nobody writes to it after."""
-    cluster = make_cluster()
-    cluster.write({b"/registry/configmaps/%d" % number: os.urandom(3000) for number in range(200)})
-    cluster.put(b"/registry/namespaces/kube-system", b"k8s\0uid:8f14e45f-ceea-467f-a0e6-1c2d3e4f5a6b")
-    return cluster
+    with clusters(tmp_path_factory) as make:
+        cluster = make()
+        cluster.write({b"/registry/configmaps/%d" % number: os.urandom(3000) for number in range(200)})
+        cluster.put(b"/registry/namespaces/kube-system", b"k8s\0uid:8f14e45f-ceea-467f-a0e6-1c2d3e4f5a6b")
+        yield cluster
