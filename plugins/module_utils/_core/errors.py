@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 # Default fix for a refusal without a specific one.
-ANY_WAY_OUT = "correct the problem above, then run again"
+DEFAULT_FIX = "correct the problem above, then run again"
 
 
 class KubeopsError(Exception):
@@ -78,7 +78,7 @@ class Unreadable(KubeopsError):  # noqa: N818 - describes the input, not a fault
 
 def way_out(fix: str) -> str:
     """Return the fix, or the default fix if it is empty."""
-    return fix if fix.strip() else ANY_WAY_OUT
+    return fix if fix.strip() else DEFAULT_FIX
 
 
 def _sentence(text: str) -> str:

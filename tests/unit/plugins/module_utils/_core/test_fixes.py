@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import ANY_WAY_OUT, Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import DEFAULT_FIX, Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Refused
 
 PLUGINS = Path(__file__).parents[5] / "plugins"
@@ -45,5 +45,5 @@ def test_every_refusal_is_given_a_fix() -> None:
 
 @pytest.mark.parametrize("fix", ["", " "])
 def test_one_that_is_worked_out_is_never_empty(fix: str) -> None:
-    assert Refused("rule", "evidence", "", fix).as_error().fix == ANY_WAY_OUT
-    assert str(Refusal("it is not allowed", fix=fix)).endswith(f"Fix: {ANY_WAY_OUT}.")
+    assert Refused("rule", "evidence", "", fix).as_error().fix == DEFAULT_FIX
+    assert str(Refusal("it is not allowed", fix=fix)).endswith(f"Fix: {DEFAULT_FIX}.")
