@@ -117,6 +117,6 @@ def _unmanaged(seen: str) -> Refusal:
     return Refusal(
         "this cluster's encryption at rest is externally managed",
         seen,
-        f"rotate its keys manually. Supported is only {paths.ENCRYPTION}, for Secrets, with local keys",
+        f"rotate its keys manually. Only {paths.ENCRYPTION} with local keys for Secrets is supported",
         rule=UNMANAGED,
     )

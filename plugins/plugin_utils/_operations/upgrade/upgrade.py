@@ -221,7 +221,7 @@ def refuse_broken(host: Host) -> None:
         seen = f" {json.dumps(not_ready)}" if not_ready else ""
         raise KubeopsError(
             f"{', '.join(broken)} failed or are not Ready{seen}; at most {most} workers may fail "
-            f"(upgrade_cluster_max_fail; no canary may). The upgrade has stopped. Repair these nodes, {GO_ON}"
+            f"(upgrade_cluster_max_fail; no canary may fail). The upgrade has stopped. Repair these nodes, {GO_ON}"
         )
     if host.get("upgrade_cluster_group", CONTROL_PLANE) != CONTROL_PLANE:
         _refuse_too_many_away(host, [*broken, *host["__upgrade_cluster_run"]["absent"]])
