@@ -12,13 +12,15 @@ from pathlib import Path
 import pytest
 import yaml
 
-from .cluster import FULL_ONLY, Cluster
+from .cluster import FULL_ONLY, Cluster, Probe
 from .conftest import bundle_versions, own_lab, pod_network
 
 pytestmark = FULL_ONLY
 
 NODES = ("cp1", "cp2", "cp3", "w1")
 ENDPOINT = "127.0.0.1:8443"
+# A port of w1 that leads to its load balancer, for a client outside the node.
+RELAY = 9443
 CACHE, CLUSTER_DNS = "10.96.0.11", "10.96.0.10"
 # Longer than the controller manager takes to mark a silent node as not Ready.
 GRACE_SECONDS = 75
@@ -62,7 +64,13 @@ def local(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
             unit = f"--unit=dns-{name}{number}"
             command = ("systemd-run", unit, "--property=Restart=always", "python3", "-c", program, str(number))
             made.lab("exec", "--id", made.lab_id, "w1", "--", *command, check=False)
+    made.sh(
+        "w1",
+        f"systemd-run --unit=relay socat TCP-LISTEN:{RELAY},fork,reuseaddr,nodelay TCP:{ENDPOINT},nodelay",
+        check=False,
+    )
     made.extra_vars.update(
+        kubeops_api_server_extra_sans=[made.address("w1")],
         kubeops_cni=pod_network(),
         kubeops_load_balancer="local",
         kubeops_endpoint=ENDPOINT,
@@ -114,12 +122,15 @@ def test_upgrade_keeps_nodes_ready_and_the_dns_settings(local: Cluster) -> None:
     upgraded = replace(local, version=bundle_versions()[-1])
     if upgraded.version == local.version:
         pytest.skip("the bundle has only one version of Kubernetes")
-    run = upgraded.run(playbook="upgrade_cluster")
+    with Probe(local.address("w1"), RELAY, of=local, writes=True).running() as probe:
+        run = upgraded.run(playbook="upgrade_cluster")
+    print(f"upgraded in {run.seconds:.0f} s; {len(probe.failures)} of {probe.requests} requests through w1 failed")
     assert run.rc == 0, run.tail()
     upgraded.assert_healthy(NODES)
     assert_names_resolve(upgraded, [CACHE, CLUSTER_DNS])
     again = upgraded.run("--check")
     assert (again.rc, again.changed_hosts) == (0, {}), again.tail()
+    assert probe.failures == []
 
 
 def test_other_nodes_stay_ready_without_a_control_plane(local: Cluster) -> None:
@@ -138,3 +149,13 @@ def test_other_nodes_stay_ready_without_a_control_plane(local: Cluster) -> None:
     time.sleep(GRACE_SECONDS)
     local.kubectl("cp2", "wait node/cp1 --for=condition=Ready=Unknown --timeout=60s")
     assert conditions() == before
+
+
+def test_a_removed_control_plane_leaves_every_load_balancer(local: Cluster) -> None:
+    run = local.run(playbook="remove_node", extra={"node": "cp1", "kubeops_confirm": "kubernetes"})
+    assert run.rc == 0, run.tail()
+    for node in NODES[1:]:
+        assert set(local.sh(node, "awk '$1 == \"server\" {print $2}' /etc/haproxy/haproxy.cfg").split()) == {
+            "cp2",
+            "cp3",
+        }
