@@ -395,4 +395,4 @@ def test_the_manifest_lists_the_keys_of_current_secrets(
     expected = ["aescbc:other", "secretbox:new"]
     assert run(taking(cluster, tmp_path))["manifest"]["encryption_keys"] == expected
     assert run({"state": "verified", "directory": str(tmp_path)})["verification"]["encryption_keys"] == expected
-    assert [key for key, _ in cluster.gateway().below(b"/registry/secrets")] == names
+    assert [key for key, __ in cluster.gateway().below(b"/registry/secrets")] == names

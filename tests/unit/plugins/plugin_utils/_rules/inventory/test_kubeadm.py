@@ -110,7 +110,7 @@ def test_right_values() -> None:
         ({"rules": [{"level": "None"}, {"resources": [{"group": ""}]}]}, "rule 2 has the level None"),
         ({"omitStages": ["RequestRecieved"]}, "RequestRecieved"),
         ({"rules": [{"level": "None", "nonResourceURLs": ["healthz*"]}]}, "healthz*"),
-        ({"rules": [{"level": "None", "nonResourceURLs": ["/a"], "namespaces": ["b"]}]}, "URLs and for resources"),
+        ({"rules": [{"level": "None", "nonResourceURLs": ["/a"], "namespaces": ["b"]}]}, "URLs and resources"),
         ({"rules": [{"level": "None", "resources": [{"group": "batch/v1"}]}]}, "batch/v1"),
     ],
 )
