@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
@@ -44,7 +45,8 @@ def created_before(given: Any, now: datetime) -> datetime:
         return keys.UNDATED
     fix = "write a past date or time, as 2026-11-21 or 2026-11-21T12:00:00Z"
     try:
-        moment = datetime.fromisoformat(str(given).strip().replace("Z", "+00:00"))
+        # Before Python 3.11, fromisoformat accepts neither Z nor most fractions of a second.
+        moment = datetime.fromisoformat(re.sub(r"(?<=:\d\d)\.\d+", "", str(given).strip()).replace("Z", "+00:00"))
     except ValueError as error:
         raise Refusal(f"{CREATED_BEFORE} is not a valid date or time", repr(str(given)), fix) from error
     moment = moment.replace(microsecond=0, tzinfo=moment.tzinfo or timezone.utc)
