@@ -49,7 +49,7 @@ def in_pod(cluster: Cluster, node: str) -> str:
 
 
 @contextmanager
-def requests(cluster: Cluster, node: str, target: str) -> Iterator[Counted]:
+def requests(cluster: Cluster, node: str, target: str, step: str) -> Iterator[Counted]:
     """Send requests from this node's pod to port 8080 of the target. The counts are complete after the block."""
     quiet.wait()
     counted, base = Counted(), f"/run/client-{target}"
@@ -60,4 +60,4 @@ def requests(cluster: Cluster, node: str, target: str) -> Iterator[Counted]:
     finally:
         lines = cluster.sh(node, f"touch {base}.stop; cat {base}.log").splitlines()
         counted.requests, counted.failures = len(lines), [line for line in lines if line != "ok"]
-        print(f"from {node} to {target}: {len(counted.failures)} of {counted.requests} failed {counted.failures}")
+        print(f"\n{step}: {len(counted.failures)} of {counted.requests} requests lost {counted.failures}")

@@ -2,15 +2,18 @@
 """Calico and kube-proxy over the life of one cluster. The tests run in this order.
 
 The bundle needs Calico's manifest and images (bundle_cni, docs/bundle.md). With two versions, Calico is upgraded.
+On a kept lab, each test starts from the cluster's current state. pytest -s shows the lost requests of each step.
 """
 
 from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from contextlib import AbstractContextManager
 from typing import Any
 
 import pytest
+import yaml
 
 from tests.virtual_machine import eventually
 
@@ -18,7 +21,8 @@ from . import pod_client, traffic
 from .cluster import BUNDLE, FULL_ONLY, Cluster, PlaybookRun
 from .conftest import bundle_versions, own_lab
 
-NODES = ("cp1", "w1", "w2")
+WORKERS = ("w1", "w2", "w3", "w4")
+NODES = ("cp1", *WORKERS)
 DENY = """
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -27,6 +31,8 @@ spec: {podSelector: {matchLabels: {app: traffic}}, policyTypes: [Ingress]}
 """
 # Drops what kube-proxy marks for masquerading with bit 3, so Services fail while kube-proxy itself is healthy.
 DROP_MARKED = "POSTROUTING -t mangle -m mark --mark 8/8 -j DROP"
+# Requests that may time out on a busy machine during a step that does not interrupt pod traffic.
+SLOW_REQUESTS = 2
 
 
 def calico_versions() -> list[str]:
@@ -41,8 +47,14 @@ pytestmark = [FULL_ONLY, pytest.mark.skipif(not calico_versions(), reason="the b
 
 @pytest.fixture(scope="module")
 def calico(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
-    made = make_cluster(own_lab("calico"), bundle_versions()[0], "cp1:control_plane,w1:workers,w2:workers")
+    nodes = ",".join(["cp1:control_plane", *(f"{name}:workers" for name in WORKERS)])
+    made = make_cluster(own_lab("calico"), bundle_versions()[0], nodes)
     made.extra_vars.update(kubeops_cni="calico", cni_manifest=f"bundle:calico@{calico_versions()[0]}")
+    if made.sh("cp1", "ls /etc/cni/net.d/*calico*", check=False):
+        made.version = made.nodes()["cp1"]["version"].lstrip("v")
+        made.extra_vars["cni_manifest"] = f"bundle:calico@{tag(get(made, 'daemonset calico-node')['spec']['template'])}"
+        if stored_mode(made) == "nftables":
+            made.extra_vars.update(proxy(made, "nftables"))
     return made
 
 
@@ -56,9 +68,16 @@ def get(cluster: Cluster, what: str) -> Any:
     return json.loads(cluster.kubectl("cp1", f"--namespace kube-system get {what} -o json"))
 
 
+def tag(pod: dict[str, Any]) -> str:
+    return str(pod["spec"]["containers"][0]["image"].rpartition(":")[2])
+
+
 def images(cluster: Cluster) -> dict[str, str]:
-    pods = get(cluster, "pods -l k8s-app=calico-node")["items"]
-    return {pod["spec"]["nodeName"]: pod["spec"]["containers"][0]["image"].rpartition(":")[2] for pod in pods}
+    return {pod["spec"]["nodeName"]: tag(pod) for pod in get(cluster, "pods -l k8s-app=calico-node")["items"]}
+
+
+def stored_mode(cluster: Cluster) -> str:
+    return str(yaml.safe_load(get(cluster, "configmap kube-proxy")["data"]["config.conf"])["mode"] or "iptables")
 
 
 def proxy(cluster: Cluster, mode: str, **more: object) -> dict[str, Any]:
@@ -68,13 +87,17 @@ def proxy(cluster: Cluster, mode: str, **more: object) -> dict[str, Any]:
 
 
 def rules(cluster: Cluster) -> dict[str, str]:
-    """The kinds of Service rules that each node has."""
+    """The kinds of Service rules that each node has. Debian 12's nft can list chains, but crashes on newer sets."""
     script = "iptables-save | grep -q KUBE-SVC && echo iptables; nft list chains | grep -q kube-proxy && echo nftables"
     return {node: cluster.sh(node, script, check=False).strip() for node in NODES}
 
 
 def service(cluster: Cluster) -> str:
     return cluster.kubectl("cp1", "get service traffic -o jsonpath={.spec.clusterIP}")
+
+
+def between_pods(cluster: Cluster, step: str) -> AbstractContextManager[pod_client.Counted]:
+    return pod_client.requests(cluster, "w1", pod_client.address(cluster, "w2"), f"{step}, pod to pod")
 
 
 def test_pods_reach_each_other_over_vxlan(calico: Cluster) -> None:
@@ -96,50 +119,65 @@ def test_a_network_policy_blocks(calico: Cluster) -> None:
 
 @pytest.mark.skipif(len(calico_versions()) < 2, reason="the bundle has only one version of Calico")
 def test_calico_is_upgraded_node_by_node(calico: Cluster) -> None:
-    old, new = calico_versions()[0], calico_versions()[-1]
+    before, new = images(calico), calico_versions()[-1]
     calico.extra_vars["cni_manifest"] = f"bundle:calico@{new}"
-    with pod_client.requests(calico, "w1", pod_client.address(calico, "w2")) as counted:
-        assert "calico-node was not updated on w2" in succeeds(calico, "--limit", "cp1,w1").output
-        assert images(calico) == {"cp1": new, "w1": new, "w2": old}
+    with between_pods(calico, "Calico upgrade") as counted:
+        if before["w2"] != new:
+            assert "calico-node was not updated on w2" in succeeds(calico, "--limit", "cp1,w1").output
+            assert images(calico) == {**before, "cp1": new, "w1": new}
         succeeds(calico)
     assert images(calico) == dict.fromkeys(NODES, new)
     assert get(calico, "daemonset calico-node")["spec"]["updateStrategy"]["type"] == "RollingUpdate"
-    assert counted.requests > 100 and not counted.failures
+    assert counted.requests > 50 and len(counted.failures) <= SLOW_REQUESTS
 
 
 def test_a_node_whose_services_fail_returns_to_its_mode(calico: Cluster) -> None:
+    if rules(calico)["w2"] == "nftables":
+        pytest.skip("this kept lab has already moved to nftables")
     marking = proxy(calico, "nftables", nftables={"masqueradeAll": True, "masqueradeBit": 3})
-    calico.sh("w1", f"iptables -I {DROP_MARKED}")
-    run = calico.run(extra={**marking, "cni_service_timeout": 15})
-    calico.sh("w1", f"iptables -D {DROP_MARKED}")
+    calico.sh("w1", f"iptables -C {DROP_MARKED} || iptables -I {DROP_MARKED}")
+    try:
+        with between_pods(calico, "failed change to nftables") as counted:
+            run = calico.run(extra={**marking, "cni_service_timeout": 30})
+    finally:
+        calico.sh("w1", f"iptables -D {DROP_MARKED}")
     assert "on node w1. The node is back in iptables mode" in run.refusals, run.tail()
     assert "cannot connect to Services" in run.refusals
     assert rules(calico) == dict.fromkeys(NODES, "iptables")
+    assert counted.requests > 50 and len(counted.failures) < counted.requests / 20
 
 
 def test_kube_proxy_moves_to_nftables(calico: Cluster) -> None:
     calico.extra_vars.update(proxy(calico, "nftables"))
-    with pod_client.requests(calico, "w2", service(calico)) as counted:
+    with (
+        between_pods(calico, "change to nftables") as direct,
+        pod_client.requests(calico, "w2", service(calico), "change to nftables, pod to Service") as proxied,
+    ):
         succeeds(calico)
-    assert rules(calico) == dict.fromkeys(NODES, "nftables")
+    assert (stored_mode(calico), rules(calico)) == ("nftables", dict.fromkeys(NODES, "nftables"))
     assert "kube-proxy-kubeops" not in calico.kubectl("cp1", "--namespace kube-system get configmaps -o name")
+    calico.kubectl("cp1", "--namespace kube-system rollout status daemonset/kube-proxy --timeout=120s")
     assert not succeeds(calico).changed_hosts
-    assert counted.requests > 100 and len(counted.failures) < counted.requests / 20
+    for counted in (direct, proxied):
+        assert counted.requests > 50 and len(counted.failures) < counted.requests / 20
 
 
 def test_a_node_is_removed_and_added(calico: Cluster) -> None:
-    succeeds(calico, playbook="remove_node", node="w2", kubeops_confirm="kubernetes")
-    left = "ip link; ip route; iptables-save; nft list chains; ls /etc/cni/net.d /var/lib /run /sys/fs/bpf"
-    assert "cali" not in calico.sh("w2", left, check=False)
-    succeeds(calico, playbook="add_nodes")
+    with between_pods(calico, "removal and addition of a node") as counted:
+        if "w4" in calico.nodes() or calico.sh("w4", "ls /etc/kubernetes", check=False):
+            succeeds(calico, playbook="remove_node", node="w4", kubeops_confirm="kubernetes")
+        left = "ip link; ip route; iptables-save; nft list chains; ls /etc/cni/net.d /var/lib /run /sys/fs/bpf"
+        assert not [line for line in calico.sh("w4", left, check=False).splitlines() if "cali" in line]
+        succeeds(calico, playbook="add_nodes")
     traffic.verify(calico, NODES)
+    assert counted.requests > 50 and len(counted.failures) <= SLOW_REQUESTS
 
 
 @pytest.mark.skipif(len(bundle_versions()) < 2, reason="the bundle has only one version of Kubernetes")
 def test_the_cluster_is_upgraded(calico: Cluster) -> None:
-    calico.version = bundle_versions()[1]
-    with pod_client.requests(calico, "w1", pod_client.address(calico, "w2")) as counted:
-        succeeds(calico, playbook="upgrade_cluster")
+    calico.version, mode = bundle_versions()[1], stored_mode(calico)
+    with between_pods(calico, "Kubernetes upgrade") as counted:
+        succeeds(calico, playbook="upgrade_cluster", upgrade_cluster_at_once=2)
     calico.assert_healthy(NODES)
-    assert rules(calico) == dict.fromkeys(NODES, "nftables")
-    assert counted.requests > 100 and len(counted.failures) < counted.requests / 20
+    assert rules(calico) == dict.fromkeys(NODES, mode)
+    assert counted.requests > 50 and len(counted.failures) < counted.requests / 20

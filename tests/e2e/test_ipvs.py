@@ -44,7 +44,7 @@ def test_from_ipvs_to_nftables(version: str, request: pytest.FixtureRequest) -> 
     assert uses_ipvs(cluster) and "kube-proxy" not in cluster.sh("cp1", "nft list chains")
     cluster.sh("cp1", f"iptables -D {DROP_MARKED}")
 
-    with pod_client.requests(cluster, "cp1", service(cluster)) as counted:
+    with pod_client.requests(cluster, "cp1", service(cluster), "IPVS to nftables, pod to Service") as counted:
         succeeds(cluster, **proxy(cluster, "nftables"))
     assert not uses_ipvs(cluster) and "KUBE-SERVICES" not in cluster.sh("cp1", "iptables-save")
     assert counted.requests > 100 and len(counted.failures) < counted.requests / 20
