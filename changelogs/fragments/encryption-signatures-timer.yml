@@ -14,4 +14,7 @@ minor_changes:
   - "``restore_etcd`` refuses a snapshot whose Secrets an API server could not decrypt."
   - "The encryption key of a new cluster has its creation time in its name, instead of the name ``key1``."
 bugfixes:
+  - >-
+    ``create_cluster`` refuses an ``etcd.local.imageTag`` that would downgrade stacked etcd, skip a minor version, or
+    upgrade from a patch release that is too old. It pulls the new image before it stops a member.
   - "A control plane no longer joins without encryption at rest if the ``kubeadm-config`` ConfigMap has lost the flag."

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from .._core.errors import KubeopsError
 from .._host.runtime import cri
 
 NAMESPACE = "kube-system"
@@ -25,3 +26,17 @@ def stop(name: str, grace: int = 0) -> None:
     """Stop a component's container, if it runs. The kubelet starts a new one."""
     if container := running(name):
         cri.local().stop_container(container, grace)
+
+
+def require_image(image: str) -> None:
+    """Pull an image that is missing. The kubelet would pull it only after it has stopped the old pod."""
+    runtime = cri.local()
+    try:
+        if not runtime.image_id(image):
+            runtime.pull_image(image)
+    except KubeopsError as error:
+        raise KubeopsError(
+            f"the image {image} is not on this node and cannot be pulled; no manifest was changed",
+            seen=error.seen or error.what,
+            fix="add the image to the registry or to the bundle, then run the same playbook again",
+        ) from error

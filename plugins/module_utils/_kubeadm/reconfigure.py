@@ -22,7 +22,7 @@ from .._core.plan import Plan, Step
 from .._core.runner import Runner
 from .._kube import api_object, static_pod
 from .._kube.api import ApiClient, admin, object_path
-from . import command, component, config, drift, generate, kubelet_settings, local_health, probe, safety
+from . import command, component, config, containers, drift, generate, kubelet_settings, local_health, probe, safety
 from .local_health import API_SERVER, ETCD, KUBELET
 
 NAMESPACE = "kube-system"
@@ -232,6 +232,8 @@ def _replace_manifest(runner: Runner, step: Step) -> None:
     old = files.read_text(step.target) or ""
     # A member that has written in a newer format may not start as an older one.
     roll_back = name != ETCD or static_pod.parse(old).image == static_pod.parse(new).image
+    if not roll_back:
+        containers.require_image(static_pod.parse(new).image)
     component.StaticPod(runner, name).replace({step.target: new}, roll_back=roll_back)
 
 

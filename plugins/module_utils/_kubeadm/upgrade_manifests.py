@@ -12,11 +12,10 @@ from .._core import files, paths
 from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step, named_diff
 from .._core.runner import Runner
-from .._host.runtime import cri
 from .._kube import static_pod
 from .._kube.api import admin, object_path
 from .._version.model import component_version
-from . import cluster_configuration, component, local_health, stored_configuration, upgrade_trial
+from . import cluster_configuration, component, containers, local_health, stored_configuration, upgrade_trial
 from .local_health import API_SERVER, ETCD
 
 MANIFEST, CONFIG_MAP = "manifest", "config_map"
@@ -70,7 +69,7 @@ def act(runner: Runner, planned: Plan, *, roll_back: bool) -> None:
     """Carry out the steps. roll_back: restore a manifest if its component does not become healthy."""
     for step in planned.steps:
         if step.action == MANIFEST:
-            _require_image(static_pod.parse(step.data["text"]).image)
+            containers.require_image(static_pod.parse(step.data["text"]).image)
     for step in planned.steps:
         if step.action == MANIFEST:
             pod = component.StaticPod(runner, step.data["name"])
@@ -90,20 +89,6 @@ def _plan(names: Iterable[str], change: Callable[[str, str], str]) -> Plan:
             steps.append(Step(MANIFEST, _path(name), reason, {"name": name, "text": new}))
             diffs.append(named_diff(_path(name), old, new))
     return Plan(steps=tuple(steps), diffs=tuple(diffs))
-
-
-def _require_image(image: str) -> None:
-    """The kubelet would pull it only after it has stopped the old pod."""
-    runtime = cri.local()
-    try:
-        if not runtime.image_id(image):
-            runtime.pull_image(image)
-    except KubeopsError as error:
-        raise KubeopsError(
-            f"the image {image} is not on this node and cannot be pulled; no manifest was changed",
-            seen=error.seen or error.what,
-            fix="add the image to the registry or to the bundle, then run the same playbook again",
-        ) from error
 
 
 def _configured() -> str:

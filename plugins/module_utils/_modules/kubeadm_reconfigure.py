@@ -15,7 +15,7 @@ from .._core.errors import KubeopsError, Refusal
 from .._core.plan import Plan
 from .._core.runner import Runner
 from .._host.parse import runtime_endpoint
-from .._kube import api
+from .._kube import api, static_pod
 from .._kubeadm import (
     argspec,
     by_hand,
@@ -27,9 +27,11 @@ from .._kubeadm import (
     identity,
     journal,
     kubelet_settings,
+    own_etcd,
     reconfigure,
     safety,
 )
+from .._operations.etcd_instance import versions
 
 OPTIONS: dict[str, Any] = {
     "role": {"type": "str", "required": True, "choices": ["control_plane", "worker"]},
@@ -41,6 +43,11 @@ OPTIONS: dict[str, Any] = {
     "keep_kubelet_flags": {"type": "bool", "default": False},
     "manual": {"type": "dict", "default": {}},
     "lock_timeout": argspec.LOCK_TIMEOUT,
+}
+# The variables of the role etcd, and what sets the same for stacked etcd.
+STACKED_ETCD = {
+    "etcd_version": "kubeops_kubeadm_extra, etcd.local.imageTag",
+    "etcd_settings": "kubeops_etcd_extra_args",
 }
 
 
@@ -119,10 +126,25 @@ def _settings(module: Call, client: api.ApiClient, cluster: config.Cluster, node
     safety.refuse(drift.refuse_losing(planned, manual))
     if restarted := reconfigure.restarted(planned):
         guard.require_spare(restarted)
+    if "etcd" in restarted:
+        require_safe_etcd_version(live.manifests.get("etcd", ""), wanted.manifests["etcd"])
     if planned.changed and not module.check_mode:
         reconfigure.act(runner, planned, documents, client.url)
         _verify(drift.plan(wanted, reconfigure.observe_control_plane(client), names))
     return planned
+
+
+def require_safe_etcd_version(live: str, wanted: str) -> None:
+    """Raise Refusal if the members cannot change to the minor version of the wanted manifest. It has no rollback."""
+    pod = static_pod.parse(wanted)
+    old, new = versions.parse(static_pod.parse(live).version), versions.parse(pod.version)
+    etcd = own_etcd.local_etcd() if old and new and old[:2] != new[:2] else None
+    if etcd is None or new is None:
+        return
+    reported = {status.member.name: versions.parse(status.version) for status in etcd.statuses(etcd.members())}
+    running = {name: version for name, version in reported.items() if version}
+    for refused in versions.refusals(running, versions.parse(etcd.cluster_version()), new, pod.arguments):
+        raise replace(refused, variable=STACKED_ETCD[refused.variable]).as_error()
 
 
 def _verify(left: Plan) -> None:

@@ -4,14 +4,17 @@
 from __future__ import annotations
 
 import json
+from contextlib import nullcontext
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan, Step
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.gateway import Gateway
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import drift, encryption, reconfigure
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.config import Node
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.drift import Live
@@ -70,6 +73,55 @@ def test_revival_does_not_turn_to_another_etcd(monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr(reconfigure, "_own_files", lambda: Live(manifests=manifests("127.0.0.1")))
     with pytest.raises(Refusal, match="kubeops_external_etcd"):
         reconfigure.plan_revival(RUNNER, [])
+
+
+def etcd_manifest(tag: str, flag: str = "--name=cp1") -> str:
+    return f"    - {flag}\n    image: registry.k8s.io/etcd:{tag}\n"
+
+
+@pytest.mark.parametrize(
+    ("members", "cluster", "wanted", "rule"),
+    [
+        ("3.6.11 3.6.11 3.6.12", "3.6.0", etcd_manifest("3.7.1-0"), ""),
+        pytest.param("3.6.11 3.7.1 3.7.1", "3.6.0", etcd_manifest("3.7.1-0"), "", id="the last member"),
+        pytest.param("3.7.1 3.6.11 3.6.11", "3.6.0", etcd_manifest("3.6.11-0"), "", id="back before the last member"),
+        pytest.param("3.6.8 3.6.8 3.6.8", "3.6.0", etcd_manifest("3.6.5-0"), "", id="an older patch"),
+        pytest.param("3.6.8 3.6.8 3.6.8", "3.6.0", etcd_manifest("custom"), "", id="a tag without a version"),
+        ("3.6.11 3.6.5 3.6.11", "3.6.0", etcd_manifest("3.7.1-0"), "etcd_floor"),
+        ("3.5.32 3.5.32 3.5.32", "3.5.0", etcd_manifest("3.7.1-0"), "etcd_one_minor_at_a_time"),
+        ("3.7.1 3.7.1 3.7.1", "3.7.0", etcd_manifest("3.6.11-0"), "etcd_downgrade"),
+        ("3.6.11", "3.6.0", etcd_manifest("3.7.1-0", "--experimental-memory-mlock"), "etcd_experimental_flags"),
+    ],
+)
+def test_another_minor_version_of_stacked_etcd(
+    members: str, cluster: str, wanted: str, rule: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    running = {f"https://cp{number}": version for number, version in enumerate(members.split(), 1)}
+    listed = [{"ID": str(at), "name": url[-3:], "clientURLs": [url]} for at, url in enumerate(running, 1)]
+
+    def post(gateway: Gateway, _path: str) -> dict[str, object]:
+        return {"members": listed, "version": running[gateway.url], "header": {"member_id": gateway.url[-1]}}
+
+    monkeypatch.setattr(Gateway, "_post", post)
+    monkeypatch.setattr(Gateway, "cluster_version", lambda _gateway: cluster)
+    monkeypatch.setattr(kubeadm_reconfigure.own_etcd, "local_etcd", lambda: Gateway("https://cp1", "", "", ""))
+    with pytest.raises(Refusal, match=rf"{rule} \(variable kubeops_") if rule else nullcontext():
+        kubeadm_reconfigure.require_safe_etcd_version(etcd_manifest(f"{running['https://cp1']}-0"), wanted)
+
+
+def test_etcd_keeps_running_if_its_new_image_cannot_be_pulled(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def pull(image: str) -> None:
+        raise KubeopsError(f"{image}: not found")
+
+    old = etcd_manifest("3.6.5-0")
+    (tmp_path / "etcd.yaml").write_text(old)
+    monkeypatch.setattr(paths, "MANIFESTS", str(tmp_path))
+    runtime = SimpleNamespace(image_id=lambda _image: "", pull_image=pull)
+    monkeypatch.setattr(reconfigure.containers.cri, "local", lambda: runtime)
+    step = Step(drift.MANIFEST, str(tmp_path / "etcd.yaml"), "", {"name": "etcd", "text": etcd_manifest("3.6.11")})
+    with pytest.raises(KubeopsError, match=r"etcd:3\.6\.11 is not on this node"):
+        reconfigure.act(RUNNER, Plan((step,)), [], "")
+    assert (tmp_path / "etcd.yaml").read_text() == old
 
 
 def test_encryption_for_audits_is_the_same_document() -> None:

@@ -100,7 +100,8 @@ def test_etcd_gets_only_a_newer_patch(tag: str, due: bool) -> None:
 
 
 def test_no_manifest_changes_without_its_image(node: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(upgrade_manifests.cri, "local", lambda: upgrade_manifests.cri.Client(str(node / "none"), 1.0))
+    runtime = upgrade_manifests.containers.cri
+    monkeypatch.setattr(runtime, "local", lambda: runtime.Client(str(node / "none"), 1.0))
     with pytest.raises(KubeopsError, match=r"etcd:3\.6\.11-0 is not on this node and cannot be pulled"):
         upgrade_manifests.act(Runner(Programs()), upgrade_manifests.plan_etcd_patch("3.6.11-0"), roll_back=True)
     assert (node / "etcd.yaml").read_text() == ETCD
