@@ -85,6 +85,7 @@ def main(arguments: Sequence[str]) -> int:
         settings = json.loads(Path(arguments[0]).read_text(encoding="utf-8"))
         try:
             sys.stdout.write("".join(f"{line}\n" for line in renew(settings["renew"])))
+            sys.stdout.flush()  # the journal must have these lines even if the report fails or hangs
         finally:
             report(settings)
     except (KubeopsError, OSError) as error:

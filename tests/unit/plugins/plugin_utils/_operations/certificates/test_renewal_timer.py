@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from contextlib import redirect_stdout
 from pathlib import Path
 
 import pytest
@@ -61,3 +62,14 @@ def test_kubeconfigs_may_be_in_a_home_directory(monkeypatch: pytest.MonkeyPatch)
     monkeypatch.setattr(procedure, "ensure", ensure)
     unattended.renew({"kubeconfigs": ["~/.kube/config", "~no-such-user/config"]})
     assert seen == ["/root/.kube/config", "~no-such-user/config"]
+
+
+def test_renewals_are_logged_before_the_metrics_are_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    settings, journal, logged = tmp_path / "settings", tmp_path / "journal", []
+    settings.write_text('{"renew": {}}')
+    monkeypatch.setattr(unattended.signal, "signal", lambda *_arguments: None)
+    monkeypatch.setattr(unattended, "renew", lambda _options: ["renew apiserver: expires in 9 days"])
+    monkeypatch.setattr(unattended, "report", lambda _settings: logged.append(journal.read_text()))
+    with journal.open("w") as buffered, redirect_stdout(buffered):
+        assert unattended.main([str(settings)]) == 0
+    assert logged == ["renew apiserver: expires in 9 days\n"]
