@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Encryption at rest and the renewal timer on three control planes, with a client that reads and writes at 10 Hz.
+"""Encryption at rest, the renewal timer and etcd 3.7 on three control planes, under a client that writes at 10 Hz.
 
-The tests build on each other.
+The tests build on each other. On a lab that KUBEOPS_E2E_KEEP has kept, a run can start with any test but the first.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ import contextlib
 import http.client
 import itertools
 import json
+import shutil
 import threading
 import time
 from collections import Counter
@@ -24,7 +25,7 @@ import pytest
 
 from . import etcd_gateway
 from .background import in_background
-from .cluster import FULL_ONLY, Cluster, PlaybookRun, Probe
+from .cluster import BUNDLE, FULL_ONLY, KUBEADM_EXTRA, Cluster, PlaybookRun, Probe
 from .conftest import own_lab
 
 pytestmark = FULL_ONLY
@@ -36,12 +37,38 @@ FILE = "/etc/kubernetes/kubeops/api-server/encryption.json"
 CONFIRMED = {"kubeops_confirm": "kubernetes"}
 REMOVAL: dict[str, Any] = {"encrypt_secrets_remove_old_keys": True, **CONFIRMED}
 UNIT = "kubeops-renew-certificates"
+NODE_SNAPSHOTS = "/var/lib/kubeops/etcd-snapshots"
+OLD_ETCD, NEW_ETCD = "3.6.11", "3.7.1"
+
+
+def pinned(etcd: str) -> dict[str, Any]:
+    return {KUBEADM_EXTRA: {"ClusterConfiguration": {"etcd": {"local": {"imageTag": f"{etcd}-0"}}}}}
+
+
+def bundle_with_etcd(directory: Path) -> Path | None:
+    """The bundle, with both etcd images for every Kubernetes version; None if it lacks one."""
+    manifest = json.loads((BUNDLE / "manifest.json").read_text())
+    names = {f"registry.k8s.io/etcd:{etcd}-0" for etcd in (OLD_ETCD, NEW_ETCD)}
+    if not names <= {file["name"] for file in manifest["files"]}:
+        return None
+    files = [{**file, "kubernetes": []} if file["name"] in names else file for file in manifest["files"]]
+    for entry in filter(Path.is_dir, BUNDLE.iterdir()):
+        (directory / entry.name).symlink_to(entry)
+    (directory / "manifest.json").write_text(json.dumps({**manifest, "files": files}))
+    return directory
 
 
 @pytest.fixture(scope="module")
-def cluster(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
+def cluster(
+    make_cluster: Callable[[str, str, str], Cluster], version: str, tmp_path_factory: pytest.TempPathFactory
+) -> Cluster:
+    """Only the first run names etcd's version. The others keep what the cluster has."""
     made = make_cluster(own_lab("encryption"), version, ",".join(f"{name}:control_plane" for name in CONTROL_PLANES))
-    return made if made.sh("cp3", "ls /etc/kubernetes/kubelet.conf", check=False) else made.created()
+    if bundle := bundle_with_etcd(tmp_path_factory.mktemp("bundle")):
+        made.extra_vars["kubeops_bundle"] = str(bundle)
+    if not made.sh("cp3", "ls /etc/kubernetes/kubelet.conf", check=False):
+        run(made, playbook="create_cluster", **(pinned(OLD_ETCD) if bundle else {}))
+    return made
 
 
 class Client:
@@ -120,6 +147,33 @@ def snapshots(cluster: Cluster) -> Path:
     return cluster.inventory.with_name("snapshots")
 
 
+def snapshot_and_key(cluster: Cluster) -> tuple[Path, str]:
+    """The snapshot from before the rotation, and the name of the key that its manifest lists."""
+    (snapshot,) = snapshots(cluster).glob("*.db")
+    (key,) = json.loads(Path(f"{snapshot}.json").read_text())["encryption_keys"]
+    return snapshot, key.removeprefix("secretbox:")
+
+
+def remove_node_snapshots(cluster: Cluster) -> None:
+    for node in CONTROL_PLANES:
+        cluster.sh(node, f"rm -f {NODE_SNAPSHOTS}/*")
+
+
+def keys_of(cluster: Cluster, node: str) -> list[str]:
+    """The names in a node's EncryptionConfiguration, in their order."""
+    providers = json.loads(cluster.sh(node, f"cat {FILE}"))["resources"][0]["providers"]
+    return [key["name"] for one in providers for key in one.get("secretbox", {"keys": [{"name": "plain"}]})["keys"]]
+
+
+def settled_key(cluster: Cluster) -> str:
+    """The key of all Secrets, after finishing a rotation that a failed test has left."""
+    files = [keys_of(cluster, node) for node in CONTROL_PLANES]
+    if any(keys[-1] != "plain" for keys in files) or len({*in_etcd(cluster), *(keys[0] for keys in files)}) > 1:
+        run(cluster)
+    (key,) = in_etcd(cluster)
+    return key
+
+
 def test_encryption_is_enabled(cluster: Cluster) -> None:
     def create(first: int) -> None:
         client = Client(cluster, "cp1")
@@ -144,104 +198,150 @@ def test_encryption_is_enabled(cluster: Cluster) -> None:
 
 
 def test_a_rotation_is_killed_twice(cluster: Cluster) -> None:
-    (old,) = in_etcd(cluster)
-    run(
-        cluster,
-        playbook="backup_etcd",
-        etcd_backup_controller_directory=str(snapshots(cluster)),
-        etcd_backup_prove=False,
-    )
-    (manifest,) = snapshots(cluster).glob("*.json")
-    assert json.loads(manifest.read_text())["encryption_keys"] == [f"secretbox:{old}"]
+    old = settled_key(cluster)
+    remove_node_snapshots(cluster)
+    shutil.rmtree(snapshots(cluster), ignore_errors=True)
+    run(cluster, playbook="backup_etcd", etcd_backup_controller_directory=str(snapshots(cluster)))
+    snapshot, needed = snapshot_and_key(cluster)
+    assert needed == old
     rotation: dict[str, Any] = {
         "encrypt_secrets_key_created_before": f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
     }
 
     def second_node_switches() -> bool:
-        text = cluster.sh("cp2", f"cat {FILE}")
         time.sleep(2)
-        return text.index(old) > text.index("key-")
+        return keys_of(cluster, "cp2")[0] != old
 
     def rewriting() -> bool:
         """The Secret that comes first in etcd has been rewritten."""
-        time.sleep(0.5)
         return bool(client.ask("GET", f"{COLLECTION}/s0")[1]["metadata"]["resourceVersion"] != version)
 
     with served(cluster, "rotation"):
-        assert cluster.run_killed_when(second_node_switches, "encrypt_secrets", rotation) is None
+        ended = cluster.run_killed_when(second_node_switches, "encrypt_secrets", rotation)
+        assert ended is None, ended.tail()
+        assert keys_of(cluster, "cp3")[0] == old
         client = Client(cluster, "cp1")
         version = client.ask("GET", f"{COLLECTION}/s0")[1]["metadata"]["resourceVersion"]
-        assert cluster.run_killed_when(rewriting, "encrypt_secrets") is None
+        ended = cluster.run_killed_when(rewriting, "encrypt_secrets")
+        assert ended is None, ended.tail()
         # The module would finish by itself.
         cluster.sh("cp1", "kill -9 $(find /proc/[0-9]*/fd -lname /run/kubeops/kubeadm.lock | cut -d/ -f3)", check=False)
         halfway = in_etcd(cluster)
         print("after the second kill:", halfway)
         assert len(halfway) == 2
-        done = run(cluster, **rotation, **REMOVAL)
+        assert_readable(cluster)
+        output = " ".join(run(cluster, **rotation, **REMOVAL).output.split())
     (new,) = in_etcd(cluster)
-    assert new != old and f"secretbox:{old} is kept" in done.output and manifest.stem in done.output
+    assert new != old and f"secretbox:{old} is kept" in output and snapshot.name in output
+    assert [keys_of(cluster, node) for node in CONTROL_PLANES] == [[new, old, "plain"]] * 3
     assert_readable(cluster)
-
-
-def test_certificates_renew_themselves(cluster: Cluster) -> None:
-    short = {
-        "renew_certificates_valid_for": "10m",
-        "renew_certificates_before": "9m",
-        "renew_certificates_timer_interval": "10s",
-    }
-    timer = {"renew_certificates_timer": "present", "check_certificates_metric_directory": "/run/metrics"}
-    renewal = f"journalctl -u {UNIT} -o short-unix --since=@{time.time():.0f} | grep 'renew apiserver:'"
-
-    def renewed() -> list[int]:
-        return [len(cluster.sh(node, renewal, check=False).splitlines()) for node in CONTROL_PLANES]
-
-    try:
-        with served(cluster, "two renewals on each node"):
-            run(cluster, playbook="renew_certificates", renew_certificates_select="all", **short, **timer)
-            deadline = time.monotonic() + 900
-            while min(renewed()) < 2:
-                assert time.monotonic() < deadline, cluster.sh("cp1", f"journalctl -u {UNIT} -n 40")
-                time.sleep(8)
-    finally:
-        for node in CONTROL_PLANES:
-            cluster.sh(node, f"systemctl stop {UNIT}.timer", check=False)
-    archives: list[tuple[float, float]] = []
-    for node in CONTROL_PLANES:
-        cluster.sh(node, f"while [ $(systemctl is-active {UNIT}) = activating ]; do sleep 1; done")
-        assert "failed" not in cluster.sh(node, f"journalctl -u {UNIT} -o cat")
-        lines = cluster.sh(node, "grep not_after.*pki/apiserver.crt /run/metrics/kubeops_certificates.prom")
-        assert 0 < float(lines.split()[-1]) - time.time() <= 600
-        ends = [float(line.split()[0]) for line in cluster.sh(node, renewal).splitlines()]
-        stamps = cluster.sh(node, "stat -c %Y /var/lib/kubeops/backups/pki/* | sort -n").split()
-        archives += zip(map(float, stamps[-len(ends) :]), ends, strict=True)
-    # A renewal begins with its backup, and is logged after it has released the lock.
-    assert all(first[1] - 2 < second[0] for first, second in itertools.pairwise(sorted(archives))), sorted(archives)
-    run(cluster, playbook="renew_certificates", renew_certificates_timer="absent")
-    assert cluster.sh("cp1", f"ls /etc/systemd/system/{UNIT}*", check=False) == ""
 
 
 def test_a_snapshot_from_before_the_rotation_is_readable(cluster: Cluster) -> None:
-    (current,), (snapshot,) = in_etcd(cluster), snapshots(cluster).glob("*.db")
+    snapshot, old = snapshot_and_key(cluster)
+    assert keys_of(cluster, "cp1")[0] != old
     run(cluster, playbook="restore_etcd", etcd_restore_snapshot=str(snapshot), **CONFIRMED)
-    assert current not in in_etcd(cluster)
+    assert list(in_etcd(cluster)) == [old]
     assert_readable(cluster)
 
 
-def test_create_cluster_finds_no_drift(cluster: Cluster) -> None:
-    assert run(cluster, "--check", playbook="create_cluster", kubeops_encryption_at_rest=True).changed_hosts == {}
-
-
 def test_an_old_key_goes_with_its_last_snapshot(cluster: Cluster) -> None:
-    (old,), (snapshot,) = in_etcd(cluster), snapshots(cluster).glob("*.db")
-    for node in CONTROL_PLANES:
-        cluster.sh(node, "rm -f /var/lib/kubeops/etcd-snapshots/*")
+    snapshot, old = snapshot_and_key(cluster)
+    remove_node_snapshots(cluster)
     with served(cluster, "rewriting and removal"):
         run(cluster, **REMOVAL)
-    assert old not in in_etcd(cluster) and old not in cluster.sh("cp3", f"cat {FILE}")
+    (new,) = in_etcd(cluster)
+    assert new != old and [keys_of(cluster, node) for node in CONTROL_PLANES] == [[new, "plain"]] * 3
     assert_readable(cluster)
     assert run(cluster, **REMOVAL).changed_hosts == {}
     refused = cluster.run(playbook="restore_etcd", extra={"etcd_restore_snapshot": str(snapshot), **CONFIRMED})
     assert f"cp1 lacks secretbox:{old}" in refused.refusals, refused.tail()
+
+
+def test_create_cluster_finds_no_drift(cluster: Cluster) -> None:
+    check = run(cluster, "--check", "--diff", playbook="create_cluster", kubeops_encryption_at_rest=True)
+    assert check.changed_hosts == {}, check.tail(150)
+
+
+@contextlib.contextmanager
+def renewed_afterwards(cluster: Cluster) -> Iterator[None]:
+    """Remove the timer, and give the certificates a year again. The cluster would not outlive a failed test."""
+    try:
+        yield
+    finally:
+        stop_timers(cluster)
+        run(cluster, playbook="renew_certificates", renew_certificates_timer="absent")
+
+
+def stop_timers(cluster: Cluster) -> None:
+    for node in CONTROL_PLANES:
+        cluster.sh(node, f"systemctl stop {UNIT}.timer", check=False)
+    for node in CONTROL_PLANES:
+        cluster.sh(node, f"while [ $(systemctl is-active {UNIT}) = activating ]; do sleep 1; done")
+
+
+def test_certificates_renew_themselves(cluster: Cluster) -> None:
+    valid_for = 600
+    settings: dict[str, Any] = {
+        "renew_certificates_select": "all",
+        "renew_certificates_valid_for": f"{valid_for}s",
+        "renew_certificates_before": f"{valid_for - 60}s",
+        "renew_certificates_timer": "present",
+        "renew_certificates_timer_interval": "10s",
+        "check_certificates_metric_directory": "/run/metrics",
+    }
+    journal = f"journalctl -u {UNIT} -o short-unix --since=@{time.time():.0f}"
+
+    def logged(node: str) -> list[float]:
+        """When this node's renewals have ended."""
+        lines = cluster.sh(node, journal).splitlines()
+        assert not [line for line in lines if "renewal failed" in line or "Traceback" in line], "\n".join(lines[-40:])
+        return [float(line.split()[0]) for line in lines if "renew apiserver:" in line]
+
+    renewals: list[tuple[float, float]] = []
+    with renewed_afterwards(cluster):
+        with served(cluster, "two renewals on each node"):
+            run(cluster, playbook="renew_certificates", **settings)
+            waiting, deadline = list(CONTROL_PLANES), time.monotonic() + valid_for
+            while waiting:
+                assert time.monotonic() < deadline, cluster.sh(waiting[0], f"{journal} -n 40")
+                time.sleep(5)
+                for node in [node for node in waiting if len(logged(node)) >= 2]:
+                    cluster.sh(node, f"systemctl stop {UNIT}.timer")
+                    waiting.remove(node)
+            stop_timers(cluster)
+        for node in CONTROL_PLANES:
+            ends = logged(node)
+            backups = cluster.sh(node, "stat -c %Y /var/lib/kubeops/backups/pki/* | sort -n").split()
+            renewals += zip(map(float, backups[-len(ends) :]), ends, strict=True)
+            metric = cluster.sh(node, "grep 'not_after.*pki/apiserver.crt' /run/metrics/kubeops_certificates.prom")
+            began, ended = renewals[-1]
+            assert began - 1 <= float(metric.split()[-1]) - valid_for <= ended, (metric, renewals)
+    # A renewal begins with its backup, and is logged after it has released the lock.
+    assert all(first[1] - 2 < second[0] for first, second in itertools.pairwise(sorted(renewals))), sorted(renewals)
+    assert cluster.sh("cp1", f"ls /etc/systemd/system/{UNIT}*", check=False) == ""
+
+
+def test_stacked_etcd_is_upgraded_to_the_next_minor_version(cluster: Cluster) -> None:
+    def ask(node: str, path: str, **body: object) -> Any:
+        return etcd_gateway.ask(cluster, node, etcd_gateway.STACKED, f"/v3/{path}", json.dumps(body))
+
+    if "kubeops_bundle" not in cluster.extra_vars:
+        pytest.skip(f"the bundle needs the images of etcd {OLD_ETCD} and {NEW_ETCD}")
+    learner = ask("cp1", "cluster/member/add", peerURLs=[f"https://{cluster.address('cp1')}:12380"], isLearner=True)
+    ask("cp1", "cluster/member/remove", ID=learner["member"]["ID"])
+    print("before:", [ask(node, "maintenance/status")["version"] for node in CONTROL_PLANES])
+    with served(cluster, f"etcd {NEW_ETCD}"):
+        run(cluster, playbook="create_cluster", **pinned(NEW_ETCD))
+    for node in CONTROL_PLANES:
+        status, members = ask(node, "maintenance/status"), ask(node, "cluster/member/list")["members"]
+        assert (status["version"], status["storageVersion"]) == (NEW_ETCD, "3.7.0")
+        assert sorted(member.get("name", "") for member in members) == list(CONTROL_PLANES)
+    etcd_gateway.assert_same_content(cluster, CONTROL_PLANES, etcd_gateway.STACKED)
+    assert_readable(cluster)
+    run(cluster, playbook="backup_etcd", etcd_backup_prove=True)
+    downgrade = cluster.run("--check", extra=pinned(OLD_ETCD))
+    assert "etcd_downgrade" in downgrade.output, downgrade.tail()
 
 
 def test_a_control_plane_that_joins_gets_the_keys(cluster: Cluster) -> None:

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""etcd 3.6 to 3.7 on hosts of its own, under a writing client. It needs no Kubernetes."""
+"""etcd 3.6 to 3.7 on hosts of its own, under a writing client. It needs no Kubernetes.
+
+test_encryption_and_renewal.py has the same upgrade on control planes.
+"""
 
 from __future__ import annotations
 
@@ -8,6 +11,7 @@ import http.client
 import json
 import ssl
 import threading
+import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -86,6 +90,7 @@ def test_no_write_fails_and_no_removed_member_returns(
     hosts = make_cluster(own_lab("etcd37"), bundle_versions()[-1], ",".join(f"{name}:etcd" for name in MEMBERS))
     run = install(hosts, OLD, tmp_path)
     assert run.rc == 0, run.tail()
+    time.sleep(5)  # etcd accepts a member only after the others have been connected for HealthInterval
     learner = json.dumps({"peerURLs": [f"https://{hosts.address('e1')}:12380"], "isLearner": True})
     added = ask(hosts, "e1", EXTERNAL, "/v3/cluster/member/add", learner)["member"]
     assert isinstance(added, dict)

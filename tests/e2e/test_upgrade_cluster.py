@@ -589,7 +589,7 @@ def test_on_a_busy_machine_with_an_etcd_of_its_own(make_cluster: Callable[[str, 
     run = done.run(extra=pinned)  # the sandbox image of the new version
     assert run.rc == 0, run.tail()
     assert done.run(extra=pinned).changed_hosts == {}
-    run = done.run()
+    run = done.run(playbook="upgrade_cluster", extra={"upgrade_cluster_unpin_etcd": True})
     assert run.rc == 0, run.tail()
     assert "imageTag" not in done.kubectl("cp1", "-n kube-system get configmap kubeadm-config -o yaml")
 
