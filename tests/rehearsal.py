@@ -90,8 +90,9 @@ def note(module, host, options):
         return {"failed": True, "rule": "unreachable", "msg": f"no route to {host}"}
     return {"changed": False, **answers.get(module, {}), **answers.get(f"{module} {host}", {})}
 
-def take(lock, holder):
-    if note("cluster_lock", "controller", {"state": "taken"}).get("failed"):
+def take(lock, holder, observed_at=None):
+    planned = {"observed_at": observed_at} if observed_at else {}
+    if note("cluster_lock", "controller", {"state": "taken", **planned}).get("failed"):
         raise cluster_lock.Refusal("another run is changing this cluster")
     return False
 

@@ -16,6 +16,7 @@ from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
+from ..module_utils._core import clock
 from ..module_utils._core.finding import some
 from ..module_utils._kubeadm import by_hand, cluster_configuration
 from ..module_utils._kubeadm.identity import Identity
@@ -55,6 +56,7 @@ class ActionModule(ActionBase):
         """Return each host's variables; none if no control plane node responds."""
         result: dict[str, Any] = super().run(tmp, task_vars)
         variables = task_vars or {}
+        result["observed_at"] = clock.now().timestamp()
         host, answer = ControlPlanes(self, variables).run(MODULE, {})
         result.update(changed=False, kept={}, manual={}, pod_subnets=[], idle_windows=False, control_plane=host)
         if not host:

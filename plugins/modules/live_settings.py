@@ -44,6 +44,11 @@ manual:
   returned: always
   type: dict
   sample: {"cp1": {"kube-apiserver": {"flags": {"event-ttl": ["3h"]}, "volumes": {}}}}
+observed_at:
+  description: When the controller began to read the settings, as a Unix time.
+  returned: always
+  type: float
+  version_added: 1.1.0
 control_plane:
   description: The control plane node that responded; empty if none did.
   returned: always

@@ -6,6 +6,8 @@
 The lock is a file on every control plane, so it needs no API, and no etcd snapshot contains it. Runs take the files in
 the same order, so exactly one of several simultaneous runs succeeds. A heartbeat process renews each file for as long
 as ansible-playbook runs. A playbook that fails or is killed has no task left to release the lock; its heartbeat ends.
+
+A run that plans before it takes the lock is refused if a file was written since it began to observe the cluster.
 """
 
 from __future__ import annotations
@@ -17,7 +19,7 @@ import re
 import shlex
 import socket
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
@@ -37,12 +39,15 @@ RULE = "gate.alone"
 # What a run that did not release the lock leaves in the file.
 INTERRUPTED = "interrupted"
 POLL_SECONDS = 2.0
+# File times are whole seconds, and the heartbeat of a killed run writes once more while its repetition starts.
+GRACE_SECONDS = 2.0
 MARKER = "kubeops-lock"
 # Compare and swap: writes $2 to the file $1 if it contains $3 or $4. A shell command, not a module: the heartbeat runs
 # outside of any task, and a new machine needs no Python for it.
-SWAP = f"""set -e; umask 077; exec 9>>"$1"; flock -w 10 9
+SWAP = f"""set -e; umask 077; before=0; [ -e "$1" ] && before=; exec 9>>"$1"; flock -w 10 9
+before=${{before:-$(stat -c %Y "$1")}}
 case "$(head -n 1 "$1")" in "$3"|"$4") printf %s "$2" >"$1";; esac
-echo; printf '%s ' {MARKER} "$(date +%s)" "$(stat -c %Y "$1")"; head -n 1 "$1"
+echo; printf '%s ' {MARKER} "$(date +%s)" "$(stat -c %Y "$1")" "$before"; head -n 1 "$1"
 """
 # A heartbeat would repeat such a login until faillock or fail2ban locks the operator out.
 LOGIN_FAILED = re.compile(r"permission denied|password|authentication", re.IGNORECASE)
@@ -54,11 +59,15 @@ Shell = Callable[[str, str], str]
 
 @dataclass(frozen=True)
 class Record:
-    """One lock file. renewed and age are in seconds, by the clock of its own host."""
+    """One lock file. Times are in seconds, by the clock of its own host.
+
+    idle: its age before this run wrote it. A new file counts as written in 1970.
+    """
 
     line: str
     renewed: int
     age: int
+    idle: int = -1
 
 
 def judge(first: Record, now: Record, waited: float, own: Holder) -> str:
@@ -71,6 +80,11 @@ def judge(first: Record, now: Record, waited: float, own: Holder) -> str:
     if (now.line, now.renewed) != (first.line, first.renewed):
         return HELD
     return FREE if max(now.age, waited) > lock_record.EXPIRY_SECONDS else UNKNOWN
+
+
+def was_used(record: Record, seconds: float) -> bool:
+    """Whether another run had the lock within so many seconds. A time in the future only means that a clock was set."""
+    return 0 <= record.idle < seconds - GRACE_SECONDS
 
 
 def this_holder(host: Host) -> Holder:
@@ -108,10 +122,12 @@ class ClusterLock:
     def __init__(self, shell: Shell, hosts: Sequence[str], say: Callable[[str], None]) -> None:
         self._shell, self._hosts, self._say = shell, sorted(hosts), say
         self.unreachable: dict[str, str] = {}
+        self._used: dict[str, int] = {}
 
-    def take(self, own: Holder) -> bool:
+    def take(self, own: Holder, observed_at: float | None = None) -> bool:
         """Take the lock, or confirm that this run still has it. Raises Refusal if another run has it.
 
+        observed_at: when this run began to observe the cluster for a plan that it has already, as a Unix time.
         Returns whether the previous holder was interrupted.
         """
         if _state_file().exists():
@@ -122,11 +138,13 @@ class ClusterLock:
         self._save(own, locked)
         try:
             for host in self._hosts:
-                interrupted |= self._take_on(host, own)
+                interrupted |= self._take_on(host, own, observed_at)
                 locked += [] if host in self.unreachable else [host]
                 self._save(own, locked)
                 if not LOGIN_FAILED.search(self.unreachable.get(host, "")):
                     self._keep(host, own)
+            if self._used:
+                raise _outdated(self._used)
         except Refusal:
             self.release(INTERRUPTED if interrupted else "")
             raise
@@ -155,8 +173,9 @@ class ClusterLock:
                     rule=RULE,
                 )
 
-    def _take_on(self, host: str, own: Holder) -> bool:
-        line, began = own.as_line(), clock.monotonic()
+    def _take_on(self, host: str, own: Holder, observed_at: float | None) -> bool:
+        # Taken before each command, so that a slow connection cannot make an earlier run look recent.
+        line, began, sent = own.as_line(), clock.monotonic(), clock.now().timestamp()
         first = record = self._swap(host, line, line, "")
         interrupted = False
         while first and record and record.line != line:
@@ -170,11 +189,13 @@ class ClusterLock:
                 )
             if verdict == UNKNOWN:
                 time.sleep(POLL_SECONDS)
-            interrupted = verdict == FREE
+            interrupted, sent = verdict == FREE, clock.now().timestamp()
             before, record = record, self._swap(host, line, record.line if interrupted else line, "")
             if interrupted and record and record.line == before.line:
                 self.unreachable[host] = f"{lock_record.PATH} has content that cannot be replaced; delete the file"
                 break
+        if record and observed_at is not None and was_used(record, sent - observed_at):
+            self._used[host] = record.idle
         return interrupted
 
     def _keep(self, host: str, own: Holder) -> None:
@@ -198,8 +219,8 @@ class ClusterLock:
             return None
         for line in output.splitlines():
             if line.startswith(f"{MARKER} "):
-                _marker, now, renewed, content = line.split(" ", 3)
-                return Record(content, int(renewed), int(now) - int(renewed))
+                _marker, now, renewed, before, content = line.split(" ", 4)
+                return Record(content, int(renewed), int(now) - int(renewed), int(now) - int(before))
         self.unreachable[host] = f"unexpected output: {output.strip()[-200:]}"
         return None
 
@@ -208,6 +229,16 @@ class ClusterLock:
         new = _state_file().with_suffix(f".{os.getpid()}")
         new.write_text(json.dumps({"line": own.as_line(), "hosts": list(hosts)}))
         new.replace(_state_file())
+
+
+def _outdated(used: Mapping[str, int]) -> Refusal:
+    host = min(used, key=used.__getitem__)
+    return Refusal(
+        "the plan may be out of date, because another run held the cluster lock while this one was planning",
+        f"the cluster lock on {host} was last held {used[host]} s ago",
+        "run the same playbook again; this run has changed nothing",
+        rule=RULE,
+    )
 
 
 def _refusal(host: str, record: Record) -> Refusal:

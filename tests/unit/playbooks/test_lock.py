@@ -43,3 +43,12 @@ def test_a_refused_add_nodes_leaves_existing_nodes_alone_after_a_new_host_failed
     ]
     assert stage.run_plays(plays, kubeops_joining=["cp2", "cp3"]).returncode != 0
     assert [call.module for call in stage.calls] == ["cluster_lock"]
+
+
+def test_only_a_playbook_that_plans_first_tells_the_lock_when_it_observed(tmp_path: Path) -> None:
+    """The result of an earlier playbook in the same run is still there."""
+    stage = Rehearsal(tmp_path, {"control_plane": ["cp1"]}, roles=())
+    observe = {"hosts": "cp1", "gather_facts": False, "tasks": [{"set_fact": {"__preflight_live": {"observed_at": 7}}}]}
+    run = stage.run_plays([observe, playbook("common/lock", playbook_locks_if_due=True), playbook("common/lock")])
+    assert run.returncode == 0, run.stdout
+    assert [call.asked.get("observed_at") for call in stage.calls if call.module == "cluster_lock"] == [7, None]

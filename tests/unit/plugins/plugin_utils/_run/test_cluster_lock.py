@@ -119,6 +119,25 @@ def test_a_run_that_lost_the_lock_stops_and_leaves_it_to_the_other(hosts: Hosts)
     assert hosts.lines() == [REMOTE.as_line(), "", ""]
 
 
+@pytest.mark.parametrize("left", ["", cluster_lock.INTERRUPTED, KILLED.as_line()], ids=["ended", "failed", "killed"])
+def test_a_plan_from_before_the_end_of_another_run_is_refused(hosts: Hosts, left: str) -> None:
+    (hosts.directory / "cp2").write_text(left)
+    with pytest.raises(Refusal, match=r"plan may be out of date.* on cp2 was last held \d+ s ago"):
+        hosts.lock().take(OWN, observed_at=time.time() - 600)
+    assert hosts.lines() == [cluster_lock.INTERRUPTED if left else ""] * 3
+    assert hosts.lock().take(OWN, observed_at=time.time()) is bool(left), "its repetition"
+
+
+@pytest.mark.parametrize("written", [None, -700, 3000], ids=["no file yet", "before", "the node's clock was set back"])
+def test_a_plan_from_after_the_last_run_is_accepted(hosts: Hosts, written: int | None) -> None:
+    if written is not None:
+        (hosts.directory / "cp2").touch()
+        os.utime(hosts.directory / "cp2", (time.time() + written,) * 2)
+    for _attempt in ("taken", "confirmed"):
+        hosts.lock().take(OWN, observed_at=time.time() - 600)
+    assert hosts.lines() == [OWN.as_line()] * 3
+
+
 def test_one_of_simultaneous_swaps_wins(hosts: Hosts) -> None:
     with ThreadPoolExecutor(8) as pool:
         records = list(pool.map(lambda name: hosts.lock()._swap("cp1", name, name, ""), "abcdefgh"))
