@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules about kube-proxy and the API server's files (pure)."""
+"""Rules about the API server's files (pure)."""
 
 from __future__ import annotations
 
@@ -17,21 +17,6 @@ from ..._inventory.model import Inventory, Surroundings
 
 FILES = "kubeops_api_server_files"
 STRUCTURED = "authentication-config"
-
-
-def kube_proxy(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
-    """The published manifests reach the API server through its Service. The user's own may be set up differently."""
-    plugin, addons = inventory.value("kubeops_cni"), inventory.value("kubeops_addons")
-    own = any(inventory.variables.get(host, {}).get("cni_manifest") for host in inventory.control_planes)
-    if plugin in ("flannel", "calico") and not own and isinstance(addons, list) and "kube-proxy" not in addons:
-        yield Finding(
-            "network.kube_proxy",
-            ERROR,
-            "cannot start without kube-proxy, which is missing from kubeops_addons",
-            "write kubeops_addons: [coredns, kube-proxy], or use Cilium, which can replace kube-proxy",
-            variable="kubeops_cni",
-            value=plugin,
-        )
 
 
 def api_server_files(inventory: Inventory, around: Surroundings) -> Iterator[Finding]:
@@ -68,4 +53,4 @@ def _source_problem(source: Any, around: Surroundings) -> tuple[str, str] | None
     return None if around.exists(source) else (f"{source} does not exist on the controller", "correct the path")
 
 
-RULES = (kube_proxy, api_server_files)
+RULES = (api_server_files,)

@@ -37,6 +37,21 @@ def host_ports(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             yield Finding("node.port_taken", level, message, fix, hosts=(host,))
 
 
+def kube_proxy(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """The published manifests reach the API server through its Service. The user's own may be set up differently.
+
+    A live cluster may implement Services in another way, such as its own kube-proxy or Calico's eBPF data plane.
+    """
+    inventory = observed.inventory
+    plugin, addons = inventory.value("kubeops_cni"), inventory.value("kubeops_addons")
+    own = any(inventory.variables.get(host, {}).get("cni_manifest") for host in inventory.control_planes)
+    missing = plugin in ("flannel", "calico") and isinstance(addons, list) and "kube-proxy" not in addons
+    if missing and not own and not observed.cluster_exists:
+        message = "cannot start without kube-proxy, which is missing from kubeops_addons"
+        fix = "write kubeops_addons: [coredns, kube-proxy], or use Cilium, which can replace kube-proxy"
+        yield Finding("network.kube_proxy", ERROR, message, fix, variable="kubeops_cni", value=plugin)
+
+
 def added_family(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """A Node's podCIDRs are immutable, and flanneld exits without one for each IP family of its configuration.
 
@@ -109,4 +124,4 @@ def _dual_stack_flannel(observed: Observed) -> bool:
     return observed.inventory.value("kubeops_cni") == "flannel" and len(subnets) > 1
 
 
-RULES = (host_ports, added_family, flannel_addresses)
+RULES = (host_ports, kube_proxy, added_family, flannel_addresses)

@@ -99,7 +99,6 @@ CASES: list[tuple[str, dict[str, Any]]] = [
     ("variables.registry_mirror", {"kubeops_registry_mirrors": {"*": "mirror:5000"}}),
     ("variables.registry_auth", {"kubeops_registry_auth": {"https://harbor/v2": "a:b"}}),
     ("variables.proxy", {"kubeops_https_proxy": "proxy:3128"}),
-    ("network.kube_proxy", {"kubeops_addons": ["coredns"]}),
     ("variables.repository_url", {"kubeops_repository_url": "pkgs.k8s.io"}),
     ("variables.image_repository", {"kubeops_image_repository": "https://registry.example.com/"}),
     ("transport.signing_key", {"kubeops_repository_key": "http://mirror.example.com/key"}),

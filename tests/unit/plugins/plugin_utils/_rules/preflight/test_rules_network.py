@@ -109,3 +109,20 @@ def test_unreachable_sources(source: str, runtime: str | None, live: bool, level
     given["facts"]["w1"]["os"]["codename"] = "bookworm"
     given["reachability"] = {"w1": {"peers": [], "sources": [{"source": source, "result": "filtered"}]}}
     assert of("nodes.source", given) == ({(level, "w1")} if level else set())
+
+
+@pytest.mark.parametrize(
+    ("variables", "cluster", "refused"),
+    [
+        ({}, "new", True),
+        ({"cni_manifest": "own.yml"}, "new", False),
+        ({"kubeops_cni": "cilium"}, "new", False),
+        ({}, "live", False),
+        ({}, "outside --limit", False),
+    ],
+)
+def test_only_a_new_cluster_needs_kube_proxy(variables: dict[str, str], cluster: str, refused: bool) -> None:
+    given = {**play(kubeops_addons=["coredns"], **variables), "cluster_answers": cluster == "outside --limit"}
+    if cluster == "live":
+        complete(given)
+    assert of("network.kube_proxy", given) == ({("error", "")} if refused else set())
