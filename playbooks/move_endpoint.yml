@@ -42,6 +42,15 @@
     - name: Check that the virtual address is unused
       kubeops.cluster.node_step: {name: virtual_address_unused}
 
+    - name: Check the firewalls of the load balancers
+      kubeops.cluster.node_step: {name: firewall}
+      register: __endpoint_firewall
+      when:
+        - load_balancer_type != 'local'
+        - inventory_hostname in (groups['load_balancers'] | default([]) or groups['control_plane'])
+      check_mode: true
+      changed_when: false
+
     - name: Check the load balancers
       kubeops.cluster.node_step: {name: load_balancer}
       register: __endpoint_balancer
@@ -70,6 +79,7 @@
         playbook: move_endpoint
         results:
           certificates: __endpoint_certificate
+          firewall: __endpoint_firewall
           load_balancer: __endpoint_balancer
           nodes: __endpoint_node
           cluster: __endpoint_cluster

@@ -16,6 +16,7 @@ SECONDS = {
     "kubernetes_packages": 15,
     "etcd": 15,
     "certificates": 2,
+    "firewall": 2,
     "load_balancer": 5,
     "control_plane": 15,
     "worker": 5,
