@@ -19,6 +19,7 @@ from .errors import KubeopsError
 
 # A URL whose host is the percent-encoded path of a socket.
 SOCKET_SCHEME = "http+unix"
+_FAILURES = (OSError, http.client.HTTPException, ValueError)
 
 
 @dataclass(frozen=True)
@@ -79,14 +80,54 @@ def request(
             # A server that rejects an upload early has already sent the reason.
             with suppress(BrokenPipeError, ConnectionResetError):
                 connection.request(method, target or "/", body=payload, headers=sent)
-            answer = connection.getresponse()
-            answered = {name.lower(): value for name, value in answer.getheaders()}
-            return Response(answer.status, answered, answer.read())
+            return _response(connection)
         finally:
             connection.close()
-    except (OSError, http.client.HTTPException, ValueError) as error:
-        seen = f"{type(error).__name__}: {error}"
-        raise KubeopsError(f"no response from {url}", seen=seen, details={"no_answer": True}) from error
+    except _FAILURES as error:
+        raise _no_response(url, error) from error
+
+
+class KeptConnection:
+    """Many requests to one HTTPS server over one connection. After an error, the next request connects again.
+
+    connect_timeout: seconds for connecting, if that should fail sooner than a request.
+    """
+
+    def __init__(
+        self,
+        url: str,
+        context: ssl.SSLContext,
+        timeout: float,
+        server_name: str | None = None,
+        connect_timeout: float | None = None,
+    ) -> None:
+        self._url, self._timeout = url, timeout
+        self._connection = _connection(urlsplit(url), context, server_name, connect_timeout or timeout)
+
+    def request(self, method: str, path: str, headers: Mapping[str, str], body: str | None = None) -> Response:
+        """Return the response with any HTTP status; raises KubeopsError if the server does not respond."""
+        try:
+            if self._connection.sock is None:
+                self._connection.connect()
+            self._connection.sock.settimeout(self._timeout)
+            self._connection.request(method, path, body=body, headers=dict(headers))
+            return _response(self._connection)
+        except _FAILURES as error:
+            self.close()
+            raise _no_response(self._url + path, error) from error
+
+    def close(self) -> None:
+        """Close the connection."""
+        self._connection.close()
+
+
+def _response(connection: http.client.HTTPConnection) -> Response:
+    answer = connection.getresponse()
+    return Response(answer.status, {name.lower(): value for name, value in answer.getheaders()}, answer.read())
+
+
+def _no_response(url: str, error: Exception) -> KubeopsError:
+    return KubeopsError(f"no response from {url}", f"{type(error).__name__}: {error}", details={"no_answer": True})
 
 
 def peer_certificate(host: str, port: int, timeout: float) -> bytes:
@@ -164,6 +205,7 @@ class _NamedHTTPSConnection(http.client.HTTPSConnection):
     def connect(self) -> None:
         plain = socket.create_connection((self.host, self.port), self.timeout)
         try:
+            plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # as http.client does
             self.sock = self._tls.wrap_socket(plain, server_hostname=self._server_name)
         except BaseException:
             plain.close()

@@ -39,7 +39,7 @@ class ClusterState(ApiClient):
         """Start an observation with this client's credentials, or continue the one that it already is."""
         if isinstance(client, ClusterState):
             return client
-        return cls(client.url, client.ca_file, client.identity_file, client.timeout)
+        return cls(client.url, client.ca_file, client.identity_file, client.timeout, client.retries)
 
     def nodes(self) -> list[dict[str, Any]]:
         """Return all Nodes."""

@@ -11,9 +11,11 @@ from __future__ import annotations
 import json
 import os
 import tempfile
-from collections.abc import Iterator, Mapping
+import time
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
@@ -27,17 +29,24 @@ STRATEGIC_PATCH = "application/strategic-merge-patch+json"
 MERGE_PATCH = "application/merge-patch+json"
 NOT_FOUND = 404
 CONFLICT = 409
+TOO_MANY_REQUESTS = 429
+# For Accept: the metadata of an object, or of a "List". The response has no data of a Secret.
+METADATA = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
 API_SERVER_MANIFEST = f"{paths.MANIFESTS}/kube-apiserver.yaml"
 
 
 @dataclass(frozen=True)
 class ApiClient:
-    """Sends requests to one API server. identity_file holds the client certificate and key; timeout is in seconds."""
+    """Sends requests to one API server. identity_file holds the client certificate and key; timeout is in seconds.
+
+    retries: whether a throttled request is repeated, for at most another timeout.
+    """
 
     url: str
     ca_file: str
     identity_file: str
     timeout: float = TIMEOUT_SECONDS
+    retries: bool = True
 
     def at(self, url: str) -> ApiClient:
         """Return a client with the same credentials for another API server."""
@@ -115,7 +124,8 @@ class ApiClient:
         headers: Mapping[str, str] | None = None,
     ) -> http.Response:
         """Return the response with any HTTP status; raises KubeopsError if the server does not respond."""
-        return http.request(
+        send = partial(
+            http.request,
             self.url + path,
             method=method,
             body=None if body is None else json.dumps(body),
@@ -125,22 +135,50 @@ class ApiClient:
             key_file=self.identity_file,
             timeout=self.timeout,
         )
+        return retried(send, self.timeout if self.retries else 0)
 
     def _send(
         self, method: str, path: str, body: Mapping[str, Any] | None = None, content_type: str = "application/json"
     ) -> dict[str, Any] | None:
-        answer = self.request(path, method, body, {"Content-Type": content_type})
-        if answer.status == NOT_FOUND:
-            return None
-        if not 200 <= answer.status < 300:
-            raise KubeopsError(
-                f"the API server refused {method} {path}",
-                seen=f"HTTP {answer.status}: {_message(answer.text)}",
-                fix="check the log of that kube-apiserver; if it has just started, run again",
-                details={"status": answer.status},
-            )
-        decoded: dict[str, Any] = json.loads(answer.body)
-        return decoded
+        return decoded(self.request(path, method, body, {"Content-Type": content_type}), method, path)
+
+
+def retried(send: Callable[[], http.Response], seconds: float) -> http.Response:
+    """Send a request, and repeat it while the server throttles it and the pauses add up to at most so many seconds."""
+    answer = send()
+    while 0 < (pause := retry_after(answer)) <= seconds:
+        time.sleep(pause)
+        seconds -= pause
+        answer = send()
+    return answer
+
+
+def retry_after(answer: http.Response) -> int:
+    """Seconds after which the server asks for the same request again; 0 if it does not (pure).
+
+    API Priority and Fairness, and a watch cache that is still loading, return HTTP 429 with Retry-After before they
+    process a request. So can an eviction that a PodDisruptionBudget rejects (createTooManyRequestsError in
+    pkg/registry/core/pod/storage/eviction.go), but that is a result, which the caller has to see.
+    """
+    seconds = answer.headers.get("retry-after", "")
+    if answer.status != TOO_MANY_REQUESTS or not seconds.isdecimal() or '"DisruptionBudget"' in answer.text:
+        return 0
+    return max(1, int(seconds))
+
+
+def decoded(answer: http.Response, method: str, path: str) -> dict[str, Any] | None:
+    """Return the object in a response; None for HTTP 404. Raises KubeopsError for other errors."""
+    if answer.status == NOT_FOUND:
+        return None
+    if not 200 <= answer.status < 300:
+        raise KubeopsError(
+            f"the API server refused {method} {path}",
+            seen=f"HTTP {answer.status}: {_message(answer.text)}",
+            fix="check the log of that kube-apiserver; if it has just started, run again",
+            details={"status": answer.status},
+        )
+    found: dict[str, Any] = json.loads(answer.body)
+    return found
 
 
 @contextmanager

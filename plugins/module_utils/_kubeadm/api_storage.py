@@ -13,13 +13,14 @@ from __future__ import annotations
 import operator
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from .._core import clock
 from .._core.errors import KubeopsError, Refusal
 from .._core.finding import some
-from .._kube.api import ApiClient, admin, object_path
+from .._kube.api import TOO_MANY_REQUESTS, ApiClient, admin, object_path
 
 RULE = "api_server_without_storage"
 NAME = "kubeops-storage-check"
@@ -32,13 +33,14 @@ REQUEST_SECONDS = 5.0
 # An admission webhook may take 30 s to time out, and only then does the API server name it as the cause.
 WRITE_SECONDS = 35.0
 THREADS = 8
-UNAUTHORIZED, TOO_MANY_REQUESTS, SERVER_ERROR = 401, 429, 500
+UNAUTHORIZED, SERVER_ERROR = 401, 500
 
 
 def require_working(seconds: float) -> None:
     """Wait until reads and a write succeed. Raises Refusal with RULE if only /readyz does, else KubeopsError."""
     with admin() as client:
-        api, passed = client.within(REQUEST_SECONDS), set[str]()
+        # A server that still throttles is not ready for clients, so HTTP 429 must not be hidden by a retry.
+        api, passed = replace(client, timeout=REQUEST_SECONDS, retries=False), set[str]()
         failures = clock.watch(lambda: _failures(api, passed), operator.not_, seconds, 0.5)
         if not failures:
             return

@@ -5,18 +5,19 @@
 
 from __future__ import annotations
 
-import http.client
 import json
-import socket
 import ssl
 import tempfile
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
 from ...module_utils._core.errors import KubeopsError
+from ...module_utils._core.http import KeptConnection
+from ...module_utils._kube import api
 from ...module_utils._pki import issue
 from ...module_utils._pki.access.helm_user import HELM_USER
 from . import relay
@@ -30,28 +31,16 @@ CONNECT_SECONDS, REQUEST_SECONDS = 20, 70
 CA, IDENTITY = "ca.crt", "identity.pem"
 
 
-class _Connection(http.client.HTTPConnection):
-    """Verifies the API server by SERVER_NAME, whichever address leads to it."""
-
-    def __init__(self, address: str, port: int, context: ssl.SSLContext) -> None:
-        super().__init__(address, port)
-        self._tls = context
-
-    def connect(self) -> None:
-        plain = socket.create_connection((self.host, self.port), CONNECT_SECONDS)
-        self.sock = self._tls.wrap_socket(plain, server_hostname=SERVER_NAME)
-        self.sock.settimeout(REQUEST_SECONDS)
-
-
 class Session:
     """One API server. directory is private, and contains the files CA and IDENTITY."""
 
     def __init__(self, address: str, port: int, directory: Path) -> None:
+        self.url = f"https://[{address}]:{port}" if ":" in address else f"https://{address}:{port}"
         self.address, self.port, self.directory = address, port, directory
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.load_verify_locations(directory / CA)
         context.load_cert_chain(directory / IDENTITY)
-        self._connection = _Connection(address, port, context)
+        self._connection = KeptConnection(self.url, context, REQUEST_SECONDS, SERVER_NAME, CONNECT_SECONDS)
 
     def close(self) -> None:
         """Close the connection. The next request opens a new one."""
@@ -59,25 +48,16 @@ class Session:
 
     def request(self, path: str, method: str = "GET", accept: str = "application/json") -> dict[str, Any] | None:
         """Return the decoded response; None for HTTP 404."""
+        send = partial(self._connection.request, method, path, {"Accept": accept})
         try:
-            self._connection.request(method, path, headers={"Accept": accept})
-            response = self._connection.getresponse()
-            body = response.read()
-        except (OSError, http.client.HTTPException) as error:
-            self.close()
-            raise KubeopsError("the API server is unreachable", f"{type(error).__name__}: {error}") from error
-        if response.status == http.HTTPStatus.NOT_FOUND:
-            return None
-        if response.status >= http.HTTPStatus.MULTIPLE_CHOICES:
-            seen = f"HTTP {response.status}: {body[:300].decode(errors='replace')}"
-            raise KubeopsError(f"the API server refused {method} {path}", seen)
-        decoded: dict[str, Any] = json.loads(body)
-        return decoded
+            answer = api.retried(send, REQUEST_SECONDS)
+        except KubeopsError as error:  # its URL is that of the relay
+            raise KubeopsError("the API server is unreachable", error.seen) from error
+        return api.decoded(answer, method, path)
 
     def kubeconfig(self) -> Path:
         """Write a kubeconfig for this session, and return its path."""
-        host = f"[{self.address}]" if ":" in self.address else self.address
-        cluster = {"server": f"https://{host}:{self.port}", "tls-server-name": SERVER_NAME, "certificate-authority": CA}
+        cluster = {"server": self.url, "tls-server-name": SERVER_NAME, "certificate-authority": CA}
         document = {
             "apiVersion": "v1",
             "kind": "Config",

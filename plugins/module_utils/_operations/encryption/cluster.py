@@ -5,22 +5,20 @@
 
 from __future__ import annotations
 
-import http.client
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from functools import partial
+from http.client import responses
 from typing import Any
-from urllib.parse import urlsplit
 
-from ..._core import paths
+from ..._core import http, paths
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.finding import some
-from ..._core.http import tls_context
 from ..._etcd import envelope
 from ..._etcd.gateway import Gateway, first_answer
-from ..._kube.api import CONFLICT, MERGE_PATCH, NOT_FOUND, ApiClient, object_path
+from ..._kube.api import CONFLICT, MERGE_PATCH, METADATA, NOT_FOUND, ApiClient, object_path, retried
 from ..._kubeadm import cluster_probe, own_etcd, stored_configuration
 from ..._kubeadm.encryption import FLAG
 from . import flag
@@ -28,8 +26,6 @@ from .node import UNMANAGED
 
 CONFIG_MAP = object_path("configmaps", "kubeadm-config", "kube-system")
 API_SERVERS = object_path("endpointslices", "kubernetes", "default", "discovery.k8s.io/v1")
-# Responses in this form do not contain a Secret's data.
-METADATA = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
 THREADS = 4
 ROUNDS = 3
 # An admission webhook may take 30 s.
@@ -125,10 +121,9 @@ def _touch(api: ApiClient, names: Sequence[str]) -> list[str]:
     The API server stores an unchanged object again if it was not read with the first key (origState.stale in
     GuaranteedUpdate, k8s.io/apiserver/pkg/storage/etcd3/store.go). A patch cannot undo a concurrent update.
     """
-    url, failures, in_a_row = urlsplit(api.url), [], 0
-    context = tls_context(api.ca_file, api.identity_file, api.identity_file, insecure=False)
-    connection = http.client.HTTPSConnection(url.hostname or "", url.port, timeout=WRITE_SECONDS, context=context)
-    with closing(connection):
+    failures, in_a_row = list[str](), 0
+    context = http.tls_context(api.ca_file, api.identity_file, api.identity_file, insecure=False)
+    with closing(http.KeptConnection(api.url, context, WRITE_SECONDS)) as connection:
         for name in names:
             failure = _patch(connection, name)
             failures += [f"{name}: {failure}"] if failure else []
@@ -138,15 +133,17 @@ def _touch(api: ApiClient, names: Sequence[str]) -> list[str]:
     return failures
 
 
-def _patch(connection: http.client.HTTPSConnection, name: str) -> str:
+def _patch(connection: http.KeptConnection, name: str) -> str:
     namespace, __, secret = name.partition("/")
     headers = {"Content-Type": MERGE_PATCH, "Accept": METADATA.format("")}
+    send = partial(connection.request, "PATCH", object_path("secrets", secret, namespace), headers, "{}")
     try:
-        connection.request("PATCH", object_path("secrets", secret, namespace), "{}", headers)
-        answer = connection.getresponse()
-        answer.read()
-    except (OSError, http.client.HTTPException) as error:
-        connection.close()  # the next request connects again
-        return f"{type(error).__name__}: {error}"
+        answer = retried(send, WRITE_SECONDS)
+    except KubeopsError as error:
+        return error.seen
     # The body is not shown, because a webhook's message may quote the Secret.
-    return "" if answer.status in (200, NOT_FOUND, CONFLICT) else f"HTTP {answer.status} {answer.reason}"
+    return (
+        ""
+        if answer.status in (200, NOT_FOUND, CONFLICT)
+        else f"HTTP {answer.status} {responses.get(answer.status, '')}"
+    )

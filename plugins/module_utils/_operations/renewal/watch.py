@@ -65,7 +65,7 @@ class Reader:
     def ask(self) -> str:
         """Why the request failed; empty if it succeeded."""
         try:
-            answer = api.ApiClient(self.url, self.ca, self.identity, TIMEOUT).request(READ)
+            answer = api.ApiClient(self.url, self.ca, self.identity, TIMEOUT, retries=False).request(READ)
         except KubeopsError as error:
             return error.seen
         return "" if answer.status == 200 else f"HTTP {answer.status}"

@@ -12,7 +12,7 @@ from typing import Any
 
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._core.plan import Plan, Step, named_diff
-from ....module_utils._kube.api import object_path
+from ....module_utils._kube.api import METADATA, object_path
 from ....module_utils._kube.apply.objects import Object, key
 from ..._run import api_session
 from ..._run.api_session import Session
@@ -22,7 +22,7 @@ from .chart import Chart
 from .redact import Redactor
 from .release import Package, Release
 
-METADATA = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1,application/json"
+METADATA_OR_ALL = f"{METADATA},application/json"
 # They are deleted when they have finished.
 TRANSIENT = ("Job", "Pod")
 UNKNOWN_KIND = re.compile(r'no matches for kind \\?"(\w+)')
@@ -89,7 +89,7 @@ class Deployment:
     def _observe(self) -> Release | None:
         secrets = object_path("secrets", "", self._chart.namespace)
         selected = f"{secrets}?labelSelector=owner%3Dhelm,name%3D{self._chart.name}"
-        listed = (self._session.request(selected, accept=METADATA.format("List")) or {}).get("items") or ()
+        listed = (self._session.request(selected, accept=METADATA_OR_ALL.format("List")) or {}).get("items") or ()
         newest = max((int(one["metadata"]["labels"]["version"]) for one in listed), default=0)
         secret = self._session.request(self._record(newest)) if newest else None
         return release.from_secret(secret) if secret else None
@@ -166,7 +166,7 @@ class Deployment:
                 continue
             namespace = (one["metadata"].get("namespace") or self._chart.namespace) if resource["namespaced"] else ""
             path = object_path(resource["name"], key(one).name, namespace, group)
-            if self._session.request(path, accept=METADATA.format("")) is None:
+            if self._session.request(path, accept=METADATA_OR_ALL.format("")) is None:
                 yield one
 
     def _act(self, package: Package | None) -> None:

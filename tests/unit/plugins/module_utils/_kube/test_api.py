@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import http, paths
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.state import ClusterState
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import api
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import control_plane
 
@@ -90,3 +91,42 @@ def test_an_object_that_has_changed_since_it_was_seen_stays(
     monkeypatch.setattr(http, "request", request)
     assert api.ApiClient("", "", "").delete_unchanged("/x", {"metadata": {"resourceVersion": "7"}}) is deleted
     assert sent == [("DELETE", '{"preconditions": {"resourceVersion": "7"}}')]
+
+
+THROTTLED = http.Response(429, {"retry-after": "4"}, b"Too many requests, please try again later.")
+PROTECTED = http.Response(429, {"retry-after": "10"}, b'{"details":{"causes":[{"reason":"DisruptionBudget"}]}}')
+FOUND = http.Response(200, {}, b'{"kind": "any"}')
+
+
+def serve(monkeypatch: pytest.MonkeyPatch, *answers: http.Response) -> list[float]:
+    """Respond with these in turn; returns the client's pauses."""
+    left, pauses = iter(answers), list[float]()
+    monkeypatch.setattr(http, "request", lambda _url, **_options: next(left))
+    monkeypatch.setattr(api.time, "sleep", pauses.append)
+    return pauses
+
+
+@pytest.mark.parametrize("kind", [api.ApiClient, ClusterState])
+def test_a_throttled_request_is_repeated(monkeypatch: pytest.MonkeyPatch, kind: type[api.ApiClient]) -> None:
+    pauses = serve(monkeypatch, THROTTLED, THROTTLED, FOUND)
+    assert (kind("", "", "").get("/x"), pauses) == ({"kind": "any"}, [4, 4])
+
+
+@pytest.mark.parametrize(
+    ("answer", "retries", "expected"),
+    [
+        pytest.param(THROTTLED, True, [4, 4], id="throttled for longer than the timeout"),
+        pytest.param(THROTTLED, False, [], id="a probe"),
+        pytest.param(PROTECTED, True, [], id="a disruption budget"),
+        pytest.param(http.Response(429, {}, b""), True, [], id="no Retry-After"),
+        pytest.param(http.Response(429, {"retry-after": "0"}, b""), True, [1] * 10, id="no pause"),
+        pytest.param(http.Response(504, {"retry-after": "1"}, b""), True, [], id="it may have been processed"),
+    ],
+)
+def test_when_an_eviction_fails(
+    monkeypatch: pytest.MonkeyPatch, answer: http.Response, retries: bool, expected: list[float]
+) -> None:
+    pauses = serve(monkeypatch, *[answer] * 20)
+    with pytest.raises(KubeopsError) as raised:
+        api.ApiClient("", "", "", retries=retries).evict("db-0", "default", "uid")
+    assert (raised.value.details["status"], pauses) == (answer.status, expected)
