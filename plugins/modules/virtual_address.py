@@ -15,7 +15,7 @@ author: kubeops.cluster contributors (@kubeops)
 description:
   - Stops keepalived before the host reboots or leaves. Another load balancer then takes the virtual address.
   - New connections are kept away for a moment before that, so that requests under way can end. Clients that connect
-    meanwhile are served by the next holder, about a second later. This needs C(nft) on the host.
+    meanwhile are served by the next holder, about a second later. This needs C(nft) or C(iptables) on the host.
   - A host without keepalived is left as it is.
 extends_documentation_fragment: kubeops.cluster.attributes.changes
 seealso:

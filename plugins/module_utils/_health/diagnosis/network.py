@@ -12,6 +12,7 @@ from typing import Any
 from ..._core import files
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
+from ..._host.firewall import netlink
 from ..._kubeadm import kubelet_settings
 
 TIMEOUT = 5.0
@@ -22,7 +23,7 @@ CHAINS = ("INPUT", "FORWARD", "OUTPUT")
 BLOCKING = re.compile(r"^-P \w+ DROP$|-j (DROP|REJECT)\b")
 NFT_BLOCKING = re.compile(r"\b(drop|reject)\b")
 # Tables that iptables, kube-proxy and CNI plugins manage.
-KNOWN_TABLES = re.compile(r"^table (ip6?|inet|bridge) (filter|nat|mangle|raw|security|kube-proxy|flannel-\S+|cali\S*)$")
+KNOWN_TABLES = re.compile(r"\w+ (filter|nat|mangle|raw|security|kube-proxy|flannel-\S+|cali\S*)")
 MAX_RULES = 30
 
 
@@ -60,7 +61,8 @@ def _nftables(runner: Runner) -> list[str]:
     """Blocking rules in tables that Kubernetes does not manage, such as firewalld's."""
     if not runner.which("nft"):
         return []
-    tables = [line for line in _output(runner, "nft", "list", "tables").splitlines() if not KNOWN_TABLES.match(line)]
+    # An older nft crashes while it lists all tables if one of them is Calico's. It can still list any other table.
+    tables = [f"table {name}" for name in netlink.tables() if not KNOWN_TABLES.fullmatch(name)]
     found = []
     for table in tables:
         shown = _output(runner, "nft", "list", *table.split())

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import time
 from collections.abc import Sequence
+from datetime import timedelta
 
-from ..._core import files
+from ..._core import clock, files
 from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
 from ..._host.systemd.probe import read_units
@@ -22,6 +23,7 @@ STOP_SECONDS = 60.0
 REQUEST_SECONDS = 0.5
 TABLE = "inet kubeops_handover"
 # The kernel accepts new connections again after this time, even if this process dies.
+BLOCK_SECONDS = 10
 _RULES = """add table {table}
 add set {table} {family} {{ type {family}_addr; flags timeout; }}
 add element {table} {family} {{ {addresses} }}
@@ -40,15 +42,28 @@ def hand_over(runner: Runner) -> None:
     """Briefly block new connections, then stop keepalived."""
     own = probe.addresses(runner)
     held = [one.vip for one in keepalived.held(files.read_text(KEEPALIVED_CONFIG) or "") if one.vip in own]
-    guarded = bool(held) and runner.which("nft") is not None
-    if guarded:
-        runner.run(["nft", "-f", "-"], stdin=rules(held), check=False)
+    cleanup = _block(runner, held) if held else []
+    if cleanup:
         time.sleep(REQUEST_SECONDS)
     try:
         runner.run(["systemctl", "stop", SERVICE], timeout=STOP_SECONDS)
     finally:
-        if guarded:
-            runner.run(["nft", "delete", "table", *TABLE.split()], check=False)
+        for command in cleanup:
+            runner.run(command, check=False)
+
+
+def _block(runner: Runner, addresses: Sequence[str]) -> list[list[str]]:
+    """Return the commands that remove the rules. nft 1.0 crashes if Calico has created sets with a newer one."""
+    if runner.which("nft") and runner.run(["nft", "-f", "-"], stdin=rules(addresses), check=False).rc == 0:
+        return [["nft", "delete", "table", *TABLE.split()]]
+    until = f"{clock.now() + timedelta(seconds=BLOCK_SECONDS):%Y-%m-%dT%H:%M:%S}"
+    cleanup = []
+    for address in addresses:
+        command = ["ip6tables" if ":" in address else "iptables", "--wait", "2", "-t", "mangle"]
+        rule = ["INPUT", "-d", address, "-p", "tcp", "--syn", "-m", "time", "--datestop", until, "-j", "DROP"]
+        if runner.which(command[0]) and runner.run([*command, "-I", *rule], check=False).rc == 0:
+            cleanup.append([*command, "-D", *rule])
+    return cleanup
 
 
 def rules(addresses: Sequence[str]) -> str:
@@ -59,7 +74,7 @@ def rules(addresses: Sequence[str]) -> str:
             table=TABLE,
             family=family,
             match="ip6" if family == "ipv6" else "ip",
-            addresses=", ".join(f"{address} timeout 10s" for address in found),
+            addresses=", ".join(f"{address} timeout {BLOCK_SECONDS}s" for address in found),
         )
         for family, found in families.items()
         if found

@@ -7,6 +7,7 @@ import json
 from contextlib import nullcontext
 from datetime import datetime, timezone
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -18,6 +19,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis 
     network,
     node,
 )
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.firewall import netlink
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime import cri
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import ApiClient
 
@@ -220,3 +222,13 @@ def test_a_log_that_is_gone_does_not_hide_the_others(tmp_path: Path) -> None:
     (directory / "0.log").symlink_to(tmp_path / "removed")
     (directory / "1.log").write_text("x")
     assert containers.newest_logs(tmp_path) == {"etcd": directory / "1.log"}
+
+
+def test_firewall_tables_are_read_although_nft_cannot_list_all_tables(monkeypatch: pytest.MonkeyPatch) -> None:
+    def output(_runner: Any, *argv: str) -> str:
+        return "" if argv[-1] == "tables" else "tcp dport 22 accept\nreject\n"
+
+    runner: Any = SimpleNamespace(which=lambda name: name)
+    monkeypatch.setattr(network, "_output", output)
+    monkeypatch.setattr(netlink, "tables", lambda: ("ip filter", "arp calico-arp", "inet firewalld"))
+    assert network._nftables(runner) == ["table inet firewalld: reject"]

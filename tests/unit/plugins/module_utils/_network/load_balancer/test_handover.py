@@ -14,20 +14,21 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._network.load_bala
 from ansible_collections.kubeops.cluster.plugins.module_utils._network.load_balancer.model import Keepalived
 
 HELD = keepalived.render(Keepalived("192.0.2.100", "eth0", "192.0.2.11", "cp1", ("192.0.2.12",), 200, 0))
-STOP = "systemctl stop"
+STOP, IPTABLES = "systemctl stop", "iptables --wait"
 
 
 @pytest.mark.parametrize(
-    ("address", "nft", "fails", "calls"),
+    ("address", "binaries", "fails", "calls"),
     [
-        pytest.param("192.0.2.100", True, False, ["nft -f", STOP, "nft delete"], id="holds it"),
-        pytest.param("192.0.2.100", True, True, ["nft -f", STOP, "nft delete"], id="keepalived does not stop"),
-        pytest.param("192.0.2.100", False, False, [STOP], id="without nft"),
-        pytest.param("192.0.2.11", True, False, [STOP], id="another one holds it"),
+        pytest.param("192.0.2.100", "nft iptables", False, ["nft -f", STOP, "nft delete"], id="holds it"),
+        pytest.param("192.0.2.100", "nft", True, ["nft -f", STOP, "nft delete"], id="keepalived does not stop"),
+        pytest.param("192.0.2.100", "", False, [STOP], id="without nft and iptables"),
+        pytest.param("192.0.2.100", "nft crashes iptables", False, ["nft -f", IPTABLES, STOP, IPTABLES], id="old nft"),
+        pytest.param("192.0.2.11", "nft iptables", False, [STOP], id="another one holds it"),
     ],
 )
 def test_new_connections_wait_where_the_address_is(
-    monkeypatch: pytest.MonkeyPatch, address: str, nft: bool, fails: bool, calls: list[str]
+    monkeypatch: pytest.MonkeyPatch, address: str, binaries: str, fails: bool, calls: list[str]
 ) -> None:
     done: list[str] = []
 
@@ -35,10 +36,10 @@ def test_new_connections_wait_where_the_address_is(
         done.append(" ".join(argv[:2]))
         if fails and done[-1] == STOP:
             raise KubeopsError("systemctl failed")
-        return Result(0, "", "", 0.0, tuple(argv))
+        return Result(-11 if f"{argv[0]} crashes" in binaries else 0, "", "", 0.0, tuple(argv))
 
     monkeypatch.setattr(Runner, "run", run)
-    monkeypatch.setattr(Runner, "which", lambda _self, _name: "/usr/sbin/nft" if nft else None)
+    monkeypatch.setattr(Runner, "which", lambda _self, name: name if name in binaries else None)
     monkeypatch.setattr(files, "read_text", lambda _path: HELD)
     monkeypatch.setattr(probe, "addresses", lambda _runner: {address: "eth0"})
     monkeypatch.setattr(handover, "REQUEST_SECONDS", 0)
