@@ -10,3 +10,7 @@ minor_changes:
   - reachability - the new protocol ``ipip``.
   - node_reset - removes Calico's ARP table and IP-in-IP address, and the pinned eBPF objects of Calico and Cilium.
     It no longer needs ``nft`` and ``ipset`` on the node.
+bugfixes:
+  - diagnose_cluster, virtual_address - work on nodes whose ``nft`` crashes on Calico's tables, as that of Debian 12 does.
+    Blocking firewall rules were not reported there, and requests could fail when the virtual address moved.
+  - plan_upgrade - no longer reports the collection's own restart of kube-proxy as a manual change.

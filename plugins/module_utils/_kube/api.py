@@ -27,6 +27,8 @@ from . import api_object, kubeconfig, static_pod
 TIMEOUT_SECONDS = 10.0
 STRATEGIC_PATCH = "application/strategic-merge-patch+json"
 MERGE_PATCH = "application/merge-patch+json"
+# For changes to kubeadm's add-ons. Those of any other field manager count as manual changes before an upgrade.
+AS_KUBEADM = "?fieldManager=kubeadm"
 NOT_FOUND = 404
 CONFLICT = 409
 TOO_MANY_REQUESTS = 429

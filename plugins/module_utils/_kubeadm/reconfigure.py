@@ -21,7 +21,7 @@ from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step
 from .._core.runner import Runner
 from .._kube import api_object, static_pod
-from .._kube.api import ApiClient, admin, object_path
+from .._kube.api import AS_KUBEADM, ApiClient, admin, object_path
 from . import command, component, config, containers, drift, generate, kubelet_settings, local_health, probe, safety
 from .local_health import API_SERVER, ETCD, KUBELET
 
@@ -196,7 +196,7 @@ def _restart_kube_proxy() -> None:
     annotation = {KUBE_PROXY_ANNOTATION: clock.now().isoformat(timespec="seconds")}
     with admin() as api:
         api.patch(
-            object_path("daemonsets", "kube-proxy", NAMESPACE, "apps/v1"),
+            object_path("daemonsets", "kube-proxy", NAMESPACE, "apps/v1") + AS_KUBEADM,
             {"spec": {"template": {"metadata": {"annotations": annotation}}}},
         )
 

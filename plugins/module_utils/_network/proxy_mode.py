@@ -18,7 +18,7 @@ from .._core import clock
 from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step
 from .._kube import daemon_set
-from .._kube.api import MERGE_PATCH, ApiClient, object_path
+from .._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, object_path
 from .._kube.daemon_set import DaemonSet, Object
 
 NAMESPACE, NAME = "kube-system", "kube-proxy"
@@ -130,13 +130,12 @@ def finish(api: ApiClient, seen: Observed, seconds: float) -> None:
 
 
 def _patch(api: ApiClient, seen: Observed, config_map: str, strategy: str, node: str | None) -> None:
-    """Under kubeadm's name, because restored values would otherwise count as manual changes before an upgrade."""
     volume = {"name": _volume(seen.daemon_set["spec"]["template"])["name"], "configMap": {"name": config_map}}
     body = {
         "metadata": {"annotations": {daemon_set.LAST_NODE: node}},
         "spec": {"updateStrategy": {"type": strategy}, "template": {"spec": {"volumes": [volume]}}},
     }
-    api.patch(f"{DaemonSet(api, NAMESPACE, NAME).path}?fieldManager=kubeadm", body)
+    api.patch(DaemonSet(api, NAMESPACE, NAME).path + AS_KUBEADM, body)
 
 
 def _volume(pod: Object) -> Mapping[str, Any]:

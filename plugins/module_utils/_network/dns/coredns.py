@@ -13,7 +13,7 @@ from typing import Any
 from ..._core import clock
 from ..._core.errors import KubeopsError
 from ..._core.plan import Plan, Step, named_diff
-from ..._kube.api import MERGE_PATCH, ApiClient, object_path
+from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, object_path
 from . import corefile
 from .cache import NAMESPACE
 from .corefile import Record, Settings
@@ -62,9 +62,10 @@ def act(client: ApiClient, seen: Observed, wanted: Settings, timeout: float) -> 
     text, record = corefile.edit(seen.text, wanted, seen.record)
     if text != seen.text:
         _record(client, seen.record.during(record), pending=True, previous=seen.text)
-        client.patch(CONFIG, {"metadata": {"resourceVersion": seen.version}, "data": {"Corefile": text}}, MERGE_PATCH)
+        change = {"metadata": {"resourceVersion": seen.version}, "data": {"Corefile": text}}
+        client.patch(CONFIG + AS_KUBEADM, change, MERGE_PATCH)
     if (text != seen.text or seen.pending) and not _restart(client, timeout):
-        client.patch(CONFIG, {"data": {"Corefile": seen.text}}, MERGE_PATCH)
+        client.patch(CONFIG + AS_KUBEADM, {"data": {"Corefile": seen.text}}, MERGE_PATCH)
         _restart(client, 0)
         _record(client, seen.record, pending=seen.pending)
         raise KubeopsError(
@@ -86,7 +87,7 @@ def rolled_out(deployment: Mapping[str, Any]) -> bool:
 def _restart(client: ApiClient, timeout: float) -> bool:
     """CoreDNS would reload by itself within two minutes, but would not report a file that it rejects."""
     template = {"metadata": {"annotations": {RESTARTED: clock.now().isoformat()}}}
-    client.patch(DEPLOYMENT, {"spec": {"template": template}})
+    client.patch(DEPLOYMENT + AS_KUBEADM, {"spec": {"template": template}})
     return not timeout or clock.until(lambda: bool((found := client.get(DEPLOYMENT)) and rolled_out(found)), timeout)
 
 

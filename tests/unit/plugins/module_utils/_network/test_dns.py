@@ -117,7 +117,9 @@ class Api:
         self.writes -= 1
         if self.writes == -1:
             raise ConnectionError
-        self.data[path.rpartition("/")[2]].update(body.get("data", {}))
+        name, __, query = path.rpartition("/")[2].partition("?")
+        assert (query == "fieldManager=kubeadm") == (name == "coredns"), "the upgrade would report a manual change"
+        self.data[name].update(body.get("data", {}))
         self.loaded = self.data["coredns"]["Corefile"] if "spec" in body else self.loaded
         return {}
 
