@@ -9,6 +9,8 @@ It forks, as Ansible does for each host: actions and connections keep state, so 
 from __future__ import annotations
 
 import multiprocessing
+import os
+import threading
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from typing import Any
@@ -32,6 +34,15 @@ def each(hosts: Sequence[str], call: Call, processes: int) -> dict[str, Mapping[
 
 def _remember(call: Call) -> None:
     _calls.append(call)
+    threading.Thread(target=_exit_with_parent, daemon=True).start()
+
+
+def _exit_with_parent() -> None:
+    """The children of a task that was killed would otherwise wait for work forever."""
+    parent = multiprocessing.parent_process()
+    if parent:
+        parent.join()
+        os._exit(1)
 
 
 def _run(host: str) -> Mapping[str, Any]:

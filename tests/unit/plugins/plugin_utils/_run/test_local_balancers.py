@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import multiprocessing
+import time
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -59,6 +60,24 @@ def test_hosts_are_called_at_the_same_time() -> None:
     barrier = multiprocessing.get_context("fork").Barrier(len(ALL), timeout=30)
     results = fan_out.each(ALL, lambda name: {"name": name, "place": barrier.wait()}, len(ALL))
     assert [result["name"] for result in results.values()] == ALL
+
+
+def test_the_processes_exit_when_their_task_is_killed() -> None:
+    context = multiprocessing.get_context("fork")
+    reader, writer = context.Pipe(duplex=False)
+
+    def call(name: str) -> dict[str, Any]:
+        writer.send(name)
+        time.sleep(60)
+        return {}
+
+    task = context.Process(target=fan_out.each, args=(ALL, call, len(ALL)))
+    task.start()
+    writer.close()
+    assert {reader.recv() for _name in ALL} == set(ALL)
+    task.kill()
+    assert reader.poll(30), "a process still has the pipe open"
+    task.join()
 
 
 def test_an_unreachable_worker_does_not_stop_an_upgrade(tmp_path: Path) -> None:
