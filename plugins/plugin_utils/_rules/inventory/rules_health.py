@@ -46,7 +46,7 @@ def _hides_health(value: Any) -> bool:
 _RULES: tuple[tuple[str, str, Callable[[Any], bool], str, str], ...] = (
     (API_SERVER, "anonymous-auth", _is_off, "the kubelet's probes get 401, so it keeps restarting the API server",
      "remove it; to restrict anonymous access, set authentication-config to a file that allows it for "
-     "/livez, /readyz and /healthz only"),
+     "/livez, /readyz, /healthz and /api/v1/namespaces/kube-public/configmaps/cluster-info only"),
     (API_SERVER, "authorization-mode", _authorizes_no_node, "requests of kubelets and controllers are denied",
      "write Node,RBAC, and append any other modes"),
     *((variable, "authorization-always-allow-paths", _hides_health, "the kubelet's probes get 403, so it keeps "
