@@ -42,7 +42,6 @@ ORDER = (
     "test_drills",
     "test_addons",
     "test_charts",
-    "test_monitoring",
     "test_windows",
     "test_access",
     "test_ca_rotation",

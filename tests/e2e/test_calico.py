@@ -8,8 +8,8 @@ On a kept lab, each test starts from the cluster's current state. pytest -s show
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
 import pytest
@@ -86,6 +86,16 @@ def proxy(cluster: Cluster, mode: str, **more: object) -> dict[str, Any]:
     }
 
 
+@contextmanager
+def marked_packets_dropped(cluster: Cluster, node: str) -> Iterator[dict[str, Any]]:
+    """Yield the variables of an nftables mode in which this node cannot reach Services."""
+    cluster.sh(node, f"iptables -C {DROP_MARKED} || iptables -I {DROP_MARKED}")
+    try:
+        yield proxy(cluster, "nftables", nftables={"masqueradeAll": True, "masqueradeBit": 3})
+    finally:
+        cluster.sh(node, f"iptables -D {DROP_MARKED}")
+
+
 def rules(cluster: Cluster) -> dict[str, str]:
     """The kinds of Service rules that each node has. Debian 12's nft can list chains, but crashes on newer sets."""
     script = "iptables-save | grep -q KUBE-SVC && echo iptables; nft list chains | grep -q kube-proxy && echo nftables"
@@ -134,13 +144,8 @@ def test_calico_is_upgraded_node_by_node(calico: Cluster) -> None:
 def test_a_node_whose_services_fail_returns_to_its_mode(calico: Cluster) -> None:
     if rules(calico)["w2"] == "nftables":
         pytest.skip("this kept lab has already moved to nftables")
-    marking = proxy(calico, "nftables", nftables={"masqueradeAll": True, "masqueradeBit": 3})
-    calico.sh("w1", f"iptables -C {DROP_MARKED} || iptables -I {DROP_MARKED}")
-    try:
-        with between_pods(calico, "failed change to nftables") as counted:
-            run = calico.run(extra={**marking, "cni_service_timeout": 30})
-    finally:
-        calico.sh("w1", f"iptables -D {DROP_MARKED}")
+    with marked_packets_dropped(calico, "w1") as marking, between_pods(calico, "failed change to nftables") as counted:
+        run = calico.run(extra={**marking, "cni_service_timeout": 30})
     assert "on node w1. The node is back in iptables mode" in run.refusals, run.tail()
     assert "cannot connect to Services" in run.refusals
     assert rules(calico) == dict.fromkeys(NODES, "iptables")

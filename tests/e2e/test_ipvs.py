@@ -1,7 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A virtual machine moves from IPVS to nftables, and back if that fails. Containers cannot load the IPVS modules."""
+"""A virtual machine moves from IPVS to nftables, and back if that fails. Containers cannot load the IPVS modules.
+
+The tests run in this order. The bundle's kube-proxy image needs ipset, which the upstream image has.
+"""
 
 from __future__ import annotations
+
+from collections.abc import Iterator
 
 import pytest
 
@@ -9,8 +14,8 @@ from tests.lab.host import missing_packages
 
 from . import pod_client, traffic
 from .cluster import FULL_ONLY, Cluster
-from .conftest import own_lab
-from .test_calico import DROP_MARKED, proxy, service, succeeds
+from .conftest import KEEP, own_lab
+from .test_calico import marked_packets_dropped, proxy, service, stored_mode, succeeds
 
 pytestmark = [
     FULL_ONLY,
@@ -24,28 +29,45 @@ VARIABLES = {
 }
 
 
+@pytest.fixture(scope="module")
+def vm(version: str) -> Iterator[Cluster]:
+    made = Cluster(own_lab("ipvs"), version, dict(VARIABLES))
+    if not KEEP:
+        made.remove()
+    try:
+        made.lab("up", "--id", made.lab_id, "--nodes", "cp1:control_plane", "--vm", "cp1")
+        yield made
+    finally:
+        if not KEEP:
+            made.remove()
+
+
 def uses_ipvs(cluster: Cluster) -> bool:
     return "kube-ipvs0" in cluster.sh("cp1", "ip link")
 
 
-def test_from_ipvs_to_nftables(version: str, request: pytest.FixtureRequest) -> None:
-    cluster = Cluster(own_lab("ipvs"), version, dict(VARIABLES))
-    cluster.remove()
-    request.addfinalizer(cluster.remove)
-    cluster.lab("up", "--id", cluster.lab_id, "--nodes", "cp1:control_plane", "--vm", "cp1:swap")
-    cluster.created(**proxy(cluster, "ipvs"))
-    traffic.verify(cluster, ["cp1"])
-    assert uses_ipvs(cluster)
-    assert "IPVS mode is deprecated" in cluster.run(playbook="plan_upgrade").output
+def test_services_work_with_ipvs_and_the_upgrade_plan_warns(vm: Cluster) -> None:
+    succeeds(vm, **proxy(vm, "ipvs"))
+    traffic.verify(vm, ["cp1"])
+    assert uses_ipvs(vm)
+    run = vm.run(playbook="plan_upgrade")
+    assert "IPVS mode is deprecated" in " ".join(run.output.split()), run.tail()
 
-    cluster.sh("cp1", f"iptables -I {DROP_MARKED}")
-    run = cluster.run(extra=proxy(cluster, "nftables", nftables={"masqueradeAll": True, "masqueradeBit": 3}))
+
+def test_a_node_whose_services_fail_returns_to_ipvs(vm: Cluster) -> None:
+    if stored_mode(vm) != "ipvs":
+        pytest.skip("this kept lab has already moved to nftables")
+    with marked_packets_dropped(vm, "cp1") as marking:
+        run = vm.run(extra=marking)
     assert "The node is back in ipvs mode" in run.refusals, run.tail()
-    assert uses_ipvs(cluster) and "kube-proxy" not in cluster.sh("cp1", "nft list chains")
-    cluster.sh("cp1", f"iptables -D {DROP_MARKED}")
+    assert "cannot connect to Services" in run.refusals
+    assert uses_ipvs(vm) and "kube-proxy" not in vm.sh("cp1", "nft list chains")
 
-    with pod_client.requests(cluster, "cp1", service(cluster), "IPVS to nftables, pod to Service") as counted:
-        succeeds(cluster, **proxy(cluster, "nftables"))
-    assert not uses_ipvs(cluster) and "KUBE-SERVICES" not in cluster.sh("cp1", "iptables-save")
-    assert counted.requests > 100 and len(counted.failures) < counted.requests / 20
-    traffic.verify(cluster, ["cp1"])
+
+def test_from_ipvs_to_nftables(vm: Cluster) -> None:
+    with pod_client.requests(vm, "cp1", service(vm), "IPVS to nftables, pod to Service") as counted:
+        succeeds(vm, **proxy(vm, "nftables"))
+    assert not uses_ipvs(vm) and "KUBE-SERVICES" not in vm.sh("cp1", "iptables-save")
+    traffic.verify(vm, ["cp1"])
+    # Services are down from the removal of the old rules until the first sync, which is slow in an emulator.
+    assert counted.requests > 100 and len(counted.failures) < counted.requests / 5

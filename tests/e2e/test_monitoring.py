@@ -24,11 +24,17 @@ from tests.api_server import LOOPBACK, free_port
 from tests.package_repository import served
 from tools import prerequisites
 
-from .cluster import FULL_ONLY, REPO, Cluster
+from .cluster import FULL_ONLY, REPO, Cluster, merged
+from .conftest import own_lab
 
 pytestmark = FULL_ONLY
 RULES = REPO / "docs/monitoring/alerts.yml"
-TARGETS = {"etcd": ("http", 2381), "scheduler": ("https", 10259), "controller-manager": ("https", 10257)}
+TARGETS = {
+    "etcd": ("http", 2381),
+    "scheduler": ("https", 10259),
+    "controller-manager": ("https", 10257),
+    "kube-proxy": ("http", 10249),
+}
 METRICS = "/var/lib/node_exporter"
 Query = Callable[[str], list[dict[str, str]]]
 
@@ -40,20 +46,23 @@ def recipe() -> dict[str, Any]:
     return {name: value for name, value in variables.items() if name != "kubeops_extra_addons"}
 
 
+@pytest.fixture(scope="module")
+def cluster(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
+    """One node with the recipe's settings, in addition to those that the lab needs."""
+    prerequisites.local_program("prometheus", prerequisites.prometheus)
+    made = make_cluster(own_lab("metrics"), version, "cp1:control_plane")
+    return made.created(**{name: merged(made.inventory_vars().get(name), value) for name, value in recipe().items()})
+
+
 @pytest.fixture
 def token(cluster: Cluster) -> Iterator[str]:
-    """The token of a service account that may read /metrics, in a cluster with the recipe's settings."""
-    prerequisites.local_program("prometheus", prerequisites.prometheus)
-    run = cluster.run(extra=recipe())
-    assert run.rc == 0, run.tail()
+    """The token of a service account that may read /metrics."""
     cluster.kubectl("cp1", "create serviceaccount scraper")
     cluster.kubectl(
         "cp1", "create clusterrolebinding scraper --clusterrole system:monitoring --serviceaccount default:scraper"
     )
     yield cluster.kubectl("cp1", "create token scraper").strip()
     cluster.kubectl("cp1", "delete serviceaccount/scraper clusterrolebinding/scraper")
-    run = cluster.run(extra={name: cluster.extra_vars.get(name, {}) for name in recipe()})
-    assert run.rc == 0, run.tail()
 
 
 @contextmanager
@@ -92,7 +101,7 @@ def test_the_control_plane_is_scraped_and_an_alert_fires(cluster: Cluster, token
     # Certificates are valid for a year, so with this threshold all of them expire soon.
     cluster.sh("cp1", f"mkdir -p {METRICS}")
     soon = {"check_certificates_metric_directory": METRICS, "check_certificates_warning": "400d"}
-    checked = cluster.run("--limit", "cp1", playbook="check_certificates", extra=soon)
+    checked = cluster.run(playbook="check_certificates", extra=soon)
     written = cluster.sh("cp1", f"cat {METRICS}/kubeops_certificates.prom && rm -r {METRICS}", check=False)
     assert written, checked.tail()
     (tmp_path / "textfile").mkdir()

@@ -58,7 +58,7 @@ def assemble(directory: Path, work: Path) -> None:
     debian = packages.DebianRelease(DEBIAN, work / "apt")
     libc = _system(debian, work / "libc", "libc6")
     shell = shell_layer(debian.unpack(["busybox-static"], work / "busybox") / "usr/bin/busybox")
-    netfilter = _system(debian, work / "netfilter", "iptables", "nftables", "conntrack")
+    netfilter = _system(debian, work / "netfilter", "iptables", "nftables", "conntrack", "ipset")
     for version, files in KUBERNETES.items():
         programs = packages.from_conda_forge(files, work / version) / "bin"
         _add_kubernetes(bundle, version, programs, libc, netfilter)
