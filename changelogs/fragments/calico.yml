@@ -11,6 +11,6 @@ minor_changes:
   - node_reset - removes Calico's ARP table and IP-in-IP address, and the pinned eBPF objects of Calico and Cilium.
     It no longer needs ``nft`` and ``ipset`` on the node.
 bugfixes:
-  - diagnose_cluster, virtual_address - work on nodes whose ``nft`` crashes on Calico's tables, as that of Debian 12 does.
+  - diagnose_cluster, virtual_address - work on nodes whose ``nft`` crashes on the sets of a pod's newer ``nft``.
     Blocking firewall rules were not reported there, and requests could fail when the virtual address moved.
   - plan_upgrade - no longer reports the collection's own restart of kube-proxy as a manual change.

@@ -61,7 +61,7 @@ def _nftables(runner: Runner) -> list[str]:
     """Blocking rules in tables that Kubernetes does not manage, such as firewalld's."""
     if not runner.which("nft"):
         return []
-    # An older nft crashes while it lists all tables if one of them is Calico's. It can still list any other table.
+    # nft 1.0 crashes on listing all tables if a pod has created sets with a newer nft. It can list a single table.
     tables = [f"table {name}" for name in netlink.tables() if not KNOWN_TABLES.fullmatch(name)]
     found = []
     for table in tables:

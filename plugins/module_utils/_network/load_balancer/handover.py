@@ -53,7 +53,7 @@ def hand_over(runner: Runner) -> None:
 
 
 def _block(runner: Runner, addresses: Sequence[str]) -> list[list[str]]:
-    """Return the commands that remove the rules. nft 1.0 crashes if Calico has created sets with a newer one."""
+    """Return the commands that remove the rules. nft 1.0 crashes if a pod has created sets with a newer nft."""
     if runner.which("nft") and runner.run(["nft", "-f", "-"], stdin=rules(addresses), check=False).rc == 0:
         return [["nft", "delete", "table", *TABLE.split()]]
     until = f"{clock.now() + timedelta(seconds=BLOCK_SECONDS):%Y-%m-%dT%H:%M:%S}"
