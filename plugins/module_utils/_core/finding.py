@@ -81,12 +81,13 @@ def table(findings: Sequence[Finding], width: int = 120) -> str:
 def summary(findings: Sequence[Finding]) -> str:
     """Return the table with a heading that counts errors and warnings."""
     errors = sum(finding.level == ERROR for finding in findings)
-    counted = [_count(errors, ERROR), _count(len(findings) - errors, WARNING)]
-    return f"Preflight found {' and '.join(filter(None, counted))}; nothing has been changed.\n{table(findings)}"
+    found = [counted(number, level) for number, level in ((errors, ERROR), (len(findings) - errors, WARNING)) if number]
+    return f"Preflight found {' and '.join(found)}; nothing has been changed.\n{table(findings)}"
 
 
-def _count(number: int, noun: str) -> str:
-    return f"{number} {noun}{'' if number == 1 else 's'}" if number else ""
+def counted(number: int, noun: str) -> str:
+    """1 host, 5 hosts."""
+    return f"{number} {noun}{'' if number == 1 else 's'}"
 
 
 def some(names: Sequence[str], limit: int = HOSTS_SHOWN) -> str:

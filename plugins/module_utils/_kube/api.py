@@ -227,6 +227,12 @@ def _identity(text: str | None) -> str:
     return pem
 
 
+def approve_csr(client: ApiClient, path: str, reason: str, message: str) -> None:
+    """Approve the CertificateSigningRequest at this path."""
+    condition = {"type": "Approved", "status": "True", "reason": reason, "message": message}
+    client.patch(f"{path}/approval", {"status": {"conditions": [condition]}}, MERGE_PATCH)
+
+
 def own_url() -> str:
     """Return the URL of this node's API server from its current manifest; empty if that has no address."""
     return static_pod.local_url(static_pod.parse(files.read_text(API_SERVER_MANIFEST) or ""))

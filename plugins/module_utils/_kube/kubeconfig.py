@@ -182,6 +182,14 @@ def with_value(kubeconfig: str, name: str, value: str) -> str:
     return json.dumps(wanted, indent=2) + "\n"
 
 
+def with_pem(kubeconfig: str, name: str, pem: bytes, path: str, fix: str) -> str:
+    """Replace embedded data. Raises KubeopsError, with the file's path and this fix, unless the field occurs once."""
+    text = with_value(kubeconfig, name, base64.b64encode(pem).decode("ascii"))
+    if (found := count(kubeconfig, name)) != 1:
+        raise KubeopsError(f"{path} is not in the format of kubeadm's kubeconfigs", f"{name} occurs {found} times", fix)
+    return text
+
+
 def node_name(kubelet_conf: str, client_pem: str) -> str:
     """Return the Node name this kubelet authenticates as, empty when unknown.
 

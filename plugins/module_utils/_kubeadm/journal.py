@@ -116,12 +116,9 @@ def _no_hang_up() -> Iterator[None]:
 
 
 def _wait_for_lock(descriptor: int, timeout: float) -> None:
-    deadline = clock.monotonic() + timeout
-    while not locks.acquire(descriptor):
-        if clock.monotonic() > deadline:
-            raise KubeopsError(
-                "another run is in progress on this node",
-                seen=f"{paths.LOCK} has been held for {timeout:g} s",
-                fix="wait until the other run has finished, then run again",
-            )
-        time.sleep(POLL_SECONDS)
+    if not clock.until(lambda: locks.acquire(descriptor), timeout, POLL_SECONDS):
+        raise KubeopsError(
+            "another run is in progress on this node",
+            seen=f"{paths.LOCK} has been held for {timeout:g} s",
+            fix="wait until the other run has finished, then run again",
+        )

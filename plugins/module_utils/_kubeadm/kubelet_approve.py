@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 from .._core import clock, files, paths
 from .._core.errors import KubeopsError, Refusal
 from .._kube import api_object
-from .._kube.api import MERGE_PATCH, ApiClient, object_path
+from .._kube.api import ApiClient, approve_csr, object_path
 from .._pki import load, served
 from .._pki.expected_certificates import Endpoint
 from .._pki.model import Certificate
@@ -148,14 +148,8 @@ def _silent(wanted: kubelet_serving.Wanted, node: Mapping[str, Any] | None, pati
 
 
 def _approve(api: ApiClient, name: str) -> None:
-    condition = {
-        "type": "Approved",
-        "status": "True",
-        "reason": "MatchesInventory",
-        "message": "User, groups, subject, names and addresses match the inventory and the Node.",
-    }
-    path = f"{object_path('certificatesigningrequests', name, group=GROUP)}/approval"
-    api.patch(path, {"status": {"conditions": [condition]}}, MERGE_PATCH)
+    message = "User, groups, subject, names and addresses match the inventory and the Node."
+    approve_csr(api, object_path("certificatesigningrequests", name, group=GROUP), "MatchesInventory", message)
 
 
 def _issued(api: ApiClient, name: str, timeout: float) -> Certificate:

@@ -61,15 +61,12 @@ def act(runner: Runner, planned: Plan, wanted: kubelet_identity.Wanted, certific
 
 def wait_until_ready(timeout: float) -> None:
     """Wait until the cluster, asked with the kubelet's certificate, says that its node is Ready."""
-    deadline = clock.monotonic() + timeout
-    while not _ready():
-        if clock.monotonic() > deadline:
-            raise KubeopsError(
-                "the kubelet has a valid client certificate, but its node is not Ready",
-                seen=f"{kubeconfig.server(files.read_text(paths.KUBELET_CONF) or '')} after {timeout:g} s",
-                fix="check journalctl -u kubelet on this node; if the API is down, recover the control planes first",
-            )
-        time.sleep(POLL_SECONDS)
+    if not clock.until(_ready, timeout, POLL_SECONDS):
+        raise KubeopsError(
+            "the kubelet has a valid client certificate, but its node is not Ready",
+            seen=f"{kubeconfig.server(files.read_text(paths.KUBELET_CONF) or '')} after {timeout:g} s",
+            fix="check journalctl -u kubelet on this node; if the API is down, recover the control planes first",
+        )
 
 
 def _install(wanted: kubelet_identity.Wanted, certificate: bytes) -> None:

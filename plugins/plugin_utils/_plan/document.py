@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 
 from ...module_utils._core import prometheus
-from ...module_utils._core.finding import some
+from ...module_utils._core.finding import counted, some
 from . import columns, typical
 from .decide import HOUSEKEEPING, MEMBERSHIP, Change
 from .wording import readable
@@ -88,9 +88,9 @@ def summary(plan: Document) -> str:
     others = [change.host for change in plan.changes if change.stage == MEMBERSHIP]
     differ = f"; only in the cluster or only in the inventory: {some(others)} (see --check)" if others else ""
     if not plan.to_do:
-        hosts = f"{len(plan.hosts)} host{'' if len(plan.hosts) == 1 else 's'}"
+        hosts = counted(len(plan.hosts), "host")
         return f"Nothing to do: {plan.cluster} matches the inventory ({hosts} checked){differ}."
-    changes = f"{len(plan.to_do)} change{'' if len(plan.to_do) == 1 else 's'}"
+    changes = counted(len(plan.to_do), "change")
     return f"Plan for {plan.cluster}: {changes}, {typical.about(plan.seconds)}{differ}"
 
 

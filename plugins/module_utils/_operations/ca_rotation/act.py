@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import base64
 import ssl
 import tempfile
 from collections.abc import Callable, Sequence
@@ -108,15 +107,8 @@ def _take_over_key(target: str) -> None:
 
 
 def _trust(path: str, pem: bytes) -> None:
-    encoded = base64.b64encode(pem).decode("ascii")
-    text = kubeconfig.with_value(files.read_text(path) or "", kubeconfig.CA_DATA, encoded)
-    count = kubeconfig.count(text, kubeconfig.CA_DATA)
-    if count != 1:
-        raise KubeopsError(
-            f"{path} is not in the format of kubeadm's kubeconfigs",
-            seen=f"certificate-authority-data occurs {count} times",
-            fix="keep only one cluster entry in the file",
-        )
+    fix = "keep only one cluster entry in the file"
+    text = kubeconfig.with_pem(files.read_text(path) or "", kubeconfig.CA_DATA, pem, path, fix)
     files.write_atomic(path, text, mode=0o600, backup=True)
 
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import base64
 import os
 import time
 from collections.abc import Mapping, Sequence
@@ -202,12 +201,5 @@ def write(entry: expected_certificates.Entry, key: bytes, certificate: bytes) ->
 def _write_kubeconfig(path: str, key: bytes, certificate: bytes) -> None:
     text = files.read_text(path) or ""
     for name, pem in zip(renewal.EMBEDDED, (certificate, key)):
-        encoded = base64.b64encode(pem).decode("ascii")
-        text, count = kubeconfig.with_value(text, name, encoded), kubeconfig.count(text, name)
-        if count != 1:
-            raise KubeopsError(
-                f"{path} is not in the format of kubeadm's kubeconfigs",
-                seen=f"{name} occurs {count} times",
-                fix="regenerate it with kubeadm init phase kubeconfig",
-            )
+        text = kubeconfig.with_pem(text, name, pem, path, "regenerate it with kubeadm init phase kubeconfig")
     files.write_atomic(path, text, mode=0o600, backup=True)

@@ -16,7 +16,7 @@ from typing import Any
 from ..._core import clock
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.plan import Step
-from ..._kube.api import MERGE_PATCH, ApiClient, object_path
+from ..._kube.api import ApiClient, approve_csr, object_path
 from . import model
 
 SIGNER = "kubernetes.io/kube-apiserver-client"
@@ -31,7 +31,7 @@ def sign(client: ApiClient, csr: str, span: timedelta) -> str:
     made = client.create(object_path("certificatesigningrequests", "", group=CSR_GROUP), _request(csr, span)) or {}
     path = object_path("certificatesigningrequests", str(made.get("metadata", {}).get("name", "")), group=CSR_GROUP)
     try:
-        _approve(client, path)
+        approve_csr(client, path, "KubeopsUserKubeconfig", "requested by the cluster administrator")
         return _signed(client, path)
     finally:
         client.delete(path)
@@ -92,16 +92,6 @@ def _request(csr: str, span: timedelta) -> dict[str, Any]:
             "usages": ["client auth"],
         },
     }
-
-
-def _approve(client: ApiClient, path: str) -> None:
-    condition = {
-        "type": "Approved",
-        "status": "True",
-        "reason": "KubeopsUserKubeconfig",
-        "message": "requested by the cluster administrator",
-    }
-    client.patch(f"{path}/approval", {"status": {"conditions": [condition]}}, MERGE_PATCH)
 
 
 def _signed(client: ApiClient, path: str) -> str:

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from itertools import takewhile
 from typing import NamedTuple
 
-from ....module_utils._core.finding import some
+from ....module_utils._core.finding import counted, some
 from ..._run import unreachable
 from . import text
 
@@ -123,7 +123,7 @@ class Run:
         if not entries:
             return []
         entry, hosts = entries[0]
-        more = f" ({_count(len(entries) - 1, 'other failure')} above)" if entries[1:] else ""
+        more = f" ({counted(len(entries) - 1, 'other failure')} above)" if entries[1:] else ""
         head = f"\nReason{more}: {some(text.in_order(hosts))}: {text.harmless(entry.task)}: {OUTCOMES[entry.kind]}"
         return [Line("\n".join(filter(None, [head, text.indented(entry.text, "  ")])), entry.kind)]
 
@@ -172,7 +172,7 @@ class Run:
         failed = [host for host, counts in hosts.items() if counts["failures"]]
         silent = [host for host, counts in hosts.items() if counts["unreachable"]]
         number = sum(counts["changed"] for counts in hosts.values())
-        outcome = f"{_count(len(hosts), 'host')}, {_count(number, 'change')}{' to make' if check else ''}"
+        outcome = f"{counted(len(hosts), 'host')}, {counted(number, 'change')}{' to make' if check else ''}"
         groups = (("Failed", failed), ("Unreachable", silent))
         bad = [f"{about}: {some(text.in_order(names), MOST_HOSTS)}" for about, names in groups if names]
         line = f"{text.clock(now - self._began):>4}  {'. '.join([*bad, outcome if bad else f'Done: {outcome}'])}"
@@ -203,10 +203,6 @@ def _shared(one: str, other: str) -> str:
     pairs = takewhile(lambda pair: pair[0] == pair[1], zip(one.split(", "), other.split(", ")))
     steps = [step for step, __ in pairs]
     return ", ".join([*steps, "..."]) if steps else ""
-
-
-def _count(number: int, noun: str) -> str:
-    return f"{number} {noun}{'' if number == 1 else 's'}"
 
 
 def _with_remark(line: str, remark: str, end: str, columns: int) -> str:

@@ -57,7 +57,7 @@ def topic(part: Part, now: datetime) -> Topic:
     if not good:
         return Topic(level, "None", "There is no usable etcd snapshot.", found, detail)
     text = f"since the last usable snapshot, in {words.count(len(places[good['name']]), 'location')}"
-    return Topic(level, words.span((now - moment(good["taken_at"])).total_seconds()), text, found, detail)
+    return Topic(level, words.span(backup_age.seconds(moment(good["taken_at"]), now)), text, found, detail)
 
 
 def _is_good(row: Part, now: datetime) -> bool:
@@ -88,5 +88,5 @@ def _concerns(rows: Sequence[Part], good: Part | None, now: datetime) -> Iterato
     if not good:
         yield Concern(ERROR, "There is no usable etcd snapshot", AGAIN, "backups")
     elif now - moment(good["taken_at"]) > backup_age.LIMIT:
-        age = words.span((now - moment(good["taken_at"])).total_seconds())
+        age = words.span(backup_age.seconds(moment(good["taken_at"]), now))
         yield Concern(WARNING, f"The last usable etcd snapshot is {age} old", AGAIN, "backups")
