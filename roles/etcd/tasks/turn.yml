@@ -1,5 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# create_cluster runs this role even with an empty plan, for which it takes no lock.
+- name: Take the cluster lock for a change that the plan did not have
+  kubeops.cluster.node_step: {name: lock}
+  run_once: true
+  any_errors_fatal: true
+  when: not __cluster_plan.whole | default(true)
+
 # A failure on one host stops the rollout.
 - name: Configure, then start, join, restart or replace the member
   kubeops.cluster.node_step:
