@@ -8,6 +8,7 @@ import threading
 import time
 import urllib.error
 import urllib.request
+from collections.abc import Callable
 from typing import Any
 
 from .cluster import Cluster
@@ -19,6 +20,7 @@ BUDGETS = "/apis/policy/v1/namespaces/default/poddisruptionbudgets"
 PODS = "/api/v1/namespaces/default/pods"
 KINDS = ("InstanceManager", "Volume")
 RELEASE_SECONDS = 5
+WAIT_SECONDS = 120
 
 
 class StorageOperator:
@@ -55,8 +57,7 @@ class StorageOperator:
         self.call("POST", PODS, {"metadata": metadata, "spec": spec})
         budget = {"minAvailable": 1, "selector": {"matchLabels": {"app": NAME}}}
         self.call("POST", BUDGETS, {"metadata": {"name": NAME}, "spec": budget})
-        while self.call("GET", f"{BUDGETS}/{NAME}")["status"]["currentHealthy"] < 1:
-            time.sleep(1)
+        _wait(lambda: self.call("GET", f"{BUDGETS}/{NAME}")["status"]["currentHealthy"], "the pod is not ready")
 
     def uninstall(self) -> None:
         for path in (
@@ -77,6 +78,7 @@ class StorageOperator:
 
     def watch(self, stop: threading.Event) -> None:
         """Wait until the node is cordoned."""
+        self.saw_cordon = False
         while not (self.saw_cordon or stop.wait(1)):
             self.saw_cordon = self.cordoned()
 
@@ -88,9 +90,16 @@ class StorageOperator:
     def _create(self, kind: str, **fields: object) -> dict[str, Any]:
         """The API server needs a moment before it serves a new definition."""
         body = {"apiVersion": "longhorn.io/v1beta2", "kind": kind, "metadata": {"name": NAME}, **fields}
-        while not (created := self.call("POST", f"{GROUP}/{_plural(kind)}", body)):
-            time.sleep(1)
-        return created
+        path = f"{GROUP}/{_plural(kind)}"
+        _wait(lambda: self.call("POST", path, body), f"{path} is not served")
+        return self.call("GET", f"{path}/{NAME}")
+
+
+def _wait(done: Callable[[], object], otherwise: str) -> None:
+    deadline = time.monotonic() + WAIT_SECONDS
+    while not done():
+        assert time.monotonic() < deadline, f"{otherwise} after {WAIT_SECONDS} s"
+        time.sleep(1)
 
 
 def _plural(kind: str) -> str:

@@ -2,7 +2,8 @@
 """No request fails while control planes are maintained, and only one run changes the cluster.
 
 All tests share one cluster and one client at 10 requests a second. The upgrade is in the middle, so that the
-operations cover two minor versions.
+operations cover two minor versions. KUBEOPS_E2E_VERSIONS chooses another version to start with than the bundle's
+oldest; at its newest, only the upgrade is skipped.
 """
 
 from __future__ import annotations
@@ -20,10 +21,13 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import lock_record
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.runs import is_alive
 
 from .background import in_background
 from .cluster import BUNDLE, FULL_ONLY, Cluster, PlaybookRun, Probe
-from .conftest import bundle_versions, own_lab, pod_network
+from .conftest import bundle_versions, own_lab, pod_network, wanted_versions
+from .storage_operator import StorageOperator
 
 pytestmark = FULL_ONLY
 
@@ -34,12 +38,16 @@ REFUSED = "another run is changing this cluster"
 CONFIRMED = {"kubeops_confirm": "kubernetes"}
 LOST_DISK_SECONDS = float(os.environ.get("KUBEOPS_E2E_LOST_DISK_SECONDS", "300"))
 SERVERS = "echo 'show servers state' | socat - /run/kubeops-haproxy.sock"
+BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
+REBOOTS = {"patch_nodes_only": ["reboots"]}
+PAIR_SECONDS = 600
 Served = Callable[..., PlaybookRun]
 
 
 @pytest.fixture(scope="module")
 def cluster(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
-    made = make_cluster(own_lab("maintenance"), bundle_versions()[0], NODES)
+    versions = wanted_versions() if os.environ.get("KUBEOPS_E2E_VERSIONS") else bundle_versions()
+    made = make_cluster(own_lab("maintenance"), versions[0], NODES)
     made.extra_vars["kubeops_cni"] = pod_network()
     if not made.sh("w1", "ls /etc/kubernetes/kubelet.conf", check=False):
         return made.created()
@@ -85,11 +93,9 @@ def flag(seconds: int) -> dict[str, object]:
     return {"kubeops_api_server_extra_args": {"min-request-timeout": str(seconds)}}
 
 
-def newer_version(cluster: Cluster) -> str:
-    newer = bundle_versions()[bundle_versions().index(cluster.version) + 1 :]
-    if not newer:
-        pytest.skip("the bundle has no newer Kubernetes")
-    return newer[0]
+def next_version(cluster: Cluster) -> str:
+    """The cluster's own version if the bundle has no newer one."""
+    return bundle_versions()[bundle_versions().index(cluster.version) :][:2][-1]
 
 
 def rotation() -> dict[str, object]:
@@ -152,15 +158,17 @@ def test_renewal(served: Served) -> None:
 def test_of_two_runs_one_is_refused(cluster: Cluster) -> None:
     """The winner waits at its first task after the lock, so that the cluster stays the same for the next pair."""
     runs: Mapping[str, Mapping[str, object]] = {
-        "upgrade_cluster": {"kubeops_version": newer_version(cluster)},
-        "patch_nodes": {},
+        "upgrade_cluster": {"kubeops_version": next_version(cluster)},
+        "patch_nodes": REBOOTS,
         "remove_node": {**CONFIRMED, "node": "cp3"},
         "rotate_ca": rotation(),
         "create_cluster": flag(1802),
     }
     for pair in itertools.combinations(runs, 2):
         ended = together(cluster, {name: runs[name] for name in pair})
-        (winner,) = (name for name, run in ended.items() if run is None)
+        killed = [name for name, run in ended.items() if run is None]
+        assert len(killed) == 1, f"{pair}: {[run and run.tail() for run in ended.values()]}"
+        (winner,) = killed
         (loser,) = filter(None, ended.values())
         assert loser.changed_hosts == {}
         assert REFUSED in loser.refusals and f"held by {winner}, run by" in loser.refusals, loser.tail()
@@ -177,15 +185,25 @@ def together(cluster: Cluster, runs: Mapping[str, Mapping[str, object]]) -> dict
             over.set()
 
     with ThreadPoolExecutor() as pool:
-        earlier = cluster.sh("cp3", f"cat {LOCK}", check=False)
         started = {name: pool.submit(run, name) for name in runs}
-        while not over.wait(0.5):
-            line = cluster.sh("cp3", f"cat {LOCK}", check=False)
-            if line.startswith("{") and line != earlier:
-                with contextlib.suppress(ProcessLookupError):  # the other run was refused meanwhile
-                    os.killpg(int(json.loads(line)["run"].split()[1]), signal.SIGSTOP)
-                break
+        deadline = time.monotonic() + PAIR_SECONDS
+        try:
+            while not (suspend_holder(cluster) or over.wait(0.2) or time.monotonic() > deadline):
+                pass
+            over.wait(deadline - time.monotonic())
+        finally:
+            over.set()
         return {name: future.result() for name, future in started.items()}
+
+
+def suspend_holder(cluster: Cluster) -> bool:
+    """cp3 has the last file that a run takes. It may still name the killed winner of the previous pair."""
+    holder = lock_record.parse(cluster.sh("cp3", f"cat {LOCK}", check=False))
+    with contextlib.suppress(ProcessLookupError):  # the other run was refused meanwhile
+        if holder and is_alive(holder.run):
+            os.killpg(int(holder.run.split()[1]), signal.SIGSTOP)
+            return True
+    return False
 
 
 def test_a_killed_run_is_completed_by_its_repetition(cluster: Cluster, served: Served) -> None:
@@ -194,8 +212,82 @@ def test_a_killed_run_is_completed_by_its_repetition(cluster: Cluster, served: S
     cluster.extra_vars.update(flag(1803))
 
 
+@pytest.fixture(scope="class")
+def operator(cluster: Cluster) -> Iterator[StorageOperator]:
+    """w1 runs a pod of the operator, and needs a reboot."""
+    made = StorageOperator(cluster, "w1")
+    try:
+        made.install()
+        cluster.sh("w1", "touch /run/reboot-required")
+        yield made
+    finally:
+        cluster.sh("w1", "rm -f /run/reboot-required")
+        made.uninstall()
+
+
+class TestOperatorDrains:
+    """A class, so that the operator is gone before the later tests drain w1."""
+
+    def test_a_pod_that_is_never_released_leaves_the_node_uncordoned(
+        self, cluster: Cluster, operator: StorageOperator
+    ) -> None:
+        boot = cluster.sh("w1", BOOT_ID)
+        with in_background(operator.watch):
+            run = cluster.run(playbook="patch_nodes", extra={**REBOOTS, "upgrade_cluster_drain_timeout": 10})
+        assert "w1 could not be drained within 10 s; it has been uncordoned" in run.refusals, run.tail()
+        assert "which the operator of InstanceManager/instance-manager manages" in run.refusals
+        assert run.rc != 0 and operator.saw_cordon and not operator.cordoned()
+        assert operator.pod_exists() and cluster.sh("w1", BOOT_ID) == boot
+
+    def test_degraded_storage_stops_the_run_before_the_cordon(
+        self, cluster: Cluster, operator: StorageOperator
+    ) -> None:
+        operator.set_robustness("degraded")
+        try:
+            run = cluster.run(playbook="patch_nodes", extra={**REBOOTS, "upgrade_cluster_wait_timeout": 2})
+        finally:
+            operator.set_robustness("healthy")
+        assert "volumes.longhorn.io default/instance-manager: status.robustness is degraded" in run.refusals, run.tail()
+        assert run.rc != 0 and not operator.cordoned()
+
+    def test_a_pod_that_is_released_after_the_cordon_lets_the_node_be_patched(
+        self, cluster: Cluster, operator: StorageOperator, served: Served
+    ) -> None:
+        boot = cluster.sh("w1", BOOT_ID)
+        with in_background(operator.release_after_cordon):
+            served("patch_nodes", **REBOOTS)
+        assert operator.saw_cordon and cluster.sh("w1", BOOT_ID) != boot
+        assert not operator.pod_exists() and not operator.cordoned()
+
+
+def test_a_removal_that_strands_a_local_volume_has_to_be_accepted(cluster: Cluster) -> None:
+    term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["w1"]}]}
+    spec = {
+        "capacity": {"storage": "1Gi"},
+        "accessModes": ["ReadWriteOnce"],
+        "claimRef": {"namespace": "default", "name": "data-db-0"},
+        "local": {"path": "/srv/db"},
+        "nodeAffinity": {"required": {"nodeSelectorTerms": [term]}},
+    }
+    volume = json.dumps({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "db"}, "spec": spec})
+    cluster.kubectl("cp1", f"create -f - <<< '{volume}'")
+    removal = {**CONFIRMED, "node": "w1"}
+    named = "PersistentVolume db (claim default/data-db-0, path /srv/db) exists only on w1"
+    try:
+        run = cluster.run(playbook="remove_node", extra=removal)
+        assert run.rc != 0 and named in run.refusals and "w1" in cluster.nodes(), run.tail()
+        run = cluster.run(
+            "--check", playbook="remove_node", extra={**removal, "remove_node_abandon_local_volumes": True}
+        )
+        assert run.rc == 0 and named in " ".join(run.output.split()), run.tail()
+    finally:
+        cluster.kubectl("cp1", "delete persistentvolume db")
+
+
 def test_an_upgrade(cluster: Cluster, served: Served) -> None:
-    target = newer_version(cluster)
+    target = next_version(cluster)
+    if target == cluster.version:
+        pytest.skip("the bundle has no newer Kubernetes")
     served("upgrade_cluster", kubeops_version=target)
     cluster.version = target
     cluster.assert_healthy([*CONTROL_PLANES, "w1"])
@@ -209,11 +301,11 @@ def test_rescue_of_a_member_that_lost_its_disk(cluster: Cluster, served: Served)
 
 
 def test_patch_with_reboots(cluster: Cluster, served: Served) -> None:
-    before = {name: cluster.sh(name, "cat /proc/sys/kernel/random/boot_id") for name in CONTROL_PLANES}
+    before = {name: cluster.sh(name, BOOT_ID) for name in CONTROL_PLANES}
     for name in CONTROL_PLANES:
         cluster.sh(name, "echo linux-image-lab > /run/reboot-required.pkgs; touch /run/reboot-required")
-    served("patch_nodes", patch_nodes_only=["reboots"])
-    assert all(cluster.sh(name, "cat /proc/sys/kernel/random/boot_id") != boot for name, boot in before.items())
+    served("patch_nodes", **REBOOTS)
+    assert all(cluster.sh(name, BOOT_ID) != boot for name, boot in before.items())
 
 
 def test_ca_rotation(cluster: Cluster, client: Probe, served: Served) -> None:
