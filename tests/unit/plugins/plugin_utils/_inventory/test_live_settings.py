@@ -34,6 +34,14 @@ def test_a_cluster_that_has_the_defaults_needs_nothing() -> None:
     assert kept(LIVE, {}) == {}
 
 
+def test_the_proxy_mode_that_kubeadm_fills_in_is_not_a_setting() -> None:
+    """Since 1.37, Default in cmd/kubeadm/app/componentconfigs/kubeproxy.go does that for init and upgrade alike."""
+    defaults = {**DEFAULTS, "KubeProxyConfiguration": {**DEFAULTS["KubeProxyConfiguration"], "mode": "iptables"}}
+    upgraded = replace(LIVE, kube_proxy={**PROXY, "mode": "iptables"}, defaults=defaults)
+    given = {"kubeops_kube_proxy_config": {}}
+    assert (kept(upgraded, {}), kept(upgraded, given), live_settings.taken_away(upgraded, given)) == ({}, {}, {})
+
+
 @pytest.mark.parametrize(
     ("part", "setting", "variable", "value"),
     [

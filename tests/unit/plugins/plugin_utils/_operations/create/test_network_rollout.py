@@ -114,7 +114,12 @@ def test_order(last: str, expected: tuple[list[str], list[str]]) -> None:
 
 @pytest.mark.parametrize(
     ("text", "mode"),
-    [('detectLocalMode: ""\nmode: ""\n', "iptables"), ("mode: 'ipvs'\n", "ipvs"), ('{\n  "mode": "ipvs"}', "ipvs")],
+    [
+        ('detectLocalMode: ""\nmode: ""\n', "iptables"),
+        ("mode: iptables\n", "iptables"),
+        ("mode: 'ipvs'\n", "ipvs"),
+        ('{\n  "mode": "ipvs"}', "ipvs"),
+    ],
 )
 def test_mode_of(text: str, mode: str) -> None:
     assert proxy_mode.mode_of(text) == mode
