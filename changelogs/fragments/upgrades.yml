@@ -10,7 +10,8 @@ minor_changes:
     warn if only the cluster has such a pin, and the upgrade plan checks it as ``gate.etcd_pin``.
   - restore_etcd - warns if the snapshot is from another Kubernetes version, and says what to run next.
   - plan_upgrade - new gates ``gate.selinux_mount``, ``gate.subordinate_ids`` and ``gate.ingress_nginx``. The release data
-    has Kubernetes 1.37.3, and more feature gates that 1.37 and the alpha releases of 1.38 remove or lock.
+    has the patch releases up to 2026-11-25, and the feature gates that 1.37 and the alpha releases of 1.38 remove or
+    lock.
 bugfixes:
   - upgrade_cluster - updates the container runtime's sandbox image while a node is drained, and pulls it on workers
     beforehand. ``create_cluster --check`` no longer reports that image or the kubelet flags as drift after an upgrade.

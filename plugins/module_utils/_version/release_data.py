@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 DATA: Mapping[str, Any] = {
-    "as_of": "2026-09-15",
+    "as_of": "2026-11-25",
     "etcd_upgrades": {"3.6": "3.5.32", "3.7": "3.6.11"},
     "releases": {
         "1.33": {
@@ -28,7 +28,7 @@ DATA: Mapping[str, Any] = {
             "end_of_life": "2026-10-27",
             "etcd": "3.5.24",
             "kernel": "5.4",
-            "latest": "1.34.12",
+            "latest": "1.34.13",
             "maintenance": "2026-08-27",
             "released": "2025-08-27",
         },
@@ -38,7 +38,7 @@ DATA: Mapping[str, Any] = {
             "end_of_life": "2027-02-28",
             "etcd": "3.5.24",
             "kernel": "5.4",
-            "latest": "1.35.9",
+            "latest": "1.35.11",
             "maintenance": "2026-12-28",
             "released": "2025-12-17",
         },
@@ -48,7 +48,7 @@ DATA: Mapping[str, Any] = {
             "end_of_life": "2027-06-28",
             "etcd": "3.5.24",
             "kernel": "5.4",
-            "latest": "1.36.5",
+            "latest": "1.36.7",
             "maintenance": "2027-04-28",
             "released": "2026-04-22",
         },
@@ -215,18 +215,21 @@ DATA: Mapping[str, Any] = {
             ],
             "1.38": [
                 "AggregatedDiscoveryRemoveBetaType",
+                "AllowOverwriteTerminationGracePeriodSeconds",
                 "CRDValidationRatcheting",
                 "CustomResourceFieldSelectors",
                 "DynamicResourceAllocation",
+                "ExecProbeTimeout",
                 "KubeletTracing",
                 "MatchLabelKeysInPodAffinity",
                 "PodSchedulingReadiness",
                 "SeparateTaintEvictionController",
                 "ServiceAccountTokenPodNodeInfo",
+                "SystemdWatchdog",
                 "WindowsHostNetwork",
             ],
         },
-        "known_up_to": "1.36",
+        "known_up_to": "1.37",
         "locked_gates": {
             "1.34": {
                 "APIServerTracing": True,
@@ -307,7 +310,17 @@ DATA: Mapping[str, Any] = {
                 "RelaxedServiceNameValidation": True,
                 "WatchCacheInitializationPostStartHook": True,
             },
-            "1.38": {"DRADeviceTaintRules": True, "DRADeviceTaints": True, "EnvFiles": True, "HPAGeneration": True},
+            "1.38": {
+                "AuthorizePodWebsocketUpgradeCreatePermission": True,
+                "DRADeviceTaintRules": True,
+                "DRADeviceTaints": True,
+                "EnvFiles": True,
+                "ExtendWebSocketsToKubelet": True,
+                "HPAGeneration": True,
+                "PortForwardWebsockets": True,
+                "StrictIPCIDRValidation": True,
+                "TranslateStreamCloseWebsocketRequests": True,
+            },
         },
     },
 }

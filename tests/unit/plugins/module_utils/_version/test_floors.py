@@ -13,7 +13,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._version.releases 
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.road import Bundled, UpgradeRequest
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion, Minor
 
-TODAY = date(2026, 11, 21)
+TODAY = date(2026, 11, 30)
 SERVER = {"kube-apiserver": "1.35.6"}
 
 
@@ -68,7 +68,7 @@ def test_an_etcd_that_stays_need_not_be_fit_for_another(etcd: str, status: str, 
         (
             "1.33.13",
             "3.5.24",
-            "1.34.12",
+            "1.34.13",
             "etcd 3.5.24 cannot be upgraded directly to 3.6.5",
             "the image etcd:3.5.32-0",
         ),
@@ -83,7 +83,7 @@ def test_an_etcd_that_stays_need_not_be_fit_for_another(etcd: str, status: str, 
         ("1.35.6", "3.6.11", "1.37.0", "", ""),
         ("1.35.6", "3.6.6", "1.37.0", "etcd 3.6.8 cannot be upgraded directly to 3.7.0", "3.6.11"),
         ("1.35.6", "3.6.6", "1.36.3", "", ""),
-        ("1.33.13", "3.4.30", "1.34.12", "etcd 3.4.30 is more than one minor version behind 3.6.5", "through 3.5"),
+        ("1.33.13", "3.4.30", "1.34.13", "etcd 3.4.30 is more than one minor version behind 3.6.5", "through 3.5"),
     ],
 )
 def test_etcds_of_the_road_follow_each_other(server: str, etcd: str, target: str, said: str, way_out: str) -> None:
