@@ -6,8 +6,8 @@ minor_changes:
     from it, and prints a report.
   - >-
     preflight - check Windows workers like Linux nodes for their address, overlapping subnets, memory, disk pressure,
-    duplicate UUIDs and MAC addresses, version, cluster, preinstalled binaries and TCP connectivity. Warn if the SSH
-    firewall rule excludes public networks.
+    duplicate UUIDs and MAC addresses, version, cluster, ports, preinstalled binaries and TCP connectivity. Warn if the
+    SSH firewall rule excludes public networks.
   - windows_node_facts - also return permissions, HNS networks, interfaces, CPU count, UUID and firewall profiles.
 bugfixes:
   - >-
@@ -26,3 +26,4 @@ bugfixes:
   - >-
     remove_node, reset_node, reset_cluster - reconnect after removing the HNS network of a Windows worker, and verify
     that it is gone.
+  - remove_node - no longer fail on a Windows worker after deleting its Node, which left the server uncleaned.

@@ -287,6 +287,23 @@ def test_certificates_that_expire_soon_are_found(node: server.Server) -> None:
 
 
 @FULL_ONLY
+def test_a_server_is_removed_and_joins_again(node: server.Server) -> None:
+    nodes = [{"name": "cp1", "ready": True, "roles": ["control-plane"]}, {"name": "win1", "ready": True, "roles": []}]
+    facts = {"kubeops_cluster": {"nodes": nodes, "endpoint": "10.9.0.1:8443", "etcd_members": []}}
+    remove = ("kubeops.cluster.remove_node", "-e", "node=win1", "-e", "kubeops_confirm=production")
+    run = Run(node, *remove, cluster_facts={"ansible_facts": facts})
+    assert run.code == 0, run.text
+    with node.opened() as seen:
+        assert not seen.node
+        assert list(seen.services) == ["containerd"]
+
+    again = create(node)
+    assert again.code == 0, again.text
+    with node.opened() as seen:
+        assert seen.services["kubelet"].state == "running"
+
+
+@FULL_ONLY
 def test_a_server_is_cleaned_once_its_cluster_has_forgotten_it(node: server.Server) -> None:
     reset = ("kubeops.cluster.reset_node", "-e", "node=win1", "-e", "kubeops_confirm=production")
     assert Run(node, *reset).code != 0

@@ -3,6 +3,7 @@
 # Before its haproxy stops.
 - name: Hand the virtual address to another load balancer
   kubeops.cluster.virtual_address:
+  when: inventory_hostname not in groups['windows_workers'] | default([])
 
 - name: Remove Kubernetes from the machine
   ansible.builtin.include_role:
