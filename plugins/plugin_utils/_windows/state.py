@@ -25,7 +25,9 @@ EXECUTABLES = (
     layout.CONTAINERD_BINARY,
     layout.CONTAINERD_SHIM,
 )
-PORTS = (10250,)
+FLANNELD = "flanneld"
+# The process that needs each TCP port. flanneld exits if its health port is taken (mustRunHealthz in its main.go).
+PORTS = {10250: "kubelet", 10268: FLANNELD}
 # Only SYSTEM and administrators have access to these.
 DIRECTORIES = tuple(
     dict.fromkeys(

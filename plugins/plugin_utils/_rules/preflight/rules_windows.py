@@ -67,11 +67,13 @@ def disk(observed: Observed, limits: Thresholds) -> Iterator[Finding]:
 
 
 def ports(observed: Observed, __: Thresholds) -> Iterator[Finding]:
-    """The kubelet's port is free, or in use by the kubelet."""
+    """The ports of the kubelet and of flannel are free, or in use by them."""
+    flannel = observed.inventory.value("kubeops_cni") == "flannel"
     for host, facts in observed.windows():
         for port, process in facts["ports"].items():
-            if process.lower() != "kubelet":
-                message = f"the kubelet needs port {port}, which is in use by {process or 'another process'}"
+            owner = state.PORTS[int(port)]
+            if process.lower() != owner and (flannel or owner != state.FLANNELD):
+                message = f"{owner} needs port {port}, which is in use by {process or 'another process'}"
                 yield Finding("windows.port", ERROR, message, "stop that process, or change its port", hosts=(host,))
 
 

@@ -85,6 +85,8 @@ def found(windows: dict[str, Any], offset: float = 0.0, **variables: Any) -> dic
         ({**MANAGED, "certificates": {layout.CA_CERT: {"pem": certificate("CN=x")}}}, {"nodes.two_clusters": "error"}),
         ({"ports": {"10250": "nginx"}}, {"windows.port": "error"}),
         ({"ports": {"10250": "kubelet"}}, {}),
+        ({"ports": {"10268": "nginx"}}, {"windows.port": "error"}),
+        ({"ports": {"10268": "flanneld"}}, {}),
         ({"hostname": "win2"}, {"windows.name": "error"}),
         ({"files": {layout.CA_CERT: "ab"}}, {}),
         (LOST, {"windows.partial": "error"}),
