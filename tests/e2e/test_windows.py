@@ -7,6 +7,7 @@ import json
 import time
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.verify import pods
 
 from tests.windows import server
 
@@ -21,9 +22,10 @@ LINUX = ("--limit", "control_plane:workers")
 
 
 def desired(cluster: Cluster) -> dict[str, int]:
-    """For how many nodes each DaemonSet is."""
+    """For how many nodes each DaemonSet is, without that of the test pods, which a run leaves terminating."""
     items = json.loads(cluster.kubectl("cp1", "get daemonsets -A -o json"))["items"]
-    return {item["metadata"]["name"]: item["status"].get("desiredNumberScheduled", 0) for item in items}
+    lasting = [item for item in items if item["metadata"]["namespace"] != pods.NAMESPACE]
+    return {item["metadata"]["name"]: item["status"].get("desiredNumberScheduled", 0) for item in lasting}
 
 
 def wait_for(cluster: Cluster, expected: dict[str, int]) -> None:

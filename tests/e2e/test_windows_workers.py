@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lifecycle of a cluster with Linux nodes and a simulated Windows worker. The API server is real."""
+"""The lifecycle of a cluster with Linux nodes and a simulated Windows worker. The API server is real.
+
+The tests share one cluster, and depend on their order.
+"""
 
 from __future__ import annotations
 
@@ -7,6 +10,9 @@ import json
 from collections.abc import Callable
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube import startup_taint
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory.rules_windows import OLDEST
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._windows import layout
 
 from tests.windows import server
@@ -32,6 +38,8 @@ def mixed(make_cluster: Callable[[str, str, str], Cluster], windows: server.Serv
         pytest.skip("the bundle has no images of flannel (bundle_cni, docs/bundle.md)")
     cluster = make_cluster(own_lab("windows"), bundle_versions()[-2:][0], "cp1:control_plane,w1:workers")
     add_windows(cluster, windows)
+    if KubeVersion.parse(cluster.version).line < OLDEST:
+        cluster.extra_vars["preflight_ignore"] = {"windows.version": "the bundle has no newer version to upgrade from"}
     return cluster.created(kubeops_cni="flannel")
 
 
@@ -40,6 +48,11 @@ def pods_on(cluster: Cluster, node: str) -> set[str]:
     listed = cluster.kubectl("cp1", f"get pods --all-namespaces --field-selector spec.nodeName={node} -o json")
     owners = [pod["metadata"].get("ownerReferences", []) for pod in json.loads(listed)["items"]]
     return {owner["name"] for found in owners for owner in found}
+
+
+def taints_of(cluster: Cluster, node: str) -> list[str]:
+    """Their keys."""
+    return cluster.kubectl("cp1", f"get node {node} -o 'jsonpath={{.spec.taints[*].key}}'").split()
 
 
 def only_for_windows(cluster: Cluster) -> list[str]:
@@ -80,31 +93,31 @@ def test_each_kind_has_its_own_pods(mixed: Cluster) -> None:
     assert any(found.get("key") == "os" for found in spec["tolerations"])
 
 
-def test_verify_windows_runs_its_pods(mixed: Cluster) -> None:
-    run = mixed.run(playbook="verify_windows")
-    assert run.rc == 0, run.tail()
-
-
 def test_a_crash_looping_kube_proxy_fails_the_run(mixed: Cluster, windows: server.Server) -> None:
     with windows.opened() as machine:
         machine.faults.crashing = ["windows-kube-proxy"]
     try:
-        mixed.kubectl("cp1", "-n kube-system wait pods -l app=windows-kube-proxy --for=condition=Ready=false")
+        pods = "-n kube-system pods -l app=windows-kube-proxy"
+        mixed.kubectl("cp1", f"wait {pods} --for=condition=Ready=false --timeout=2m")
         run = mixed.run(extra={"windows_worker_pod_timeout": 5})
         assert run.rc != 0
         assert "CrashLoopBackOff" in run.refusals, run.tail()
     finally:
         with windows.opened() as machine:
             machine.faults.crashing = []
-    assert mixed.run().rc == 0
+
+
+def test_verify_windows_runs_its_pods_once_kube_proxy_has_recovered(mixed: Cluster) -> None:
+    run = mixed.run(playbook="verify_windows")
+    assert run.rc == 0, run.tail()
+    assert "can connect to a Service by its DNS name" in run.output
 
 
 def test_one_upgrade_takes_both_kinds_to_the_next_version(mixed: Cluster) -> None:
     newest = bundle_versions()[-1]
     if newest == mixed.version:
         pytest.skip("the bundle has one version only")
-    # The sandbox image in the runtime's configuration belongs to a minor; else create_cluster brings it.
-    run = mixed.run(playbook="upgrade_cluster", extra={"kubeops_version": newest, "upgrade_cluster_runtime": True})
+    run = mixed.run(playbook="upgrade_cluster", extra={"kubeops_version": newest})
     assert run.rc == 0, run.tail()
     mixed.version = newest
     mixed.assert_healthy(["cp1", "w1", "win1"])
@@ -133,3 +146,20 @@ def test_nothing_is_left_of_the_last_windows_worker(mixed: Cluster, windows: ser
     assert run.rc == 0, run.tail()
     assert not only_for_windows(mixed)
     assert "vxlan id 4096" in mixed.sh("w1", "ip -d link show flannel.4096"), "pods of Linux nodes keep their network"
+
+
+def test_add_nodes_finishes_an_interrupted_first_windows_worker(mixed: Cluster, windows: server.Server) -> None:
+    """The first run is killed after the join, before the cluster has the DaemonSets for Windows."""
+    add_windows(mixed, windows)
+    finished = mixed.run_killed_in("Approve kubelet CSRs", 0, "add_nodes")
+    assert finished is None, finished.tail()
+    assert startup_taint.KEY in taints_of(mixed, "win1")
+    assert not only_for_windows(mixed)
+
+    run = mixed.run(playbook="add_nodes")
+    assert run.rc == 0, run.tail()
+    mixed.assert_healthy(["cp1", "w1", "win1"])
+    assert pods_on(mixed, "win1") == OURS
+    assert taints_of(mixed, "win1") == ["os"]
+    again = mixed.run()
+    assert (again.rc, again.changed_hosts) == (0, {}), again.tail()

@@ -12,8 +12,8 @@ from collections.abc import Iterable
 
 from .machine import FailureError
 
-# The newest patch release of each minor version.
-KUBERNETES = {34: 12, 35: 9, 36: 5, 37: 1}
+# The newest patch release that is served for each minor version.
+KUBERNETES = {33: 4, 34: 12, 35: 9, 36: 5, 37: 1}
 CONTAINERD = {1: 9, 2: 7, 3: 4}
 KUBERNETES_URL = re.compile(
     r"https://dl\.k8s\.io/(?:release/)?v1\.(\d+)\.(\d+)/bin/windows/amd64/"
