@@ -93,9 +93,10 @@ class Reconciler:
             return
         self.steps.append(Step("write", f"survey of {target}", "it differs"))
         if not self._check_mode:
-            self._api.post(f"{path}/survey_spec/", survey)
+            # First, because a later run would take a disabled survey for the user's choice.
             if not present:
                 self._api.patch(f"{path}/", {"survey_enabled": True})
+            self._api.post(f"{path}/survey_spec/", survey)
 
     def _credentials(self, path: str, target: str, found: Answer, names: tuple[str, ...]) -> None:
         """A template has one credential of each type, except for vaults. A user's choice is kept."""

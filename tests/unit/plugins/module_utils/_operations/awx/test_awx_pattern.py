@@ -141,6 +141,19 @@ def test_a_check_says_what_the_first_run_does_and_the_second_does_nothing() -> N
     assert awx.writes == 0
 
 
+def test_a_survey_is_enabled_after_an_interrupted_run(monkeypatch: pytest.MonkeyPatch) -> None:
+    def interrupt(_path: str, _body: Mapping[str, Any]) -> Mapping[str, Any]:
+        raise ConnectionError
+
+    awx = Awx()
+    with monkeypatch.context() as patched:
+        patched.setattr(awx, "patch", interrupt)
+        with pytest.raises(ConnectionError):
+            steps(awx)
+    steps(awx)
+    assert {one.get("survey_enabled") for one in awx.every("job_templates") if "survey" in one} == {True}
+
+
 def test_only_what_differs_is_changed(applied: Awx) -> None:
     template = applied.named("job_templates", "Kubernetes: create cluster")
     applied.objects["job_templates"][template["id"]]["playbook"] = "other.yml"
