@@ -16,3 +16,12 @@ bugfixes:
   - An adopted cluster no longer gets ``NodeRestriction`` or kubeadm's CoreDNS unless the inventory asks for a change.
   - adopt_cluster - write ``kubeops_load_balancer=local`` for Kubespray's nginx-proxy, so that new workers reach Services,
     and no longer hide that the endpoint is a single node.
+  - Preflight and upgrades warn about a kubelet that does not read kubeadm's files. They refuse to replace its settings by
+    installing packages or a bundle, and report binaries that take precedence over the installed ones.
+  - add_nodes - support another ``certificatesDir``, copy the files in the extra volumes of all control plane components,
+    and refuse a worker that lacks the local proxy that kube-proxy uses.
+  - create_cluster - no longer point kube-proxy of a Kubespray cluster at the first control plane node. An upgrade still
+    does, and now warns about it.
+  - change_address - refuse before any change if the kubelet gets another ``--node-ip`` from outside kubeadm's file.
+  - A reset renames Kubespray's kubelet unit and disables its renewal timer. It keeps the data of a running etcd whatever
+    its unit is called.

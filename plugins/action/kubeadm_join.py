@@ -102,7 +102,8 @@ class ActionModule(ActionBase):
             forgotten = self._control_planes.run(TOKEN_MODULE, {**request, "state": "forgotten"})[1]
             if forgotten.get("failed"):
                 return {**prepared, **forgotten, "changed": True}
-        return self._join(variables, {**known, "credentials": _credentials(request, granted)})
+        given = {"credentials": _credentials(request, granted), "certificates_dir": granted.get("certificates_dir", "")}
+        return self._join(variables, {**known, **given})
 
     def _request(self, observed: dict[str, Any]) -> dict[str, Any]:
         arguments = self._task.args

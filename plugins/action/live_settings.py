@@ -42,6 +42,7 @@ TOLD = (
     "hardening",
     "etcd_servers",
     "own_autodetection",
+    "proxy_server",
 )
 
 display = Display()

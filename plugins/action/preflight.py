@@ -61,6 +61,8 @@ OTHER_VARIABLES = (
     "etcd_data_dir",
     "etcd_source",
     "etcd_download_url",
+    "kubernetes_packages_bin_dir",
+    "kubernetes_packages_source",
     "load_balancer_monitor_port",
     "node_prep_modules",
     "windows_worker_containerd_version",
@@ -404,6 +406,7 @@ def observe(variables: Mapping[str, Any], inventory: Inventory, around: Surround
         cluster_answers=bool(live.get("control_plane")),
         live_runtime=str(live.get("runtime_version") or ""),
         live_nodes=live.get("pod_subnets") or (),
+        proxy_server=str(live.get("proxy_server") or ""),
     )
 
 

@@ -62,6 +62,11 @@ options:
     description: Set by the action. C(endpoint), C(token), C(ca_cert_hashes), C(certificate_key), C(encryption_config),
       C(files).
     type: dict
+  certificates_dir:
+    description: Set by the action. The cluster's C(certificatesDir), to which C(/etc/kubernetes/pki) is linked.
+    type: path
+    default: ''
+    version_added: 1.1.0
   known:
     description: Set by the action. What the cluster knows of this node, C(node), C(etcd_member) and C(etcd_voter).
     type: dict
@@ -121,7 +126,18 @@ from ..module_utils._core.edge import run_module
 from ..module_utils._core.plan import Plan
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import act, api_server_files, argspec, config, encryption, journal, plan, probe, safety
+from ..module_utils._kubeadm import (
+    act,
+    api_server_files,
+    argspec,
+    certificates_dir,
+    config,
+    encryption,
+    journal,
+    plan,
+    probe,
+    safety,
+)
 
 
 def main() -> None:
@@ -138,6 +154,7 @@ def main() -> None:
             "extra": {"type": "dict", "default": {}},
             "after": {"type": "list", "elements": "dict", "default": []},
             "credentials": {"type": "dict", "no_log": True},
+            "certificates_dir": {"type": "path", "default": ""},
             "known": {"type": "dict"},
             "prepare": {"type": "bool", "default": False},
         },
@@ -182,11 +199,13 @@ def _act(
     runner: Runner, params: dict[str, Any], observed: dict[str, Any], planned: Plan, known: plan.Known | None
 ) -> dict[str, Any]:
     node, given = argspec.node(params["node"]), dict(params["credentials"])
+    api_server_files.require(given.get("files") or {})
     phases = []
     if plan.RESET in [step.action for step in planned.steps]:
         phases += act.reset(runner, node, observed["role"])
     elif plan.leftovers(observed):
         node = act.tolerant(node)
+    certificates_dir.link(params["certificates_dir"], control_plane=params["role"] == "control_plane")
     if params["encryption_file"]:
         encryption.install(params["encryption_file"], given.pop("encryption_config", ""))
     elif paths.ENCRYPTION in (given.get("files") or {}):  # a former member may have the file with outdated keys

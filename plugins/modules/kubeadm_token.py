@@ -102,9 +102,15 @@ ca_cert_hashes:
   elements: str
 files:
   description:
-    - Contents of additional files that this control plane's API server reads, by path, such as audit policies.
+    - Contents of additional files that this control plane's components read, by path, such as audit policies.
+    - A path that ends with C(/) is a directory. The content is V(null) if the file cannot be copied.
   returned: when granted to a control plane
   type: dict
+certificates_dir:
+  description: The cluster's C(certificatesDir).
+  returned: when granted
+  type: str
+  version_added: 1.1.0
 certificates_owner:
   description: Name of the Secret that limits the lifetime of the uploaded certificates. Empty for a worker.
   returned: when granted
@@ -136,6 +142,7 @@ from ..module_utils._kube import api
 from ..module_utils._kubeadm import (
     api_server_files,
     argspec,
+    cluster_configuration,
     credentials,
     encryption,
     own_etcd,
@@ -211,7 +218,8 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
         "endpoint": stored_configuration.endpoint(client),
         "ca_cert_hashes": credentials.hashes(),
         "encryption_config": files.read_text(params["encryption_file"]) if params["encryption_file"] else None,
-        "files": api_server_files.read(own_etcd.api_server()) if control_plane else {},
+        "files": api_server_files.read(api_server_files.components()) if control_plane else {},
+        "certificates_dir": cluster_configuration.certificates_dir(stored_configuration.read(client)),
     }
 
 

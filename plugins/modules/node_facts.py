@@ -53,6 +53,7 @@ options:
       - binaries
       - runtime
       - services
+      - installation
       - kubernetes
   disks:
     description: Additional paths to report in C(disk).
@@ -235,6 +236,17 @@ ansible_facts:
           type: dict
           returned: always
           sample: {kubelet: {active: true, enabled: true}}
+        installation:
+          description:
+            - The kubelet's systemd C(unit), the C(config) file that it reads, and the files of kubeadm that it does not
+              read (C(unread)). C(node_ip) is a C(--node-ip) flag that does not come from kubeadm.
+            - C(binaries) has the kubeadm and kubelet that modules run, and the kubelet that the unit starts.
+          type: dict
+          returned: always
+          version_added: 1.1.0
+          sample: {unit: /etc/systemd/system/kubelet.service, config: /etc/kubernetes/kubelet-config.yaml,
+                   unread: [/var/lib/kubelet/config.yaml], has_kubeconfig: true, kubeadm_drop_in: false, node_ip: {},
+                   binaries: {unit: {path: /usr/local/bin/kubelet, real: /usr/local/bin/kubelet}}}
         kubernetes:
           description:
             - How far Kubernetes is on this node. C(state) is V(absent), V(partial) or V(complete), from several

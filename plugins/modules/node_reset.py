@@ -20,6 +20,8 @@ description:
     rules that it added to firewalld or ufw.
   - "Everything else stays: other containers and their networks, other firewall rules, the container runtime, installed
     binaries, and other file systems. It never deletes what is on a mounted file system."
+  - A kubelet unit that another tool installed, and that gets its flags from C(/etc/kubernetes), is renamed. Kubespray's
+    certificate renewal timer is disabled.
   - Does not contact the cluster. Remove the machine's Node and etcd member first.
   - After an interruption, run it again.
 extends_documentation_fragment:

@@ -30,6 +30,11 @@ options:
     type: list
     elements: str
     default: []
+  target:
+    description: The C(source) and C(bin_dir) of the binaries that the upgrade installs. It is added to the facts.
+    type: dict
+    default: {}
+    version_added: 1.1.0
   settle_timeout:
     description: Seconds to retry while the node's kubelet or API server is not healthy.
     type: int
@@ -60,7 +65,7 @@ ansible_facts:
           component), C(kubelet_drift) (a diff of the kubelet's configuration with what kubeadm would write from the
           cluster's, of every node), C(duplicate_manifests) (static pods with more than one manifest), C(manifests) (by
           component, its C(version), and in a trial upgrade the C(previous) one), C(selinux) (enabled),
-          C(subordinate_ids) (by file, the last ID of the user kubelet).
+          C(subordinate_ids) (by file, the last ID of the user kubelet), C(installation) (as in C(kubeops_node)).
         - C(certificates_note), C(drift_note) and C(kubelet_drift_note) say why these could not be read. C(drift_passes)
           is true if a retry may succeed.
         - During an upgrade, manifests are compared with the output of both the previous kubeadm, which the role
@@ -93,11 +98,11 @@ def required_absolute(disk_paths: list[str]) -> list[str]:
 
 def observe(module: AnsibleModule) -> dict[str, Any]:
     """The facts, for exit_json."""
-    runner, patches = Runner(module), module.params["patches"]
+    runner, patches, target = Runner(module), module.params["patches"], module.params["target"]
     disks = required_absolute(module.params["disk_paths"])
     busy = not journal.settle(module.params["lock_timeout"])
     facts = settled(lambda: node.probe(runner, patches, disks), node_is_well, module.params["settle_timeout"])
-    return {"changed": False, "ansible_facts": {"kubeops_upgrade": {**facts, "busy": busy}}}
+    return {"changed": False, "ansible_facts": {"kubeops_upgrade": {**facts, "busy": busy, "target": target}}}
 
 
 def main() -> None:
@@ -105,6 +110,7 @@ def main() -> None:
     spec = {
         "patches": {"type": "path", "default": ""},
         "disk_paths": {"type": "list", "elements": "str", "default": []},
+        "target": {"type": "dict", "default": {}},
         "settle_timeout": {"type": "int", "default": 0},
         "lock_timeout": {"type": "int", "default": 1200},
     }

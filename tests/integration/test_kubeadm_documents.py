@@ -11,11 +11,22 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 import yaml
 from ansible_collections.kubeops.cluster.plugins.action import live_settings
-from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import config, drift, generate, output
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube import kubeconfig
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import (
+    api_server_files,
+    command,
+    config,
+    drift,
+    generate,
+    output,
+    reconfigure,
+)
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.config import Cluster, Component, Node
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.drift import Live
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.generate import Generated
@@ -174,3 +185,66 @@ def test_taking_over_a_cluster_restarts_no_component(program: Path, tmp_path: Pa
     # Said, and the same as the kubelet's default.
     kubelets = [yaml.safe_load(found.config_maps["kubelet-config"]["kubelet"]) for found in (wanted, live)]
     assert kubelets[0] == {**kubelets[1], "failSwapOn": True}
+
+
+def test_a_joining_node_gets_the_files_in_extra_volumes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The scheduler's file and the admission directory are mounted as Kubespray mounts them."""
+    host = tmp_path / "host"
+    needed = {
+        "scheduler.yaml": "clientConnection:\n  kubeconfig: /etc/kubernetes/scheduler.conf\n",
+        "admission/admission.yaml": "plugins:\n- name: PodSecurity\n  path: /etc/kubernetes/security.yaml\n",
+        "admission/security.yaml": "kubeConfigFile: /etc/kubernetes/hook.conf\n",
+        "admission/hook.conf": "kind: Config\n",
+        "cloud/cloud.conf": "[Global]\n",
+    }
+    for name, text in {**needed, "cloud/host.key": "private", "audit.log": "events"}.items():
+        (host / name).parent.mkdir(parents=True, exist_ok=True)
+        (host / name).write_text(text)
+
+    def component(flags: dict[str, str], *volumes: tuple[str, str, str]) -> dict[str, Any]:
+        mounts = [
+            {"name": name.partition(".")[0], "hostPath": f"{host}/{name}", "mountPath": mount, "pathType": kind}
+            for name, mount, kind in volumes
+        ]
+        return {"extraArgs": config.arguments(flags), "extraVolumes": mounts}
+
+    own = {
+        "apiServer": component(
+            {"admission-control-config-file": "/etc/kubernetes/admission.yaml", "audit-log-path": "/var/log/audit.log"},
+            ("admission", "/etc/kubernetes", "DirectoryOrCreate"),
+            ("audit.log", "/var/log/audit.log", "File"),
+        ),
+        "controllerManager": component({"cloud-config": "/cloud/cloud.conf"}, ("cloud", "/cloud", "Directory")),
+        "scheduler": component({"config": "/etc/s.yaml"}, ("scheduler.yaml", "/etc/s.yaml", "")),
+    }
+    kubeadm = Kubeadm(PROGRAMS[-1], tmp_path)
+    cluster = Cluster(version=kubeadm.version, extra={"ClusterConfiguration": own})
+    documents = config.dump(config.init_documents(cluster, Node("cp1", ADDRESS, cri_socket=SOCKET)))
+    kubeadm.run("init", "phase", "control-plane", "all", "--dry-run", documents=documents)
+    monkeypatch.setattr(paths, "MANIFESTS", str(tmp_path))
+    found = api_server_files.read(api_server_files.components())
+    assert found == {f"{host}/{name}": text for name, text in {**needed, "audit.log": "", "cloud/": ""}.items()}
+
+
+def test_kube_proxy_keeps_a_server_on_loopback(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Kubespray sets it, because its endpoint is the first control plane node."""
+    kubeadm, local = Kubeadm(PROGRAMS[-1], tmp_path), "https://127.0.0.1:6443"
+    cluster = Cluster(version=kubeadm.version, endpoint=f"{ADDRESS}:6443")
+    documents = config.init_documents(cluster, Node("cp1", ADDRESS, cri_socket=SOCKET))
+    data = kubeadm.init(config.dump(documents)).config_maps["kube-proxy"]
+    wanted = Generated(config_maps={"kube-proxy": data})
+    live = {**data, "kubeconfig.conf": kubeconfig.with_server(data["kubeconfig.conf"], local)}
+    assert live != data
+    assert not drift.plan(wanted, Live(config_maps={"kube-proxy": live})).changed
+
+    written: list[Mapping[str, str]] = []
+
+    def dry_run(_runner: Any, argv: list[str], _timeout: float) -> None:
+        written.append(output.dry_run_config_maps(kubeadm.run(*argv, "--dry-run"))["kube-proxy"])
+
+    monkeypatch.setattr(paths, "RUN", str(tmp_path))
+    monkeypatch.setattr(command, "run", dry_run)
+    monkeypatch.setattr(reconfigure, "_restart_kube_proxy", lambda: None)
+    changed = drift.plan(wanted, Live(config_maps={"kube-proxy": {**live, "config.conf": "mode: ipvs"}}))
+    reconfigure.act(Mock(), changed, documents, "")
+    assert written == [live]

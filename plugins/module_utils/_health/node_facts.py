@@ -30,6 +30,7 @@ from .._host.kernel.swap import fstab_swaps
 from .._host.runtime import ownership
 from .._host.runtime.model import RUNTIMES
 from .._host.systemd.probe import read_units
+from .._kubeadm import installation
 from .._kubeadm.probe import probe_kubernetes
 from .._network.load_balancer import kind
 
@@ -303,6 +304,7 @@ SECTIONS: Mapping[str, Section] = {
     "binaries": _binaries,
     "runtime": _runtime,
     "services": _services,
+    "installation": installation.observe,
     "kubernetes": probe_kubernetes,
 }
 

@@ -160,7 +160,17 @@ def with_server(kubeconfig: str, url: str) -> str:
 
 def outside_server(url: str, own_url: str) -> str:
     """The URL for clients outside the cluster: that of one API server if nodes connect through loopback."""
-    return own_url if urlsplit(url).hostname in ("127.0.0.1", "localhost", "::1") else url
+    return own_url if is_loopback(url) else url
+
+
+def is_loopback(url: str) -> bool:
+    """Whether a client reaches this server on its own node."""
+    return urlsplit(url).hostname in ("127.0.0.1", "localhost", "::1")
+
+
+def bypasses(url: str, endpoint_url: str) -> bool:
+    """Whether a client uses the endpoint's port on its own node instead of the endpoint, as Kubespray's kube-proxy."""
+    return is_loopback(url) and not is_loopback(endpoint_url) and urlsplit(url).port == urlsplit(endpoint_url).port
 
 
 def with_value(kubeconfig: str, name: str, value: str) -> str:

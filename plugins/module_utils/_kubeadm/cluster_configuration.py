@@ -35,6 +35,12 @@ def cluster_name(text: str) -> str:
     return found[1].strip().strip("\"'") if found else ""
 
 
+def certificates_dir(text: str) -> str:
+    """Return the directory of certificates; empty if the text has none."""
+    found = _CERTIFICATES.search(text)
+    return found[0].partition(":")[2].strip().strip("\"'") if found else ""
+
+
 def version(text: str) -> str:
     """Return the Kubernetes version; empty if the text has none."""
     found = _VERSION.search(text)

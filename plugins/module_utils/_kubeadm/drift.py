@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from .._core import paths
 from .._core.plan import Plan, Refused, Step, named_diff
 from .._etcd import initial_flags
-from .._kube import static_pod
+from .._kube import kubeconfig, static_pod
 from . import by_hand, cluster_configuration, kubelet_flags, made_with, upgrade_trial
 from .generate import FLAGS_FILE, Generated, without_found_resolver
 from .identity import Identity
@@ -22,6 +22,7 @@ CERTIFICATE = "certificate"
 MANIFEST = "manifest"
 KUBELET = "kubelet"
 PATCHES = "patches"
+PROXY_KUBECONFIG = "kubeconfig.conf"
 # Only informs: the steps for the manifest and the ConfigMap carry it out.
 RENAME = "rename"
 
@@ -266,16 +267,32 @@ Change = tuple[Step, str, str]
 
 def _config_maps(wanted: Generated, live: Live) -> list[Change]:
     changes = []
+    server = _own_proxy_server(wanted, live)
     for name, data in wanted.config_maps.items():
         for key, generated in data.items():
             old = live.config_maps.get(name, {}).get(key, "")
             text = _as_terse(generated, old)
+            text = kubeconfig.with_server(text, server) if server and key == PROXY_KUBECONFIG else text
             if text.strip() not in (old.strip(), without_found_resolver(old).strip()):
-                step = Step(
-                    CONFIG_MAP, f"ConfigMap {name}/{key}", "the ConfigMap differs from the settings", {"name": name}
-                )
+                own = {"name": name, "server": server} if server else {"name": name}
+                step = Step(CONFIG_MAP, f"ConfigMap {name}/{key}", "the ConfigMap differs from the settings", own)
                 changes.append((step, old, text))
     return changes
+
+
+def _own_proxy_server(wanted: Generated, live: Live) -> str:
+    """kube-proxy's API server URL if it is a proxy on each node. The endpoint is then often a single node."""
+    new, old = (
+        kubeconfig.server(one.config_maps.get("kube-proxy", {}).get(PROXY_KUBECONFIG, "")) for one in (wanted, live)
+    )
+    return old if kubeconfig.bypasses(old, new) else ""
+
+
+def with_unread(planned: Plan, unread: Collection[str]) -> Plan:
+    """Return the plan with a note on each step that writes one of these files, which the kubelet does not read."""
+    note = "; this has no effect, because the node's kubelet does not read that file"
+    steps = (replace(step, reason=step.reason + note) if step.target in unread else step for step in planned.steps)
+    return replace(planned, steps=tuple(steps))
 
 
 def _certificate(live: Live, wanted_names: Sequence[str]) -> list[Change]:

@@ -24,6 +24,6 @@ def running_flags() -> list[str]:
 
 
 def config() -> str:
-    """The text of the kubelet's configuration file, which is not kubeadm's on a node that Kubespray installed."""
-    own = _CONFIG.search(files.read_text(paths.KUBESPRAY_KUBELET_FLAGS) or "")
-    return files.read_text(own[1] if own else paths.KUBELET_CONFIG) or ""
+    """The text of the kubelet's configuration file, which may not be kubeadm's if another tool installed it."""
+    found = _CONFIG.findall(" ".join(running_flags()) or files.read_text(paths.KUBESPRAY_KUBELET_FLAGS) or "")
+    return files.read_text(found[-1] if found else paths.KUBELET_CONFIG) or ""

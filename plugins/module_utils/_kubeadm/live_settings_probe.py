@@ -15,7 +15,7 @@ from .._core.runner import Runner
 from .._host.files.model import MARKER
 from .._host.hardening import probe as hardening
 from .._host.packages.repositories import of_apt
-from .._kube import api_object, static_pod
+from .._kube import api_object, kubeconfig, static_pod
 from .._kube.api import ApiClient, admin, object_path
 from .._network.cni import bridge, calico, vxlan, windows_manifest
 from . import by_hand, cluster_configuration, generate, journal
@@ -55,6 +55,7 @@ def probe(runner: Runner) -> dict[str, Any]:
         "cluster": cluster,
         "kubelet": texts["kubelet-config"].get("kubelet", ""),
         "kube_proxy": texts["kube-proxy"].get("config.conf", ""),
+        "proxy_server": kubeconfig.server(texts["kube-proxy"].get("kubeconfig.conf", "")),
         "defaults": _defaults(runner),
         "addons": [name for name in ("coredns", "kube-proxy") if texts[name] and name not in disabled],
         "api_port": int(apiserver.argument("secure-port", "6443")),

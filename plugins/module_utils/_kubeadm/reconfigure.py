@@ -130,8 +130,7 @@ def act(runner: Runner, planned: Plan, documents: Sequence[config.Document], url
         elif step.action == drift.MANIFEST:
             _replace_manifest(runner, step)
     kubelet(runner, planned)
-    with command.config_file(config.dump(documents)) as path:
-        _config_maps(runner, [step for step in planned.steps if step.action == drift.CONFIG_MAP], path)
+    _config_maps(runner, [step for step in planned.steps if step.action == drift.CONFIG_MAP], documents)
 
 
 def kubelet(runner: Runner, planned: Plan) -> None:
@@ -182,12 +181,19 @@ def share_kubelet_config(runner: Runner, documents: Sequence[config.Document]) -
             command.run(runner, ["init", "phase", "upload-config", "kubelet", "--config", path], PHASE_TIMEOUT)
 
 
-def _config_maps(runner: Runner, steps: Sequence[Step], path: str) -> None:
-    names = {step.data["name"] for step in steps}
-    if names & {"kubeadm-config", "kubelet-config"}:
-        command.run(runner, ["init", "phase", "upload-config", "all", "--config", path], PHASE_TIMEOUT)
-    if "kube-proxy" in names:
-        command.run(runner, ["init", "phase", "addon", "kube-proxy", "--config", path], PHASE_TIMEOUT)
+def _config_maps(runner: Runner, steps: Sequence[Step], documents: Sequence[config.Document]) -> None:
+    by_name = {step.data["name"]: step for step in steps}
+    if by_name.keys() & {"kubeadm-config", "kubelet-config"}:
+        with command.config_file(config.dump(documents)) as path:
+            command.run(runner, ["init", "phase", "upload-config", "all", "--config", path], PHASE_TIMEOUT)
+    if "kube-proxy" in by_name:
+        # This phase uses the endpoint only as the server in kube-proxy's kubeconfig.
+        server = urlsplit(by_name["kube-proxy"].data.get("server", "")).netloc
+        own = {"ClusterConfiguration": {"controlPlaneEndpoint": server}} if server else {}
+        with command.config_file(
+            config.dump([config.merge(one, own.get(one["kind"], {})) for one in documents])
+        ) as path:
+            command.run(runner, ["init", "phase", "addon", "kube-proxy", "--config", path], PHASE_TIMEOUT)
         _restart_kube_proxy()
 
 

@@ -25,6 +25,7 @@ from .._kubeadm import (
     generate,
     guard,
     identity,
+    installation,
     journal,
     kubelet_settings,
     own_etcd,
@@ -77,7 +78,13 @@ def _worker(module: Call, node: config.Node) -> dict[str, Any]:
         _verify(reconfigure.plan_worker(runner, node, extra, keep_flags=keep))
     if module.check_mode and module.params["kubelet_config_pending"] and not planned.changed:
         planned = drift.FOLLOW_KUBELET_CONFIG
-    return {**planned.as_result(), "kubelet_config_changed": False}
+    return {**_result(module, planned), "kubelet_config_changed": False}
+
+
+def _result(module: Call, planned: Plan) -> dict[str, Any]:
+    if any(step.action == drift.KUBELET for step in planned.steps):
+        planned = drift.with_unread(planned, installation.observe(Runner(module))["unread"])
+    return planned.as_result()
 
 
 def _control_plane(module: Call, cluster: config.Cluster, node: config.Node) -> dict[str, Any]:
@@ -90,7 +97,7 @@ def _control_plane(module: Call, cluster: config.Cluster, node: config.Node) -> 
         if not (revived.changed and (module.check_mode or module.params["revive_only"])):
             planned = _settings(module, client, cluster, node)
             planned = replace(planned, steps=(*revived.steps, *planned.steps))
-        return {**planned.as_result(), "kubelet_config_changed": drift.changes_kubelet_config(planned)}
+        return {**_result(module, planned), "kubelet_config_changed": drift.changes_kubelet_config(planned)}
 
 
 def _revive(module: Call, cluster: config.Cluster, node: config.Node) -> Plan:

@@ -14,6 +14,7 @@ from typing import Any
 
 from ..._core.errors import KubeopsError
 from ..._etcd.choice import Status, with_health
+from ..._kube import kubeconfig
 from ..._kube.api import ApiClient, object_path
 from ..._kube.drain import facts as drain_facts
 from ..._kube.drain.act import BUDGETS
@@ -66,6 +67,7 @@ def summary(api: state.ClusterState) -> dict[str, Any]:
                 {**component_summary(pod), "previous": upgrade_trial.previous_of_pod(pod)} for pod in static
             ],
             "configured": cluster_configuration.version(config),
+            "endpoint": cluster_configuration.endpoint(config),
             "api_servers": {server["node"]: server["version"] for server in servers if server["version"]},
             "deprecated_apis": _merged([api for server in servers for api in server["deprecated"] or ()]),
             "deprecated_apis_unread": [server["node"] for server in servers if server["deprecated"] is None],
@@ -157,7 +159,8 @@ def _proxy_mode(api: ApiClient) -> dict[str, Any]:
     if not (item and stored):
         return {"proxy_mode": "", "proxy_mode_changing": False}
     mode = proxy_mode.mode_of((stored.get("data") or {}).get(proxy_mode.CONFIG, ""))
-    return {"proxy_mode": mode, "proxy_mode_changing": proxy_mode.is_paused(item)}
+    server = kubeconfig.server((stored.get("data") or {}).get("kubeconfig.conf", ""))
+    return {"proxy_mode": mode, "proxy_mode_changing": proxy_mode.is_paused(item), "proxy_server": server}
 
 
 def _coredns(api: ApiClient) -> str:

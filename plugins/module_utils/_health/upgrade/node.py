@@ -20,12 +20,12 @@ from ..._core.runner import Runner
 from ..._host import duplicate_manifests
 from ..._kube import kubeconfig, static_pod
 from ..._kubeadm import drift, generate, kubelet_settings, state, upgrade_trial
+from ..._kubeadm.installation import environment_files
 from ..._pki import check, load
 from ..._version.version import numbers
 from ..node_facts import disk_space, probe_node
 from . import breaking
 from .settings import (
-    environment_files,
     feature_gates,
     flag_names,
     flag_value,
@@ -34,7 +34,7 @@ from .settings import (
     yaml_scalar,
 )
 
-SECTIONS = ("binaries", "runtime", "cgroup", "disk", "services", "kubernetes")
+SECTIONS = ("binaries", "runtime", "cgroup", "disk", "services", "installation", "kubernetes")
 CLIENT_CONFIGS = {
     "kube-controller-manager": f"{paths.KUBERNETES}/controller-manager.conf",
     "kube-scheduler": f"{paths.KUBERNETES}/scheduler.conf",
@@ -87,6 +87,7 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
         "subordinate_ids": _subordinate_ids(runner),
         "kubelet_drift": kubelet_diff(kubelet, wanted),
         "kubelet_drift_note": kubelet_note,
+        "installation": seen.get("installation") or {},
         "duplicate_manifests": [found.as_dict() for found in duplicate_manifests.find()],
     }
 

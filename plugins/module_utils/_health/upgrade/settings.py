@@ -31,11 +31,6 @@ def kubelet_options(own: str, others: Iterable[str]) -> str:
     return "\n".join(line for line in lines if not line.lstrip().startswith("#"))
 
 
-def environment_files(unit: str) -> list[str]:
-    """A unit's environment files, from systemctl show. Before systemd 244, the property is EnvironmentFile."""
-    return re.findall(r"^EnvironmentFiles?=(\S+)", unit, re.MULTILINE)
-
-
 def flag_names(options: str) -> list[str]:
     """Names of the flags in a command line or an environment file, sorted."""
     return sorted(set(_FLAG.findall(options)))

@@ -47,6 +47,7 @@ class Node:
         registered: InternalIPs of its Node; empty if the API is unreachable.
         flannel: address at which flannel tells other nodes to find its pods; empty without flannel.
         kubelet_flags: text of kubeadm's file.
+        other_node_ip: value and source of a --node-ip flag that overrides kubeadm's; empty if there is none.
         manifests: text by component; empty on a worker.
         servers: URL by kubeconfig, as kubelet or scheduler.
         certificates: addresses by certificate, as apiserver or etcd/peer.
@@ -65,6 +66,7 @@ class Node:
     peer_urls: Sequence[str] | None = None
     unsigned: tuple[str, ...] = ()
     serves: bool = True
+    other_node_ip: Mapping[str, str] = field(default_factory=dict)
 
 
 def plan(addresses: Sequence[str], endpoint: str, seen: Node) -> Plan:
@@ -77,6 +79,7 @@ def plan(addresses: Sequence[str], endpoint: str, seen: Node) -> Plan:
         *_other_family(addresses[0], seen),
         *_endpoint_goes(addresses[0], endpoint, seen),
         *_unsigned(addresses[0], seen),
+        *_overridden(addresses, seen),
     )
     if refusals:
         return Plan(refusals=refusals)
@@ -201,6 +204,16 @@ def _absent(addresses: Sequence[str], seen: Node) -> list[Refused]:
             "configure the new address on the machine first, and keep the old one until this playbook has finished",
         )
     ]
+
+
+def _overridden(addresses: Sequence[str], seen: Node) -> list[Refused]:
+    other, wanted = seen.other_node_ip, ",".join(addresses)
+    if not other or other["value"].partition(",")[0] in (addresses[0], "0.0.0.0", "::"):
+        return []
+    evidence = (
+        f"the kubelet gets --node-ip={other['value']} from {other['source']}, which this playbook does not change"
+    )
+    return [Refused("node.node_ip_flag", evidence, "kubeops_node_ip", f"set --node-ip={wanted} there, then run again")]
 
 
 def _other_family(address: str, seen: Node) -> list[Refused]:

@@ -15,7 +15,7 @@ from ..._etcd import quorum
 from ..._etcd.gateway import Gateway, first_answer
 from ..._etcd.model import Member
 from ..._kube import api_object, kubeconfig, static_pod
-from ..._kubeadm import local_health, probe
+from ..._kubeadm import installation, local_health, probe
 from ..._network.load_balancer.probe import addresses
 from ..._pki import issue
 from . import plan
@@ -43,6 +43,7 @@ def observe(runner: Runner, others: Sequence[str]) -> plan.Node:
         registered=tuple(api_object.internal_ips(node)),
         flannel=str((node.get("metadata", {}).get("annotations") or {}).get(PUBLIC_IP, "")),
         kubelet_flags=files.read_text(paths.KUBELET_FLAGS) or "",
+        other_node_ip=installation.observe(runner)["node_ip"],
         manifests=manifests,
         servers={name: kubeconfig.server(text) for name, text in kubeconfigs.items()},
         certificates={name: _names(name) for name in CERTIFICATES if manifests and Path(certificate(name)).exists()},

@@ -204,6 +204,11 @@ def delete(path: Path) -> None:
         path.unlink(missing_ok=True)
 
 
+def _set_aside(_runner: Runner, step: Step) -> None:
+    """The copy stays beside it, because the reset deletes the backups. systemd ignores a file with this suffix."""
+    Path(step.target).rename(f"{step.target}.{clock.now():%Y%m%dT%H%M%SZ}")
+
+
 def _edit(_runner: Runner, step: Step) -> None:
     text = files.read_text(step.target) or ""
     files.write_atomic(step.target, ownership.without_block(text), Path(step.target).stat().st_mode & 0o7777)
@@ -220,5 +225,6 @@ _ACTIONS: Mapping[str, Callable[[Runner, Step], None]] = {
     plan.SET: _delete_set,
     plan.CLOSE: _close_firewall,
     plan.DELETE: _delete,
+    plan.SET_ASIDE: _set_aside,
     plan.EDIT: _edit,
 }

@@ -28,6 +28,8 @@ CNI_CONFIGURATION = "/etc/cni/net.d"
 CNI_STATE = "/var/lib/cni"
 CALICO_STATE = "/var/lib/calico"
 HOSTS = "/etc/hosts"
+# It takes precedence over the unit of a package or a bundle.
+LOCAL_KUBELET_UNIT = "/etc/systemd/system/kubelet.service"
 
 # In the order in which they stop: the virtual address leaves first. One with a file is ours where that file is.
 UNITS = {
@@ -36,6 +38,8 @@ UNITS = {
     "kubeops-renew-certificates.timer": "",
     "kubeops-renew-certificates": "",
     "kubeops-api-probe": "",
+    # Kubespray's. It would restart the control plane of the next cluster that the machine joins.
+    "k8s-certs-renew.timer": "",
     "keepalived": KEEPALIVED_CONFIG,
     "haproxy": HAPROXY_CONFIG,
     "kubelet": "",
@@ -154,6 +158,11 @@ _PLUGINS = frozenset(
 
 # Directories that a machine may have as links to another disk.
 MAY_BE_LINKS = (*MOUNTED_FOR_PODS, paths.ETCD_DATA, OURS, "/var/log/pods")
+
+
+def needs_deleted_flags(unit: str) -> bool:
+    """Whether a kubelet unit gets its flags from a file in /etc/kubernetes, as Kubespray's does."""
+    return re.search(rf"^\s*EnvironmentFile\s*=\s*-?{paths.KUBERNETES}/", unit, re.MULTILINE) is not None
 
 
 def is_chain(name: str) -> bool:

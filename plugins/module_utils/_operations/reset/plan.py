@@ -20,9 +20,16 @@ from . import firewall, kubelet_root, mounts, ownership
 STOP, REMOVE, UNMOUNT, DELETE, EDIT = "stop", "remove", "unmount", "delete", "edit"
 INTERFACE, ADDRESSES, ROUTES = "delete interface", "delete addresses of", "delete routes of"
 RULES, TABLE, SET = "delete rules of", "delete table", "delete set"
+SET_ASIDE = "set aside"
 CLOSE = "remove the cluster's rules from"
 # What may be done together, one after the other.
-STAGES = ((STOP,), (REMOVE,), (UNMOUNT,), (INTERFACE, ADDRESSES, ROUTES, RULES, TABLE, SET, CLOSE), (DELETE, EDIT))
+STAGES = (
+    (STOP,),
+    (REMOVE,),
+    (UNMOUNT,),
+    (INTERFACE, ADDRESSES, ROUTES, RULES, TABLE, SET, CLOSE),
+    (DELETE, SET_ASIDE, EDIT),
+)
 _RESTART = "reboot the machine when convenient: {} keeps {} in the kernel until then"
 _STATIC = "file"
 # Pods in these namespaces are removed after the others, which need them to release their network.
@@ -53,6 +60,7 @@ class Observed:
         tables: of nftables, as "ip kube-proxy". sets: names of ipsets. routes: destination by protocol.
         tunnel_in_use: whether the IP-in-IP interface has an address.
         hosts: content of /etc/hosts.
+        kubelet_unit: content of ownership.LOCAL_KUBELET_UNIT.
         opened: for firewalld and ufw, the plan that removes the rules that this collection added.
     """
 
@@ -71,6 +79,7 @@ class Observed:
     cni: Mapping[str, str] = field(default_factory=dict)
     cni_state: tuple[str, ...] = ()
     hosts: str = ""
+    kubelet_unit: str = ""
     opened: Mapping[str, Plan] = field(default_factory=dict)
 
 
@@ -195,6 +204,8 @@ def _files(seen: Observed) -> Iterator[Step]:
     data = () if _unmanaged_etcd(seen) else seen.etcd_data
     for path in (*data, *seen.kubelet_state, *state, *ours, *seen.files):
         yield Step(DELETE, path, "created by Kubernetes, its pod network or this collection")
+    if ownership.needs_deleted_flags(seen.kubelet_unit):
+        yield Step(SET_ASIDE, ownership.LOCAL_KUBELET_UNIT, "it cannot start the kubelet without the deleted files")
     if ownership.without_block(seen.hosts) != seen.hosts:
         yield Step(EDIT, ownership.HOSTS, "it has entries for the cluster's hosts")
 
@@ -248,5 +259,10 @@ def _warnings(seen: Observed) -> Iterator[str]:
         yield _RESTART.format("kube-proxy", "its IPVS services")
     if any(name.startswith("cali") for name in seen.interfaces) and "tunl0" in seen.interfaces:
         yield _RESTART.format("Calico", "BGP routes that do not use tunl0")
+    if ownership.needs_deleted_flags(seen.kubelet_unit):
+        yield (
+            f"another tool installed {ownership.LOCAL_KUBELET_UNIT}. It is renamed to kubelet.service.<time>, and its "
+            "settings are deleted with /etc/kubernetes. That tool's binaries and container runtime stay"
+        )
     if _unmanaged_etcd(seen) and seen.etcd_data:
         yield f"etcd.service is externally managed, so it is kept with its data: {', '.join(seen.etcd_data)}"

@@ -59,6 +59,7 @@ def observe(runner: Runner, request: Request) -> Observed:
         cni={str(path): files.read_text(str(path)) or "" for path in configurations()},
         cni_state=tuple(_found(f"{ownership.CNI_STATE}/{part}/*" for part in ("networks", "results"))),
         hosts=files.read_text(ownership.HOSTS) or "",
+        kubelet_unit=files.read_text(ownership.LOCAL_KUBELET_UNIT) or "",
         opened=manage.removal(runner),
     )
 

@@ -11,8 +11,10 @@ from pathlib import Path
 from typing import Any
 
 from ....module_utils._core.errors import KubeopsError
+from ....module_utils._core.finding import WARNING, some
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.etcd_pin import etcd_pin
+from ..._rules.upgrade import installed, network
 from ..._run.host import Host, unique
 from ..._run.run_result import reported
 from ..._run.step import Plans
@@ -296,7 +298,15 @@ def api_seen(host: Host) -> dict[str, Any]:
         version=str(host["plan_upgrade_result"]["road"].get("target", "")),
         **{name: account[key] for name, key in COUNTED.items() if key in account},
     )
-    return {"text": availability(probe, host["__upgrade_cluster_run"]["probe_host"]), **outcome}
+    return {"text": availability(probe, host["__upgrade_cluster_run"]["probe_host"]), **outcome, **_reminders(host)}
+
+
+def _reminders(host: Host) -> dict[str, list[str]]:
+    """The plan's warnings that still need attention after the upgrade."""
+    verdicts = [one for one in host["plan_upgrade_result"].get("verdicts", ()) if one["status"] == WARNING]
+    found = [row for one in verdicts if one["rule"] in (installed.FILES, network.SERVER) for row in one["findings"]]
+    lines = [f"{some(row['hosts'])}: {row['message']}. Fix: {row['fix']}" for row in found]
+    return {"warnings": lines} if lines else {}
 
 
 def availability(probe: Mapping[str, Any], where: str) -> str:

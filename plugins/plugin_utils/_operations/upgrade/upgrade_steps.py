@@ -18,6 +18,8 @@ from ....module_utils._etcd.access import EXTERNAL
 from ....module_utils._etcd.choice import taker
 from ....module_utils._host.runtime.model import PAUSE, RUNTIMES, sandbox_image
 from ....module_utils._host.runtime.ownership import WRITTEN
+from ..._inventory.kubespray import names as kubespray
+from ..._rules.installation import PACKAGES_BIN_DIR
 from ..._run.host import Host
 from ..._run.maintenance import ETCD, Disruption, DryRun
 from ..._run.output_path import as_json, output_path
@@ -42,6 +44,17 @@ def node_facts(host: Host) -> dict[str, Any]:
         "patches": patches_directory(patches(host, "plan_upgrade")),
         "disk_paths": list(host["plan_upgrade_disk_free_mib"]),
         "settle_timeout": host["plan_upgrade_settle_timeout"],
+        "target": _target(host),
+    }
+
+
+def _target(host: Host) -> dict[str, str]:
+    """Where the new binaries come from and go. Unknown for a plan with Kubespray's inventory, which it may upgrade."""
+    if kubespray.control_planes(host["groups"]) and not host.get("__upgrade_cluster_playbook"):
+        return {}
+    return {
+        "source": str(host.get("upgrade_cluster_package_source") or host["plan_upgrade_package_source"]),
+        "bin_dir": str(host.get("upgrade_cluster_bin_dir") or PACKAGES_BIN_DIR),
     }
 
 

@@ -42,6 +42,7 @@ class Observed:
     cluster_answers: a control plane has responded, which may be an excluded one.
     live_runtime: that control plane's container runtime, as its kubelet reports it.
     live_nodes: name, addresses and pod_cidrs of each Node in the cluster.
+    proxy_server: the API server URL in kube-proxy's kubeconfig.
     """
 
     inventory: Inventory
@@ -53,6 +54,7 @@ class Observed:
     cluster_answers: bool = False
     live_runtime: str = ""
     live_nodes: Sequence[Facts] = ()
+    proxy_server: str = ""
 
     def nodes(self) -> Iterator[tuple[str, Facts]]:
         """Observed hosts that are, or become, Linux nodes."""

@@ -1,14 +1,17 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules for kubeops_load_balancer: local (pure)."""
+"""Rules about load balancers on each node (pure)."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import partial
+from urllib.parse import urlsplit
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding
+from ....module_utils._kube import kubeconfig
+from ....module_utils._kubeadm.state import ABSENT, COMPLETE
 from ....module_utils._network.load_balancer import kind
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ..._inventory.model import Inventory, as_int
@@ -69,4 +72,32 @@ def unmanaged(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             yield Finding("load_balancer.unmanaged", ERROR, message, fix, (host,), VARIABLE, kind.LOCAL)
 
 
-RULES = (endpoint, switch, unmanaged)
+def kube_proxy(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """If kube-proxy uses a loopback address, as in Kubespray's clusters, every worker needs a proxy there."""
+    server, inventory = observed.proxy_server, observed.inventory
+    if not kubeconfig.is_loopback(server):
+        return
+    port = urlsplit(server).port
+    same_port = (inventory.endpoint() or ("", 0))[1] == port
+    for host, facts in observed.nodes():
+        listens = any(entry["port"] == port for entry in facts.get("listening") or ())
+        served = listens or facts.get("load_balancer") == kind.STATIC_POD or (same_port and runs_on(observed, host))
+        if not (served or observed.is_control_plane(host)):
+            message = f"kube-proxy connects to {server}, but this node has no proxy there, so it cannot reach Services"
+            fix = f"set {VARIABLE} to local" if same_port else f"run a proxy to the API servers on port {port}"
+            level = WARNING if observed.state(host) == COMPLETE else ERROR
+            yield Finding("load_balancer.missing", level, message, f"{fix}; see docs/load_balancer.md", (host,))
+
+
+def unmanaged_backends(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Kubespray's proxies have a fixed list of API servers."""
+    inventory = observed.inventory
+    new = tuple(host for host in inventory.control_planes if host in observed.facts and observed.state(host) == ABSENT)
+    port = urlsplit(observed.proxy_server).port if kubeconfig.is_loopback(observed.proxy_server) else None
+    if new and port == as_int(inventory.value("kubeops_api_port"), 6443):
+        message = "proxies that another tool installed on the workers will not use this new control plane node"
+        fix = "after it has joined, add it to their configuration, such as Kubespray's /etc/nginx/nginx.conf"
+        yield Finding("load_balancer.backends", WARNING, message, fix, new)
+
+
+RULES = (endpoint, switch, unmanaged, kube_proxy, unmanaged_backends)

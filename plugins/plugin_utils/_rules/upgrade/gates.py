@@ -18,7 +18,7 @@ from ....module_utils._kube.drain import facts as drain_facts
 from ....module_utils._kube.drain import predict
 from ....module_utils._version.verdict import SKIPPED, Verdict, verdict
 from ....module_utils._version.version import Minor
-from . import network
+from . import installed, network
 
 KUBEADM_UPGRADE = "https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-upgrade/"
 STATIC_PODS = "https://kubernetes.io/docs/tasks/configure-pod-container/static-pod/"
@@ -80,6 +80,7 @@ def gates(seen: Seen, limits: Limits, target: Minor, etcd_copies: int = 1, idle:
         ),
         verdict("gate.customisations", "CoreDNS and kube-proxy have no manual changes", ADDONS, _customisations(seen)),
         *network.gates(seen.cluster, target),
+        *installed.gates({} if idle else seen.nodes),
     ]
 
 

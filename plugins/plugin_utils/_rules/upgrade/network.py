@@ -9,11 +9,13 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding
+from ....module_utils._kube import kubeconfig
 from ....module_utils._network.cni import compatibility
 from ....module_utils._version.verdict import Verdict, verdict
 from ....module_utils._version.version import Minor
 
 ADDONS = "https://kubernetes.io/docs/concepts/cluster-administration/addons/"
+SERVER = "gate.proxy_server"
 IPVS = "https://github.com/kubernetes/enhancements/issues/5495"
 
 
@@ -25,6 +27,7 @@ def gates(cluster: Mapping[str, Any], target: Minor) -> list[Verdict]:
     return [
         verdict("gate.pod_network", supported, source, _pod_network(cluster, target)),
         verdict("gate.proxy_mode", "kube-proxy has one mode, which is not deprecated", IPVS, _proxy_mode(cluster)),
+        verdict(SERVER, "kube-proxy keeps its API server address", ADDONS, _proxy_server(cluster)),
     ]
 
 
@@ -36,6 +39,21 @@ def _pod_network(cluster: Mapping[str, Any], target: Minor) -> Iterator[Finding]
             releases = " or ".join(compatibility.releases_for(name, target))
             fix = f"use {name} {releases}, or check" if releases else "check"
             yield Finding("gate.pod_network", WARNING, message, f"{fix} {compatibility.SOURCES[name]}", ("cluster",))
+
+
+def _proxy_server(cluster: Mapping[str, Any]) -> Iterator[Finding]:
+    """kubeadm regenerates kube-proxy's kubeconfig (cmd/kubeadm/app/phases/addons/proxy/proxy.go)."""
+    server, endpoint = cluster.get("proxy_server", ""), cluster.get("endpoint", "")
+    if endpoint and kubeconfig.bypasses(server, f"https://{endpoint}"):
+        message = (
+            f"the upgrade changes kube-proxy's API server from {server} to https://{endpoint}. While that address is "
+            "down, no node learns of changes to Services"
+        )
+        fix = (
+            f"after the upgrade, set server back to {server} with kubectl -n kube-system edit configmap kube-proxy, "
+            "and run kubectl -n kube-system rollout restart daemonset kube-proxy"
+        )
+        yield Finding(SERVER, WARNING, message, fix, ("cluster",))
 
 
 def _proxy_mode(cluster: Mapping[str, Any]) -> Iterator[Finding]:

@@ -6,8 +6,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._kube.static_pod import StaticPod
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import api_server_files
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.by_hand import Settings
 
 ADMISSION = """apiVersion: apiserver.config.k8s.io/v1
 kind: AdmissionConfiguration
@@ -17,8 +18,8 @@ plugins:
 """
 
 
-def api_server(**flags: str) -> StaticPod:
-    return StaticPod("", {name.replace("_", "-"): [value] for name, value in flags.items()})
+def api_server(**flags: str) -> dict[str, Settings]:
+    return {"kube-apiserver": Settings({name.replace("_", "-"): [value] for name, value in flags.items()})}
 
 
 @pytest.mark.parametrize(
@@ -45,3 +46,13 @@ def test_files_that_are_there_stay(tmp_path: Path) -> None:
     own.write_text("mine")
     api_server_files.install({str(own): "theirs", str(other): "theirs"})
     assert (own.read_text(), other.read_text()) == ("mine", "theirs")
+
+
+def test_a_file_that_cannot_be_copied_must_be_on_the_node(tmp_path: Path) -> None:
+    binary = tmp_path / "keytab"
+    binary.write_bytes(b"\xff\xfe")
+    found = api_server_files.read(api_server(token_auth_file=str(binary)))
+    api_server_files.require(found)
+    binary.unlink()
+    with pytest.raises(Refusal, match="keytab"):
+        api_server_files.require(found)

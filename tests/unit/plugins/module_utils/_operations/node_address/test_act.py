@@ -75,6 +75,7 @@ def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Machine:
     monkeypatch.setattr(files, "BACKUP_ROOT", str(tmp_path / "backups"))
     monkeypatch.setattr(probe, "addresses", lambda _runner: {OLD: "eth0", NEW: "eth0"})
     monkeypatch.setattr(probe.probe, "own_node", made.own_node)
+    monkeypatch.setattr(probe.installation, "observe", lambda _runner: {"node_ip": {}})
     monkeypatch.setattr(
         probe, "CERTIFICATES", {name: str(tmp_path / "pki" / Path(name).parent / "ca") for name in probe.CERTIFICATES}
     )

@@ -98,3 +98,11 @@ def test_the_mark_of_a_reset_goes_last(tmp_path: Path, monkeypatch: pytest.Monke
     act._delete_kubernetes()
     assert left == [["audit.yaml", "unfinished.json"], ["unfinished.json"], []] or left[1:] == [["unfinished.json"], []]
     assert not tmp_path.exists()
+
+
+def test_a_unit_that_is_set_aside_keeps_its_content(tmp_path: Path) -> None:
+    unit = tmp_path / "kubelet.service"
+    unit.write_text("theirs")
+    runner: Any = Runner()
+    act.carry_out(runner, [Step(plan.SET_ASIDE, str(unit), "")])
+    assert [(path.suffix == ".service", path.read_text()) for path in tmp_path.iterdir()] == [(False, "theirs")]

@@ -191,3 +191,18 @@ def test_interfaces_of_pod_networks(name: str) -> None:
 )
 def test_interfaces_of_others(name: str) -> None:
     assert not ownership.is_interface(name)
+
+
+@pytest.mark.parametrize(
+    ("line", "renamed"),
+    [
+        ("EnvironmentFile=-/etc/kubernetes/kubelet.env", True),
+        ("EnvironmentFile=/etc/kubernetes/kubelet", True),
+        ("#EnvironmentFile=-/etc/kubernetes/kubelet.env", False),
+        ("ExecStart=/usr/local/bin/kubelet", False),
+    ],
+)
+def test_a_kubelet_unit_that_loses_its_flags_is_set_aside(line: str, renamed: bool) -> None:
+    found = plan.make(replace(NODE, kubelet_unit=f"[Service]\n{line}\n"))
+    assert targets(found, plan.SET_ASIDE) == [ownership.LOCAL_KUBELET_UNIT] * renamed
+    assert any("It is renamed" in warning for warning in found.warnings) == renamed

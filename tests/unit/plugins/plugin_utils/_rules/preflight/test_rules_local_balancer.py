@@ -45,3 +45,30 @@ def test_rules(variables: dict[str, Any], live: bool, worker: dict[str, Any], ex
         complete(given, "https://127.0.0.1:8443")
     given["facts"]["w1"].update(worker)
     assert found(given) == ({expected} if expected else set())
+
+
+EXTERNAL = {**KUBESPRAY, "kubeops_load_balancer": "external"}
+
+
+@pytest.mark.parametrize(
+    ("variables", "server", "new", "facts", "expected"),
+    [
+        (KUBESPRAY, "127.0.0.1:6443", "w1", {}, None),
+        (EXTERNAL, "127.0.0.1:6443", "w1", {}, ("load_balancer.missing", "error", "w1")),
+        (EXTERNAL, "localhost:6443", "cp9", {}, ("load_balancer.missing", "warning", "w1")),
+        (EXTERNAL, "127.0.0.1:6443", "w1", {"load_balancer": "static_pod"}, None),
+        (EXTERNAL, "127.0.0.1:6443", "w1", listens("envoy", 6443), None),
+        (EXTERNAL, "192.0.2.11:6443", "w1", {}, None),
+        (KUBESPRAY, "127.0.0.1:7445", "w1", {}, ("load_balancer.missing", "error", "w1")),
+        (KUBESPRAY, "127.0.0.1:6443", "cp3", {}, ("load_balancer.backends", "warning", "cp3")),
+        (LOCAL, "127.0.0.1:8443", "cp3", {}, None),
+    ],
+)
+def test_kube_proxy_on_loopback(
+    variables: dict[str, Any], server: str, new: str, facts: dict[str, Any], expected: tuple[str, ...] | None
+) -> None:
+    given = {**play(**variables), "proxy_server": f"https://{server}"}
+    complete(given, "https://127.0.0.1:6443")
+    given["facts"].get(new, {}).update(kubernetes={"state": "absent"}, listening=[])
+    given["facts"]["w1"].update(facts)
+    assert {one for one in found(given) if one[0].startswith("load_balancer.")} == ({expected} if expected else set())

@@ -19,6 +19,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.cl
 )
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.webhooks import touches, webhook_summary
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.drain.predict import Accepted
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.installation import environment_files
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.output import pinned
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.road import UpgradeRequest
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion
@@ -689,7 +690,7 @@ def test_options_of_a_kubelet(dropped_in: str, file: str, names: list[str]) -> N
 
 
 def test_files_of_a_unit() -> None:
-    assert settings.environment_files(UNIT.format("")) == ["/var/lib/kubelet/kubeadm-flags.env", "/etc/default/kubelet"]
+    assert environment_files(UNIT.format("")) == ["/var/lib/kubelet/kubeadm-flags.env", "/etc/default/kubelet"]
 
 
 def test_deprecated_apis_of_a_metrics_page() -> None:

@@ -42,3 +42,16 @@ def test_pod_network(container: str, image: str, minor: int, words: str) -> None
 )
 def test_proxy_mode(cluster: dict[str, Any], status: str) -> None:
     assert network.gates(cluster, Minor(1, 35))[1].status == status
+
+
+@pytest.mark.parametrize(
+    ("server", "endpoint", "status"),
+    [
+        ("https://127.0.0.1:6443", "10.0.0.11:6443", "warning"),
+        ("https://127.0.0.1:8443", "127.0.0.1:8443", "ok"),
+        ("https://10.0.0.11:6443", "10.0.0.11:6443", "ok"),
+        ("", "10.0.0.11:6443", "ok"),
+    ],
+)
+def test_proxy_server(server: str, endpoint: str, status: str) -> None:
+    assert network.gates({"proxy_server": server, "endpoint": endpoint}, Minor(1, 36))[2].status == status

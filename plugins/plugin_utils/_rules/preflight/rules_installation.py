@@ -1,0 +1,66 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Preflight rules about a kubelet unit or binaries that another tool installed (pure)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ....module_utils._core.finding import ERROR, WARNING, Finding
+from ....module_utils._kubeadm.state import COMPLETE
+from .. import installation
+from ..inventory.rules_version import wanted
+from .model import Observed, Thresholds, section
+
+RULE = "node.kubelet_unit"
+
+
+def _source(observed: Observed, host: str) -> str:
+    own = observed.inventory.variables.get(host, {}).get("kubernetes_packages_source")
+    return str(own or observed.inventory.value("kubeops_package_source", host))
+
+
+def kubelet_unit(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """The kubelet reads the files that kubeadm writes, and this run does not switch a running one to them."""
+    for host, facts in observed.nodes():
+        seen, joined = section(facts, "installation"), observed.state(host) == COMPLETE
+        installs = _source(observed, host) != "preinstalled"
+        if installs and installation.would_lose_settings(seen):
+            if joined:
+                fix = "set kubeops_package_source to preinstalled for this host"
+                yield installation.replaced("node.kubelet_replaced", host, seen, fix)
+        elif seen and not (installs or joined or seen["has_kubeconfig"]) and "kubelet" in seen["binaries"]:
+            found = (
+                f"{seen['unit']} starts the kubelet without a kubeconfig" if seen["unit"] else "it has no kubelet unit"
+            )
+            fix = "set kubeops_package_source to bundle or repository for this host, which installs a unit"
+            yield Finding(RULE, ERROR, f"the node cannot join: {found}", fix, (host,))
+        else:
+            yield from installation.unread("node.kubelet_files", host, seen)
+
+
+def shadowed(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """The binaries that this run installs are the ones that run. Other ones of the same version do no harm yet."""
+    version = wanted(observed.inventory)
+    for host, facts in observed.nodes():
+        source, seen = _source(observed, host), section(facts, "installation")
+        if source == "preinstalled":
+            continue
+        own = observed.inventory.variables.get(host, {}).get("kubernetes_packages_bin_dir")
+        directory = str(own if own and source == "bundle" else installation.PACKAGES_BIN_DIR)
+        found = installation.shadowing(seen, directory)
+        versions = {section(section(facts, "binaries"), name).get("version") for name in found}
+        wrong = version is not None and versions != {str(version).lstrip("v")} and observed.state(host) != COMPLETE
+        if found:
+            yield Finding(
+                "node.shadowed",
+                ERROR if wrong else WARNING,
+                f"{' and '.join(found.values())} would be used instead of what this collection installs in {directory}",
+                "remove these files if the kubelet unit does not use them; or use a bundle, and set "
+                "kubernetes_packages_bin_dir and upgrade_cluster_bin_dir to their directory",
+                (host,),
+            )
+
+
+RULES = (kubelet_unit, shadowed)
