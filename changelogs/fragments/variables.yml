@@ -17,3 +17,4 @@ bugfixes:
   - A single control plane node without haproxy may use the API server's port in ``kubeops_endpoint``.
   - A failed request to the API server during a drift check is no longer blamed on a variable.
   - A reset unmounts the volumes and removes the state of a kubelet that has a ``--root-dir``.
+  - Preflight refuses label and taint values that YAML reads as another integer, such as ``007``.

@@ -34,7 +34,7 @@ from ..plugin_utils._inventory.schema import GROUPS, LEFT_ALONE, PREFIX, VARIABL
 from ..plugin_utils._inventory.sizes import in_bytes
 from ..plugin_utils._output.report import existing as report
 from ..plugin_utils._rules.inventory import rules as inventory_rules
-from ..plugin_utils._rules.inventory import rules_names, rules_playbook
+from ..plugin_utils._rules.inventory import rules_names, rules_numbers, rules_playbook
 from ..plugin_utils._rules.inventory.rules_windows import WINDOWS, reachable
 from ..plugin_utils._rules.preflight import rules as node_rules
 from ..plugin_utils._rules.preflight import rules_kubespray
@@ -140,6 +140,7 @@ class ActionModule(OnceForAllHosts):
             return self._conclude(result, certain if errors else [], options["ignore"])
         if options["phase"] == "inventory":
             found = [*broken, *rules_playbook.translated(new), *inventory_rules.check(inventory, around)]
+            found += rules_numbers.check(inventory, inventory_texts(inventories(), self._loader))
             strays = other_groups.without_role(inventory.groups)
             result["release_data"] = {"as_of": str(AS_OF), "age_days": KNOWN.age(around.today)}
             alone = inventory.group(LEFT_ALONE)
@@ -318,6 +319,14 @@ def read_content(path: str, loader: DataLoader) -> bytes:
         return read_file(path, loader)
     except (OSError, AnsibleError):
         return b""
+
+
+def inventory_texts(sources: Iterable[str], loader: DataLoader) -> Iterator[str]:
+    """The inventory's files, with its group_vars and host_vars."""
+    for source in map(Path, sources):
+        places = [source] if source.is_dir() else [source.parent / name for name in ("group_vars", "host_vars")]
+        for path in filter(os.path.isfile, [source, *(path for place in places for path in place.rglob("*"))]):
+            yield read_content(str(path), loader).decode("utf-8", "replace")
 
 
 def not_plain(files: Iterable[str], loader: DataLoader) -> Iterator[Finding]:

@@ -62,7 +62,8 @@ ERROR    variables.choice             cp1, cp2, cp3, w1 and 1 more
 ```
 
 Quote label and taint values that YAML would change: `"true"`, `"yes"`, `"12.10"`, `"007"`, and `""` for an empty label.
-Unquoted booleans, decimal numbers and empty labels are refused.
+Unquoted booleans, decimal numbers and empty labels are refused. So are integers such as `007` and `1_000` in the
+inventory's own files.
 
 Some settings are fixed when the cluster is created, such as `kubeops_pod_subnet`. A change is refused, and the
 message shows the cluster's value. [Changing a cluster](changing_a_cluster.md#what-you-cannot-change) lists them.

@@ -24,7 +24,12 @@ def belongs_to_service(data_dir: str) -> bool:
     configured = (path for name in ENVIRONMENTS for path in _DATA_DIR.findall(files.read_text(name) or ""))
     if any(Path(path).resolve() == directory for path in configured):
         return True
-    return directory / "member" / "snap" / "db" in _files_open_outside_pods()
+    return is_in_use(data_dir)
+
+
+def is_in_use(data_dir: str) -> bool:
+    """Whether an etcd that is not a pod is running on the directory."""
+    return Path(data_dir).resolve() / "member" / "snap" / "db" in _files_open_outside_pods()
 
 
 def _files_open_outside_pods() -> Iterator[Path]:

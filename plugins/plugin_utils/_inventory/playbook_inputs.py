@@ -39,6 +39,7 @@ NOT_READ = {
         "upgrade_cluster_reboot", "upgrade_cluster_reboot_if_required", "upgrade_cluster_os_packages",
         "upgrade_cluster_runtime", "upgrade_cluster_hops", "upgrade_cluster_etcd", "upgrade_cluster_snapshot*",
         "upgrade_cluster_certificate_renewal", "upgrade_cluster_manifests_timeout", "plan_upgrade_version",
+        "upgrade_cluster_mode", "upgrade_cluster_unpin_etcd", "upgrade_cluster_ignore_preflight", "kubeops_version",
     ),
     "renew_certificates": (*_CLUSTER_SETTINGS, "control_plane_api_server_extra_sans"),
     "upgrade_cluster": ("*_extra_args", "*_extra_sans"),

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
+from ansible_collections.kubeops.cluster.plugins.action import preflight
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import service_data
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import metadata
@@ -19,7 +20,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.generate 
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.identity import Identity
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import extra_vars, groups
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model import Inventory, Surroundings
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory import rules
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory import rules, rules_numbers
 
 from tools import paths
 
@@ -160,3 +161,23 @@ def test_a_rename_is_the_first_step_of_the_plan(old: str, new: str, steps: int) 
 )
 def test_a_failed_request_is_not_blamed_on_a_variable(message: str, failed_request: bool) -> None:
     assert output.is_failed_request(message) is failed_request
+
+
+@pytest.mark.parametrize(
+    ("line", "fix"),
+    [
+        ("kubeops_node_labels: {example.com/rack: 007, row: 7}", 'write example.com/rack: "007"'),
+        ("kubeops_node_labels:\r\n  rack: 010  # octal\r\n", 'write rack: "010"'),
+        ("kubeops_node_labels: {disk: 1_000}", 'write disk: "1_000"'),
+        ("kubeops_node_labels: {vendor: 0x10de}", 'write vendor: "0x10de"'),
+        ("kubeops_node_taints: [{key: reboot, value: 3:30, effect: NoSchedule}]", 'write value: "3-30"'),
+        ("kubeops_node_labels: {rack: 7, zero: 0, quoted: '007', text: 089}  # rack: 007", ""),
+    ],
+)
+def test_an_integer_that_yaml_changes_is_refused(line: str, fix: str, tmp_path: Path) -> None:
+    file, loader = tmp_path / "host_vars/w1.yml", DataLoader()
+    file.parent.mkdir()
+    file.write_text(line)
+    given = Inventory({"workers": ["w1"]}, {"w1": loader.load_from_file(str(file))})
+    found = rules_numbers.check(given, preflight.inventory_texts([str(tmp_path / "hosts.yml")], loader))
+    assert [one.fix for one in found] == [fix] * bool(fix)

@@ -33,13 +33,16 @@ ENTRIES = (
     "actuated_pods_state", "graceful_node_shutdown_state",
 )  # fmt: skip
 _FLAG = re.compile(r"""^[^#\n]*--root[-_]dir[= \t]+\\?["']?(/[^\s"'\\]*)""", re.MULTILINE)
+_ENVIRONMENT_FILE = re.compile(r"^[ \t]*EnvironmentFile[ \t]*=[ \t]*-?(/\S+)", re.MULTILINE)
 _VOLUME = re.compile(r"(.+)/(?:pods/[^/]+/volumes/kubernetes\.io~|plugins/kubernetes\.io/)")
 
 
 def state() -> tuple[str, ...]:
     """The kubelet's files and directories outside the default root directory."""
     found = (path for pattern in FLAG_FILES for path in sorted(glob.glob(pattern)))  # noqa: PTH207 - they are absolute
-    roots = {Path(root).resolve() for path in found for root in _FLAG.findall(files.read_text(path) or "")}
+    texts = [files.read_text(path) or "" for path in found]
+    texts += [files.read_text(path) or "" for text in texts for path in _ENVIRONMENT_FILE.findall(text)]
+    roots = {Path(root).resolve() for text in texts for root in _FLAG.findall(text)}
     others = sorted(root for root in roots if not root.is_relative_to(Path(paths.KUBELET).resolve()))
     return tuple(str(root / name) for root in others for name in ENTRIES if (root / name).exists())
 

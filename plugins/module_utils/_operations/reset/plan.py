@@ -53,6 +53,7 @@ class Observed:
     Attributes:
         files: what of ownership.PLACES is there, in that order, after the data of kubeadm's etcd and of our unit.
         etcd_data: what looks like data of etcd elsewhere.
+        etcd_runs: an etcd that is not a pod uses some of that data.
         kubelet_state: the kubelet's files and directories below its --root-dir, if it has one.
         cni: CNI configurations by path. cni_state: files that CNI plugins keep.
         mounts: mount points in the order in which they were mounted.
@@ -75,6 +76,7 @@ class Observed:
     sets: tuple[str, ...] = ()
     files: tuple[str, ...] = ()
     etcd_data: tuple[str, ...] = ()
+    etcd_runs: bool = False
     kubelet_state: tuple[str, ...] = ()
     cni: Mapping[str, str] = field(default_factory=dict)
     cni_state: tuple[str, ...] = ()
@@ -220,8 +222,8 @@ def _cni_state(seen: Observed, networks: set[str]) -> Iterator[str]:
 
 
 def _unmanaged_etcd(seen: Observed) -> bool:
-    """An etcd unit that this collection did not create: its data may belong to another application."""
-    return seen.units.get("etcd", UnitState("etcd")).loaded and etcd_unit.SERVICE not in seen.files
+    """An etcd that this collection did not create: its data may belong to another application."""
+    return (seen.etcd_runs or seen.units.get("etcd", UnitState("etcd")).loaded) and etcd_unit.SERVICE not in seen.files
 
 
 def _mounted_elsewhere(seen: Observed, steps: tuple[Step, ...]) -> Iterator[Refused]:
@@ -265,4 +267,4 @@ def _warnings(seen: Observed) -> Iterator[str]:
             "settings are deleted with /etc/kubernetes. That tool's binaries and container runtime stay"
         )
     if _unmanaged_etcd(seen) and seen.etcd_data:
-        yield f"etcd.service is externally managed, so it is kept with its data: {', '.join(seen.etcd_data)}"
+        yield f"etcd is externally managed, so it is kept with its data: {', '.join(seen.etcd_data)}"

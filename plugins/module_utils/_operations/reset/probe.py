@@ -15,7 +15,7 @@ from ..._core import files, paths
 from ..._core.errors import KubeopsError
 from ..._core.os_errors import MOUNTS
 from ..._core.runner import Runner
-from ..._etcd import ondisk
+from ..._etcd import ondisk, service_data
 from ..._host.files.probe import prunable
 from ..._host.firewall import manage, netlink
 from ..._host.runtime import cri
@@ -55,6 +55,7 @@ def observe(runner: Runner, request: Request) -> Observed:
         sets=netlink.sets() if Path("/sys/module/ip_set").exists() else (),
         files=(*certain, *_metrics(request.metric_dirs), *_places(ownership.PLACES)),
         etcd_data=guessed,
+        etcd_runs=any(service_data.is_in_use(path.removesuffix("/member")) for path in guessed),
         kubelet_state=kubelet_root.state(),
         cni={str(path): files.read_text(str(path)) or "" for path in configurations()},
         cni_state=tuple(_found(f"{ownership.CNI_STATE}/{part}/*" for part in ("networks", "results"))),

@@ -185,6 +185,8 @@ def service_proxy(seen: Evidence) -> Iterator[Cause]:
         default = f"check the log of {PROXY} on this node, and restart its pod"
         if down and not proxies:
             default = f"check kubectl -n kube-system describe daemonset {PROXY}. If it is missing, run create_cluster"
+        if down and not seen.pods(PROXY) and seen.pods("calico-node"):
+            default = f"if Calico's eBPF mode replaces {PROXY}, check the log of calico-node. Otherwise {default}"
         fix = known_errors.fix_for(logged, (), default)
         if down:
             what = f"{PROXY} is missing or not ready, so Services do not work on this node"

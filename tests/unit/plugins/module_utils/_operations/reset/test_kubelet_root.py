@@ -48,3 +48,11 @@ def test_volumes_that_no_flag_explains_are_named() -> None:
     made = plan.make(plan.Observed(mounts=MOUNTS))
     assert made.steps == ()
     assert ["stay mounted below /data/kubelet," in warning for warning in made.warnings] == [True]
+
+
+def test_the_flag_may_be_in_any_environment_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "pods").mkdir()
+    (tmp_path / "unit").write_text(f"[Service]\nEnvironmentFile=-{tmp_path}/own.env\n")
+    (tmp_path / "own.env").write_text(f"KUBELET_EXTRA_ARGS=--root-dir={tmp_path}\n")
+    monkeypatch.setattr(kubelet_root, "FLAG_FILES", [str(tmp_path / "unit")])
+    assert kubelet_root.state() == (str(tmp_path / "pods"),)

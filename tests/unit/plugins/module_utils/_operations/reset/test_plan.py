@@ -206,3 +206,9 @@ def test_a_kubelet_unit_that_loses_its_flags_is_set_aside(line: str, renamed: bo
     found = plan.make(replace(NODE, kubelet_unit=f"[Service]\n{line}\n"))
     assert targets(found, plan.SET_ASIDE) == [ownership.LOCAL_KUBELET_UNIT] * renamed
     assert any("It is renamed" in warning for warning in found.warnings) == renamed
+
+
+def test_the_data_of_an_etcd_with_another_unit_name_stays() -> None:
+    found = plan.make(Observed(etcd_data=("/var/lib/etcd/member",), etcd_runs=True))
+    assert not found.steps
+    assert "/var/lib/etcd/member" in found.warnings[0]

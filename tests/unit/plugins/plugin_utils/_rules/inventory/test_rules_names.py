@@ -35,6 +35,8 @@ from tools import paths
         ("remove_node", "kubeops_confrim", "warning", "unknown", "kubeops_confirm?"),
         ("reset_cluster", "confirm", "warning", "unknown", "kubeops_confirm?"),
         ("remove_node", "nodes", "warning", "unknown", "-e node=HOST"),
+        ("patch_nodes", "upgrade_cluster_mode", "warning", "unused", "remove it"),
+        ("patch_nodes", "kubeops_version", "warning", "unused", "remove it"),
         ("patch_nodes", "upgrade_cluster_reboot", "warning", "unused", "patch_nodes_only=reboots"),
         ("patch_nodes", "node", "warning", "unused", "--limit"),
         ("backup_etcd", "etcd_restore_snapshot", "warning", "unused", "remove it"),
