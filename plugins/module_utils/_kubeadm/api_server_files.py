@@ -125,7 +125,7 @@ def _named(pod: Settings, api_server: bool) -> Iterator[str]:
 def _mount(pod: Settings, path: str) -> by_hand.Volume | None:
     """The volume that a path in the container is in."""
     found = [volume for volume in pod.volumes.values() if PurePosixPath(path).is_relative_to(volume["mountPath"])]
-    return max(found, key=lambda volume: len(volume["mountPath"]), default=None)
+    return max(found, key=lambda volume: len(volume["mountPath"])) if found else None
 
 
 def _on_host(pod: Settings, path: str) -> str:

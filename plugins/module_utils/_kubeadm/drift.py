@@ -282,9 +282,8 @@ def _config_maps(wanted: Generated, live: Live) -> list[Change]:
 
 def _own_proxy_server(wanted: Generated, live: Live) -> str:
     """kube-proxy's API server URL if it is a proxy on each node. The endpoint is then often a single node."""
-    new, old = (
-        kubeconfig.server(one.config_maps.get("kube-proxy", {}).get(PROXY_KUBECONFIG, "")) for one in (wanted, live)
-    )
+    both = (wanted.config_maps, live.config_maps)
+    new, old = (kubeconfig.server(one.get("kube-proxy", {}).get(PROXY_KUBECONFIG, "")) for one in both)
     return old if kubeconfig.bypasses(old, new) else ""
 
 

@@ -283,8 +283,7 @@ def _comments(seen: Values, live: LiveCluster) -> dict[str, str]:
         "kubeops_external_etcd": "This etcd is externally managed: the collection does not upgrade it or renew its "
         "certificates. The files are on the control plane nodes.",
         "cluster_verify_dns": "kubeadm does not manage this CoreDNS, but new nodes must reach it.",
-        "control_plane_api_server_extra_volumes": "A new control plane node gets the files that are in use, but not whole "
-        "directories.",
+        "control_plane_api_server_extra_volumes": "A new control plane node gets only the files that are in use.",
     }
 
 

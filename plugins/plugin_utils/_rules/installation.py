@@ -66,4 +66,4 @@ def _elsewhere(seen: Seen, name: str, wanted: str) -> str:
     found = seen.get("binaries", {}).get(name)
     # /bin is a link to /usr/bin on all supported systems.
     same = (wanted, f"/usr{wanted}")
-    return found["path"] if found and found["path"] not in same and found["real"] not in same else ""
+    return str(found["path"]) if found and found["path"] not in same and found["real"] not in same else ""

@@ -38,7 +38,7 @@ def _binaries(name: str, seen: installation.Seen, target: Mapping[str, str]) -> 
     started = "" if packages and not seen["kubeadm_drop_in"] else installation.other_kubelet(seen, directory)
     others = sorted({*installation.shadowing(seen, directory).values(), started} - {""})
     place = PurePosixPath(seen["binaries"].get("unit", {}).get("path") or f"{directory}/kubelet").parent
-    bundle = f"upgrade from a bundle: -e kubeops_package_source=bundle -e upgrade_cluster_bin_dir={place}"
+    bundle = f"for this host, set kubeops_package_source=bundle and upgrade_cluster_bin_dir={place}"
     if packages and installation.would_lose_settings(seen):
         yield installation.replaced(BINARIES, name, seen, bundle)
     elif others:
