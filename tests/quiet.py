@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps measurements of time and of lost requests apart from the linters and unit tests of the same `make test`.
+"""Keeps large clusters, and measurements of time and of lost requests, apart from the rest of the same `make test`.
 
-A measurement waits for the end of the unit tests, which have time limits of their own. The linters are paused for it.
+Both wait for the end of the unit and integration tests, which have time limits of their own. A measurement also pauses
+the linters.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ import os
 from collections.abc import Iterator
 from pathlib import Path
 
-# Names a file that is locked while the unit tests run. The same name with MEASURING is locked during measurements.
+# Names a file that is locked while those tests run. The same name with MEASURING is locked during measurements.
 VARIABLE = "KUBEOPS_TEST_BUSY"
 MEASURING = ".measuring"
 _locks = contextlib.ExitStack()
@@ -27,14 +28,14 @@ def busy(file: Path) -> Iterator[None]:
 
 
 def wait_while_busy() -> None:
-    """Return when the unit tests have ended, and at once outside `make test`."""
+    """Return when the unit and integration tests have ended, and at once outside `make test`."""
     if name := os.environ.get(VARIABLE):
         with Path(name).open("a") as lock:
             fcntl.flock(lock, fcntl.LOCK_SH)
 
 
 def wait() -> None:
-    """Call this before a measurement. It waits for the unit tests, and pauses the linters until the test file ends."""
+    """Call this before a measurement. It waits for the other tests, and pauses the linters until the file ends."""
     wait_while_busy()
     if name := os.environ.get(VARIABLE):
         fcntl.flock(_locks.enter_context(Path(name + MEASURING).open("a")), fcntl.LOCK_SH)  # noqa: SIM115 - see release

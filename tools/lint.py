@@ -24,8 +24,7 @@ from tools.checks.report import SKIPPED
 BIN = paths.VENV_NEWEST / "bin"
 PLUGINS = "ansible_collections.kubeops.cluster.plugins"
 LOGS = paths.BUILD / "lint"
-LIMIT = 3600  # seconds; a check that takes longer has failed: it may get little of the processor
-TOTAL_LIMIT = 3600  # seconds for all of them
+TOTAL_LIMIT = 3600  # seconds for all checks of `make lint`
 TYPED_TESTS = ("tests/lab", "tests/windows", "tests/integration_lab", "tests/e2e", "tests/benchmarks")
 SILENCE = 60  # seconds without a line, after which those that still run are named
 POLL = 0.2  # seconds until a measurement is noticed
@@ -108,7 +107,7 @@ def environment(check: Check) -> dict[str, str]:
 def run(check: Check, running: dict[str, processes.Process], deadline: float) -> Outcome:
     """Run one check, its output into its log; while it runs, it stands in running."""
     started = time.monotonic()
-    limit = max(0.0, min(LIMIT, deadline - started))
+    limit = max(0.0, deadline - started)
     log = LOGS / f"{check.name}.log"
     with log.open("wb") as output:
         process = processes.start(check.argv, check.cwd, environment(check), output)

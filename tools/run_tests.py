@@ -4,9 +4,9 @@
 Arguments select suites by name; `make check` runs the two quick ones.
 What a suite needs and this machine has not makes its tests skip with a reason.
 It first installs the programs that tests need, and assembles the package bundle if there is no other.
-Tests on machines wait a lot. Meanwhile the unit tests and then the linters run beside them, with only the processor
-time they leave; what those print comes last. Tests that measure time or lost requests wait for the end of the unit
-tests, and pause the linters.
+Tests on clusters wait a lot, so three lanes run beside them at a lower priority: the unit tests, the integration
+tests, and the linters. Their output comes last. Clusters with more than two nodes wait for the end of the first two
+lanes. Tests that measure time or lost requests also pause the linters.
 Everything together takes at most ``--minutes``: a suite whose time is over is interrupted, and has failed.
 The table at the end names what failed, since of a long log often only the end is kept.
 The last line sums everything up: ``N passed, N failed, N skipped``.
@@ -23,8 +23,8 @@ import sys
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 from xml.etree import ElementTree
@@ -35,11 +35,12 @@ from tools.lab_bundle import cache
 from tools.packages import PackageError
 
 REPORTS = paths.BUILD / "reports"
-MINUTES = 85  # for everything: a net under a slow machine, not the time it should take
+MINUTES = 60  # for everything: a net under a slow machine, not the time it should take
 INTERRUPT_GRACE = 60  # seconds that a suite gets to remove its machines after its time is over
 FULL = "KUBEOPS_E2E_FULL"  # set for what takes too long for every run
 SETUP_LIMIT = 300  # seconds for the lab's packages
-LOWEST_PRIORITY = 19
+# The niceness of each lane. Linters have no time limits of their own, so they get only what the tests leave.
+LANES = {"lint": 19, "unit": 5, "integration": 5}
 
 
 @dataclass
@@ -56,8 +57,8 @@ class Result:
 class Suite:
     """A named set of tests. limit is in seconds; a suite that takes longer has failed.
 
-    measures: most of its tests measure time, so nothing runs beside it.
-    pauses: it can be paused for a measurement, so none waits for its end.
+    lane: the key in LANES of the background process that runs it while other suites run in the foreground.
+    alone: no other suite runs at the same time, so it may use all cores.
     """
 
     name: str
@@ -66,8 +67,8 @@ class Suite:
     venv: Path = paths.VENV_NEWEST
     limit: float = 3600
     uses_lab: bool = False
-    measures: bool = False
-    pauses: bool = False
+    lane: str = ""
+    alone: bool = True
 
 
 def run_lint(_suite: Suite, limit: float, without: Sequence[str] = ()) -> Result:
@@ -109,10 +110,14 @@ def read_junit(report: Path) -> Result:
 
 
 def pytest_command(suite: Suite, report: Path) -> list[str]:
-    """On machines, the names of tests as they begin; else one process for each core. A report at the end."""
+    """On machines, the names of tests as they begin. A report at the end.
+
+    Every worker of xdist collects all tests again, which only pays off if it has a core of its own.
+    """
     python = str(suite.venv / "bin" / "python")
     words = ["--durations=12", "--continue-on-collection-errors", f"--junitxml={report}", "-o", "junit_family=xunit2"]
-    return [python, "-m", "pytest", *(["-v"] if suite.uses_lab else ["-q", "-n", "auto"]), *words, *suite.folders]
+    workers = ["-n", "auto", "--dist=worksteal"] if suite.alone else []
+    return [python, "-m", "pytest", *(["-v"] if suite.uses_lab else ["-q", *workers]), *words, *suite.folders]
 
 
 def run_pytest(suite: Suite, limit: float) -> Result:
@@ -166,15 +171,14 @@ def run_molecule(suite: Suite, limit: float) -> Result:
 
 # The other unit tests run promtool and PowerShell, or test the tools: they do not depend on ansible-core.
 ANSIBLE_FOLDERS = ("tests/unit/playbooks", "tests/unit/roles", "tests/unit/plugins")
+OLDEST_FOLDERS = ("tests/unit",) if os.environ.get(FULL) else ANSIBLE_FOLDERS
 SUITES = (
-    Suite("lint", run_lint, limit=lint.TOTAL_LIMIT, pauses=True),
-    Suite("unit-newest", run_pytest, ("tests/unit",)),
-    Suite(
-        "unit-oldest", run_pytest, ("tests/unit",) if os.environ.get(FULL) else ANSIBLE_FOLDERS, venv=paths.VENV_OLDEST
-    ),
-    Suite("integration", run_pytest, ("tests/integration",), uses_lab=True),
+    Suite("lint", run_lint, limit=float("inf"), lane="lint"),
+    Suite("unit-newest", run_pytest, ("tests/unit",), lane="unit"),
+    Suite("unit-oldest", run_pytest, OLDEST_FOLDERS, venv=paths.VENV_OLDEST, lane="unit"),
+    Suite("integration", run_pytest, ("tests/integration",), limit=float("inf"), uses_lab=True, lane="integration"),
     Suite("e2e", run_pytest, ("tests/e2e",), limit=float("inf"), uses_lab=True),
-    Suite("integration-lab", run_pytest, ("tests/integration_lab",), uses_lab=True, measures=True),
+    Suite("integration-lab", run_pytest, ("tests/integration_lab",), limit=float("inf"), uses_lab=True),
     Suite("molecule", run_molecule, limit=float("inf"), uses_lab=True),
 )
 # Parts of the suites above, for daily work. They leave out the linters and unit tests that start Ansible many times.
@@ -208,16 +212,18 @@ def prepare_bundle() -> None:
         print(f"\nKubernetes comes from packages of conda-forge and Debian: {cache.directory()}", flush=True)
 
 
+def prepare() -> None:
+    """Install what the tests on machines need."""
+    prerequisites.install_all()
+    prepare_lab()
+    prepare_bundle()
+
+
 def run(suite: Suite, deadline: float) -> Result:
     """Run a suite under a heading and note its time."""
     print(f"\n=== {suite.name}", flush=True)
-    if suite.measures:
-        quiet.wait()
-    elif suite.pauses:
-        quiet.wait_while_busy()  # the sooner the unit tests end, the sooner measurements can begin
     started = time.monotonic()
     result = suite.run(suite, max(0.0, min(suite.limit, deadline - started)))
-    quiet.release()
     result.seconds = time.monotonic() - started
     return result
 
@@ -228,17 +234,17 @@ def run_all(suites: Sequence[Suite], deadline: float) -> dict[str, Result]:
 
 
 @contextlib.contextmanager
-def busy_while(process: processes.Process | None) -> Iterator[None]:
-    """Inside the block, `quiet.wait` blocks here and in child processes for as long as this process runs."""
-    file, held = REPORTS / "busy.lock", contextlib.ExitStack()
+def busy_while(file: Path, running: Sequence[processes.Process]) -> Iterator[None]:
+    """Inside the block, `quiet.wait` blocks here and in child processes until all these processes have ended."""
+    held = contextlib.ExitStack()
     held.enter_context(quiet.busy(file))
 
-    def release_at_its_end() -> None:
+    def release_at_their_end() -> None:
         with held:
-            if process:
+            for process in running:
                 process.wait()
 
-    threading.Thread(target=release_at_its_end, daemon=True).start()
+    threading.Thread(target=release_at_their_end, daemon=True).start()
     os.environ[quiet.VARIABLE] = str(file)
     try:
         yield
@@ -247,15 +253,18 @@ def busy_while(process: processes.Process | None) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def in_background(suites: Sequence[Suite], deadline: float, results: dict[str, Result]) -> Iterator[processes.Process]:
-    """Run suites in a process of their own, at the lowest priority. The end of the block waits, and adds to results."""
-    file, log = (REPORTS / f"beside-{suites[0].name}.{ending}" for ending in ("json", "log"))
+def in_background(
+    suites: Sequence[Suite], deadline: float, results: dict[str, Result], environment: Mapping[str, str]
+) -> Iterator[processes.Process]:
+    """Run the suites of one lane in a process of their own. The end of the block waits, and adds to results."""
+    lane = suites[0].lane
+    file, log = (REPORTS / f"lane-{lane}.{ending}" for ending in ("json", "log"))
     file.unlink(missing_ok=True)
     minutes = (deadline - time.monotonic()) / 60
-    command = [sys.executable, "-m", "tools.run_tests", f"--minutes={minutes}", f"--results={file}"]
+    command = [sys.executable, "-m", "tools.run_tests", "--lane", f"--minutes={minutes}", f"--results={file}"]
     with log.open("wb") as output:
         process = processes.start(
-            [*command, *(suite.name for suite in suites)], paths.ROOT, os.environ, output, LOWEST_PRIORITY
+            [*command, *(suite.name for suite in suites)], paths.ROOT, environment, output, LANES[lane]
         )
         try:
             yield process
@@ -266,16 +275,20 @@ def in_background(suites: Sequence[Suite], deadline: float, results: dict[str, R
     results.update(read_results(file, suites))
 
 
-def run_beside(beside: Sequence[Suite], suites: Sequence[Suite], deadline: float) -> dict[str, Result]:
-    """Run some suites in the background while the others run here."""
+def run_with_lanes(suites: Sequence[Suite], deadline: float) -> dict[str, Result]:
+    """Prepare the machine, and run the suites without a lane here while the others run in the background."""
+    lanes = {lane: found for lane in LANES if (found := [suite for suite in suites if suite.lane == lane])}
     results: dict[str, Result] = {}
+    busy = REPORTS / "busy.lock"
     with contextlib.ExitStack() as stack:
-        first = [suite for suite in beside if not suite.pauses]
-        stack.enter_context(busy_while(stack.enter_context(in_background(first, deadline, results)) if first else None))
-        if then := [suite for suite in beside if suite.pauses]:
-            stack.enter_context(in_background(then, deadline, results))
-        here = run_all(suites, deadline)
-    return {**results, **here}
+        if linters := lanes.pop("lint", None):  # they need nothing that is installed below
+            stack.enter_context(in_background(linters, deadline, results, {**os.environ, quiet.VARIABLE: str(busy)}))
+        prepare()
+        tests = [stack.enter_context(in_background(lane, deadline, results, os.environ)) for lane in lanes.values()]
+        stack.enter_context(busy_while(busy, tests))
+        here = run_all([suite for suite in suites if not suite.lane], deadline)
+    results.update(here)
+    return {suite.name: results[suite.name] for suite in suites}
 
 
 def read_results(file: Path, suites: Sequence[Suite]) -> dict[str, Result]:
@@ -323,17 +336,17 @@ def main() -> int:
     parser.add_argument("names", nargs="*", choices=[[], *(suite.name for suite in known)], metavar="suite")
     parser.add_argument("--minutes", type=float, default=MINUTES, help="for everything together (default: %(default)s)")
     parser.add_argument("--results", type=Path, help="also write the results into this file, as JSON")
+    parser.add_argument("--lane", action="store_true", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     REPORTS.mkdir(parents=True, exist_ok=True)
     deadline = time.monotonic() + 60 * arguments.minutes
     chosen = [suite for suite in known if suite.name in arguments.names] or list(SUITES)
-    on_machines = [suite for suite in chosen if suite.uses_lab]
-    others = [suite for suite in chosen if not suite.uses_lab]
-    if on_machines:
-        prerequisites.install_all()
-        prepare_lab()
-        prepare_bundle()
-    results = run_beside(others, on_machines, deadline) if on_machines and others else run_all(chosen, deadline)
+    if arguments.lane:
+        results = run_all([replace(suite, alone=False) for suite in chosen], deadline)
+    elif not any(suite.uses_lab for suite in chosen):
+        results = run_all(chosen, deadline)
+    else:
+        results = run_with_lanes(chosen if len(chosen) > 1 else [replace(chosen[0], lane="")], deadline)
     if arguments.results:
         write_results(arguments.results, results)
     print("\n" + "\n".join(table(results)))

@@ -20,14 +20,16 @@ from pathlib import Path
 
 import pytest
 
+from tests import quiet
 from tests.windows import kubelet, server
 
 from .cluster import BUNDLE, FIVE_NODES, Cluster
 
 LAB_ID = os.environ.get("KUBEOPS_E2E_LAB", "e2e")
 KEEP = bool(os.environ.get("KUBEOPS_E2E_KEEP"))
+SMALL = 2  # nodes; a larger cluster needs the cores that the unit and integration tests use
 # The files in this list share one cluster, which is created first and broken last. Files with a cluster of their own
-# run before them, as two clusters slow each other down. Tests that count lost requests wait for the end of the linters
+# run before them, as two clusters slow each other down. Tests that count lost requests pause the linters
 # (tests/quiet.py), so they come as late as they can.
 ORDER = (
     "test_interruption",
@@ -119,6 +121,8 @@ def make_cluster() -> Iterator[Callable[[str, str, str], Cluster]]:
     made: dict[str, Cluster] = {}
 
     def make(lab_id: str, version: str, nodes: str) -> Cluster:
+        if len(nodes.split(",")) > SMALL:
+            quiet.wait_while_busy()
         cluster = Cluster(lab_id, version)
         if lab_id in made or not (KEEP and cluster.inventory.exists()):
             cluster.remove()

@@ -9,6 +9,8 @@ import threading
 import time
 from dataclasses import dataclass, field
 
+from tests import quiet
+
 
 @dataclass
 class Client:
@@ -26,6 +28,7 @@ class Client:
     failures: list[tuple[float, float, str]] = field(default_factory=list)
 
     def __enter__(self) -> Client:
+        quiet.wait()
         self._stop = threading.Event()
         self._threads: list[threading.Thread] = []
         self._clock = threading.Thread(target=self._tick)
@@ -85,6 +88,7 @@ class KeptConnection:
         self._thread = threading.Thread(target=self._loop)
 
     def __enter__(self) -> KeptConnection:
+        quiet.wait()
         self._connection.connect()
         self.backend = get(self._connection)
         self._thread.start()

@@ -3,10 +3,10 @@ from __future__ import annotations
 
 import os
 import subprocess
-import sys
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -128,39 +128,47 @@ def test_a_process_without_results_has_failed(tmp_path: Path):
     assert list(results) == ["lint"]
 
 
-def test_suites_run_beside_each_other(
+def test_lanes_run_beside_the_other_suites(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ):
-    beside, here = (Suite(name, lambda _suite, _limit: Result(passed=5)) for name in ("beside", "here"))
+    order: list[str] = []
+    monkeypatch.delenv(run_tests.quiet.VARIABLE, raising=False)
     monkeypatch.setattr(run_tests, "REPORTS", tmp_path)
+    monkeypatch.setattr(run_tests, "prepare", lambda: order.append("prepare"))
     start = run_tests.processes.start
-    niceness = "import os, sys; print(sys.argv[-1], 'at', os.getpriority(os.PRIO_PROCESS, 0))"
 
-    def start_stand_in(command: list[str], *arguments: Any) -> run_tests.processes.Process:
+    def start_stand_in(command: list[str], cwd: Path, environment: Any, output: Any, niceness: int) -> Any:
         file = next(word.partition("=")[2] for word in command if word.startswith("--results="))
         run_tests.write_results(Path(file), {command[-1]: Result(passed=4)})
-        return start([sys.executable, "-c", f"import time; time.sleep(0.2); {niceness}", command[-1]], *arguments)
+        order.append(f"{command[-1]} at {niceness}")
+        # A lane of tests that saw the lock would wait for its own end.
+        assert (run_tests.quiet.VARIABLE in environment) == (command[-1] == "lint")
+        return start(["sh", "-c", f"sleep 0.2; echo output of {command[-1]}"], cwd, environment, output, niceness)
 
     monkeypatch.setattr(run_tests.processes, "start", start_stand_in)
-    results = run_tests.run_beside([beside], [here], time.monotonic() + 30)
-    assert {name: result.passed for name, result in results.items()} == {"beside": 4, "here": 5}
-    assert "beside at 19" in capfd.readouterr().out
+    names = {"lint": "lint", "unit": "unit", "integration": "integration", "here": ""}
+    suites = [Suite(name, lambda _suite, _limit: Result(passed=5), lane=lane) for name, lane in names.items()]
+    results = run_tests.run_with_lanes(suites, time.monotonic() + 60)
+    assert [(name, result.passed) for name, result in results.items()] == list(zip(names, (4, 4, 4, 5)))
+    assert order == ["lint at 19", "prepare", "unit at 5", "integration at 5"]
+    assert "output of integration" in capfd.readouterr().out
 
 
-def test_a_suite_that_measures_waits_for_what_runs_beside_it(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
-    monkeypatch.setattr(run_tests, "REPORTS", tmp_path)
+def test_only_a_suite_that_runs_alone_has_workers(tmp_path: Path):
+    suite = Suite("unit", run_tests.run_pytest)
+    assert "-n" in run_tests.pytest_command(suite, tmp_path)
+    assert "-n" not in run_tests.pytest_command(replace(suite, alone=False), tmp_path)
+
+
+def test_a_measurement_waits_for_every_lane_of_tests(tmp_path: Path):
     go, ended = tmp_path / "go", tmp_path / "ended"
     script = 'until [ -e "$0" ]; do sleep 0.05; done; sleep 0.3; touch "$1"'
-    process = run_tests.processes.start(["sh", "-c", script, str(go), str(ended)], tmp_path, {"PATH": os.defpath})
-
-    def look(_suite: Suite, _limit: float) -> Result:
-        seen = ended.exists()
+    commands = (["true"], ["sh", "-c", script, str(go), str(ended)])
+    running = [run_tests.processes.start(argv, tmp_path, {"PATH": os.defpath}) for argv in commands]
+    with run_tests.busy_while(tmp_path / "busy.lock", running):
         go.touch()
-        return Result(passed=int(seen))
-
-    with run_tests.busy_while(process):
-        results = run_tests.run_all([Suite("any", look), Suite("timed", look, measures=True)], time.monotonic() + 30)
-    assert {name: result.passed for name, result in results.items()} == {"any": 0, "timed": 1}
+        run_tests.quiet.wait_while_busy()
+        assert ended.exists()
 
 
 def test_linters_pause_during_a_measurement(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
@@ -171,8 +179,10 @@ def test_linters_pause_during_a_measurement(monkeypatch: pytest.MonkeyPatch, tmp
     check = lint.Check("slow", ("sh", "-c", script, str(pid), str(go)))
     with ThreadPoolExecutor() as pool:
         outcomes = pool.submit(lint.run_all, [check], lambda _outcome: None, 60)
+        while not outcomes.done() and not pid.exists():
+            time.sleep(0.05)
         run_tests.quiet.wait()
-        while not outcomes.done() and not (pid.exists() and stopped(pid.read_text().strip())):
+        while not outcomes.done() and not stopped(pid.read_text().strip()):
             time.sleep(0.05)
         go.touch()
         time.sleep(0.5)
