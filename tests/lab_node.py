@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[1]
+NAME = "n1"
 
 
 @dataclass
@@ -39,10 +40,12 @@ class LabNode:
         self.shell(f"mkdir -p $(dirname {path}) && echo {encoded} | base64 -d > {path}")
 
     def shell(self, command: str) -> str:
-        """What Ansible tells about a command: host, state, exit code, then its output."""
-        argv = [str(Path(sys.executable).with_name("ansible")), "-i", str(self.inventory), "all", "-m", "shell"]
-        done = subprocess.run([*argv, "-a", command], cwd=REPOSITORY, capture_output=True, text=True, check=False)
-        return done.stdout
+        """A line with the command's exit code, as `rc=0`, then its output."""
+        argv = [sys.executable, "-m", "tests.lab", "ssh", "--id", self.inventory.parent.name, NAME, command]
+        done = subprocess.run(
+            argv, cwd=REPOSITORY, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+        )
+        return f"rc={done.returncode}\n{done.stdout}{done.stderr}"
 
 
 @contextmanager
@@ -51,7 +54,7 @@ def lab_node(lab: str, directory: Path) -> Iterator[LabNode]:
     command = [sys.executable, "-m", "tests.lab"]
     # What a run that was killed has left is no bare node.
     subprocess.run([*command, "down", "--id", lab], cwd=REPOSITORY, check=False, capture_output=True)
-    up = [*command, "up", "--id", lab, "--nodes", "n1:workers"]
+    up = [*command, "up", "--id", lab, "--nodes", f"{NAME}:workers"]
     printed = subprocess.run(up, cwd=REPOSITORY, check=True, capture_output=True, text=True).stdout
     try:
         inventory = Path(printed.strip().splitlines()[-1])

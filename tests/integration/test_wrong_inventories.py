@@ -17,6 +17,8 @@ from typing import Any
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
+
 REPOSITORY = Path(__file__).resolve().parents[2]
 Inventory = dict[str, Any]
 # Not 127.0.0.1, where tests that run at the same time ask ports that they take for closed.
@@ -263,11 +265,46 @@ def said(result: subprocess.CompletedProcess[str]) -> str:
     return " ".join((result.stdout + result.stderr).split())
 
 
-@pytest.mark.parametrize("wrong", WRONG)
-def test_refused_before_any_change(wrong: str, door: Door, tmp_path: Path) -> None:
-    change, expected = WRONG[wrong]
+# Mistakes that do not hide each other, so one run reports them all. A long run also tries each of WRONG on its own.
+TOGETHER = {
+    "variables": (
+        "misspelt variable",
+        "wrong type",
+        "wrong choice",
+        "external etcd by half",
+        "taint without a known effect",
+        "feature gate as text",
+        "mirror without scheme",
+        "node name with an underscore",
+        "duplicate address",
+        "version without patch",
+        "subnet with host bits",
+        "endpoint is a URL",
+        "no bundle",
+    ),
+    "network": (
+        "host in both groups",
+        "duplicate node name",
+        "version of long ago",
+        "subnets overlap",
+        "endpoint on the API servers' port",
+    ),
+    "groups": ("all groups by another tool's names",),
+    "template": ("undefined variable",),
+}
+
+
+@pytest.mark.parametrize(
+    "mistakes",
+    [
+        *(pytest.param(names, id=title) for title, names in TOGETHER.items()),
+        *(pytest.param((name,), id=name, marks=FULL_ONLY) for name in WRONG if (name,) not in TOGETHER.values()),
+    ],
+)
+def test_refused_before_any_change(mistakes: tuple[str, ...], door: Door, tmp_path: Path) -> None:
     inventory = copy.deepcopy(right(door.port))
-    change(inventory)
+    several(*(WRONG[name][0] for name in mistakes))(inventory)
+    expected = [part for name in mistakes for part in WRONG[name][1]]
     result = run(inventory, tmp_path)
     assert result.returncode != 0
     assert "nothing has been changed" in said(result)

@@ -7,6 +7,7 @@ check fails, to report each error with its place.
 
 from __future__ import annotations
 
+import gc
 import json
 import subprocess
 import tempfile
@@ -28,6 +29,7 @@ def syntax_is_valid(playbooks: Sequence[Path], roles: Sequence[Path], environmen
 
 
 def main() -> None:
+    gc.set_threshold(200_000, 50, 100)  # it keeps every parsed file, so most collections would find nothing
     program = import_module("ansiblelint.__main__")
     runner = import_module("ansiblelint.runner").Runner
     # Other versions than the pinned one may lack this method. Then nothing calls its replacement.

@@ -24,6 +24,11 @@ SANITY = paths.BUILD / "sanity"
 CORES = {"newest": paths.VENV_NEWEST, "oldest": paths.VENV_OLDEST}
 NODE_PYTHONS = ("3.9", "3.10", "3.11")
 STYLE_TESTS = ("pylint", "pep8", "yamllint", "shellcheck")
+# The oldest core repeats nothing that another check does: the newest core compiles all files, and the check
+# artifact-oldest loads all documentation.
+REPEATED_TESTS = (*STYLE_TESTS, "compile", "import", "ansible-doc")
+# It runs antsibull-changelog, which is a check of its own.
+NO_CHANGELOG = "--skip-test=changelog"
 FULL = "KUBEOPS_E2E_FULL"
 NODE_FOLDERS = ("modules", "module_utils")
 ABSOLUTE = "ansible_collections.kubeops.cluster."
@@ -39,7 +44,8 @@ atexit.register(gc.freeze)
 """
 
 # ansible-test fetches this script from a host of its own to put pip into the environments it makes, and takes the
-# script from its cache where one is found. Our own pip does the same from PyPI.
+# script from its cache where one is found. Our own pip does the same from PyPI. That pip runs once or twice, so
+# compiling all its files would take longer than it saves.
 GET_PIP = f"""\
 import os
 import subprocess
@@ -47,7 +53,8 @@ import sys
 
 del os.environ["GET_PIP"]
 arguments = [argument for argument in sys.argv[1:] if not argument.startswith("--no-")]
-sys.exit(subprocess.call([{sys.executable!r}, "-m", "pip", "--python", sys.executable, "install", *arguments]))
+pip = [{sys.executable!r}, "-m", "pip", "--python", sys.executable]
+sys.exit(subprocess.call([*pip, "install", "--no-compile", *arguments]))
 """
 
 
@@ -117,13 +124,17 @@ def runs(core: str, venv: Path, root: Path) -> list[list[str]]:
     if os.environ.get(FULL):
         return [["--python", own] if core == "oldest" else []]
     if core == "oldest":
-        return [["--python", own, *(f"--skip-test={name}" for name in (*STYLE_TESTS, "import"))]]
+        return [["--python", own, NO_CHANGELOG, *(f"--skip-test={name}" for name in REPEATED_TESTS)]]
     oldest = next((version for version in NODE_PYTHONS if paths.find_python(version)), own)
     files = sorted(file.relative_to(root) for file in root.glob("plugins/**/[a-z]*.py"))
     node = [file for file in files if file.parts[1] in NODE_FOLDERS]
     controller = [file for file in files if file.parts[1] not in NODE_FOLDERS]
     return [
-        [*(f"--target-python={version}" for version in dict.fromkeys((oldest, own))), "--skip-test=import"],
+        [
+            *(f"--target-python={version}" for version in dict.fromkeys((oldest, own))),
+            NO_CHANGELOG,
+            "--skip-test=import",
+        ],
         [f"--target-python={oldest}", "--test=import", *entry_files(node, root)],
         [f"--target-python={own}", "--test=import", *entry_files(controller, root)],
     ]

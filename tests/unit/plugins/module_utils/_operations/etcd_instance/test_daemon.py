@@ -41,6 +41,7 @@ def test_a_member_beside_others_is_restarted_so_that_it_begins_no_cluster(
     """The manifest is never away: a run that is killed meanwhile leaves a member that starts."""
     monkeypatch.setattr(paths, "MANIFESTS", str(tmp_path))
     monkeypatch.setattr(static_pods, "STOPPED", str(tmp_path / "stopped"))
+    monkeypatch.setattr(static_pods, "KUBELET_SECONDS", 0)
     monkeypatch.setattr(component, "_has_other_members", lambda: False)
     monkeypatch.setattr(component.StaticPod, "healthy", lambda _pod: True)
     manifest = tmp_path / "etcd.yaml"

@@ -37,9 +37,11 @@ def live(made_with: dict[str, Any]) -> live_settings.LiveCluster:
     return live_settings.LiveCluster(*documents(**made_with), defaults, hardening=made_with["kubeops_hardening"])
 
 
-def next_run(made_with: dict[str, Any], given: dict[str, Any]) -> list[dict[str, Any]]:
+def next_run(
+    made_with: dict[str, Any], given: dict[str, Any], running: live_settings.LiveCluster | None = None
+) -> list[dict[str, Any]]:
     told = {"__preflight_live": {"hardening": made_with["kubeops_hardening"]}}
-    return documents(**{**given, **live_settings.kept(live(made_with), given), **told})
+    return documents(**{**given, **live_settings.kept(running or live(made_with), given), **told})
 
 
 def api_flags(found: list[dict[str, Any]]) -> dict[str, Any]:
@@ -127,9 +129,10 @@ def test_the_inventory_counts_before_the_profile(given: dict[str, Any], flag: st
 )
 def test_a_cluster_stays_as_it_is_whatever_the_inventory_leaves_out(profile: str, own: dict[str, Any]) -> None:
     made_with = {"kubeops_hardening": profile, **own}
+    running, before = live(made_with), documents(**made_with)
     for given in (made_with, own, {}):
-        assert next_run(made_with, given) == documents(**made_with)
-        assert live_settings.taken_away(live(made_with), given) == {}
+        assert next_run(made_with, given, running) == before
+        assert live_settings.taken_away(running, given) == {}
 
 
 def test_a_weaker_profile_takes_flags_back_and_keeps_secrets_readable() -> None:
