@@ -7,12 +7,13 @@ from pathlib import Path
 
 from tests import helm_chart
 
-from .cluster import Cluster
+from .cluster import FULL_ONLY, Cluster
 
 pytestmark = helm_chart.with_helm
 LOGIN = "correct-horse-battery"
 
 
+@FULL_ONLY
 def test_a_chart_is_predicted_installed_and_removed(cluster: Cluster, tmp_path: Path) -> None:
     entry = {"name": "greeter", "namespace": "default", "chart": str(helm_chart.archive(tmp_path))}
     inline = {"name": "inline", "objects": [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "inline"}}]}

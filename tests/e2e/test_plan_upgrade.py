@@ -27,6 +27,7 @@ def statuses(plan: dict[str, object]) -> dict[str, str]:
     return {entry["rule"]: entry["status"] for entry in verdicts}
 
 
+@FULL_ONLY
 def test_the_running_version_needs_no_step_and_is_not_refused(cluster: Cluster, tmp_path: Path) -> None:
     plan = planned(cluster, tmp_path)
     assert plan["road"] == {"target": cluster.version, "hops": []}

@@ -89,9 +89,10 @@ def holders(cluster: Cluster, state: str) -> list[str]:
     return re.findall(r"^(\w+) \| SUCCESS", done.stdout, re.MULTILINE)
 
 
-def test_of_runs_that_come_at_the_same_time_one_gets_the_cluster(cluster: Cluster) -> None:
+@pytest.mark.parametrize("races", [1, pytest.param(3, marks=FULL_ONLY)])
+def test_of_runs_that_come_at_the_same_time_one_gets_the_cluster(cluster: Cluster, races: int) -> None:
     lease = "-n kube-system get lease kubeops-api-probe --ignore-not-found -o jsonpath={.spec.holderIdentity}"
-    for __ in range(3):
+    for __ in range(races):
         first = holders(cluster, "held")
         assert len(first) == 1 and cluster.kubectl("cp1", lease) == first[0], first
         assert holders(cluster, "held") == first, "it is taken"

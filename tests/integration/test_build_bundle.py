@@ -31,6 +31,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.charts
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create.bundle_files import selected
 
 from tests import helm_chart
+from tests.e2e.cluster import FULL_ONLY
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 CRICTL = "crictl/v1.36.0/crictl-v1.36.0-linux-amd64.tar.gz"
@@ -164,6 +165,7 @@ def test_a_download_that_is_not_what_was_published_is_refused(upstream: Upstream
     assert "kubernetes/v1.36.3/amd64/kubelet" not in upstream.manifest()
 
 
+@FULL_ONLY
 def test_programs_for_windows_are_pinned(upstream: Upstream) -> None:
     windows = ("-e", '{"bundle_archs": ["amd64", "windows-amd64"], "bundle_cni_version": "v1.9.1"}')
     refused = upstream.build(*windows, "-e", "bundle_containerd_version=")
@@ -201,6 +203,7 @@ def installed(bundle: Path, directory: Path, machine: str, monkeypatch: pytest.M
     return directory / machine
 
 
+@FULL_ONLY
 def test_each_node_gets_the_files_of_its_architecture(
     upstream: Upstream, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -229,12 +232,14 @@ def test_each_node_gets_the_files_of_its_architecture(
         installed(upstream.bundle, tmp_path, "s390x", monkeypatch)
 
 
+@FULL_ONLY
 def test_a_version_that_is_not_there_is_named(upstream: Upstream) -> None:
     (upstream.root / KUBELET).unlink()
     done = upstream.build()
     assert done.returncode != 0 and f"cannot download {upstream.url}/{KUBELET}" in done.stdout
 
 
+@FULL_ONLY
 def test_a_manifest_that_is_not_the_pinned_one_is_refused(upstream: Upstream) -> None:
     (upstream.root / FLANNEL).write_text("kind: Secret\n")
     done = upstream.build()
@@ -255,6 +260,7 @@ def test_a_chart_is_found_in_the_bundle_by_its_checksum(upstream: Upstream) -> N
         assert found.path.parent == upstream.bundle / "charts"
 
 
+@FULL_ONLY
 def test_addons_are_named_as_people_type_them(upstream: Upstream) -> None:
     typed = upstream.build("--check", "-e", "kubeops_extra_addons=metrics-server,dns-autoscaler")
     assert typed.returncode == 0, typed.stdout
@@ -263,6 +269,7 @@ def test_addons_are_named_as_people_type_them(upstream: Upstream) -> None:
     assert not upstream.bundle.exists()
 
 
+@FULL_ONLY
 def test_images_of_addons_are_for_all_nodes(upstream: Upstream, monkeypatch: pytest.MonkeyPatch) -> None:
     """skopeo is a script here, which copies the same archive for every image."""
     for arch in ARCHS:

@@ -132,6 +132,7 @@ def test_an_update_of_the_system_leaves_it_alone(site: Site) -> None:
     assert site.versions() == dict.fromkeys(PROGRAMS, "1.36.2")
 
 
+@FULL_ONLY
 def test_rpm_forgets_a_key_that_has_expired(site: Site) -> None:
     """Though nothing has to be installed."""
     site.system.run(f"rpm --erase --allmatches gpg-pubkey; echo '{site.expired}' > {KEY}; rpm --import {KEY}")
@@ -150,6 +151,7 @@ def test_an_upgrade_downloads_first(site: Site) -> None:
         assert site.versions() == dict.fromkeys(PROGRAMS, version)
 
 
+@FULL_ONLY
 def test_a_version_lock_goes_along(site: Site, tmp_path: Path) -> None:
     """dnf would hide every other version from an upgrade."""
     fetched = subprocess.run(["apt-get", "download", LOCKING], cwd=tmp_path, capture_output=True, check=False)
@@ -165,6 +167,7 @@ def test_a_version_lock_goes_along(site: Site, tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(not shutil.which("cpio"), reason="cpio is missing, which unpacks packages")
+@FULL_ONLY
 def test_a_program_comes_without_its_package(site: Site) -> None:
     """Packages of it are excluded, and the installed one stays."""
     done = site.run(play="next.yml")
@@ -175,6 +178,7 @@ def test_a_program_comes_without_its_package(site: Site) -> None:
     ]
 
 
+@FULL_ONLY
 def test_crio_comes_from_its_own_project(site: Site) -> None:
     """dnf itself fetches the key of that repository."""
     done = site.run(play="runtime.yml", container_runtime_name="crio")
@@ -184,11 +188,13 @@ def test_crio_comes_from_its_own_project(site: Site) -> None:
     assert again.returncode == 0 and changed(again) == 0, again.stdout
 
 
+@FULL_ONLY
 def test_docker_needs_a_repository_of_the_users(site: Site) -> None:
     done = site.run(play="runtime.yml", container_runtime_name="docker")
     assert done.returncode != 0 and "no repository of this node has cri-dockerd" in " ".join(done.stdout.split())
 
 
+@FULL_ONLY
 def test_containerd_comes_from_dockers_repository(site: Site) -> None:
     """No repository of these systems has it."""
     site.system.run("rm -f /usr/bin/containerd /usr/local/bin/containerd")

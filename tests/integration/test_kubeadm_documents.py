@@ -31,6 +31,8 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.config im
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.drift import Live
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.generate import Generated
 
+from tests.e2e.cluster import FULL_ONLY
+
 BUNDLE = Path(os.environ.get("KUBEOPS_BUNDLE") or "/var/lib/kubeops/bundle")
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), "")
 PROGRAMS = sorted(BUNDLE.glob(f"kubernetes/*/{ARCHITECTURE}/kubeadm"))
@@ -84,8 +86,12 @@ class Kubeadm:
         )
 
 
-@pytest.fixture(params=PROGRAMS, ids=lambda path: path.parents[1].name)
+@pytest.fixture(
+    params=[pytest.param(one, marks=FULL_ONLY) if one in PROGRAMS[1:-1] else one for one in PROGRAMS],
+    ids=lambda path: path.parents[1].name,
+)
 def program(request: pytest.FixtureRequest) -> Path:
+    """Every run has the oldest and the newest version."""
     return Path(request.param)
 
 

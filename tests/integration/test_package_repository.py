@@ -161,6 +161,7 @@ def test_a_node_that_has_everything_asks_nobody(node: Node) -> None:
     assert Handler.asked == []
 
 
+@FULL_ONLY
 def test_crictl_comes_to_a_node_that_only_holds_it(node: Node) -> None:
     """As a run left it that held what it took for installed."""
     node.shell("dpkg --remove --force-hold cri-tools; apt-mark hold cri-tools")
@@ -289,6 +290,7 @@ def test_cri_tools_and_cni_plugins_are_upgraded_with_the_kubelet(node: Node) -> 
         assert step == "download" or Handler.asked == []
 
 
+@FULL_ONLY
 def test_packages_come_through_the_proxy(node: Node) -> None:
     """Nothing but the proxy knows the host of the repository."""
     node.shell("rm /etc/kubernetes/kubelet.conf; apt-get -y purge --allow-change-held-packages " + " ".join(PACKAGES))
@@ -358,6 +360,7 @@ def needs(node: Node, name: str, *words: str) -> subprocess.CompletedProcess[str
     return node.tasks("node_prep", "packages", "", "-e", json.dumps({"__node_prep_packages": [name]}), *words)
 
 
+@FULL_ONLY
 def test_an_expired_key_is_renewed_before_any_list_is_read(node: Node, expired: Expired) -> None:
     """The repository is that of a minor without support, so a later one has the key."""
     configured(node, f"{node.secure}/core/v1.33/deb/")
@@ -382,6 +385,7 @@ def community(node: Node, expired: Expired, keys: Keys) -> str:
     return "https://pkgs.k8s.io/core:/stable:"
 
 
+@FULL_ONLY
 def test_a_key_that_has_expired_is_renewed_though_nothing_is_due(node: Node, expired: Expired, community: str) -> None:
     """So that whoever uses the package manager after this run can."""
     assert node.run(kubeops_version="1.36.3", kubeops_repository_url=community).returncode == 0
@@ -393,6 +397,7 @@ def test_a_key_that_has_expired_is_renewed_though_nothing_is_due(node: Node, exp
     assert again.returncode == 0 and changed(again) == 0, again.stdout
 
 
+@FULL_ONLY
 def test_a_list_that_cannot_be_verified_keeps_nothing_else_from_coming(node: Node, expired: Expired) -> None:
     """Nobody has a newer key."""
     configured(node, f"{node.secure}/gone/v1.33/deb/")
@@ -403,6 +408,7 @@ def test_a_list_that_cannot_be_verified_keeps_nothing_else_from_coming(node: Nod
     assert expired.old.strip() in node.shell(f"cat {KEYRING}")
 
 
+@FULL_ONLY
 def test_a_repository_that_somebody_else_configured_is_used(node: Node, expired: Expired, community: str) -> None:
     """As kubeadm's manual has it. apt would read no list at all if there were another source with a key of its own."""
     key = "/etc/apt/keyrings/kubernetes-apt-keyring.asc"
@@ -417,6 +423,7 @@ def test_a_repository_that_somebody_else_configured_is_used(node: Node, expired:
     assert again.returncode == 0 and changed(again) == 0, again.stdout
 
 
+@FULL_ONLY
 def test_a_key_without_protection_is_refused(node: Node) -> None:
     """Before the repository is configured."""
     node.shell("rm -f /etc/apt/sources.list.d/*")
@@ -432,6 +439,7 @@ def runtime_installed(node: Node, name: str, *words: str) -> subprocess.Complete
     return node.tasks("container_runtime", "install", "", "-e", json.dumps({"container_runtime_name": name}), *words)
 
 
+@FULL_ONLY
 def test_crio_comes_from_its_own_project(distribution: Node, keys: Keys) -> None:
     """Debian has none. The next minor has another repository."""
     stable = distribution.directory / "repositories/isv:/cri-o:/stable:"
@@ -447,6 +455,7 @@ def test_crio_comes_from_its_own_project(distribution: Node, keys: Keys) -> None
     assert again.returncode == 0 and changed(again) == 0, again.stdout
 
 
+@FULL_ONLY
 def test_cri_dockerd_comes_from_its_releases(distribution: Node) -> None:
     """Beside the Docker Engine of the distribution."""
     release = distribution.directory / "Mirantis/cri-dockerd/releases/download/v0.4.3"
@@ -461,6 +470,7 @@ def test_cri_dockerd_comes_from_its_releases(distribution: Node) -> None:
     assert again.returncode == 0 and changed(again) == 0, again.stdout
 
 
+@FULL_ONLY
 def test_containerd_comes_from_dockers_repository(distribution: Node, keys: Keys) -> None:
     """Where the node has none: that of Debian is too old for the next versions of Kubernetes."""
     distribution.shell(

@@ -15,6 +15,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
+
 REPOSITORY = Path(__file__).resolve().parents[2]
 ANSWERING = REPOSITORY / "tests" / "benchmarks" / "recorded" / "connection"
 STEP = {"action": "write", "target": "/etc/a", "reason": "it differs"}
@@ -93,6 +95,7 @@ def test_drift_is_reported_and_a_signed_plan_is_carried_out(inventory: Path) -> 
     assert ACTS in done.stdout, done.stdout + done.stderr
 
 
+@FULL_ONLY
 def test_a_renewal_tells_of_the_client_certificate_for_an_external_etcd(inventory: Path) -> None:
     """Nobody could approve it otherwise."""
     issue = {"action": "issue", "target": "/client.crt", "reason": "ends in 12 days"}
@@ -107,6 +110,7 @@ def test_a_renewal_tells_of_the_client_certificate_for_an_external_etcd(inventor
     assert re.search(r"^control_plane +cp1 +issue /client.crt +ends in 12 days", plan, re.MULTILINE), seen.stdout
 
 
+@FULL_ONLY
 def test_variables_of_roles_may_be_private(inventory: Path) -> None:
     """As private_role_vars in ansible.cfg makes them."""
     done = create(inventory, private=True)

@@ -32,6 +32,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from tests import ansible_module
+from tests.e2e.cluster import FULL_ONLY
 from tests.image_registry import CONFIG, MANIFEST, Images, Registry
 from tests.integration.test_build_bundle import CNI, CRICTL, KUBELET, REPOSITORY, archive, publish
 
@@ -213,6 +214,7 @@ def test_a_changed_binary_is_refused_although_its_checksum_matches(site: Site) -
         signatures.of_inventory(site.host())
 
 
+@FULL_ONLY
 def test_a_changed_image_is_refused(site: Site) -> None:
     from_registry = site.host(kubeops_package_source="repository", kubeops_image_repository=site.address)
     signatures.of_inventory(from_registry)
@@ -230,6 +232,7 @@ def test_a_changed_image_is_refused(site: Site) -> None:
     assert image["image_id"] in site.images.blobs[index["manifests"][1]["digest"]].content.decode()
 
 
+@FULL_ONLY
 def test_another_key_is_refused(site: Site) -> None:
     site.release(Signer(), Signer())
     assert site.build()["rule"] == "signature" and not site.bundle.exists()
@@ -256,6 +259,7 @@ def test_the_identities_of_the_release_process(site: Site, monkeypatch: pytest.M
     assert (site.signers()["kubelet"], site.signers()[IMAGE]) == tuple(cosign.IDENTITIES.values())
 
 
+@FULL_ONLY
 def test_a_reference_with_a_digest_keeps_it(site: Site) -> None:
     digest = site.push("tool:v1", "tool")
     site.push("tool:v1", "moved")

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.integration_lab.lab_runner import LabRunner
 from tests.lab import cgroups, uplink
 
@@ -94,6 +95,7 @@ def test_a_node_is_a_machine(lab: LabRunner) -> None:
     assert lab.paths.key("one").stat().st_mode & 0o777 == 0o600
 
 
+@FULL_ONLY
 def test_a_reboot_from_inside_comes_back(lab: LabRunner) -> None:
     lab("up", "--id", "one", "--nodes", NODES)
     boot_id = ("--id", "one", "w1", "cat", "/proc/sys/kernel/random/boot_id")
@@ -109,6 +111,7 @@ def test_a_reboot_from_inside_comes_back(lab: LabRunner) -> None:
         time.sleep(0.5)
 
 
+@FULL_ONLY
 def test_two_labs_side_by_side(lab: LabRunner) -> None:
     both = [lab.start("up", "--id", name, "--nodes", NODES) for name in ("one", "two")]
     assert [process.wait(timeout=300) for process in both] == [0, 0]
@@ -119,6 +122,7 @@ def test_two_labs_side_by_side(lab: LabRunner) -> None:
     assert lab("ssh", "--id", "two", "cp1", "hostname").strip() == "cp1"
 
 
+@FULL_ONLY
 def test_an_uplink_is_opened_for_only_one_lab(lab: LabRunner) -> None:
     """The other lab is the world outside: whoever gets there comes from this host."""
     listen = "import socket; s = socket.create_server(('', 7000)); print(s.accept()[1][0])"
@@ -141,6 +145,7 @@ def test_an_uplink_is_opened_for_only_one_lab(lab: LabRunner) -> None:
     assert _rules(link) == []
 
 
+@FULL_ONLY
 def test_killed_up_is_finished_by_the_next(lab: LabRunner) -> None:
     started = time.monotonic()
     lab("up", "--id", "one", "--nodes", NODES)
@@ -155,7 +160,7 @@ def test_killed_up_is_finished_by_the_next(lab: LabRunner) -> None:
         assert lab("ssh", "--id", "one", "w1", "hostname").strip() == "w1"
 
 
-@pytest.mark.parametrize("killed", [False, True])
+@pytest.mark.parametrize("killed", [False, pytest.param(True, marks=FULL_ONLY)])
 def test_clean_leaves_no_trace(lab: LabRunner, killed: bool) -> None:
     started = time.monotonic()
     lab("up", "--id", "one", "--nodes", NODES, "--internet")

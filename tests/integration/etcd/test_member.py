@@ -18,6 +18,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.members impo
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.etcd_instance import probe
 
 from tests import ansible_module
+from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster, binaries, free_port
 
 PROGRAMS = str(binaries()[-1].parent) if binaries() else ""
@@ -109,6 +110,7 @@ def test_a_change_whose_answer_is_lost(
     assert lost == ["add", "promote", "remove"]
 
 
+@FULL_ONLY
 def test_the_alarm_of_one_member_is_nobody_elses(make_cluster: Callable[..., EtcdCluster]) -> None:
     cluster = make_cluster(2, more=("--quota-backend-bytes=2000000",))
     cluster.fill_until_refused()
@@ -125,6 +127,7 @@ def test_the_alarm_of_one_member_is_nobody_elses(make_cluster: Callable[..., Etc
     assert not verified["failed"] and "NOSPACE" in verified["cluster"]["alarms"][0], verified
 
 
+@FULL_ONLY
 def test_alarms_without_a_gateway(make_cluster: Callable[..., EtcdCluster]) -> None:
     more = ("--quota-backend-bytes=2000000", "--enable-grpc-gateway=false")
     cluster = make_cluster(1, wait=False, more=more)

@@ -19,6 +19,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core import workd
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import temporary_etcd
 
 from tests import ansible_module
+from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster, binaries
 
 PROGRAMS = str(binaries()[-1].parent) if binaries() else ""
@@ -171,6 +172,7 @@ def test_a_gateway_that_is_switched_off(make_cluster: Callable[..., EtcdCluster]
     assert refused["failed"] and "etcdctl" in refused["msg"], refused
 
 
+@FULL_ONLY
 def test_a_gateway_that_is_switched_off_and_a_quorum_that_is_lost(
     make_cluster: Callable[..., EtcdCluster], tmp_path: Path
 ) -> None:

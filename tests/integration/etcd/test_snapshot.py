@@ -32,6 +32,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import snaps
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.gateway import Gateway
 
 from tests import ansible_module
+from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster, binaries, minor, packaged
 
 FLIPS = 1000
@@ -245,7 +246,7 @@ def test_a_run_that_was_killed_leaves_nothing_for_the_next(single: EtcdCluster, 
     assert finals(tmp_path) == [Path(path).name, f"{Path(path).name}.json"]
 
 
-@pytest.mark.parametrize("apart", [False, True], ids=["of one version", "a minor apart"])
+@pytest.mark.parametrize("apart", [False, pytest.param(True, marks=FULL_ONLY)], ids=["of one version", "a minor apart"])
 def test_three_members_and_then_one(make_cluster: Callable[..., EtcdCluster], tmp_path: Path, apart: bool) -> None:
     newest = binaries()[-1]
     older = [each for each in (*packaged(), *binaries()) if minor(each) != minor(newest)]

@@ -26,6 +26,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.integration_lab.lab_runner import REPOSITORY, LabRunner
 from tests.integration_lab.load_balancer.api_server import EMPTY
 from tests.integration_lab.load_balancer.client import Client, KeptConnection, ask
@@ -157,7 +158,9 @@ def test_the_address_is_given_up_without_haproxy_and_stays_without_any_api_serve
         time.sleep(0.2)
 
 
-@pytest.mark.parametrize(("empty", "asked"), [(["cp1"], {"cp2"}), (["cp1", "cp2"], {"cp1", "cp2"})])
+@pytest.mark.parametrize(
+    ("empty", "asked"), [(["cp1"], {"cp2"}), pytest.param(["cp1", "cp2"], {"cp1", "cp2"}, marks=FULL_ONLY)]
+)
 def test_a_server_without_data_gets_no_clients_while_another_has_it(
     balanced: Balanced, empty: list[str], asked: set[str]
 ) -> None:
@@ -192,6 +195,7 @@ def test_a_changed_set_of_control_planes_drops_no_connection(balanced: Balanced)
     assert min(each.answers for each in kept) > 0
 
 
+@FULL_ONLY
 def test_a_reload_sends_nobody_to_a_node_that_is_off(balanced: Balanced) -> None:
     balanced.play("balance.yml")
     (holder,) = balanced.holders()
@@ -214,6 +218,7 @@ def test_a_reload_sends_nobody_to_a_node_that_is_off(balanced: Balanced) -> None
             time.sleep(0.5)
 
 
+@FULL_ONLY
 def test_the_address_stays_while_the_first_load_balancer_gets_others(balanced: Balanced) -> None:
     """Its keepalived has had nobody to talk to."""
     (holder,) = balanced.holders()
@@ -235,6 +240,7 @@ def test_the_address_stays_while_the_first_load_balancer_gets_others(balanced: B
     assert client.slowest < 3, "the address was gone"
 
 
+@FULL_ONLY
 def test_no_request_fails_when_a_node_hands_the_address_over(balanced: Balanced) -> None:
     """Several are always under way."""
     balanced.play("balance.yml")
@@ -247,6 +253,7 @@ def test_no_request_fails_when_a_node_hands_the_address_over(balanced: Balanced)
     balanced.lab("exec", "--id", LAB, holder, "systemctl", "start", "keepalived")
 
 
+@FULL_ONLY
 def test_clients_find_the_holder_after_two_have_held_the_address(balanced: Balanced) -> None:
     """The last one is cut off from the advertisements of the others, and has the lowest priority."""
     balanced.play("balance.yml")
