@@ -82,6 +82,15 @@ def run_lint(_suite: Suite, limit: float, without: Sequence[str] = ()) -> Result
     return Result(passed, failed, skipped)
 
 
+def run_default_lint(suite: Suite, limit: float) -> Result:
+    """Only a long run repeats ansible-test under the oldest ansible-core."""
+    if os.environ.get(FULL):
+        return run_lint(suite, limit)
+    result = run_lint(suite, limit, without=("sanity-oldest",))
+    result.skipped[f"sanity-oldest: takes too long for every run; {FULL}=1 runs it, and so does make sanity"] += 1
+    return result
+
+
 def last_line(text: str) -> str:
     """The last line with something in it, where most tools say what was wrong."""
     return next((line.strip() for line in reversed(text.splitlines()) if line.strip()), "no output")
@@ -173,7 +182,7 @@ def run_molecule(suite: Suite, limit: float) -> Result:
 ANSIBLE_FOLDERS = ("tests/unit/playbooks", "tests/unit/roles", "tests/unit/plugins")
 OLDEST_FOLDERS = ("tests/unit",) if os.environ.get(FULL) else ANSIBLE_FOLDERS
 SUITES = (
-    Suite("lint", run_lint, limit=float("inf"), lane="lint"),
+    Suite("lint", run_default_lint, limit=float("inf"), lane="lint"),
     Suite("unit-newest", run_pytest, ("tests/unit",), lane="unit"),
     Suite("unit-oldest", run_pytest, OLDEST_FOLDERS, venv=paths.VENV_OLDEST, lane="unit"),
     Suite("integration", run_pytest, ("tests/integration",), limit=float("inf"), uses_lab=True, lane="integration"),

@@ -5,9 +5,7 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -53,17 +51,8 @@ def vaulted(cluster: Cluster, directory: str = "") -> list[str]:
     return snapshots
 
 
-@pytest.fixture(scope="module")
-def first(cluster: Cluster) -> Iterator[dict[str, Any]]:
-    """What the first test asked for and saw. Its timers are stopped before the tests of other files."""
-    yield {}
-    for node in ("cp1", "cp2", "cp3"):
-        cluster.sh(node, "systemctl disable --now kubeops-etcd-backup.timer")
-
-
-def test_backup_is_tested_and_uploaded_and_the_nodes_take_their_own(
-    cluster: Cluster, tmp_path: Path, first: dict[str, Any]
-) -> None:
+@FULL_ONLY
+def test_backup_is_tested_and_uploaded_and_the_nodes_take_their_own(cluster: Cluster, tmp_path: Path) -> None:
     for node in ("cp1", "cp2", "cp3"):
         cluster.sh(node, f"rm -rf {METRICS}; (umask 077; echo correct horse battery staple > {PASSPHRASE})")
     asked = {
@@ -103,17 +92,15 @@ def test_backup_is_tested_and_uploaded_and_the_nodes_take_their_own(
     for node in ("cp1", "cp2", "cp3"):
         assert cluster.sh(node, f"stat -c %a {METRICS}").strip() == "755", "the timer of every host tells there"
     assert "kubeops-etcd-backup.service" in cluster.sh(took, "systemctl list-timers --no-pager")
-    first.update(asked=asked, took=took, shipped=shipped[0])
 
-
-@FULL_ONLY
-def test_the_next_backup_only_takes_a_snapshot_and_prunes(cluster: Cluster, first: dict[str, Any]) -> None:
-    again = cluster.run(playbook="backup_etcd", extra=first["asked"])
+    again = cluster.run(playbook="backup_etcd", extra=asked)
     assert again.rc == 0, again.tail()
     assert {task.rpartition(" : ")[2] for task, __ in again.changed_tasks} <= TAKING, again.changed_tasks
-    assert len(vaulted(cluster, first["took"])) == 1, "the node's own, out of the reach of others' retention"
+    assert len(vaulted(cluster, took)) == 1, "the node's own, out of the reach of others' retention"
     (kept,) = vaulted(cluster)
-    assert kept != first["shipped"], "the older one went once the newer was there"
+    assert kept != shipped[0], "the older one went once the newer was there"
+    for node in ("cp1", "cp2", "cp3"):  # what runs by itself is not for the tests that follow
+        cluster.sh(node, "systemctl disable --now kubeops-etcd-backup.timer")
 
 
 @FULL_ONLY
