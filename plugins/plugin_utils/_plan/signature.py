@@ -91,7 +91,8 @@ def _signing_key(runner: Runner, content: bytes, signature: Sequence[str], of: P
     if not found:
         raise Refusal(
             f"the signature does not match the {of.noun}",
-            seen=f"the {of.noun} was modified after it was signed, or was not signed with -n {of.namespace}",
+            seen=f"the {of.noun} was modified or written again after it was signed, or was not signed with "
+            f"-n {of.namespace}",
             fix=of.sign,
             rule=f"{of.rules}.signature",
         )
