@@ -3,8 +3,10 @@
 
 from __future__ import annotations
 
+import ipaddress
 import json
 import re
+import shlex
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -21,6 +23,26 @@ from .etcd_gateway import STACKED, ask
 
 HEALTHY_SECONDS = 180
 JSON_RESULTS = {"ANSIBLE_CALLBACK_RESULT_FORMAT": "json"}
+# A stand-in for kube-vip that cannot get its Lease: it logs client-go's error, and does not add the virtual address.
+FORBIDDEN = (
+    "E0105 07:00:01.000000 1 leaderelection.go:436] error retrieving resource lock kube-system/plndr-cp-lock: "
+    "leases.coordination.k8s.io plndr-cp-lock is forbidden"
+)
+KUBE_VIP = {
+    "apiVersion": "v1",
+    "kind": "Pod",
+    "metadata": {"name": "kube-vip", "namespace": "kube-system"},
+    "spec": {
+        "hostNetwork": True,
+        "containers": [
+            {
+                "name": "kube-vip",
+                "image": "registry.k8s.io/e2e-test-images/agnhost:2.53",
+                "command": ["sh", "-c", f"while echo '{FORBIDDEN}'; do sleep 2; done"],
+            }
+        ],
+    },
+}
 
 
 @pytest.fixture(scope="module")
@@ -151,3 +173,22 @@ def test_two_nodes_show_the_cause_before_its_effects(two_nodes: Cluster, tmp_pat
     effects = check_fault(two_nodes, tmp_path, fault)[1:]
     assert not [cause for cause in effects if "rescue_etcd" in cause["fix"] or "restore_etcd" in cause["fix"]]
     assert "attention now" in (tmp_path / "report.html").read_text(), tmp_path
+
+
+@FULL_ONLY
+def test_the_advice_fits_a_cluster_behind_kube_vip(
+    make_cluster: Callable[[str, str, str], Cluster], version: str, tmp_path: Path
+) -> None:
+    cluster = make_cluster(own_lab("kube-vip"), version, "cp1:control_plane")
+    address = ipaddress.ip_interface(f"{cluster.address('cp1')}/24").network[250]
+    cluster.sh("cp1", f"ip address replace {address}/32 dev lo")
+    cluster.created(kubeops_load_balancer="external", kubeops_endpoint=f"{address}:6443", kubeops_node_taints=[])
+    cluster.sh("cp1", f"echo {shlex.quote(json.dumps(KUBE_VIP))} > {faults.MANIFESTS}/kube-vip.yaml")
+    faults.wait_for_log(cluster, ("cp1",), "cat /var/log/pods/*_kube-vip-*/*/*.log", "is forbidden")
+    cluster.sh("cp1", f"ip address delete {address}/32 dev lo")
+
+    causes = diagnosed(cluster, tmp_path, None)
+    shown = json.dumps(causes, indent=2)
+    assert [cause["rule"] for cause in causes][:1] == ["api.load_balancer"], shown
+    assert "is forbidden" in " ".join(causes[0]["evidence"]) and "super-admin.conf" in causes[0]["fix"], shown
+    assert "haproxy" not in shown and "keepalived" not in shown
