@@ -128,9 +128,9 @@ from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._kubeadm import (
     act,
-    api_server_files,
     argspec,
     certificates_dir,
+    component_files,
     config,
     encryption,
     journal,
@@ -199,7 +199,7 @@ def _act(
     runner: Runner, params: dict[str, Any], observed: dict[str, Any], planned: Plan, known: plan.Known | None
 ) -> dict[str, Any]:
     node, given = argspec.node(params["node"]), dict(params["credentials"])
-    api_server_files.require(given.get("files") or {})
+    component_files.require(given.get("files") or {})
     phases = []
     if plan.RESET in [step.action for step in planned.steps]:
         phases += act.reset(runner, node, observed["role"])
@@ -210,7 +210,7 @@ def _act(
         encryption.install(params["encryption_file"], given.pop("encryption_config", ""))
     elif paths.ENCRYPTION in (given.get("files") or {}):  # a former member may have the file with outdated keys
         encryption.install(paths.ENCRYPTION, given["files"][paths.ENCRYPTION])
-    api_server_files.install(given.get("files") or {})
+    component_files.install(given.get("files") or {})
     credentials = config.Credentials(**{key: given[key] for key in config.CREDENTIALS if key in given})
     document = config.join_document(node, credentials, params["role"] == "control_plane", params["extra"])
     if plan.keeps_etcd(observed, planned, known):

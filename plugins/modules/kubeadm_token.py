@@ -140,9 +140,9 @@ from ..module_utils._core.edge import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import api
 from ..module_utils._kubeadm import (
-    api_server_files,
     argspec,
     cluster_configuration,
+    component_files,
     credentials,
     encryption,
     own_etcd,
@@ -218,7 +218,7 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
         "endpoint": stored_configuration.endpoint(client),
         "ca_cert_hashes": credentials.hashes(),
         "encryption_config": files.read_text(params["encryption_file"]) if params["encryption_file"] else None,
-        "files": api_server_files.read(api_server_files.components()) if control_plane else {},
+        "files": component_files.read(component_files.components()) if control_plane else {},
         "certificates_dir": cluster_configuration.certificates_dir(stored_configuration.read(client)),
     }
 

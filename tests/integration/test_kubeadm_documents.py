@@ -19,8 +19,8 @@ from ansible_collections.kubeops.cluster.plugins.action import live_settings
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import kubeconfig
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import (
-    api_server_files,
     command,
+    component_files,
     config,
     drift,
     generate,
@@ -228,7 +228,7 @@ def test_a_joining_node_gets_the_files_in_extra_volumes(tmp_path: Path, monkeypa
     documents = config.dump(config.init_documents(cluster, Node("cp1", ADDRESS, cri_socket=SOCKET)))
     kubeadm.run("init", "phase", "control-plane", "all", "--dry-run", documents=documents)
     monkeypatch.setattr(paths, "MANIFESTS", str(tmp_path))
-    found = api_server_files.read(api_server_files.components())
+    found = component_files.read(component_files.components())
     assert found == {f"{host}/{name}": text for name, text in {**needed, "audit.log": "", "cloud/": ""}.items()}
 
 

@@ -11,7 +11,7 @@ from typing import Any
 
 from ....module_utils._core import paths
 from ....module_utils._core.finding import ERROR, Finding
-from ....module_utils._kubeadm.api_server_files import KUBEADMS, SUFFIXES
+from ....module_utils._kubeadm.component_files import KUBEADMS, SUFFIXES
 from ..._inventory.live_settings import FLAG_OWNERS
 from ..._inventory.model import Inventory, Surroundings
 

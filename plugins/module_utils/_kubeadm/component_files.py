@@ -20,8 +20,8 @@ from .._core.errors import Refusal
 from .._kube import static_pod
 from . import by_hand
 from .by_hand import Settings
+from .local_health import API_SERVER
 
-API_SERVER = "kube-apiserver"
 SUFFIXES = ("-file", "-config")
 # https://github.com/kubernetes/kubernetes/blob/v1.36.0/cmd/kubeadm/app/phases/controlplane/manifests.go
 KUBEADMS = (

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import api_server_files
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import component_files
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.by_hand import Settings
 
 ADMISSION = """apiVersion: apiserver.config.k8s.io/v1
@@ -37,22 +37,22 @@ def api_server(**flags: str) -> dict[str, Settings]:
 def test_which_files(tmp_path: Path, flag: str, value: str, found: list[str]) -> None:
     for name, text in {"audit.yaml": "rules: []", "admission.yaml": ADMISSION, "security.yaml": "kind: x"}.items():
         (tmp_path / name).write_text(text)
-    read = api_server_files.read(api_server(**{flag: value.format(tmp_path)}))
+    read = component_files.read(api_server(**{flag: value.format(tmp_path)}))
     assert read == {str(tmp_path / name): (tmp_path / name).read_text() for name in found}
 
 
 def test_files_that_are_there_stay(tmp_path: Path) -> None:
     own, other = tmp_path / "own.yaml", tmp_path / "policies" / "other.yaml"
     own.write_text("mine")
-    api_server_files.install({str(own): "theirs", str(other): "theirs"})
+    component_files.install({str(own): "theirs", str(other): "theirs"})
     assert (own.read_text(), other.read_text()) == ("mine", "theirs")
 
 
 def test_a_file_that_cannot_be_copied_must_be_on_the_node(tmp_path: Path) -> None:
     binary = tmp_path / "keytab"
     binary.write_bytes(b"\xff\xfe")
-    found = api_server_files.read(api_server(token_auth_file=str(binary)))
-    api_server_files.require(found)
+    found = component_files.read(api_server(token_auth_file=str(binary)))
+    component_files.require(found)
     binary.unlink()
     with pytest.raises(Refusal, match="keytab"):
-        api_server_files.require(found)
+        component_files.require(found)
