@@ -43,11 +43,8 @@
       kubeops.cluster.node_step: {name: virtual_address_unused}
 
     - name: Check the firewalls of the load balancers
-      kubeops.cluster.node_step: {name: firewall}
+      kubeops.cluster.node_step: {name: endpoint_firewall}
       register: __endpoint_firewall
-      when:
-        - load_balancer_type != 'local'
-        - inventory_hostname in (groups['load_balancers'] | default([]) or groups['control_plane'])
       check_mode: true
       changed_when: false
 

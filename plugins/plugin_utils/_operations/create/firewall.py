@@ -22,7 +22,7 @@ from ..._inventory.model import MONITOR_PORT, parse_endpoint
 from ..._plan.decide import Change
 from ..._rules.preflight.targets import KUBELET, POD_NETWORK
 from ..._run.host import WINDOWS, Host, unique
-from ..._run.step import Step, Steps
+from ..._run.step import Step, Steps, on_demand
 
 NODES = ("control_plane", "workers")
 GROUPS = (*NODES, WINDOWS, "etcd", "load_balancers")
@@ -142,8 +142,14 @@ def _of_load_balancer(host: Host) -> dict[str, Any] | None:
     return _of_etcd_host(host) if _balances(host) and host.name not in host.group("etcd") else None
 
 
+def _of_endpoint(host: Host) -> dict[str, Any] | None:
+    """For the plan of move_endpoint: only load balancers open the endpoint's port."""
+    return rules(host) if _balances(host) else None
+
+
 STEPS: Steps = {
     "firewall": Step("node_prep", "node_firewall", rules),
     "etcd_firewall": Step("etcd", "node_firewall", _of_etcd_host),
     "load_balancer_firewall": Step("load_balancer", "node_firewall", _of_load_balancer),
+    "endpoint_firewall": on_demand("move_endpoint", "node_firewall", _of_endpoint),
 }
