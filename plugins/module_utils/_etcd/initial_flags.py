@@ -57,6 +57,15 @@ def manifest(text: str, cluster: str, state: str) -> str:
     return _ANCHOR.sub(with_flags, _INITIAL_FLAGS.sub("", text))
 
 
+def new_pod(text: str, cluster: str, state: str) -> str:
+    """As manifest(), with the members in reverse order if nothing else would change.
+
+    To the kubelet, an unchanged manifest is the same pod, and the back-off of its crash loop lasts up to five minutes.
+    """
+    changed = manifest(text, cluster, state)
+    return changed if changed != text else manifest(text, ",".join(reversed(cluster.split(","))), state)
+
+
 def begins_a_cluster(etcd: static_pod.StaticPod) -> bool:
     """Whether a member with these flags would bootstrap a new cluster on an empty disk."""
     return etcd.argument("initial-cluster-state", NEW) != EXISTING

@@ -137,7 +137,7 @@ class StaticPod:
 
     def start_first_time(self, members: Sequence[Member], state: str) -> None:
         cluster = initial_flags.initial_cluster(members, self.member, self.peer_url)
-        text = initial_flags.manifest(static_pods.manifest_text("etcd"), cluster, state)
+        text = initial_flags.new_pod(static_pods.manifest_text("etcd"), cluster, state)
         static_pods.stop(["etcd"], STOP_TIMEOUT)
         files.write_atomic(str(static_pods.stopped_manifest("etcd")), text, mode=0o600, backup=True)
         static_pods.start(["etcd"])

@@ -282,6 +282,15 @@ def test_initial_cluster_names_a_member_that_was_only_announced() -> None:
     assert initial_flags.initial_cluster((), "e3", "https://192.0.2.43:2380") == "e3=https://192.0.2.43:2380"
 
 
+def test_a_replaced_member_is_a_new_pod_even_with_the_same_peers() -> None:
+    """The control plane that joined last already lists all members."""
+    cluster, anchor = "a=https://a:2380,b=https://b:2380", "    - --initial-advertise-peer-urls=https://b:2380\n"
+    joined = initial_flags.new_pod(anchor, cluster, initial_flags.EXISTING)
+    assert f"--initial-cluster={cluster}\n" in joined
+    replaced = initial_flags.new_pod(joined, cluster, initial_flags.EXISTING)
+    assert replaced == joined.replace(cluster, "b=https://b:2380,a=https://a:2380")
+
+
 def test_initial_flags_of_a_static_pod_are_replaced_and_nothing_else() -> None:
     manifest = (
         "    - --data-dir=/var/lib/etcd\n"
