@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """No request fails while control planes are maintained, and only one run changes the cluster.
 
-All tests share one cluster and one client at 10 requests a second. The upgrade is in the middle, so that the
-operations cover two minor versions. KUBEOPS_E2E_VERSIONS chooses another version to start with than the bundle's
-oldest; at its newest, only the upgrade is skipped.
+All tests share one cluster and one client at 10 requests a second. The upgrade is in the middle, and the tests of the
+lock and of operators are repeated after it. KUBEOPS_E2E_VERSIONS chooses another version to start with than the
+bundle's oldest; at its newest, the upgrade and these repetitions are skipped.
+
+No test depends on the variables of an earlier one, because create_cluster keeps settings that are not given. So with
+KUBEOPS_E2E_KEEP, any selection continues on the same cluster.
 """
 
 from __future__ import annotations
@@ -12,7 +15,9 @@ import contextlib
 import itertools
 import json
 import os
+import re
 import signal
+import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
@@ -21,8 +26,11 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import lock_record
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.runs import is_alive
+
+from tests.lab.paths import DEFAULT_BUNDLE
 
 from .background import in_background
 from .cluster import BUNDLE, FULL_ONLY, Cluster, PlaybookRun, Probe
@@ -40,14 +48,17 @@ LOST_DISK_SECONDS = float(os.environ.get("KUBEOPS_E2E_LOST_DISK_SECONDS", "300")
 SERVERS = "echo 'show servers state' | socat - /run/kubeops-haproxy.sock"
 BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
 REBOOTS = {"patch_nodes_only": ["reboots"]}
-PAIR_SECONDS = 600
+PAIR_SECONDS = 180
 Served = Callable[..., PlaybookRun]
+
+
+def first_version() -> str:
+    return (wanted_versions() if os.environ.get("KUBEOPS_E2E_VERSIONS") else bundle_versions())[0]
 
 
 @pytest.fixture(scope="module")
 def cluster(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
-    versions = wanted_versions() if os.environ.get("KUBEOPS_E2E_VERSIONS") else bundle_versions()
-    made = make_cluster(own_lab("maintenance"), versions[0], NODES)
+    made = make_cluster(own_lab("maintenance"), first_version(), NODES)
     made.extra_vars["kubeops_cni"] = pod_network()
     if not made.sh("w1", "ls /etc/kubernetes/kubelet.conf", check=False):
         return made.created()
@@ -93,6 +104,11 @@ def flag(seconds: int) -> dict[str, object]:
     return {"kubeops_api_server_extra_args": {"min-request-timeout": str(seconds)}}
 
 
+def assert_flag(cluster: Cluster, seconds: int) -> None:
+    for name in CONTROL_PLANES:
+        assert f"--min-request-timeout={seconds}" in cluster.sh(name, "pgrep -a kube-apiserver")
+
+
 def next_version(cluster: Cluster) -> str:
     """The cluster's own version if the bundle has no newer one."""
     return bundle_versions()[bundle_versions().index(cluster.version) :][:2][-1]
@@ -104,38 +120,27 @@ def rotation() -> dict[str, object]:
 
 def test_a_changed_api_server_flag(cluster: Cluster, served: Served) -> None:
     served("create_cluster", **flag(1801))
-    cluster.extra_vars.update(flag(1801))
-    for name in CONTROL_PLANES:
-        assert "--min-request-timeout=1801" in cluster.sh(name, "pgrep -a kube-apiserver")
+    assert_flag(cluster, 1801)
 
 
 def test_a_run_without_changes_and_a_dry_run_take_no_lock(cluster: Cluster) -> None:
-    cluster.sh("cp1", f"rm -f {LOCK}")
+    written = f"touch -a {LOCK}; stat -c %y {LOCK}"
+    before = cluster.sh("cp1", written)
     run = cluster.run()
     assert (run.rc, run.changed_hosts) == (0, {}), run.tail()
     assert cluster.run("--check", playbook="renew_certificates", extra={"renew_certificates_select": "all"}).rc == 0
-    assert cluster.sh("cp1", f"ls {LOCK}", check=False) == ""
-
-
-def test_a_new_etcd_image(cluster: Cluster, served: Served) -> None:
-    files = json.loads((BUNDLE / "manifest.json").read_text())["files"]
-    tags = [file["name"].rpartition(":")[2] for file in files if file["kind"] == "image" and "/etcd:" in file["name"]]
-    now = cluster.sh("cp1", "grep image: /etc/kubernetes/manifests/etcd.yaml").strip().rpartition(":")[2]
-    others = [tag for tag in tags if tag != now and tag.split(".")[:2] == now.split(".")[:2]]
-    if not others:
-        pytest.skip("the bundle has no other image of this etcd minor version")
-    etcd = {"kubeops_kubeadm_extra": {"ClusterConfiguration": {"etcd": {"local": {"imageTag": others[0]}}}}}
-    served("create_cluster", **etcd)
-    cluster.extra_vars.update(etcd)
-    for name in CONTROL_PLANES:
-        assert others[0] in cluster.sh(name, "grep image: /etc/kubernetes/manifests/etcd.yaml")
+    assert cluster.sh("cp1", written) == before
 
 
 @contextlib.contextmanager
 def crashing_scheduler(cluster: Cluster, node: str) -> Iterator[None]:
     manifest = "/etc/kubernetes/manifests/kube-scheduler.yaml"
     cluster.sh(node, f"cp {manifest} /root/good && sed s/--leader-elect=/--no-such-flag=/ /root/good > {manifest}")
+    # Not kubectl wait, which fails while the kubelet replaces the mirror pod.
+    shown = "{.spec.containers[0].command} {.status.containerStatuses[0].lastState.terminated.reason}"
+    pod = f"-n kube-system get pod kube-scheduler-{node} --ignore-not-found -o jsonpath='{shown}'"
     try:
+        assert clock.until(lambda: bool(re.search("no-such-flag.* Error", cluster.kubectl("cp1", pod))), 120, 2)
         yield
     finally:
         cluster.sh(node, f"cp /root/good {manifest}")
@@ -144,7 +149,6 @@ def crashing_scheduler(cluster: Cluster, node: str) -> Iterator[None]:
 def test_renewal_while_a_scheduler_crashes(cluster: Cluster, client: Probe) -> None:
     before, failures = cluster.sh("cp1", "cat /etc/kubernetes/pki/apiserver.crt"), len(client.failures)
     with crashing_scheduler(cluster, "cp3"):
-        cluster.kubectl("cp1", "-n kube-system wait --for=condition=Ready=false pod/kube-scheduler-cp3 --timeout=120s")
         run = cluster.run("--limit=cp1", playbook="renew_certificates", extra={"renew_certificates_select": "all"})
     assert run.rc == 0, run.tail()
     assert cluster.sh("cp1", "cat /etc/kubernetes/pki/apiserver.crt") != before
@@ -156,6 +160,10 @@ def test_renewal(served: Served) -> None:
 
 
 def test_of_two_runs_one_is_refused(cluster: Cluster) -> None:
+    assert_one_of_each_pair_is_refused(cluster)
+
+
+def assert_one_of_each_pair_is_refused(cluster: Cluster) -> None:
     """The winner waits at its first task after the lock, so that the cluster stays the same for the next pair."""
     runs: Mapping[str, Mapping[str, object]] = {
         "upgrade_cluster": {"kubeops_version": next_version(cluster)},
@@ -170,7 +178,8 @@ def test_of_two_runs_one_is_refused(cluster: Cluster) -> None:
         assert len(killed) == 1, f"{pair}: {[run and run.tail() for run in ended.values()]}"
         (winner,) = killed
         (loser,) = filter(None, ended.values())
-        assert loser.changed_hosts == {}
+        print(f"{' and '.join(pair)} on {cluster.version}: {winner} got the lock; {loser.seconds:.0f} s")
+        assert loser.rc != 0 and loser.changed_hosts == {}, loser.tail()
         assert REFUSED in loser.refusals and f"held by {winner}, run by" in loser.refusals, loser.tail()
 
 
@@ -196,20 +205,34 @@ def together(cluster: Cluster, runs: Mapping[str, Mapping[str, object]]) -> dict
         return {name: future.result() for name, future in started.items()}
 
 
-def suspend_holder(cluster: Cluster) -> bool:
-    """cp3 has the last file that a run takes. It may still name the killed winner of the previous pair."""
+def suspend_holder(cluster: Cluster) -> int:
+    """Return the process ID of the run that has the lock; 0 if none has it.
+
+    cp3 has the last file that a run takes. It may still name the killed winner of the previous pair.
+    """
     holder = lock_record.parse(cluster.sh("cp3", f"cat {LOCK}", check=False))
     with contextlib.suppress(ProcessLookupError):  # the other run was refused meanwhile
         if holder and is_alive(holder.run):
-            os.killpg(int(holder.run.split()[1]), signal.SIGSTOP)
-            return True
-    return False
+            pid = int(holder.run.split()[1])
+            os.killpg(pid, signal.SIGSTOP)
+            return pid
+    return 0
 
 
 def test_a_killed_run_is_completed_by_its_repetition(cluster: Cluster, served: Served) -> None:
-    assert cluster.run_killed_when(lambda: bool(drained(cluster)), extra=flag(1803)) is None
+    """It is killed while an API server is out of the load balancers."""
+
+    def in_maintenance() -> bool:
+        pid = drained(cluster) and suspend_holder(cluster)
+        if pid:  # since ansible-core 2.19, workers have their own session, and would complete the maintenance
+            subprocess.run(["pkill", "-KILL", "--parent", str(pid)], check=False)
+        return bool(pid)
+
+    ended = cluster.run_killed_when(in_maintenance, extra=flag(1803))
+    assert ended is None, ended.tail()
+    assert drained(cluster)
     served("create_cluster", **flag(1803))
-    cluster.extra_vars.update(flag(1803))
+    assert_flag(cluster, 1803)
 
 
 @pytest.fixture(scope="class")
@@ -232,8 +255,9 @@ class TestOperatorDrains:
         self, cluster: Cluster, operator: StorageOperator
     ) -> None:
         boot = cluster.sh("w1", BOOT_ID)
+        short = {"upgrade_cluster_drain_timeout": 10, "upgrade_cluster_verify_depth": "quick"}
         with in_background(operator.watch):
-            run = cluster.run(playbook="patch_nodes", extra={**REBOOTS, "upgrade_cluster_drain_timeout": 10})
+            run = cluster.run(playbook="patch_nodes", extra={**REBOOTS, **short})
         assert "w1 could not be drained within 10 s; it has been uncordoned" in run.refusals, run.tail()
         assert "which the operator of InstanceManager/instance-manager manages" in run.refusals
         assert run.rc != 0 and operator.saw_cordon and not operator.cordoned()
@@ -293,6 +317,23 @@ def test_an_upgrade(cluster: Cluster, served: Served) -> None:
     cluster.assert_healthy([*CONTROL_PLANES, "w1"])
 
 
+def test_a_new_etcd_image(cluster: Cluster, served: Served) -> None:
+    """After the upgrade, which would leave a pinned etcd as it is."""
+    running = "grep image: /etc/kubernetes/manifests/etcd.yaml"
+    now = cluster.sh("cp1", running).split()[-1]
+    files = json.loads((BUNDLE / "manifest.json").read_text())["files"]
+    minor = f"{now.rpartition('.')[0]}."
+    image = next((file for file in files if file["name"].startswith(minor) and file["name"] != now), None)
+    if image is None:
+        pytest.skip("the bundle has no other image of this etcd minor version")
+    for name in CONTROL_PLANES:  # the lab has no registry, and nodes get only the images of their Kubernetes version
+        cluster.sh(name, f"ctr -n k8s.io images import {DEFAULT_BUNDLE}/{image['path']}")
+    etcd = {"local": {"imageTag": image["name"].rpartition(":")[2]}}
+    served("create_cluster", kubeops_kubeadm_extra={"ClusterConfiguration": {"etcd": etcd}})
+    for name in CONTROL_PLANES:
+        assert image["name"] in cluster.sh(name, running)
+
+
 def test_rescue_of_a_member_that_lost_its_disk(cluster: Cluster, served: Served) -> None:
     cluster.sh("cp2", "rm -rf /var/lib/etcd/member && pkill -KILL -x etcd")
     time.sleep(LOST_DISK_SECONDS)
@@ -317,6 +358,23 @@ def test_ca_rotation(cluster: Cluster, client: Probe, served: Served) -> None:
     with in_background(follow):
         served("rotate_ca", **rotation())
     assert before not in cluster.sh("cp1", "cat /etc/kubernetes/pki/ca.crt")
+
+
+@pytest.fixture(scope="module")
+def upgraded(cluster: Cluster) -> None:
+    if cluster.version == first_version():
+        pytest.skip("the cluster was not upgraded")
+
+
+@pytest.mark.usefixtures("upgraded")
+def test_the_lock_on_the_second_version(cluster: Cluster) -> None:
+    """An upgrade takes the lock before it plans, so it does not need a newer version."""
+    assert_one_of_each_pair_is_refused(cluster)
+
+
+@pytest.mark.usefixtures("upgraded")
+class TestOperatorDrainsOnTheSecondVersion(TestOperatorDrains):
+    """The same tests."""
 
 
 def test_removal_of_a_control_plane(cluster: Cluster, served: Served) -> None:
