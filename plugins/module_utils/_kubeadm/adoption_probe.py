@@ -16,7 +16,7 @@ from .._core.runner import Runner
 from .._host.runtime import ownership
 from .._kube import api_object, metadata
 from .._kube.api import admin, object_path
-from . import kubelet_settings, live_settings_probe, reconfigure
+from . import installation, kubelet_settings, live_settings_probe, reconfigure
 from .cluster_probe import ROLE_PREFIX
 from .probe import own_node_name
 
@@ -30,8 +30,6 @@ NETWORKS = (
 )  # fmt: skip
 # Kubespray's, with auto_renew_certificates.
 RENEWAL_TIMER = "k8s-certs-renew.timer"
-# Commands that ask the package manager which package owns a path.
-OWNERS = (("dpkg-query", "--search"), ("rpm", "--query", "--file"))
 
 
 def probe(runner: Runner) -> dict[str, Any]:
@@ -103,5 +101,4 @@ def _runs(runner: Runner, unit: str) -> bool:
 def _programs(runner: Runner) -> dict[str, Any]:
     """Where the kubelet binary is, and whether a package installed it."""
     path = runner.which("kubelet") or "/usr/bin/kubelet"
-    asked = [runner.run([*argv, path], check=False).rc for argv in OWNERS if runner.which(argv[0])]
-    return {"bin_dir": str(PurePosixPath(path).parent), "packaged": 0 in asked}
+    return {"bin_dir": str(PurePosixPath(path).parent), "packaged": installation.is_packaged(runner, path)}

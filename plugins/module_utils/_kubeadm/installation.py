@@ -21,8 +21,11 @@ from . import kubelet_settings
 PROPERTIES = "LoadState,FragmentPath,DropInPaths,ExecStart,Environment,EnvironmentFiles"
 # The kubeadm package and a bundle install this drop-in. It also applies to a unit in /etc, and replaces its ExecStart.
 KUBEADM_DROP_IN = "10-kubeadm.conf"
+PACKAGED_KUBEADM = "/usr/bin/kubeadm"
 KUBEADM_ARGS = "KUBELET_KUBEADM_ARGS"
 TIMEOUT_SECONDS = 30.0
+# Commands that ask the package manager which package owns a path.
+OWNERS = (("dpkg-query", "--search"), ("rpm", "--query", "--file"))
 
 # EnvironmentFile= in systemd.exec(5): a value may be quoted, and may continue on the next line.
 _ASSIGNMENT = re.compile(r"""^[ \t]*(\w+)=((?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\n\\]|\\.)*)""", re.MULTILINE | re.DOTALL)
@@ -41,11 +44,26 @@ def observe(runner: Runner) -> dict[str, Any]:
     own = bool(unit["config"]) and Path(unit["config"]).resolve() == Path(paths.KUBELET_CONFIG).resolve()
     read = {paths.KUBELET_CONFIG: own, paths.KUBELET_FLAGS: unit.pop("reads_flags")}
     found = {"kubeadm": runner.which("kubeadm"), "kubelet": runner.which("kubelet"), "unit": unit.pop("program")}
+    unusual = bool(unit["unit"]) and not (own or unit["kubeadm_drop_in"])
     return {
         **unit,
+        "start_overridden": unusual and _is_overridden(shown),
+        "drop_in_removed": unusual and is_packaged(runner, PACKAGED_KUBEADM),
         "unread": [path for path in read if unit["unit"] and not read[path]],
         "binaries": {name: {"path": path, "real": str(Path(path).resolve())} for name, path in found.items() if path},
     }
+
+
+def is_packaged(runner: Runner, path: str) -> bool:
+    """Whether a package installed the file."""
+    return any(runner.run([*argv, path], check=False).rc == 0 for argv in OWNERS if runner.which(argv[0]))
+
+
+def _is_overridden(shown: str) -> bool:
+    """Whether a drop-in would replace the ExecStart of kubeadm's. They apply in the order of their file names."""
+    listed = " ".join(re.findall(r"^DropInPaths=(.*)", shown, re.MULTILINE)).split()
+    later = [files.read_text(path) or "" for path in listed if Path(path).name > KUBEADM_DROP_IN]
+    return any(re.search(r"^\s*ExecStart\s*=", text, re.MULTILINE) for text in later)
 
 
 def environment_files(unit: str) -> list[str]:

@@ -37,7 +37,8 @@ def unread(rule: str, host: str, seen: Seen) -> Iterator[Finding]:
 
 def would_lose_settings(seen: Seen) -> bool:
     """Whether installing kubeadm's drop-in would switch the kubelet to another configuration file."""
-    return paths.KUBELET_CONFIG in seen.get("unread", ()) and not seen["kubeadm_drop_in"]
+    unread = paths.KUBELET_CONFIG in seen.get("unread", ())
+    return unread and not (seen["kubeadm_drop_in"] or seen.get("start_overridden"))
 
 
 def replaced(rule: str, host: str, seen: Seen, fix: str) -> Finding:

@@ -26,7 +26,9 @@ def kubelet_unit(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     for host, facts in observed.nodes():
         seen, joined = section(facts, "installation"), observed.state(host) == COMPLETE
         installs = _source(observed, host) != "preinstalled"
-        if installs and installation.would_lose_settings(seen):
+        # An installed package is not installed again, so its drop-in does not come back.
+        stays = joined and _source(observed, host) == "repository" and seen.get("drop_in_removed")
+        if installs and installation.would_lose_settings(seen) and not stays:
             if joined:
                 fix = "set kubeops_package_source to preinstalled for this host"
                 yield installation.replaced("node.kubelet_replaced", host, seen, fix)

@@ -40,6 +40,7 @@ ENV = {
 }
 FLAGS = {paths.KUBELET_FLAGS: 'KUBELET_KUBEADM_ARGS="--node-ip=10.0.0.5"\n'}
 DEFAULT, LOCAL = "/etc/default/kubelet", "/usr/local/bin"
+OVERRIDE = "/etc/systemd/system/kubelet.service.d/override.conf"
 # The unit, its environment files, the directory of its kubelet, and that of the binaries on the path.
 NODES: dict[str, tuple[str, dict[str, str], str, str]] = {
     "ours": (KUBEADM, FLAGS, "/usr/bin", "/usr/bin"),
@@ -52,6 +53,13 @@ NODES: dict[str, tuple[str, dict[str, str], str, str]] = {
     "own address": (KUBEADM, {**FLAGS, DEFAULT: "KUBELET_EXTRA_ARGS='--node-ip=10.0.0.5'"}, "/usr/bin", "/usr/bin"),
     "no package manager": (KUBEADM, FLAGS, LOCAL, LOCAL),
     "stray binaries": (KUBEADM, FLAGS, "/usr/bin", LOCAL),
+    "package with own unit": (KUBESPRAY, ENV, "/usr/bin", "/usr/bin"),
+    "override": (
+        KUBESPRAY.replace("DropInPaths=", f"DropInPaths={OVERRIDE}"),
+        {**ENV, OVERRIDE: "[Service]\nExecStart=\nExecStart=/usr/bin/kubelet $KUBELET_ADDRESS $KUBELET_ARGS\n"},
+        "/usr/bin",
+        "/usr/bin",
+    ),
     "wrapper": (KUBESPRAY.replace("/kubelet ", "/start-kubelet "), {}, LOCAL, "/usr/bin"),
 }
 
@@ -59,7 +67,7 @@ NODES: dict[str, tuple[str, dict[str, str], str, str]] = {
 def observed(node: str) -> dict[str, Any]:
     unit, texts, started, on_path = NODES[node]
     runner: Any = SimpleNamespace(
-        run=lambda *_argv, **_options: SimpleNamespace(stdout=unit.replace("BIN", started)),
+        run=lambda *_argv, **_options: SimpleNamespace(stdout=unit.replace("BIN", started), rc=int(on_path == LOCAL)),
         which=lambda name: f"{on_path}/{name}" if on_path else None,
     )
     with pytest.MonkeyPatch.context() as patch:
@@ -79,6 +87,9 @@ def observed(node: str) -> dict[str, Any]:
         ("no unit", False, "preinstalled", "1.36.3", {"node.kubelet_unit": "error"}),
         ("kubespray", True, "preinstalled", "1.36.3", {"node.kubelet_files": "warning"}),
         ("kubespray", True, "repository", "1.36.3", {"node.kubelet_replaced": "error", "node.shadowed": "warning"}),
+        ("package with own unit", True, "repository", "1.36.3", {"node.kubelet_files": "warning"}),
+        ("package with own unit", True, "bundle", "1.36.3", {"node.kubelet_replaced": "error"}),
+        ("override", True, "bundle", "1.36.3", {"node.kubelet_files": "warning"}),
         ("kubespray after a reset", False, "preinstalled", "1.36.3", {"node.kubelet_unit": "error"}),
         ("kubespray after a reset", False, "bundle", "1.36.3", {"node.shadowed": "warning"}),
         ("kubespray after a reset", False, "repository", "1.35.1", {"node.shadowed": "error"}),
