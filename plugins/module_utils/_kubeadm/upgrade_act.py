@@ -10,7 +10,7 @@ import operator
 import shutil
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -39,6 +39,7 @@ from . import (
     local_health,
     output,
     own_etcd,
+    pod_start,
     probe,
     reconfigure,
     stored_configuration,
@@ -127,7 +128,8 @@ def act(runner: Runner, target: str, action: str, settings: upgrade.Settings) ->
             await_leaders(api, LEADER_SECONDS)
     with command.config_file(config.dump([upgrade.document(target, settings, addons=not _others_in_trial())])) as path:
         argv = ["upgrade", action, "--config", path, *(["--yes"] if action == upgrade.APPLY else [])]
-        return command.run(runner, argv, TIMEOUT_SECONDS)
+        with pod_start.without_back_off() if static_pods() else nullcontext():
+            return command.run(runner, argv, TIMEOUT_SECONDS)
 
 
 def await_leaders(api: ApiClient, seconds: float) -> bool:
