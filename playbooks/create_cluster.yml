@@ -63,6 +63,8 @@
 - name: External etcd - set up the members
   hosts: "{{ ['etcd'] | kubeops.cluster.hosts_due('all') }}"
   gather_facts: false
+  vars:
+    __etcd_unplanned: "{{ not __cluster_plan.whole | default(true) }}"
   roles:
     - kubeops.cluster.etcd
 

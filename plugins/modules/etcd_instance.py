@@ -194,6 +194,12 @@ members:
   returned: success
   type: list
   elements: dict
+findings:
+  description: Binaries of etcd, etcdctl and etcdutl that must be installed again, each with a C(message).
+  returned: in check mode, for a systemd unit
+  type: list
+  elements: dict
+  version_added: 1.1.0
 kept:
   description: Paths to which replaced data was moved.
   returned: success

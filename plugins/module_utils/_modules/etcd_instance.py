@@ -78,6 +78,9 @@ def run(module: Call) -> dict[str, Any]:
     }
     if params["state"] == "observed":
         return {"changed": False, "plan": [], **found}
+    if module.check_mode and params["deployment"] == "systemd":
+        broken = probe.broken_binaries(runner, params["binary"])
+        found["findings"] = [{"message": f"{path} is missing or does not run"} for path in broken]
     for refused in decided.refusals:
         error = refused.as_error()
         error.details["has_data"] = observed.has_data

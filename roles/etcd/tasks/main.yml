@@ -4,8 +4,10 @@
   ansible.builtin.include_tasks: refuse.yml
   when: __etcd_looked is not defined
 
+# An empty plan has compared them, and its run does not hold the cluster lock.
 - name: Install binaries and certificates
   ansible.builtin.import_tasks: prepare.yml
+  when: not __etcd_unplanned | default(false)
 
 - name: Start or join the member
   any_errors_fatal: true

@@ -8,8 +8,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 
-from tests.rehearsal import STAND_IN, Call, Rehearsal, play, role
+from tests.rehearsal import STAND_IN, Call, Rehearsal, play, playbook, role
+from tools import paths
 
 ROLES = ("etcd", "etcd_backup", "etcd_rescue", "etcd_restore")
 SETTINGS = {"kubeops_version": "1.36.3", "kubeops_package_source": "bundle", "kubeops_confirm": "kubernetes"}
@@ -54,6 +56,27 @@ def test_refusals_come_before_certificates_and_members(tmp_path: Path) -> None:
     renewal = ["etcd_certificates", "etcd_served", "etcd_health"]
     steps = [*refusals, *installation, "etcd_verification", *refusals, *renewal]
     assert course(scene, steps, "e1") == steps
+
+
+@pytest.mark.parametrize(
+    ("whole", "turns", "steps"),
+    [
+        (True, [["e1"]], ["lock", "etcd_bundle", "etcd_certificates", "etcd_member"]),
+        (False, [], []),
+        (False, [["e1"]], ["lock", "etcd_member"]),
+    ],
+)
+def test_create_cluster_changes_an_etcd_host_only_with_the_lock(
+    tmp_path: Path, whole: bool, turns: list[list[str]], steps: list[str]
+) -> None:
+    """With an empty plan, a member may still have stopped since the comparison."""
+    plays = yaml.safe_load((paths.ROOT / "playbooks/create_cluster.yml").read_text())
+    (members,) = (one for one in plays if one.get("roles") == ["kubeops.cluster.etcd"])
+    planned = play("etcd", {"set_fact": {"__cluster_plan": {"whole": whole, "due": []}}})
+    scene = stage(tmp_path, {"etcd": ["e1"]}, {"etcd_turns": {"turns": turns, "first": ""}})
+    done = scene.run_plays([planned, playbook("common/lock", playbook_locks_if_due=True), members], **SETTINGS)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert course(scene, ["lock", "etcd_bundle", "etcd_certificates", "etcd_member"], "e1") == steps
 
 
 def test_a_backup_makes_room_on_every_host_before_the_snapshot(tmp_path: Path) -> None:

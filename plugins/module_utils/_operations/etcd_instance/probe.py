@@ -148,6 +148,20 @@ def refused_settings(runner: Runner, binary: str, given: Mapping[str, Any]) -> l
     return [settings.not_taken(asked.stderr, runner.run([binary, "--help"]).stdout)] if asked.rc else []
 
 
+def broken_binaries(runner: Runner, binary: str) -> list[str]:
+    """Return etcd and the tools beside it, if they are missing or do not run."""
+
+    def runs(path: Path) -> bool:
+        try:
+            runner.run([str(path), "--version" if path == Path(binary) else "version"], timeout=30)
+        except KubeopsError:
+            return False
+        return True
+
+    paths = [Path(binary), *(Path(binary).with_name(name) for name in ("etcdctl", "etcdutl"))]
+    return [str(path) for path in paths if not runs(path)]
+
+
 def installed_version(runner: Runner, binary: str) -> versions.Version | None:
     """Return the installed binary's version; None if it is not installed yet."""
     if not Path(binary).exists():

@@ -73,3 +73,11 @@ def test_version_of_a_stopped_member(
     unit = {"etcd.service": UnitState("etcd.service", loaded=True, program=str(etcd))}
     monkeypatch.setattr(probe, "read_units", lambda _runner, _names: unit)
     assert probe.stopped_version(Runner(Programs()), "etcd.service", str(tmp_path)) == version
+
+
+def test_missing_and_truncated_binaries_are_found(tmp_path: Path) -> None:
+    for name, content in {"etcd": b"#!/bin/sh\n", "etcdctl": b"\x7fELF"}.items():
+        (tmp_path / name).write_bytes(content)
+        (tmp_path / name).chmod(0o755)
+    found = probe.broken_binaries(Runner(Programs()), str(tmp_path / "etcd"))
+    assert found == [str(tmp_path / "etcdctl"), str(tmp_path / "etcdutl")]
