@@ -18,7 +18,7 @@ description:
   - A kubelet of a new minor version restarts the static pods, some time after it reports its node as Ready. So on a
     control plane, the module first checks that all others are up, and transfers etcd leadership. Then it waits up to
     half a minute for the new containers, and checks that this control plane has the version and is ready.
-  - Installs nothing and drains nothing.
+  - Installs no binaries and drains nothing.
   - See U(https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-upgrade/).
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
@@ -32,9 +32,16 @@ options:
       - V(running) does everything.
       - If you reboot the node, use V(prepared) before and V(rebooted) afterwards. V(prepared) only does what must come
         first on a control plane. V(rebooted) restarts nothing, but waits and checks like V(running).
+      - V(pulled) only pulls those of O(images) that the node does not have. Added in 1.1.0.
     type: str
-    choices: [prepared, rebooted, running]
+    choices: [prepared, pulled, rebooted, running]
     default: running
+  images:
+    description: Images that the node needs with this version, for O(state=pulled).
+    type: list
+    elements: str
+    default: []
+    version_added: 1.1.0
   timeout:
     description: Seconds to wait until the node is Ready.
     type: int
@@ -55,7 +62,7 @@ EXAMPLES = r"""
 RETURN = r"""
 plan:
   description: The step, with its reason. Empty on a node that is Ready with this version.
-  returned: state is running
+  returned: state is running or pulled
   type: list
   elements: dict
   sample: [{"action": "restart", "target": "kubelet", "reason": "the node runs v1.35.6, v1.36.3 is installed"}]
@@ -69,8 +76,9 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.plan import Plan, Step
 from ..module_utils._core.runner import Runner
-from ..module_utils._host.runtime.cri import Container
+from ..module_utils._host.runtime import cri
 from ..module_utils._kubeadm import command, component, containers, journal, kubelet, safety, upgrade_act
 
 LOCK_TIMEOUT = 300.0
@@ -82,6 +90,7 @@ def main() -> None:
         argument_spec={
             "version": {"type": "str", "required": True},
             "state": {"type": "str", "choices": sorted(STATES), "default": "running"},
+            "images": {"type": "list", "elements": "str", "default": []},
             "timeout": {"type": "int", "default": 180},
         },
         supports_check_mode=True,
@@ -100,6 +109,23 @@ def prepared(module: AnsibleModule, _runner: Runner, _target: str) -> dict[str, 
     if not module.check_mode:
         upgrade_act.prepare()
     return {"changed": False}
+
+
+def pulled(module: AnsibleModule, _runner: Runner, target: str) -> dict[str, Any]:
+    """Pull images before the drain, so that the node is out of service for a shorter time."""
+    runtime = cri.local()
+    missing = [image for image in module.params["images"] if not runtime.image_id(image)]
+    for image in () if module.check_mode else missing:
+        _pull(runtime, image)
+    return Plan(tuple(Step("pull", image, f"Kubernetes {target} needs it") for image in missing)).as_result()
+
+
+def _pull(runtime: cri.Client, image: str) -> None:
+    try:
+        runtime.pull_image(image)
+    except KubeopsError as error:
+        fix = "check the registry, and the mirrors, proxy and credentials of the container runtime, then run again"
+        raise KubeopsError(f"the image {image} cannot be pulled", error.seen or error.what, fix) from error
 
 
 def rebooted(module: AnsibleModule, runner: Runner, target: str) -> dict[str, Any]:
@@ -123,7 +149,7 @@ def running(module: AnsibleModule, runner: Runner, target: str) -> dict[str, Any
     return planned.as_result()
 
 
-def _static_pods(runner: Runner) -> dict[str, Container]:
+def _static_pods(runner: Runner) -> dict[str, cri.Container]:
     """Containers of kubeadm's static pods; none on a worker."""
     own = upgrade_act.static_pods()
     return {name: one for name, one in containers.newest().items() if name in own} if own else {}
@@ -135,7 +161,7 @@ def _restart(runner: Runner) -> None:
         component.Kubelet(runner).reload()
 
 
-def _verify(runner: Runner, target: str, timeout: float, before: Mapping[str, Container]) -> None:
+def _verify(runner: Runner, target: str, timeout: float, before: Mapping[str, cri.Container]) -> None:
     problem = kubelet.wait(runner, target, timeout)
     if problem:
         evidence = command.gather_evidence(runner)
@@ -149,7 +175,7 @@ def _verify(runner: Runner, target: str, timeout: float, before: Mapping[str, Co
     upgrade_act.verify(runner, target)
 
 
-STATES = {"prepared": prepared, "rebooted": rebooted, "running": running}
+STATES = {"prepared": prepared, "pulled": pulled, "rebooted": rebooted, "running": running}
 
 if __name__ == "__main__":
     main()

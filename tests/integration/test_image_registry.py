@@ -8,7 +8,6 @@ import shutil
 from collections.abc import Iterator
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._core import grpc
 
 from tests.image_registry import Images, Registry
 from tests.lab_node import LabNode, changed, lab_node
@@ -74,6 +73,6 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabNode]:
 def test_images_come(node: LabNode, image: str) -> None:
     Registry.asked.clear()
     client = runtime("images", "n1")
-    # As a kubelet pulls; ctr would bypass the settings of the CRI. The collection itself never pulls this way.
-    client._call("ImageService/PullImage", grpc.with_field(1, grpc.with_field(1, image.encode())))
+    # As a kubelet pulls; ctr would bypass the settings of the CRI.
+    client.pull_image(image)
     assert client.image_id(image), Registry.asked

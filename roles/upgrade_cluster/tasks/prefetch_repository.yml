@@ -29,12 +29,5 @@
       changed_when: false
       register: __upgrade_cluster_listed
 
-    - name: Select the images that workers need
-      kubeops.cluster.role_plan: {role: upgrade_cluster_worker_images}
-      register: __upgrade_cluster_worker
-
     - name: Pull images on all workers
-      ansible.builtin.command:
-        argv: [crictl, pull, "{{ item }}"]
-      loop: "{{ __upgrade_cluster_worker.images | default([]) }}"
-      changed_when: true
+      kubeops.cluster.node_step: {name: upgrade_worker_images}

@@ -27,12 +27,12 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Not even kubeadm: with another one, create_cluster would refuse the version that runs."""
-    kubeadm, crictl, called = tmp_path / "v1.36.3/kubeadm", tmp_path / "bin/crictl", tmp_path / "called"
-    for program in (kubeadm, crictl, crictl.with_name("kubeadm")):
+    kubeadm, installed, called = tmp_path / "v1.36.3/kubeadm", tmp_path / "bin/kubeadm", tmp_path / "called"
+    for program in (kubeadm, installed):
         program.parent.mkdir(exist_ok=True)
         program.write_text(PROGRAM)
         program.chmod(0o755)
-    monkeypatch.setenv("PATH", f"{crictl.parent}{os.pathsep}{os.environ['PATH']}")
+    monkeypatch.setenv("PATH", f"{installed.parent}{os.pathsep}{os.environ['PATH']}")
     monkeypatch.setenv("CALLED", str(called))
     stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w1"]})
     facts = {"kubeops_upgrade": {"binaries": {"kubeadm": "1.35.6"}}, "cacheable": True}
@@ -40,7 +40,7 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
         [{"set_fact": facts}, role("upgrade_cluster", "prefetch")],
         plan_upgrade_result={"road": {"hops": [HOP]}},
         upgrade_cluster_package_source="repository",
-        upgrade_cluster_bin_dir=str(crictl.parent),
+        upgrade_cluster_bin_dir=str(installed.parent),
         kubeops_https_proxy=PROXY,
         __upgrade_cluster_releases=str(tmp_path),
     )
@@ -50,10 +50,14 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
     assert called.read_text().splitlines() == [
         f"{kubeadm} config images pull {images} --cri-socket=unix:///run/containerd/containerd.sock via {PROXY}",
         f"{kubeadm} config images list {images} via {PROXY}",
-        f"{crictl} pull registry.k8s.io/kube-proxy:v1.36.3 via {PROXY}",
-        f"{crictl} pull registry.k8s.io/coredns/coredns:v1.14.2 via {PROXY}",
-        f"{crictl} pull mirror.example.com:5000/k8s/coredns:v1.14.2 via {PROXY}",
-        f"{crictl} pull registry.k8s.io/pause:3.10.1 via {PROXY}",
+    ]
+    (pull,) = (call for call in stage.calls if call.module == "kubelet_upgrade")
+    assert (pull.host, pull.asked["state"]) == ("w1", "pulled")
+    assert pull.asked["images"] == [
+        "registry.k8s.io/kube-proxy:v1.36.3",
+        "registry.k8s.io/coredns/coredns:v1.14.2",
+        "mirror.example.com:5000/k8s/coredns:v1.14.2",
+        "registry.k8s.io/pause:3.10.1",
     ]
 
 

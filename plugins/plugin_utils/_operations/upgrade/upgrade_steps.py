@@ -243,10 +243,11 @@ def image_list(host: Host) -> dict[str, Any]:
     return _images(host, "list")
 
 
-def worker_images(host: Host) -> dict[str, list[str]]:
-    """Those of that list that run on workers."""
+def worker_images(host: Host) -> dict[str, Any]:
+    """Pull those of that list that run on workers."""
     listed = host["__upgrade_cluster_listed"]["stdout"].split()
-    return {"images": [image for image in listed if image.rpartition("/")[2].partition(":")[0] in ON_WORKERS]}
+    images = [image for image in listed if image.rpartition("/")[2].partition(":")[0] in ON_WORKERS]
+    return {"version": hops(host)[0]["to"], "state": "pulled", "images": images}
 
 
 def tools(host: Host) -> dict[str, Any]:
@@ -302,6 +303,7 @@ STEPS: Steps = {
     "upgrade_prefetch": on_demand("upgrade_cluster", "bundle_install", prefetched),
     "upgrade_control_plane_images": on_demand("upgrade_cluster", COMMAND, control_plane_images),
     "upgrade_image_list": on_demand("upgrade_cluster", COMMAND, image_list),
+    "upgrade_worker_images": on_demand("upgrade_cluster", "kubelet_upgrade", worker_images),
     "upgrade_tools": on_demand("upgrade_cluster", "bundle_install", tools),
     "upgrade_snapshot_choice": on_demand("upgrade_cluster", "etcd_snapshot", snapshot_choice),
     "upgrade_snapshot": on_demand("upgrade_cluster", "etcd_snapshot", snapshot),
@@ -321,6 +323,5 @@ STEPS: Steps = {
 PLANS: Plans = {
     "plan_upgrade": plan_file,
     "plan_upgrade_outcome": planned,
-    "upgrade_cluster_worker_images": worker_images,
     "upgrade_cluster_snapshot": snapshot_host,
 }

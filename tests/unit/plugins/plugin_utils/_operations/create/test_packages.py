@@ -272,7 +272,7 @@ def test_who_restarts_the_runtime(
 
 @pytest.mark.parametrize(("step", "state"), [("all", "present"), ("install", "present"), ("download", "downloaded")])
 def test_packages_of_kubernetes(step: str, state: str) -> None:
-    """crictl is installed at once: it pulls images before the first node is upgraded."""
+    """crictl is installed for operators, in every step."""
     found = kubernetes_packages.packages(host("kubernetes_packages", kubernetes_packages_step=step))
     assert found and found["read_lists"] is (step != "install")
     assert found["packages"] == [
