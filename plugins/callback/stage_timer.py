@@ -42,6 +42,7 @@ from typing import Any
 
 from ansible.plugins.callback import CallbackBase
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.files import write_atomic
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan import columns
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import output
 
 CONTROLLER_ONLY = frozenset(
@@ -110,8 +111,7 @@ def lines(summary: dict[str, Any], least: float = 0.0) -> list[str]:
     """The table for the end of a run, with the stages that took at least the given number of seconds."""
     stages = [row for row in summary["stages"] if row["seconds"] >= least]
     rows = [*stages, {"name": "All stages", "seconds": summary["seconds"]}]
-    width = max(len(row["name"]) for row in rows)
-    return [f"{row['name']:<{width}}  {row['seconds']:8.1f} s" for row in rows]
+    return columns.aligned([(row["name"], f"{row['seconds']:8.1f} s") for row in rows])
 
 
 def part(result: Any, name: str) -> Any:

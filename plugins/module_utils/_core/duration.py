@@ -69,3 +69,16 @@ def estimate(seconds: int) -> str:
     if seconds < 90:
         return f"about {seconds} s"
     return f"about {round(seconds / 60)} min" if seconds < 5400 else f"about {round(seconds / 3600)} h"
+
+
+def exact(seconds: float) -> str:
+    """Format a measured time to the second: 34 s, 2 min 5 s."""
+    minutes, rest = divmod(int(seconds), 60)
+    return f"{minutes} min {rest} s" if minutes else f"{rest} s"
+
+
+def stopwatch(seconds: float) -> str:
+    """Format the time since a start: 0:34, 1:02:03."""
+    minutes, rest = divmod(int(seconds), 60)
+    hours, minutes = divmod(minutes, 60)
+    return f"{hours}:{minutes:02}:{rest:02}" if hours else f"{minutes}:{rest:02}"

@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from datetime import datetime
 from typing import Any
 
 from .._core import clock, files, paths
+from .._core.finding import some
 from .._kube import kubeconfig
 from .._kube.api import ApiClient, admin, object_path
 from .._pki import load
@@ -48,7 +48,7 @@ class Identity:
             f"API {self.api or 'unknown'}",
             f"CA certificate SHA-256 {self.ca_fingerprint or 'unknown'}",
             _age(self.made_at, now),
-            f"nodes {_some(self.nodes) or 'unknown, because the API is unreachable'}",
+            f"nodes {some(self.nodes, SHOWN_NODES) or 'unknown, because the API is unreachable'}",
         ]
         return f"the cluster {self.name} ({'; '.join(facts)})"
 
@@ -57,7 +57,8 @@ class Identity:
         return (
             f"kubeops_cluster_name is {new_name}, but the running cluster is named {self.name} (API "
             f"{self.api or 'unknown'}; CA certificate SHA-256 {self.ca_fingerprint or 'unknown'}; nodes "
-            f"{_some(self.nodes) or 'unknown'}). Check that the inventory points at the right cluster. create_cluster "
+            f"{some(self.nodes, SHOWN_NODES) or 'unknown'}). "
+            "Check that the inventory points at the right cluster. create_cluster "
             f"renames it, which restarts every kube-controller-manager, and backups named {self.name} no longer count "
             f"as its own. To keep the name, set kubeops_cluster_name: {self.name}"
         )
@@ -107,11 +108,6 @@ def _age(made_at: str, now: datetime) -> str:
         return "of unknown age"
     days = (now - datetime.fromisoformat(made_at.replace("Z", "+00:00"))).days
     return f"created on {made_at[:10]}, {days} days ago"
-
-
-def _some(names: Sequence[str]) -> str:
-    rest = len(names) - SHOWN_NODES
-    return ", ".join(names[:SHOWN_NODES]) + (f" and {rest} more" if rest > 0 else "")
 
 
 def here(name: str) -> str:

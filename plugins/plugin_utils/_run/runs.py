@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
 
-from ...module_utils._core import processes
+from ...module_utils._core import duration, processes
 
 # A run on another controller renews its record for every control plane and batch. None takes this long.
 SILENT_SECONDS = 3600
@@ -37,7 +37,7 @@ def other(run: Mapping[str, Any]) -> str:
     host, pid, _began = run["holder"].split()
     works = is_alive(run["holder"]) if host == socket.gethostname() else run["silent"] < SILENT_SECONDS
     playbook = f"{run['playbook']}, " if run.get("playbook") else ""
-    return f"{playbook}process {pid} on {host}, last active {run['silent'] // 60} min ago" if works else ""
+    return f"{playbook}process {pid} on {host}, last active {duration.describe(run['silent'])} ago" if works else ""
 
 
 def is_alive(run: str) -> bool:

@@ -8,6 +8,7 @@
   # A hanging disk or container runtime must not block the diagnosis.
   timeout: 240
   ignore_unreachable: true
+  # The evidence of the other hosts must still be evaluated.
   failed_when: false
 
 - name: Test DNS, Service and pod connectivity

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Changes nothing. The cluster is never queried through a host that is being removed.
 ---
-# Without ignore_errors, an unreachable host would end the run.
 - name: Find out which hosts are reachable
   kubeops.cluster.node_facts:
   register: __remove_node_contact
+  # A broken machine can still be removed from the cluster.
   ignore_errors: true
   ignore_unreachable: true
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from itertools import takewhile
 from typing import NamedTuple
 
+from ....module_utils._core import duration
 from ....module_utils._core.finding import counted, some
 from ..._run import unreachable
 from . import text
@@ -84,7 +85,7 @@ class Run:
         if self._stage == self._shown_stage:
             return []
         self._shown_stage = self._stage
-        return [Line(f"{text.clock(now - self._began):>4}  {text.harmless(self._stage)}", STAGE)]
+        return [Line(f"{duration.stopwatch(now - self._began):>4}  {text.harmless(self._stage)}", STAGE)]
 
     def retry(self, host: str, attempts: int) -> None:
         """Record a retry of a host's task, with the maximum number of attempts."""
@@ -130,7 +131,7 @@ class Run:
     def _lines(self, entry: Entry, hosts: Mapping[str, float], columns: int) -> Iterator[Line]:
         names = text.in_order(hosts)
         seconds = max(hosts.values())
-        took = f", {text.duration(seconds)}" if seconds >= WORTH_MENTIONING_SECONDS else ""
+        took = f", {duration.exact(seconds)}" if seconds >= WORTH_MENTIONING_SECONDS else ""
         task = text.harmless(entry.task)
         if entry.kind == CHANGED:
             yield Line(_with_remark(f"{INDENTATION}{some(names)}: {task}", entry.text, took, columns), CHANGED)
@@ -159,7 +160,7 @@ class Run:
         first = min(self._work.values(), key=lambda work: work.since)
         hosts = text.in_order(host for host, work in self._work.items() if work.task == first.task)
         attempt = f", attempt {first.attempt} of {first.attempts}" if first.attempt > 1 else ""
-        end = f", {text.duration(now - first.since)}{attempt}"
+        end = f", {duration.exact(now - first.since)}{attempt}"
         task = first.task[:1].lower() + first.task[1:] if first.task[1:2].islower() else first.task
         for limit in (8, 3, 1):
             line = f"waiting for {some(hosts, limit)}: {text.harmless(task)}"
@@ -175,7 +176,8 @@ class Run:
         outcome = f"{counted(len(hosts), 'host')}, {counted(number, 'change')}{' to make' if check else ''}"
         groups = (("Failed", failed), ("Unreachable", silent))
         bad = [f"{about}: {some(text.in_order(names), MOST_HOSTS)}" for about, names in groups if names]
-        line = f"{text.clock(now - self._began):>4}  {'. '.join([*bad, outcome if bad else f'Done: {outcome}'])}"
+        summary = ". ".join([*bad, outcome if bad else f"Done: {outcome}"])
+        line = f"{duration.stopwatch(now - self._began):>4}  {summary}"
         return Line(line, FAILED if bad else SUMMARY)
 
 

@@ -51,16 +51,3 @@ def in_order(hosts: Iterable[str]) -> list[str]:
     return sorted(
         hosts, key=lambda name: [int(part) if part.isdecimal() else part for part in re.split(r"(\d+)", name)]
     )
-
-
-def duration(seconds: float) -> str:
-    """34 s, 2 min 5 s."""
-    minutes, rest = divmod(int(seconds), 60)
-    return f"{minutes} min {rest} s" if minutes else f"{rest} s"
-
-
-def clock(seconds: float) -> str:
-    """0:34, 1:02:03."""
-    minutes, rest = divmod(int(seconds), 60)
-    hours, minutes = divmod(minutes, 60)
-    return f"{hours}:{minutes:02}:{rest:02}" if hours else f"{minutes}:{rest:02}"

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from datetime import date
 from typing import Any
 
+from ....module_utils._core import duration
 from ....module_utils._core.finding import ERROR
 from ....module_utils._health.upgrade.assemble import Seen, observation
 from ....module_utils._kube.drain.predict import Accepted
@@ -202,7 +203,7 @@ def disruption_lines(found: Mapping[str, Any]) -> Sequence[str]:
         "Estimated disruption",
         f"  API servers restarted, one at a time: {found['api_server_restarts']}{stops}",
         f"  Nodes drained: {drains}, pods evicted: {found['pods_evicted']}",
-        f"  Time: about {max(1, round(found['seconds'] / 60))} min" if found["seconds"] else "  Time: none",
+        f"  Time: {duration.estimate(found['seconds'])}" if found["seconds"] else "  Time: none",
     ]
     if alone := found["workloads_interrupted"]:
         more = f" and {len(alone) - SHOWN} more" if len(alone) > SHOWN else ""

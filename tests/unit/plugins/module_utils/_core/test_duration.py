@@ -28,3 +28,8 @@ def test_an_invalid_value_names_its_option(text: str) -> None:
     with pytest.raises(KubeopsError, match="valid_for") as refused:
         duration.parse(text, "valid_for")
     assert refused.value.fix
+
+
+def test_measured_times() -> None:
+    assert [duration.exact(seconds) for seconds in (0.9, 59.9, 125)] == ["0 s", "59 s", "2 min 5 s"]
+    assert [duration.stopwatch(seconds) for seconds in (7, 754, 3723)] == ["0:07", "12:34", "1:02:03"]

@@ -22,7 +22,7 @@ def test_a_run_of_this_controller_counts_as_long_as_its_process_lives() -> None:
         began = processes.began(process.pid)
         run = {"holder": f"{HERE} {process.pid} {began}", "silent": 7300}
         assert began > 0
-        assert runs.other(run) == f"process {process.pid} on {HERE}, last active 121 min ago"
+        assert runs.other(run) == f"process {process.pid} on {HERE}, last active 2 hours ago"
         assert runs.other({**run, "holder": f"{HERE} {process.pid} {began - 1}"}) == "", "another has its number now"
         process.kill()
         os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)

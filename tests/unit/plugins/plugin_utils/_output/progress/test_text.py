@@ -39,5 +39,3 @@ def test_cut(given: str, columns: int, expected: str) -> None:
 
 def test_numbers() -> None:
     assert text.in_order(["w10", "cp1", "w2", "10.0.0.1", "9.0.0.1"]) == ["9.0.0.1", "10.0.0.1", "cp1", "w2", "w10"]
-    assert [text.duration(seconds) for seconds in (0.9, 59.9, 125)] == ["0 s", "59 s", "2 min 5 s"]
-    assert [text.clock(seconds) for seconds in (7, 754, 3723)] == ["0:07", "12:34", "1:02:03"]
