@@ -64,7 +64,7 @@
   hosts: "{{ ['etcd'] | kubeops.cluster.hosts_due('all') }}"
   gather_facts: false
   vars:
-    __etcd_unplanned: "{{ not __cluster_plan.whole | default(true) }}"
+    __cluster_plan_empty: "{{ not __cluster_plan.whole | default(true) }}"
   roles:
     - kubeops.cluster.etcd
 

@@ -7,7 +7,7 @@
 # An empty plan has compared them, and its run does not hold the cluster lock.
 - name: Install binaries and certificates
   ansible.builtin.import_tasks: prepare.yml
-  when: not __etcd_unplanned | default(false)
+  when: not __cluster_plan_empty | default(false)
 
 - name: Start or join the member
   any_errors_fatal: true

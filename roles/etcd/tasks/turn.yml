@@ -5,7 +5,7 @@
   kubeops.cluster.node_step: {name: lock}
   run_once: true
   any_errors_fatal: true
-  when: __etcd_unplanned | default(false)
+  when: __cluster_plan_empty | default(false)
 
 # A failure on one host stops the rollout.
 - name: Configure, then start, join, restart or replace the member
