@@ -25,3 +25,5 @@ bugfixes:
   - change_address - refuse before any change if the kubelet gets another ``--node-ip`` from outside kubeadm's file.
   - A reset renames Kubespray's kubelet unit and disables its renewal timer. It keeps the data of a running etcd whatever
     its unit is called.
+  - Nodes with Python 3.13 accept a CA without the keyUsage extension, such as that of Kubespray's etcd. Backups and
+    checks of such an etcd failed there.

@@ -251,6 +251,9 @@ def tls_context(ca_file: str | None, cert_file: str | None, key_file: str | None
         context.verify_mode = ssl.CERT_NONE
     else:
         context = ssl.create_default_context(cafile=ca_file)
+        if ca_file:
+            # Python 3.13 rejects a CA without the keyUsage extension, such as Kubespray's for etcd. Go accepts it.
+            context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     if cert_file:
         context.load_cert_chain(cert_file, key_file)
     return context

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import shutil
 import socket
-import ssl
 import tempfile
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
@@ -16,7 +15,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from .._core import clock, files, paths
+from .._core import clock, files, http, paths
 from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step
 from .._core.runner import Runner
@@ -93,7 +92,7 @@ def wanted_names(cluster: config.Cluster, node: config.Node) -> list[str]:
 def served_names(url: str) -> frozenset[str]:
     """Return the SANs of the served certificate, which may differ from the file on disk."""
     parts = urlsplit(url)
-    context = ssl.create_default_context(cafile=paths.CA_CERT)
+    context = http.tls_context(paths.CA_CERT, None, None, insecure=False)
     address = (parts.hostname or "", parts.port or 443)
     try:
         plain = socket.create_connection(address, timeout=5)

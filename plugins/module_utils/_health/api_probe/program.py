@@ -138,6 +138,7 @@ class Client:
 def _context(ca: str, identity: str, _changed: tuple[int, ...]) -> ssl.SSLContext:
     """Loaded again when a file changes, as in a CA rotation."""
     context = ssl.create_default_context(cafile=ca)
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # as in _core/http.py
     context.load_cert_chain(identity)
     return context
 

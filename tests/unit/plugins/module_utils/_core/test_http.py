@@ -6,6 +6,9 @@ from __future__ import annotations
 import errno
 import os
 import ssl
+import subprocess
+from contextlib import suppress
+from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import http
@@ -21,6 +24,37 @@ def test_a_context_that_verifies_nothing_reads_no_authorities_of_the_system() ->
 def test_any_other_context_verifies() -> None:
     context = http.tls_context(None, None, None, insecure=False)
     assert (context.verify_mode, context.check_hostname) == (ssl.CERT_REQUIRED, True)
+
+
+def certificate(path: Path, *options: str) -> str:
+    """Create PATH with its key in PATH.key. It has only the extensions in the options, and key identifiers."""
+    config = path.with_suffix(".cnf")
+    config.write_text("[req]\ndistinguished_name = name\n[name]\n")
+    request = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
+    files = ["-config", str(config), "-subj", f"/CN={path.name}", "-out", str(path), "-keyout", f"{path}.key"]
+    subprocess.run([*request, *files, *options], check=True, capture_output=True)
+    return str(path)
+
+
+def handshake(ca_file: str, served: str, name: str) -> None:
+    """In memory."""
+    context, sent, received = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), ssl.MemoryBIO(), ssl.MemoryBIO()
+    context.load_cert_chain(served, f"{served}.key")
+    client = http.tls_context(ca_file, None, None, insecure=False).wrap_bio(received, sent, server_hostname=name)
+    for side in (client, context.wrap_bio(sent, received, server_side=True)):
+        with suppress(ssl.SSLWantReadError):
+            side.do_handshake()
+    client.do_handshake()
+
+
+def test_a_ca_without_key_usage_is_accepted(tmp_path: Path) -> None:
+    """`openssl req -x509` creates such a CA, and Python 3.13 rejects it by default."""
+    ca, other = (certificate(tmp_path / name, "-addext", "basicConstraints=critical,CA:TRUE") for name in ("ca", "b"))
+    served = certificate(tmp_path / "etcd", "-CA", ca, "-CAkey", f"{ca}.key", "-addext", "subjectAltName=DNS:etcd")
+    handshake(ca, served, "etcd")
+    for ca_file, name in ((other, "etcd"), (ca, "another")):
+        with pytest.raises(ssl.SSLCertVerificationError):
+            handshake(ca_file, served, name)
 
 
 class Broken:
