@@ -27,3 +27,5 @@ bugfixes:
     its unit is called.
   - Nodes with Python 3.13 accept a CA without the keyUsage extension, such as that of Kubespray's etcd. Backups and
     checks of such an etcd failed there.
+  - The variables in ``group_vars/k8s_cluster`` of a Kubespray inventory are read even if the inventory does not define
+    that group, as in Kubespray's current sample.

@@ -129,6 +129,8 @@ class ActionModule(OnceForAllHosts):
                 found += filter(None, [report.fault(**result["report"])])
             result["joining"] = [{"host": one.host, "group": one.group, **one.variables} for one in new if run.selected]
             result["joining"] += [{"host": host, "group": LEFT_ALONE} for host in left_alone(variables)]
+            implicit = kubespray.implicit_members(variables["groups"]) if run.selected else []
+            result["joining"] += [{"host": host, "group": kubespray.CLUSTER} for host in implicit]
             return self._conclude(result, found, options["ignore"])
         inventory, broken = self._inventory(variables, new)
         around = surroundings(inventory, options["end_of_life"], self._loader)

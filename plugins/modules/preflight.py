@@ -154,7 +154,7 @@ targets:
 joining:
   description:
     - Hosts that the groups of Kubespray, kubekey or k3s-ansible, or C(kubeops_groups), put into a group of this
-      collection, with the variables that they get.
+      collection, with the variables that they get. Kubespray's nodes also join its group C(k8s_cluster).
   returned: in the phase V(playbook)
   type: list
   elements: dict

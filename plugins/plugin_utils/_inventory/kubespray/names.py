@@ -9,6 +9,8 @@ import re
 from collections.abc import Mapping, Sequence
 
 CONTROL_PLANES = ("kube_control_plane", "kube-master")
+# Kubespray fills this group when it runs (roles/dynamic_groups). Most of its sample's variables belong to it.
+CLUSTER = "k8s_cluster"
 # From the defaults of Kubespray's roles, and its sample inventory.
 _PREFIXES = """
 alb apiserver argocd audit authorization auto_renew aws_ebs azure calico calicoctl centos cephfs cert certificates
@@ -68,6 +70,13 @@ def control_planes(groups: Mapping[str, Sequence[str]]) -> list[str]:
     if "kube_worker" in groups:
         return []
     return [host for name in CONTROL_PLANES for host in groups.get(name, ())]
+
+
+def implicit_members(groups: Mapping[str, Sequence[str]]) -> list[str]:
+    """The nodes that the inventory does not list in CLUSTER. Without that group, they would lack its variables."""
+    nodes = [*control_planes(groups), *groups.get("kube_node", ()), *groups.get("kube-node", ())]
+    listed = set(groups.get(CLUSTER, ()))
+    return [host for host in dict.fromkeys(nodes) if host not in listed] if control_planes(groups) else []
 
 
 def is_theirs(name: str) -> bool:

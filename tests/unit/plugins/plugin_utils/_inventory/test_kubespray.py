@@ -156,3 +156,16 @@ def test_only_their_variables_are_read() -> None:
     variables = {"kube_pods_subnet": "{{ undefined }}", "ndots": 2, "etcd_data_dir": "/data", "backup_user": "me"}
     found = kubespray_variables.of_host({"cp1": variables}, "cp1")
     assert found == {"kube_pods_subnet": translation.UNREADABLE, "ndots": 2}
+
+
+@pytest.mark.parametrize(
+    ("groups", "expected"),
+    [
+        ({"kube_control_plane": ["a"], "kube_node": ["a", "b"], "etcd": ["e"]}, ["a", "b"]),
+        ({"kube_control_plane": ["a"], "kube_node": ["b"], "k8s_cluster": ["a", "b"]}, []),
+        ({"kube_control_plane": ["a"], "kube_worker": ["b"]}, []),
+        ({"control_plane": ["a"], "kube_node": ["b"]}, []),
+    ],
+)
+def test_nodes_get_the_variables_of_k8s_cluster(groups: dict[str, list[str]], expected: list[str]) -> None:
+    assert names.implicit_members(groups) == expected
