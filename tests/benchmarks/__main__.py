@@ -5,7 +5,7 @@
 
 certificates  cert_check of a control plane against kubeadm's own check and a loop of x509_certificate_info, and
               of up to 10,000 files: processor time and memory
-changes       a changed flag and a new etcd image against the sum of the restarts that they cause
+changes       a changed flag and a new etcd image against the sum of the restarts that they cause, and failed requests
 create        create_cluster on bare nodes against a shell script with the same steps (create.sh)
 etcd          etcd_snapshot of 1.2 GiB against etcdctl snapshot save, and its test restore against etcdutl
 growth        create_cluster, fresh and with nothing to do, by the number of workers
@@ -13,7 +13,7 @@ idle          create_cluster with nothing to do against `ansible all -m ping`; a
               and 100 ms of round-trip time
 node_facts    one node_facts call per node against `command: true` and `setup`
 preflight     the inventory phase of preflight for 1,000 hosts against 100: processor time
-rotate_ca     rotate_ca against the sum of the restarts that it causes
+rotate_ca     rotate_ca against the sum of the restarts that it causes, and failed requests
 scale         create_cluster on hosts that answer with recorded results, against a play of two pings: processor time
               and memory of the controller, with nothing to do and to add one worker
 upgrade       upgrade_cluster through the minors of the bundle against the bare kubeadm, drain and kubelet steps

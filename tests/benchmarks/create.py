@@ -14,6 +14,7 @@ from tests.e2e.conftest import wanted_versions
 from .nodes import ROUNDS, fresh, passed, remove, script_nodes, script_seconds
 from .table import Row, render
 
+KUBELET = {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"}
 KUBE_PROXY = {"apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration"}
 
 
@@ -28,8 +29,9 @@ def script_settings(cluster: Cluster) -> dict[str, str]:
         "IGNORE_PREFLIGHT": ",".join(variables.get("kubeops_ignore_preflight", [])),
         "KUBE_PROXY": json.dumps({**KUBE_PROXY, **variables.get("kubeops_kube_proxy_config", {})}),
     }
-    if settings["CGROUP_DRIVER"] == "cgroupfs":
-        settings["FAIL_CGROUP_V1"] = "false"
+    # Without the lab's eviction thresholds, a nearly full disk would taint the nodes.
+    kubelet = {**KUBELET, "cgroupDriver": settings["CGROUP_DRIVER"], **variables.get("kubeops_kubelet_config", {})}
+    settings["KUBELET"] = json.dumps(kubelet)
     if "container_runtime_config_overrides" in variables:
         settings["RESTRICT_OOM"] = "true"
     extra = variables.get("kubeops_kubeadm_extra", {}).get("ClusterConfiguration", {})

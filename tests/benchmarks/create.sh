@@ -6,12 +6,12 @@
 #
 #   NODES="cp1=10.0.0.1 cp2=... cp3=... w1=... w2=..."  cp* are control planes
 #   VIP_ENDPOINT=host:port  KUBERNETES_VERSION=1.36.3  SSH_KEY=path
-#   CGROUP_DRIVER  FAIL_CGROUP_V1  IGNORE_PREFLIGHT  RESTRICT_OOM (what these nodes need)
-#   KUBE_PROXY  a KubeProxyConfiguration document in JSON
+#   CGROUP_DRIVER  IGNORE_PREFLIGHT  RESTRICT_OOM (what these nodes need)
+#   KUBELET, KUBE_PROXY  a KubeletConfiguration and a KubeProxyConfiguration, in JSON
 #   ETCD  the key etcd of the ClusterConfiguration, in JSON
 set -euo pipefail
 
-: "${CGROUP_DRIVER:=systemd}" "${FAIL_CGROUP_V1:=true}"
+: "${CGROUP_DRIVER:=systemd}" "${KUBELET:?}"
 : "${IGNORE_PREFLIGHT:=none}" "${RESTRICT_OOM:=false}" "${KUBE_PROXY:?}" "${ETCD:?}"
 vip=${VIP_ENDPOINT%:*} vip_port=${VIP_ENDPOINT##*:}
 # shellcheck source=tests/benchmarks/nodes.sh
@@ -130,10 +130,7 @@ NODE
 component_documents() {
   cat <<F
 ---
-apiVersion: kubelet.config.k8s.io/v1beta1
-kind: KubeletConfiguration
-cgroupDriver: $CGROUP_DRIVER
-failCgroupV1: $FAIL_CGROUP_V1
+$KUBELET
 ---
 $KUBE_PROXY
 F

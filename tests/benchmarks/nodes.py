@@ -12,8 +12,8 @@ import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
-from tests.e2e.cluster import FIVE_NODES, Cluster, PlaybookRun
-from tests.e2e.conftest import wanted_versions
+from tests.e2e.cluster import FIVE_NODES, Cluster, PlaybookRun, Probe
+from tests.e2e.conftest import pod_network, wanted_versions
 
 LAB_ID = "bench"
 FIVE_NAMES = ("cp1", "cp2", "cp3", "w1", "w2")
@@ -30,12 +30,15 @@ def fresh(version: str, nodes: str = FIVE_NODES) -> Cluster:
 
 @contextlib.contextmanager
 def running() -> Iterator[Cluster]:
-    """The cluster in the lab KUBEOPS_BENCH_LAB, or else a new one of five nodes, which is removed afterwards."""
+    """The cluster in the lab KUBEOPS_BENCH_LAB, or else a new one of five nodes, which is removed afterwards.
+
+    An existing lab is first made to match its inventory, because a test may have removed a node.
+    """
     variables = json.loads(os.environ.get("KUBEOPS_BENCH_VARIABLES") or "{}")
     if lab := os.environ.get("KUBEOPS_BENCH_LAB"):
-        cluster = Cluster(lab, "", variables)
+        cluster = Cluster(lab, "", {"kubeops_cni": pod_network(), **variables})
         cluster.version = cluster.nodes()["cp1"]["version"].removeprefix("v")
-        yield cluster
+        yield cluster.created()
         return
     try:
         yield fresh(wanted_versions()[-1]).created(**variables)
@@ -46,6 +49,12 @@ def running() -> Iterator[Cluster]:
 def remove() -> None:
     """Remove the benchmarks' own lab."""
     Cluster(LAB_ID, "").lab("down", "--id", LAB_ID, check=False)
+
+
+def client_of(cluster: Cluster) -> Probe:
+    """A client that reads and writes through the cluster's endpoint."""
+    host, port = str(cluster.inventory_vars()["kubeops_endpoint"]).rsplit(":", 1)
+    return Probe(host, int(port), of=cluster, writes=True)
 
 
 def passed(run: PlaybookRun) -> PlaybookRun:

@@ -7,24 +7,31 @@ import contextlib
 import threading
 import time
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from functools import partial
 from statistics import mean
+
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 
 from tests.e2e.background import in_background
 from tests.e2e.cluster import Cluster
 from tests.node_runtime import runtime
 
 CONTROL_PLANES = ("cp1", "cp2", "cp3")
+NODE = "cp3"  # where restarts are measured
 KUBELET, API_SERVER = "kubelet", "kube-apiserver"
+# Clients come before their servers, whose restart may end them.
 HEALTH = {
-    "etcd": "http://127.0.0.1:2381/health",
-    API_SERVER: "https://127.0.0.1:6443/readyz",
     "kube-controller-manager": "https://127.0.0.1:10257/healthz",
     "kube-scheduler": "https://127.0.0.1:10259/healthz",
+    API_SERVER: "https://127.0.0.1:6443/readyz",
+    "etcd": "http://127.0.0.1:2381/health",
     KUBELET: "http://127.0.0.1:10248/healthz",
 }
 PATIENCE = 300
 POLL = 0.2
+GRACE = 30
+KUBELET_START = 5  # it is healthy before it has synced its pods
 WAIT = f"""python3 - URL <<'END'
 import ssl, sys, time, urllib.request
 deadline = time.monotonic() + {PATIENCE}
@@ -60,7 +67,8 @@ def counted(cluster: Cluster) -> Iterator[Counter[str]]:
 
     def watch(stop: threading.Event) -> None:
         while not stop.wait(2):  # the kubelet removes ended containers
-            seen.update(static_pods(cluster))
+            with contextlib.suppress(KubeopsError):  # the next poll sees the same containers
+                seen.update(static_pods(cluster))
 
     with in_background(watch):
         yield restarts
@@ -68,24 +76,47 @@ def counted(cluster: Cluster) -> Iterator[Counter[str]]:
     restarts.update([KUBELET] * (kubelet_starts(cluster) - kubelets))
 
 
-def alone(cluster: Cluster, component: str, node: str = "cp3") -> float:
-    """Seconds from an edit of the manifest, or from systemctl restart, until the new process is healthy."""
-    seconds = []
-    for edit in EDITS:
-        old, started = cluster.containers(node, component), time.monotonic()
-        if component == KUBELET:
-            cluster.sh(node, "systemctl restart kubelet")
-        else:
-            manifest, aside = f"/etc/kubernetes/manifests/{component}.yaml", "/etc/kubernetes/benchmark.yaml"
-            cluster.sh(node, f"umask 077; sed '{edit}' {manifest} > {aside} && mv {aside} {manifest}")
-            while not set(cluster.containers(node, component)) - set(old):
-                if time.monotonic() - started > PATIENCE:
-                    raise TimeoutError(f"{component} on {node} has not restarted")
-                time.sleep(POLL)
-        cluster.sh(node, WAIT.replace("URL", HEALTH[component]))
-        seconds.append(time.monotonic() - started)
-        cluster.sh(node, WAIT.replace("URL", HEALTH[API_SERVER]))
-    return mean(seconds)
+def replaced(cluster: Cluster, component: str) -> float:
+    """Seconds from an edit of the manifest until the new process is healthy. The kubelet is restarted instead."""
+    if component == KUBELET:
+        return restart_kubelet(cluster)
+    manifest, aside = f"/etc/kubernetes/manifests/{component}.yaml", "/etc/kubernetes/benchmark.yaml"
+    commands = (f"umask 077; sed '{edit}' {manifest} > {aside} && mv {aside} {manifest}" for edit in EDITS)
+    return mean(timed(cluster, component, partial(cluster.sh, NODE, command)) for command in commands)
+
+
+def restarted(cluster: Cluster) -> dict[str, float]:
+    """Seconds from a restart with unchanged files until the new process is healthy, by component.
+
+    A restart of the kubelet clears its back-off, which would otherwise count here and in the next run.
+    """
+    first = restart_kubelet(cluster)
+    seconds = {
+        name: timed(cluster, name, partial(cluster.stop_container, NODE, name, GRACE))
+        for name in HEALTH
+        if name != KUBELET
+    }
+    return {**seconds, KUBELET: mean([first, restart_kubelet(cluster)])}
+
+
+def restart_kubelet(cluster: Cluster) -> float:
+    seconds = timed(cluster, KUBELET, partial(cluster.sh, NODE, "systemctl restart kubelet"))
+    time.sleep(KUBELET_START)
+    return seconds
+
+
+def timed(cluster: Cluster, component: str, restart: Callable[[], object]) -> float:
+    """Seconds until a new process is healthy. Returns when the node's API server is ready too."""
+    old, started = set(cluster.containers(NODE, component)), time.monotonic()
+    restart()
+    while component != KUBELET and not set(cluster.containers(NODE, component)) - old:
+        if time.monotonic() - started > PATIENCE:
+            raise TimeoutError(f"{component} on {NODE} has not restarted")
+        time.sleep(POLL)
+    cluster.sh(NODE, WAIT.replace("URL", HEALTH[component]))
+    seconds = time.monotonic() - started
+    cluster.sh(NODE, WAIT.replace("URL", HEALTH[API_SERVER]))
+    return seconds
 
 
 def total(restarts: Mapping[str, int], seconds: Mapping[str, float]) -> float:

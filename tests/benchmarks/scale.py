@@ -132,6 +132,12 @@ def verdicts(runs: Mapping[int, Run], adding: Mapping[int, Run], pinged: Run) ->
     return [verdict(*figure) for figure in found]
 
 
+def profile(one: Run, size: int) -> list[str]:
+    """Milliseconds for each host, by action. The rest is Ansible's start and its work between tasks."""
+    seconds = {**one.seconds, "the rest": one.total - sum(one.seconds.values())}
+    return [f"  {seconds[name] / size * 1000:7.0f} ms  {name}" for name in sorted(seconds, key=lambda x: -seconds[x])]
+
+
 def main() -> None:
     """Processor time, so that other work on the machine does not count."""
     with tempfile.TemporaryDirectory() as name:
@@ -147,3 +153,4 @@ def main() -> None:
     hosts.append(Row(f"two pings of {max(SIZES)} hosts", [pinged.total / max(SIZES)]))
     print(render("scale (create_cluster with nothing to do, processor seconds of the controller for each host)", hosts))
     print("\n".join(verdicts(runs, adding, pinged)))
+    print(f"processor time for each of {max(SIZES)} hosts", *profile(runs[max(SIZES)], max(SIZES)), sep="\n")

@@ -11,10 +11,10 @@ from __future__ import annotations
 
 import os
 
-from tests.e2e.cluster import FIVE_NODES, Cluster, Probe
+from tests.e2e.cluster import FIVE_NODES, Cluster
 from tests.e2e.conftest import bundle_versions
 
-from .nodes import FIVE_NAMES, fresh, passed, script_nodes, script_seconds
+from .nodes import FIVE_NAMES, client_of, fresh, passed, remove, script_nodes, script_seconds
 from .table import Row, render, verdict
 
 PLANS = 3
@@ -36,7 +36,13 @@ def main() -> None:
     if len(road()) < 2:
         print("upgrade: skipped, the bundle has one version only")
         return
-    start, *hops = road()
+    try:
+        compare(*road())
+    finally:
+        remove()
+
+
+def compare(start: str, *hops: str) -> None:
     single = fresh(start, "cp1:control_plane").created()
     plan_of_one = plan_seconds(single, hops[0])
 
@@ -53,10 +59,8 @@ def main() -> None:
     cluster = fresh(start, FIVE_NODES).created()
     # Time is what is measured: what clients saw is printed, and stops nothing.
     wanted = {"kubeops_version": hops[-1], "upgrade_cluster_error_budget": -1}
-    host, port = str(cluster.inventory_vars()["kubeops_endpoint"]).rsplit(":", 1)
-    with Probe(host, int(port), of=cluster, writes=True).running() as client:
+    with client_of(cluster).running() as client:
         run = passed(cluster.run(playbook="upgrade_cluster", extra=wanted))
-    cluster.remove()
     rows = [
         # The measure is what kubeadm, drains and kubelets take; the playbook counts as a whole, with its prefetch.
         Row("shell script, bare steps without images", [script - images]),

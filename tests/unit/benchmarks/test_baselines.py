@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.benchmarks import delay, growth, restarts
+from tests.benchmarks import changes, delay, growth, restarts
 
 MANIFEST = Path(__file__).parents[1] / "fixtures/kubeadm/1.36.3/etcd.yaml"
 
@@ -46,3 +46,12 @@ def test_the_sum_of_restarts() -> None:
 
 def test_growth_may_follow_the_number_of_nodes() -> None:
     assert [row.goal for row in growth.rows({2: 60.0, 8: 90.0})] == [None, 3.0]
+
+
+@pytest.mark.parametrize(("running", "other"), [("3.6.5", "3.6.11"), ("3.6.11", "3.6.8"), ("3.7.1", None)])
+def test_another_patch_release_of_etcd(running: str, other: str | None) -> None:
+    images = {
+        tag: {"kind": "image", "name": f"registry.k8s.io/etcd:{tag}-0"} for tag in ("3.6.11", "3.6.5", "3.6.8", "3.7.1")
+    }
+    files = [*images.values(), {"kind": "tool", "name": "etcd"}]
+    assert changes.other_etcd(files, images[running]["name"]) == images.get(other or "")

@@ -32,7 +32,8 @@ MODULE = re.compile(rb"plugins\.modules\.(\w+)|ansible\.modules\.(\w+)")
 # Of modules without a recorded answer.
 NOTHING = {"plan": [], "rc": 0, "stdout": "", "stderr": "", "stat": {"exists": False}, "restarts_due": [], "pods": []}
 OPEN = {"host": "kubeops_vip", "address": "ADDRESS", "port": 8443, "protocol": "tcp", "result": "open", "detail": ""}
-ANSWERS["reachability"] = {"peers": [OPEN]}
+ADVERTISED = {"held": False, "responders": [], "advertised_by": "10.8.0.2", "detail": ""}
+ANSWERS["reachability"] = {"peers": [OPEN], "virtual_address": ADVERTISED}
 
 
 class Connection(ConnectionBase):  # type: ignore[misc]  # ansible-core carries no type information
