@@ -4,6 +4,7 @@ minor_changes:
   - Calico - the new variables ``kubeops_calico_encapsulation``, ``kubeops_calico_mtu``, ``kubeops_calico_as_number``
     and ``kubeops_calico_bgp_peers``, and dual-stack. New clusters use VXLAN; existing ones keep their encapsulation.
   - create_cluster - replaces the pods of Calico and Cilium one node at a time, and tests the pod traffic of each node.
+    ``--limit`` chooses the nodes.
   - create_cluster - changes kube-proxy's mode one node at a time, removes the old rules and tests Services. A node that
     fails returns to its previous mode.
   - plan_upgrade - warns if the installed Calico or Cilium is not tested with the target version, and about IPVS.

@@ -11,7 +11,7 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 from ..plugin_utils._operations import cluster_parts
-from ..plugin_utils._operations.charts import cilium
+from ..plugin_utils._operations.charts import cilium, cilium_rollout
 from ..plugin_utils._operations.nodes import add_nodes
 from ..plugin_utils._operations.registry import STEPS
 from ..plugin_utils._plan import decide
@@ -42,7 +42,7 @@ class ActionModule(ActionBase):
         if whole:
             cluster = cluster_parts.answered(here, options["compared"]) or self._cluster(here, task_vars or {})
         if cluster is not None and here.get("cni_plugin") == cilium.NAME:
-            cluster = {**cluster, **cilium.compared(ControlPlanes(self, task_vars or {}), here)}
+            cluster = {**cluster, **cilium_rollout.compared(ControlPlanes(self, task_vars or {}), here)}
         beside = add_nodes.beside(here)
         plan = decide.decide(nodes, cluster, ROLES, add_nodes.changes(here, beside), add_nodes.drift(here))
         return {

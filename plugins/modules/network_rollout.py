@@ -20,11 +20,13 @@ options:
     description:
       - V(test_pods), on a control plane node, starts a test pod on every node, and a Service for them.
         M(kubeops.cluster.verify_pods) removes both.
-      - V(agent), on a control plane node, replaces the pod of a DaemonSet on O(node).
+      - V(outdated), on a control plane node, lists the nodes whose pods have to be replaced.
+      - V(agent), on a control plane node, replaces the pod of a DaemonSet on O(node), and records that node.
+      - V(finish), on a control plane node, removes that record.
       - V(services), on the node itself, removes the rules of other proxy modes and connects to O(services).
     type: str
     required: true
-    choices: [test_pods, agent, services]
+    choices: [test_pods, outdated, agent, finish, services]
   image:
     description: Image of the test pods. With O(step=agent), the node's test pod is recreated if this is set.
     type: str
@@ -42,6 +44,11 @@ options:
     description: Name of the DaemonSet.
     type: str
     default: ''
+  companions:
+    description: With O(step=outdated) and O(step=finish), other DaemonSets of the same rollout. They need not exist.
+    type: list
+    elements: str
+    default: []
   node:
     description: The node whose pod is replaced.
     type: str
@@ -92,6 +99,10 @@ pods:
   elements: dict
   sample:
     - {name: echo-x7k2p, node: w1, address: 10.244.1.2}
+rollout:
+  description: The nodes to update in their order, those that are not Ready, and the nodes of each companion.
+  returned: with O(step=outdated)
+  type: dict
 services:
   description: Addresses and ports of the test Service.
   returned: with O(step=test_pods)
@@ -108,16 +119,18 @@ from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.runner import Runner
 from ..module_utils._health.verify import pods
 from ..module_utils._health.verify.model import Node
-from ..module_utils._kube.api import ApiClient, admin
+from ..module_utils._kube import daemon_set
+from ..module_utils._kube.api import ApiClient, admin, object_path
 from ..module_utils._kube.daemon_set import DaemonSet
 from ..module_utils._operations.rollout import proxy_node
 
 OPTIONS: dict[str, Any] = {
-    "step": {"type": "str", "required": True, "choices": ["test_pods", "agent", "services"]},
+    "step": {"type": "str", "required": True, "choices": ["test_pods", "outdated", "agent", "finish", "services"]},
     "image": {"type": "str", "default": ""},
     "nodes": {"type": "list", "elements": "str", "default": []},
     "namespace": {"type": "str", "default": "kube-system"},
     "name": {"type": "str", "default": ""},
+    "companions": {"type": "list", "elements": "str", "default": []},
     "node": {"type": "str", "default": ""},
     "mode": {"type": "str", "choices": ["iptables", "ipvs", "nftables"], "default": "iptables"},
     "metrics": {"type": "str", "default": "127.0.0.1:10249"},
@@ -143,6 +156,22 @@ def start_test_pods(api: ApiClient, params: dict[str, Any]) -> dict[str, Any]:
     return {"changed": False, "pods": ready, "services": services}
 
 
+def find_outdated(api: ApiClient, params: dict[str, Any]) -> dict[str, Any]:
+    """A node is outdated if its agent or one of the agent's companions is."""
+    agents = DaemonSet(api, params["namespace"], params["name"])
+    item = agents.read()
+    outdated, companions = agents.outdated(item), {}
+    for name in params["companions"]:
+        other = DaemonSet(api, agents.namespace, name)
+        if found := other.read():
+            companions[name] = sorted(other.pods(found))
+            outdated += set(other.outdated(found)) & set(agents.pods(item))
+    last = daemon_set.last_node(item)
+    nodes, skipped = daemon_set.in_order(outdated, last, api.items(object_path("nodes", "")))
+    rollout = {"namespace": agents.namespace, "name": agents.name, "nodes": nodes, "skipped": skipped, "last": last}
+    return {"changed": False, "rollout": {**rollout, "companions": companions}}
+
+
 def replace_agent(api: ApiClient, params: dict[str, Any]) -> dict[str, Any]:
     """A new test pod shows that the new CNI plugin can set up pods."""
     agents, node = DaemonSet(api, params["namespace"], params["name"]), params["node"]
@@ -152,6 +181,16 @@ def replace_agent(api: ApiClient, params: dict[str, Any]) -> dict[str, Any]:
         return {"changed": True, "pods": []}
     pod = DaemonSet(api, pods.NAMESPACE, pods.NAME).replace(node, params["timeout"], always=True)
     return {"changed": True, "pods": [pods.summary(pod)]}
+
+
+def finish(api: ApiClient, params: dict[str, Any]) -> dict[str, Any]:
+    """The next rollout has no node to start with."""
+    for name in (params["name"], *params["companions"]):
+        DaemonSet(api, params["namespace"], name).mark(None)
+    return {"changed": True}
+
+
+IN_CLUSTER = {"test_pods": start_test_pods, "outdated": find_outdated, "agent": replace_agent, "finish": finish}
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
@@ -165,7 +204,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
         return {"changed": True}
     with admin() as api:
         api.require_healthy()
-        return start_test_pods(api, params) if params["step"] == "test_pods" else replace_agent(api, params)
+        return IN_CLUSTER[params["step"]](api, params)
 
 
 def main() -> None:

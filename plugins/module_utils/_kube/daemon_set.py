@@ -15,6 +15,7 @@ from urllib.parse import quote
 
 from .._core import clock
 from .._core.errors import KubeopsError
+from .._core.plan import Step
 from . import api_object
 from .api import MERGE_PATCH, ApiClient, object_path
 
@@ -64,6 +65,11 @@ class DaemonSet:
                 fix="check that kube-controller-manager is running, then run again",
             )
         return revision_of(max(history, key=lambda entry: entry["revision"]))
+
+    def outdated(self, item: Object) -> list[str]:
+        """The nodes whose pod does not have the current template."""
+        revision = self.revision()
+        return [node for node, pod in self.pods(item).items() if revision_of(pod) != revision]
 
     def mark(self, node: str | None) -> None:
         """Record the node that is being updated; None removes the record."""
@@ -115,6 +121,11 @@ def strategy(item: Object) -> str:
 def last_node(item: Object) -> str:
     """The node that an unfinished rollout updated last; empty without one."""
     return str((item["metadata"].get("annotations") or {}).get(LAST_NODE, ""))
+
+
+def replacement(name: str) -> Step:
+    """The rollout of a pod network's DaemonSet as a step of a plan."""
+    return Step("replace", f"the pods of {name}", "one node at a time, each with a test of the pod traffic")
 
 
 def in_order(outdated: Iterable[str], last: str, nodes: Iterable[Object]) -> tuple[list[str], list[str]]:

@@ -11,7 +11,7 @@ from typing import Any
 
 from .._core import clock, paths
 from .._core.edge import Call
-from .._core.plan import Plan, Step
+from .._core.plan import Plan
 from .._core.runner import Runner
 from .._kube import daemon_set
 from .._kube.api import ApiClient, admin, object_path, ready_url
@@ -101,13 +101,11 @@ def _update(kubectl: Kubectl, agents: DaemonSet, items: list[Object], check_mode
         if decided.changed and not check_mode:
             kube_apply.apply(kubectl, items)
         return decided.as_result()
-    step = Step("replace", f"the pods of {agents.name}", "one node at a time, each with a test of the pod traffic")
-    result = replace(decided, steps=(*decided.steps, step)).as_result()
+    result = replace(decided, steps=(*decided.steps, daemon_set.replacement(agents.name))).as_result()
     if check_mode:
         return result
     kubectl.apply([_paused(item) if item is wanted else item for item in items])
-    revision = agents.revision()
-    outdated = [node for node, pod in agents.pods(live).items() if daemon_set.revision_of(pod) != revision]
+    outdated = agents.outdated(live)
     last = daemon_set.last_node(live)
     nodes, skipped = daemon_set.in_order(outdated, last, agents.api.items(object_path("nodes", "")))
     rollout = {"namespace": agents.namespace, "name": agents.name, "nodes": nodes, "skipped": skipped, "last": last}

@@ -6,22 +6,19 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from functools import partial
 from typing import Any
 
-from ....module_utils._core.edge import failure
-from ....module_utils._core.errors import KubeopsError, Refusal
+from ....module_utils._core.errors import Refusal
 from ....module_utils._health.verify.model import UNINITIALIZED
 from ....module_utils._kube import startup_taint
 from ....module_utils._kubeadm.config import merge
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.model import networks_or_none, parse_endpoint
-from ..._run.control_plane import ControlPlanes
-from ..._run.host import Host, unique
-from ..._run.step import Plans, Step, Steps
+from ..._run.host import Host
+from ..._run.step import Plans
 from ..create import bundle_files
 from . import chart as charts
-from . import deploy, helm, release, source
+from . import helm, release, source
 from .chart import Chart
 from .release import Package, Release
 
@@ -33,7 +30,6 @@ PUBLISHED = {
     "version": "1.20.0",
     "sha256": "c5f013912360d1a334f44ef25f36da59ba3414cdb48f466ee12d0c4fdff27883",
 }
-SECONDS, SECONDS_PER_NODE = 300, 60
 _ONE_BY_ONE = {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 1}}
 _NEW_NODE_TAINTS = (
     "node-role.kubernetes.io/control-plane",
@@ -93,10 +89,6 @@ def cluster_values(host: Host) -> dict[str, Any]:
     }
 
 
-def _nodes(host: Host) -> list[str]:
-    return unique(host.group("control_plane"), host.group("workers"))
-
-
 def _endpoint(host: Host) -> tuple[str, int]:
     address, port = parse_endpoint(str(host.get("kubeops_endpoint") or "")) or (
         cluster_nodes(host.group("control_plane")[:1], host.hostvars)[0]["address"],
@@ -111,7 +103,8 @@ def wanted(host: Host) -> dict[str, Any] | None:
     return {} if from_chart(host) and host.joining is None and has_control_plane else None
 
 
-def _load(host: Host) -> tuple[Chart, Package]:
+def load(host: Host) -> tuple[Chart, Package]:
+    """The inventory's chart, and its verified archive."""
     described = chart(host.get(VARIABLE), cluster_values(host))
     helm.major()
     return described, source.package(described, host["cni_bundle"], host.find, _offline(host))
@@ -121,7 +114,7 @@ def validate(host: Host) -> None:
     """Raise KubeopsError unless the controller can load and render the chart."""
     if wanted(host) is not None:
         version = str(host.get("kubeops_version") or "")
-        helm.template(*_load(host), version, *helm.OPTIONAL_APIS)
+        helm.template(*load(host), version, *helm.OPTIONAL_APIS)
 
 
 def refuse_unsafe(package: Package, force: bool, live: Release) -> None:
@@ -145,32 +138,6 @@ def refuse_unsafe(package: Package, force: bool, live: Release) -> None:
         )
 
 
-def _deploy(planes: ControlPlanes, host: Host, check_mode: bool) -> dict[str, Any]:
-    described, package = _load(host)
-    force, timeout = host.yes("cni_force_conflicts"), SECONDS + SECONDS_PER_NODE * len(_nodes(host))
-    options = deploy.Options(timeout, force, check_mode, partial(refuse_unsafe, package, force))
-    return deploy.ensure(planes, described, package, options)
-
-
-def apply(planes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[str, Any]:
-    """Install or upgrade the release. In check mode, the cluster may not exist yet."""
-    states = {host.node_of(name).get("kubernetes", {}).get("state") for name in host.group("control_plane")}
-    if planes.check_mode and states == {"absent"}:
-        return deploy.installation(*_load(host), []).as_result()
-    return _deploy(planes, host, planes.check_mode)
-
-
-def compared(planes: ControlPlanes, host: Host) -> dict[str, Any]:
-    """The part of create_cluster's plan, which no node can compute: helm runs on the controller."""
-    try:
-        return {} if wanted(host) is None else {NAME: _deploy(planes, host, check_mode=True)}
-    except KubeopsError as error:
-        return {NAME: {"changed": True, "failed": True, **failure(error)}}
-
-
-STEPS: Steps = {
-    NAME: Step("cni", "", wanted, compared=False, whole_cluster=True, procedure=apply),
-}
 PLANS: Plans = {
     NAME: validate,
 }

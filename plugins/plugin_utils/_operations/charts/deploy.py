@@ -41,19 +41,23 @@ FIXES = {
 class Options:
     """timeout: seconds to wait for pods. force: overwrite fields of other field managers.
 
-    guard: raises a Refusal if the installed release must not be changed.
+    guard: raises a Refusal if the installed release must not be changed. wait: until the pods are ready.
     """
 
     timeout: int
     force: bool = False
     check_mode: bool = False
     guard: Callable[[Release], None] | None = None
+    wait: bool = True
 
 
-def ensure(planes: ControlPlanes, chart: Chart, package: Package | None, options: Options) -> dict[str, Any]:
-    """Return a module's result. Without a package, the release is removed."""
+def ensure(planes: ControlPlanes, chart: Chart, package: Package | None, options: Options) -> Plan:
+    """Plan, and act unless in check mode. Without a package, the release is removed.
+
+    The data of an upgrade's step has the previous values, and as restarted the DaemonSets whose pod template changes.
+    """
     with api_session.opened(planes, helm.longest(options.timeout) + helm.SECONDS) as session:
-        return Deployment(session, chart, options).ensure(package).as_result()
+        return Deployment(session, chart, options).ensure(package)
 
 
 def installation(chart: Chart, package: Package, objects: list[Object]) -> Plan:
@@ -123,9 +127,8 @@ class Deployment:
         missing = [] if reason else list(self._missing(before))
         if not reason and not missing and live.ours:
             return Plan()
-        diffs = diff.between(
-            chart.release, [one for one in before if one not in missing], self._render(package), self._redact
-        )
+        present, after = [one for one in before if one not in missing], self._render(package)
+        diffs = diff.between(chart.release, present, after, self._redact)
         if missing:
             reason = f"objects are missing: {', '.join(str(key(one)) for one in missing)}"
         elif not reason and diffs:  # a revision from helm itself has no checksum to compare
@@ -134,7 +137,8 @@ class Deployment:
             self._options.guard(live)
         values = diff.fields(live.values, chart.values, self._redact)
         diffs += [named_diff(f"{chart.release}, values", *values)] if any(values) else []
-        return Plan((Step("upgrade", chart.release, reason),), diffs=tuple(diffs)) if reason else Plan()
+        data = {"values": live.values, "restarted": _restarted(present, after)}
+        return Plan((Step("upgrade", chart.release, reason, data),), diffs=tuple(diffs)) if reason else Plan()
 
     def _render(self, package: Package) -> list[Object]:
         """A dry run fails for a pending release, and for kinds whose definitions are not installed yet."""
@@ -178,11 +182,19 @@ class Deployment:
             # An interrupted run left this record, and helm refuses to continue. The objects stay, and are reused.
             revision = self._live.revision
             self._session.request(self._record(revision), "DELETE")
-        self._helm.upgrade(package, release.labels(package, revision))
+        self._helm.upgrade(package, release.labels(package, revision), self._options.wait)
         after = self._observe()
         left = release.difference(self._chart, package, after) if after else "the release does not exist"
         if left:
             raise KubeopsError(f"{self._chart.release} differs from the inventory right after its deployment", left)
+
+
+def _restarted(before: list[Object], after: list[Object]) -> set[str]:
+    old, new = (
+        {key(one): (one.get("spec") or {}).get("template") for one in objects if one["kind"] == "DaemonSet"}
+        for objects in (before, after)
+    )
+    return {one.name for one in old.keys() & new.keys() if old[one] != new[one]}
 
 
 def _annotation(item: Object, name: str) -> str:

@@ -109,12 +109,12 @@ class Helm:
         output = self._upgrade(package, failure, "--dry-run=server", "--output=json")
         return str(json.loads(output).get("manifest") or "")
 
-    def upgrade(self, package: Package, labels: Mapping[str, str]) -> None:
-        """Install or upgrade, and wait until the objects are ready."""
+    def upgrade(self, package: Package, labels: Mapping[str, str], wait: bool) -> None:
+        """Install or upgrade. wait: until the objects are ready."""
         marks = ",".join(f"{name}={value}" for name, value in labels.items())
         # Helm 3 has no server-side apply, and always overwrites.
         force = ["--force-conflicts"] if self._force and major() > OLDEST[0] else []
-        options = ["--create-namespace", "--wait", f"--labels={marks}", *force]
+        options = ["--create-namespace", *(["--wait"] if wait else []), f"--labels={marks}", *force]
         self._upgrade(package, f"helm failed to deploy {self._chart.release}", *options)
 
     def uninstall(self) -> None:

@@ -133,7 +133,7 @@ def apply(planes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> dict
     batch = batches(host["addons_wanted"])[index]
     if batch.chart:
         settings = deploy.Options(int(host["addons_timeout"]), host.yes("addons_force_conflicts"), planes.check_mode)
-        return deploy.ensure(planes, batch.chart, _package(host, batch.chart), settings)
+        return deploy.ensure(planes, batch.chart, _package(host, batch.chart), settings).as_result()
     items = [one for one in objects(host, batch) if not (batch.absent and one["kind"] in KEPT)]
     arguments = {"state": ABSENT if batch.absent else PRESENT, "force_conflicts": host["addons_force_conflicts"]}
     # In check mode, earlier batches have not created their definitions and namespaces.

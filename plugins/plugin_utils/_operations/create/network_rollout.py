@@ -148,6 +148,16 @@ def apply_pod_network(control_planes: ControlPlanes, host: Host, options: Mappin
     return applied
 
 
+def replace_agents_of(control_planes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> Rollout | None:
+    """Replace the pods of DaemonSets that helm has changed. Returns None if --limit left out some nodes."""
+    found = _call(control_planes, "network_rollout", {**options, "step": "outdated"})["rollout"]
+    rollout = Rollout.of(control_planes, host, found)
+    if not replace_agents(rollout, found):
+        return None
+    _call(control_planes, "network_rollout", {**options, "step": "finish"})
+    return rollout
+
+
 def replace_agents(rollout: Rollout, found: Mapping[str, Any]) -> bool:
     """Replace the pods of a DaemonSet with the strategy OnDelete; returns False if --limit left out some nodes."""
     name = found["name"]
@@ -177,8 +187,11 @@ def _replace_or_stop(rollout: Rollout, found: Mapping[str, Any], node: str) -> N
 
 
 def _replace_agent(rollout: Rollout, found: Mapping[str, Any], node: str) -> None:
-    agent = {"namespace": found["namespace"], "name": found["name"], "node": node}
-    for pod in rollout.in_cluster("network_rollout", step="agent", image=rollout.image, **agent)["pods"]:
+    *untested, last = [found["name"], *(name for name, nodes in found.get("companions", {}).items() if node in nodes)]
+    agent = {"namespace": found["namespace"], "node": node}
+    for name in untested:
+        rollout.in_cluster("network_rollout", step="agent", name=name, **agent)
+    for pod in rollout.in_cluster("network_rollout", step="agent", image=rollout.image, name=last, **agent)["pods"]:
         rollout.pods[node] = pod
         pods = [pod, *neighbours(node, rollout.pods.values(), PEERS)]
         rollout.on_node(node, "node_verify", node_name=node, pods=pods, pod_to_pod=True)

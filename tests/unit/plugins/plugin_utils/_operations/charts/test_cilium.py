@@ -9,10 +9,18 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.charts import bundle, cilium, release
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan, Step
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.charts import (
+    bundle,
+    cilium,
+    cilium_rollout,
+    release,
+)
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import cluster
 
 from tests.role_variables import host
+
+ON_DELETE = {"updateStrategy": {"type": "OnDelete"}}
 
 
 def test_a_manifest_takes_precedence(tmp_path: Path) -> None:
@@ -66,6 +74,23 @@ def test_unsafe_changes(version: str, labels: dict[str, str], force: bool, rule:
     except Refusal as refusal:
         refused = refusal.rule
     assert refused == rule
+
+
+@pytest.mark.parametrize(
+    ("restarted", "installed", "wanted", "expected"),
+    [
+        ({"cilium", "cilium-node-init"}, {}, {}, {"cilium"}),
+        (set(), {}, {}, set()),
+        (set(), {**ON_DELETE, "envoy": ON_DELETE}, {}, {"cilium", "cilium-envoy"}),
+        ({"cilium", "cilium-envoy"}, {}, {"envoy": ON_DELETE}, {"cilium"}),
+        ({"cilium", "cilium-envoy"}, {}, ON_DELETE, set()),
+    ],
+)
+def test_what_is_rolled_out(
+    restarted: set[str], installed: dict[str, Any], wanted: dict[str, Any], expected: set[str]
+) -> None:
+    planned = Plan((Step("upgrade", "cilium", "", {"restarted": restarted, "values": installed}),))
+    assert cilium_rollout.to_roll_out(planned, wanted) == expected
 
 
 @pytest.mark.parametrize(

@@ -83,6 +83,14 @@ def test_agents_stop_at_the_first_failure() -> None:
     assert cluster.calls[-1]["state"] == "absent"
 
 
+def test_traffic_is_tested_after_the_last_pod_of_each_node() -> None:
+    cluster: Any = Recorder()
+    found = {**FOUND, "name": "cilium", "companions": {"cilium-envoy": ["w1"]}}
+    network_rollout.replace_agents(network_rollout.Rollout.of(cluster, host("w1", "cp1"), found), found)
+    replaced = [(call["node"], call["name"], call.get("image")) for call in cluster.calls if "node" in call]
+    assert replaced == [("w1", "cilium", None), ("w1", "cilium-envoy", "agnhost"), ("cp1", "cilium", "agnhost")]
+
+
 def test_a_failing_node_returns_to_its_mode() -> None:
     cluster: Any = Recorder(("w2", "nftables"))
     with pytest.raises(KubeopsError, match=r"on node w2\. The node is back in ipvs mode"):
