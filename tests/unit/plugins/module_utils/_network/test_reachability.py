@@ -4,9 +4,13 @@
 from __future__ import annotations
 
 import errno
+import os
+import shutil
 import socket
+import subprocess
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
@@ -62,6 +66,22 @@ def test_ports_of_the_pod_network(plugin: str, expected: list[tuple[int, str]]) 
         "cp2": [(6443, "tcp"), *expected],
         **({"w2": expected} if expected else {}),
     }
+
+
+@pytest.mark.parametrize(
+    ("encapsulation", "peers", "expected"),
+    [
+        ("vxlan-cross-subnet", [], [(4789, "udp")]),
+        ("vxlan", [{"address": "192.0.2.1", "as_number": 64601}], [(179, "tcp"), (4789, "udp")]),
+        ("ipip", [], [(179, "tcp"), (0, "ipip")]),
+        ("ipip-cross-subnet", [], [(179, "tcp"), (0, "ipip")]),
+        ("none", [], [(179, "tcp")]),
+    ],
+)
+def test_protocols_of_calico(encapsulation: str, peers: list[Any], expected: list[tuple[int, str]]) -> None:
+    given = inventory(kubeops_cni="calico", kubeops_calico_encapsulation=encapsulation, kubeops_calico_bgp_peers=peers)
+    found = targets(given, "w1")["peers"][0]["ports"]
+    assert [(port["port"], port["protocol"]) for port in found] == [(6443, "tcp"), *expected]
 
 
 @pytest.mark.parametrize(("chosen", "port"), [("", 4789), ("linux", 8472)])
@@ -255,6 +275,27 @@ def test_silence_over_udp_is_unknown() -> None:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server:
         server.bind(("127.0.0.1", 0))
         assert reachability.try_udp("127.0.0.1", server.getsockname()[1], 0.1)[0] == "unknown"
+
+
+@pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("iptables-nft"), reason="needs root and iptables")
+@pytest.mark.skipif(not hasattr(os, "unshare"), reason="needs Python 3.12")
+@pytest.mark.parametrize(
+    ("target", "result"),
+    [
+        ("DROP", "unknown"),
+        ("REJECT --reject-with icmp-proto-unreachable", "refused"),
+        ("REJECT --reject-with icmp-admin-prohibited", "unreachable"),
+    ],
+)
+def test_ip_in_ip_behind_a_firewall(target: str, result: str) -> None:
+    def in_namespace() -> str:
+        os.unshare(os.CLONE_NEWNET)
+        for command in ("ip link set lo up", f"iptables-nft -A INPUT -p 4 -j {target}"):
+            subprocess.run(command.split(), check=True)
+        return reachability.try_ipip("127.0.0.2", 0, 0.2)[0]
+
+    with ThreadPoolExecutor(1) as pool:
+        assert pool.submit(in_namespace).result() == result
 
 
 def test_a_full_backlog_is_filtered_and_all_wait_at_once() -> None:
