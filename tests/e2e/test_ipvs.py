@@ -26,7 +26,7 @@ pytestmark = [
 ]
 NODES = ("cp1", "v1")
 # Emulation is about ten times slower than the host.
-VARIABLES = {"cluster_verify_timeout": 900, "cni_service_timeout": 90}
+VARIABLES = {"cluster_verify_timeout": 900, "cni_service_timeout": 300}
 MODULES = {"all": {"hosts": {"v1": {"node_prep_modules_extra": ["ip_vs", "ip_vs_rr", "nf_conntrack"]}}}}
 
 
