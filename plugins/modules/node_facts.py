@@ -220,7 +220,9 @@ ansible_facts:
           returned: always
           sample: {/var/lib/etcd: {total_mib: 20480, free_mib: 15000}}
         binaries:
-          description: Installed binaries by name, with path and version. Missing ones are omitted.
+          description:
+            - Installed binaries by name, with C(path) and C(version). Missing ones are omitted.
+            - One that could not be run, or did not answer in time, also has C(error).
           type: dict
           returned: always
           sample: {kubelet: {path: /usr/bin/kubelet, version: 1.36.3}}

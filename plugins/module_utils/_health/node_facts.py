@@ -37,6 +37,7 @@ from .._network.load_balancer import kind
 SCHEMA = 1
 THREADS = 8
 COMMAND_TIMEOUT = 10.0
+VERSION_TIMEOUT = 60.0  # several large binaries start at once, also on a busy node
 SOCKET_TIMEOUT = 1.0
 TIME_ERROR = 5  # adjtimex(2): the clock is not synchronised
 
@@ -227,19 +228,18 @@ def disk_space(path: str) -> dict[str, int]:
 
 
 def _binaries(runner: Runner) -> dict[str, dict[str, str | None]]:
-    """Installed binaries; version is None if the binary does not print it."""
+    """Installed binaries; version is None if the binary does not print it, and error says why one did not run."""
     found = {name: path for name in VERSION_OPTIONS if (path := runner.which(name))}
     with ThreadPoolExecutor(THREADS) as pool:
-        versions = pool.map(lambda name: _version(runner, name, found[name]), found)
-        return {name: {"path": found[name], "version": version} for name, version in zip(found, versions)}
+        return dict(zip(found, pool.map(lambda name: _binary(runner, name, found[name]), found)))
 
 
-def _version(runner: Runner, name: str, path: str) -> str | None:
+def _binary(runner: Runner, name: str, path: str) -> dict[str, str | None]:
     try:
-        result = runner.run([path, *VERSION_OPTIONS[name]], timeout=COMMAND_TIMEOUT, check=False)
-    except KubeopsError:
-        return None  # a broken binary: present, of no known version
-    return parse.program_version(name, result.stdout + result.stderr)
+        result = runner.run([path, *VERSION_OPTIONS[name]], timeout=VERSION_TIMEOUT, check=False)
+    except KubeopsError as error:
+        return {"path": path, "version": None, "error": str(error)}
+    return {"path": path, "version": parse.program_version(name, result.stdout + result.stderr)}
 
 
 def _services(runner: Runner) -> dict[str, dict[str, bool | None]]:

@@ -23,6 +23,7 @@ from .container_runtime import (
     in_use,
     live,
     missing,
+    program,
     settings,
     source,
     wanted_version,
@@ -67,6 +68,13 @@ def refusals(host: Host) -> Iterator[Refusal]:
             fix=f"set kubeops_container_runtime={used}, or remove the node from the cluster and join it again",
             rule="runtime-change",
         )
+    if program(host).get("error") and not externally_managed(host):
+        yield Refusal(
+            f"the installed version of {name} is unknown, and its configuration depends on the version",
+            seen=str(program(host)["error"]),
+            fix=f"make sure that {program(host)['path']} --version works on this node, then run the playbook again",
+            rule="runtime-version-unknown",
+        )
     if another_version(host) and used and not host.yes("container_runtime_allow_version_change"):
         yield Refusal(
             "the version of the container runtime would change on a joined node",
@@ -91,9 +99,9 @@ def refusals(host: Host) -> Iterator[Refusal]:
 def _not_installable(host: Host) -> Iterator[Refusal]:
     name, version = host["container_runtime_name"], wanted_version(host)
     if source(host) == "preinstalled":
-        program = f"{RUNTIMES[name].binary} {version}".rstrip()
+        wanted = f"{RUNTIMES[name].binary} {version}".rstrip()
         yield Refusal(
-            f"container_runtime_source is preinstalled, but {program} is not installed",
+            f"container_runtime_source is preinstalled, but {wanted} is not installed",
             fix="install it, or set container_runtime_source to package or bundle",
             rule="preinstalled",
         )
@@ -135,7 +143,7 @@ def packages(host: Host) -> dict[str, Any] | None:
         return None
     step = host["container_runtime_step"]
     state = "downloaded" if step == "download" else "present"
-    program = {"name": RUNTIMES[host["container_runtime_name"]].binary, "version": wanted_version(host)}
+    binary = {"name": RUNTIMES[host["container_runtime_name"]].binary, "version": wanted_version(host)}
     prefer = runtime_upstream.preferred(live(host, "runtime_version")) if _docker(host) else []
     return {
         "packages": [{**package, "state": state, "prefer": prefer} for package in named(host)],
@@ -146,7 +154,7 @@ def packages(host: Host) -> dict[str, Any] | None:
         "fallback": _fallback(host),
         "read_lists": step != "install",
         "services": False,
-        "program": program if wanted_version(host) and state == "present" else None,
+        "program": binary if wanted_version(host) and state == "present" else None,
         **_access(host),
     }
 

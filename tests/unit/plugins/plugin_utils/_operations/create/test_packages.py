@@ -197,6 +197,12 @@ def test_a_bundle_for_another_architecture_or_without_runc_has_none() -> None:
     )
 
 
+def test_a_runtime_that_does_not_answer_is_not_configured_as_an_old_one() -> None:
+    silent = {"path": "/usr/bin/containerd", "version": None, "error": "timed out after 60 s"}
+    here = node("container_runtime", "complete", facts={"binaries": {"containerd": silent}})
+    assert [refusal.rule for refusal in container_runtime_program.refusals(here)] == ["runtime-version-unknown"]
+
+
 @pytest.mark.parametrize(
     ("state", "runtime", "given", "rule"),
     [
