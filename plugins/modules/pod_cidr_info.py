@@ -76,6 +76,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     params, runner = module.params, Runner(module)
     if module.check_mode and not Path(params["kubeconfig"]).exists():
         return {"changed": False, "nodes": []}
+    # Not the API client: the option accepts any kubeconfig, and the client supports only this cluster's certificates.
     argv = ["kubectl", f"--kubeconfig={params['kubeconfig']}", "--request-timeout=15s", "get", "nodes", "-o", "json"]
 
     def look() -> list[dict[str, Any]]:

@@ -16,7 +16,7 @@ from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import service_data
 from .._kube import startup_taint, static_pod
-from . import command, config, journal, kubelet_flags, output, plan, probe, state
+from . import command, config, journal, kubelet_flags, kubelet_unit, output, plan, probe, state
 
 # kubeadm's own timeouts are much shorter; this one only prevents a run from hanging forever.
 TIMEOUT_SECONDS = 1200.0
@@ -101,7 +101,7 @@ def reset(runner: Runner, node: config.Node, role: str) -> list[output.Phase]:
 
 def stop_kubelet(runner: Runner) -> None:
     """Stop the kubelet, so that it neither restarts what is removed nor registers again."""
-    runner.run(["systemctl", "stop", "kubelet"], timeout=60)
+    kubelet_unit.stop(runner)
 
 
 def dry_run_init(runner: Runner, documents: Sequence[config.Document]) -> None:

@@ -21,7 +21,7 @@ from .._core.runner import Runner
 from .._etcd import leader, quorum
 from .._host import static_pods
 from .._kube import api
-from . import api_storage, command, containers, kubelet_server, local_health, own_etcd, pod_start
+from . import api_storage, command, containers, kubelet_server, kubelet_unit, local_health, own_etcd, pod_start
 from .local_health import API_SERVER, ETCD, KUBELET
 
 # For deciding whether it worked before the change.
@@ -39,7 +39,6 @@ BACK_OFF_SECONDS = 12.0
 # more than a minute later. The first three back-offs of 10, 20 and 40 s are shorter.
 ETCD_BACK_OFF_SECONDS = 55.0
 LEADER_SECONDS = 60.0
-SYSTEMCTL_SECONDS = 120.0
 POLL_SECONDS = 0.5
 
 
@@ -164,11 +163,7 @@ class Kubelet(Component):
         return local_health.healthy(KUBELET)
 
     def reload(self, changed: Collection[str] = ()) -> None:
-        self.systemctl("restart")
-
-    def systemctl(self, verb: str) -> None:
-        """Start, stop or restart the unit."""
-        self.runner.run(["systemctl", verb, KUBELET], timeout=SYSTEMCTL_SECONDS)
+        kubelet_unit.restart(self.runner)
 
 
 @dataclass(frozen=True)
@@ -219,15 +214,14 @@ class StaticPod(Component):
         For a node that serves nobody: a running kubelet removes no pod until an API server has responded (deletePod in
         pkg/kubelet/kubelet.go). clients: static pods to stop first, because etcd waits for their connections.
         """
-        kubelet = Kubelet(self.runner)
-        kubelet.systemctl("stop")
+        kubelet_unit.stop(self.runner)
         try:
             static_pods.stop_sandboxes(clients)
             containers.stop(self.name, int(WORKED_SECONDS))
             static_pods.stop_sandboxes([self.name])
             self._write(texts)
         finally:
-            kubelet.systemctl("start")
+            kubelet_unit.start(self.runner)
 
     def _ends(self, container: str) -> bool:
         ended = clock.until(lambda: containers.running(self.name) != container, static_pods.KUBELET_SECONDS, 0.5)

@@ -16,7 +16,7 @@ from .._core.runner import Runner
 from .._kube import kubeconfig
 from .._pki import certificate_files, issuance
 from .._pki import observe as layouts
-from . import cluster_probe, kubelet_identity, probe
+from . import cluster_probe, kubelet_identity, kubelet_unit, probe
 
 PKI = paths.KUBELET_PKI
 KEY_TYPE = "ecdsa-p256"
@@ -54,7 +54,7 @@ def act(runner: Runner, planned: Plan, wanted: kubelet_identity.Wanted, certific
             files.remove(step.target, backup=True)
             files.remove(step.target.replace(".crt", ".key"), backup=True)
         else:
-            runner.run(["systemctl", "restart", "kubelet"], timeout=120)
+            kubelet_unit.restart(runner)
             _wait_until_healthy()
     files.remove(_pending())
 

@@ -22,7 +22,7 @@ from .._core import clock, files, paths
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._kube import kubeconfig
-from . import local_health, probe
+from . import kubelet_unit, local_health, probe
 
 # Records the kubelet's own API server, so that the next run can recover from an interrupted one.
 MARK = f"{paths.KUBEOPS}/kubelet-server.json"
@@ -64,7 +64,7 @@ def move(runner: Runner, server: str) -> None:
     settle(runner)
     before = _now()
     if before == server:
-        runner.run(["systemctl", "restart", "kubelet"], timeout=120)
+        kubelet_unit.restart(runner)
     if not _works(runner, server):
         _ask(runner, before)
         raise KubeopsError(
@@ -133,7 +133,7 @@ def _ask(runner: Runner, server: str) -> None:
     text = files.read_text(paths.KUBELET_CONF) or ""
     if kubeconfig.server(text) != server:
         files.write_atomic(paths.KUBELET_CONF, kubeconfig.with_server(text, server), mode=0o600)
-        runner.run(["systemctl", "restart", "kubelet"], timeout=120)
+        kubelet_unit.restart(runner)
 
 
 def _now() -> str:

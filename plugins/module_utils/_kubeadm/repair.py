@@ -17,7 +17,7 @@ from .._core.errors import KubeopsError
 from .._core.plan import Plan, Refused, Step
 from .._core.runner import Runner
 from .._kube.api import ApiClient, admin, object_path
-from . import command, config, probe, state
+from . import command, config, kubelet_unit, probe, state
 
 KUBECONFIG = "kubeconfig"
 REGISTER = "register"
@@ -78,7 +78,7 @@ def act(runner: Runner, planned: Plan, documents: Sequence[config.Document]) -> 
 def _make_kubeconfig(runner: Runner, name: str, path: str) -> None:
     _phase(runner, "kubeconfig", name, path)
     if name == "kubelet":
-        runner.run(["systemctl", "restart", "kubelet"], timeout=PHASE_SECONDS)
+        kubelet_unit.restart(runner)
     elif not _may_administrate():
         # The group of admin.conf gets its permissions from a binding, which kubeadm recreates with super-admin.conf.
         # https://github.com/kubernetes/kubernetes/blob/v1.36.0/cmd/kubeadm/app/phases/kubeconfig/kubeconfig.go
@@ -99,7 +99,7 @@ def _may_administrate() -> bool:
 
 def _register(runner: Runner, name: str) -> None:
     """A kubelet registers its Node when it starts, but not again after the Node is deleted."""
-    runner.run(["systemctl", "restart", "kubelet"], timeout=PHASE_SECONDS)
+    kubelet_unit.restart(runner)
     with admin() as api:
         if not clock.until(lambda: _knows(api, name), REGISTER_SECONDS):
             raise KubeopsError(

@@ -274,6 +274,8 @@ def roll_back(runner: Runner, since: float, seconds: float = VERIFY_SECONDS) -> 
         return "no rollback was needed, because kubeadm had not replaced the API server manifest"
     # The oldest of this run: what ran before it.
     texts = {name: files.read_text(f"{kept[-1]}/{name}.yaml") for name in static_pod.KUBERNETES}
+    # Not StaticPod.replace, which waits for one component and raises if it stays unhealthy. All manifests must be
+    # restored even then, or a controller manager or scheduler would be left newer than its API server.
     for name, text in texts.items():
         if text is not None and text != files.read_text(f"{paths.MANIFESTS}/{name}.yaml"):
             files.write_atomic(f"{paths.MANIFESTS}/{name}.yaml", text, mode=0o600, backup=True)

@@ -3,6 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Reads, dry-runs and applies objects with kubectl.
 
+The API client needs each object's URL path. For the arbitrary kinds of a manifest, kubectl finds it through API
+discovery. It also supports every authentication method of a kubeconfig.
+
 Server-side apply: https://kubernetes.io/docs/reference/using-api/server-side-apply/
 """
 

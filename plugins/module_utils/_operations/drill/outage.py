@@ -13,6 +13,7 @@ from pathlib import Path
 
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
+from ..._kubeadm import kubelet_unit
 
 UNIT = "kubeops-drill-end"
 FAMILIES = ("-4", "-6")
@@ -33,7 +34,7 @@ def begin(runner: Runner, seconds: int, ssh_port: int) -> None:
             for words in rules(ssh_port):
                 runner.run(["ip", family, "rule", "add", *words], timeout=30)
         runner.run(["systemctl", "stop", KEEPALIVED], timeout=120, check=False)
-        runner.run(["systemctl", "stop", "kubelet"], timeout=120)
+        kubelet_unit.stop(runner)
         kill(in_pods())
     except BaseException:
         end(runner)

@@ -187,6 +187,6 @@ def test_etcd_waits_out_a_short_back_off(name: str, kubelet_restarts: int, monke
     monkeypatch.setattr(
         component.StaticPod, "instance", lambda _pod: "new" if component.clock.monotonic() > 40 else "old"
     )
-    monkeypatch.setattr(component.Kubelet, "systemctl", lambda _kubelet, verb: restarts.append(verb))
+    monkeypatch.setattr(component.kubelet_unit, "_systemctl", lambda _runner, verb: restarts.append(verb))
     component.StaticPod(RUNNER, name).reload()
     assert len(restarts) == kubelet_restarts
