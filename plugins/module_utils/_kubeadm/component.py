@@ -21,7 +21,7 @@ from .._core.runner import Runner
 from .._etcd import leader, quorum
 from .._host import static_pods
 from .._kube import api
-from . import api_storage, command, containers, kubelet_server, kubelet_unit, local_health, own_etcd, pod_start
+from . import api_storage, command, containers, kubelet_server, kubelet_unit, local_health, own_etcd
 from .local_health import API_SERVER, ETCD, KUBELET
 
 # For deciding whether it worked before the change.
@@ -204,8 +204,7 @@ class StaticPod(Component):
         super().restart()
 
     def replace(self, texts: Mapping[str, str], *, roll_back: bool = True) -> None:
-        precautions = self._replacing_etcd() if self.name == ETCD and not self.alone else nullcontext()
-        with precautions, pod_start.without_back_off():
+        with self._replacing_etcd() if self.name == ETCD and not self.alone else nullcontext():
             super().replace(texts, roll_back=roll_back)
 
     def replace_offline(self, texts: Mapping[str, str], *, clients: Sequence[str] = ()) -> None:

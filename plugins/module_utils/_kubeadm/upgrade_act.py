@@ -10,7 +10,7 @@ import operator
 import shutil
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -39,7 +39,6 @@ from . import (
     local_health,
     output,
     own_etcd,
-    pod_start,
     probe,
     reconfigure,
     stored_configuration,
@@ -128,8 +127,7 @@ def act(runner: Runner, target: str, action: str, settings: upgrade.Settings) ->
             await_leaders(api, LEADER_SECONDS)
     with command.config_file(config.dump([upgrade.document(target, settings, addons=not _others_in_trial())])) as path:
         argv = ["upgrade", action, "--config", path, *(["--yes"] if action == upgrade.APPLY else [])]
-        with pod_start.without_back_off() if static_pods() else nullcontext():
-            return command.run(runner, argv, TIMEOUT_SECONDS)
+        return command.run(runner, argv, TIMEOUT_SECONDS)
 
 
 def await_leaders(api: ApiClient, seconds: float) -> bool:
