@@ -207,7 +207,11 @@ class ClusterLock:
                 return runs.is_alive(own.run) and json.loads(_state_file().read_text())["line"] == line
             return False
 
-        renew, end = partial(self._swap, host, line, line, ""), partial(self._swap, host, INTERRUPTED, line, line)
+        def renew() -> None:
+            if wanted():  # the heartbeat notices a release only at its next poll
+                self._swap(host, line, line, "")
+
+        end = partial(self._swap, host, INTERRUPTED, line, line)
         heartbeat.start(renew, lock_record.RENEW_SECONDS, wanted, end)
 
     def _swap(self, host: str, new: str, *expected: str) -> Record | None:
