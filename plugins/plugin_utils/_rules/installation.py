@@ -35,10 +35,14 @@ def unread(rule: str, host: str, seen: Seen) -> Iterator[Finding]:
         )
 
 
-def would_lose_settings(seen: Seen) -> bool:
-    """Whether installing kubeadm's drop-in would switch the kubelet to another configuration file."""
-    unread = paths.KUBELET_CONFIG in seen.get("unread", ())
-    return unread and not (seen["kubeadm_drop_in"] or seen.get("start_overridden"))
+def would_lose_settings(seen: Seen, bundle: bool = False) -> bool:
+    """Whether installing kubeadm's drop-in would switch the kubelet to another configuration file.
+
+    A bundle also replaces the unit in the directory of packages, whose variables a later drop-in may use.
+    """
+    if paths.KUBELET_CONFIG not in seen.get("unread", ()) or seen["kubeadm_drop_in"]:
+        return False
+    return not seen.get("start_overridden") or (bundle and seen["unit"].endswith("/lib/systemd/system/kubelet.service"))
 
 
 def replaced(rule: str, host: str, seen: Seen, fix: str) -> Finding:

@@ -28,7 +28,7 @@ def kubelet_unit(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         installs = _source(observed, host) != "preinstalled"
         # An installed package is not installed again, so its drop-in does not come back.
         stays = joined and _source(observed, host) == "repository" and seen.get("drop_in_removed")
-        if installs and installation.would_lose_settings(seen) and not stays:
+        if installs and installation.would_lose_settings(seen, _source(observed, host) == "bundle") and not stays:
             if joined:
                 fix = "set kubeops_package_source to preinstalled for this host"
                 yield installation.replaced("node.kubelet_replaced", host, seen, fix)

@@ -34,8 +34,9 @@ def _binaries(name: str, seen: installation.Seen, target: Mapping[str, str]) -> 
         return
     packages = target["source"] == "repository"
     directory = installation.PACKAGES_BIN_DIR if packages else target["bin_dir"]
-    # The kubeadm package brings a drop-in that starts its own kubelet.
-    started = "" if packages and not seen["kubeadm_drop_in"] else installation.other_kubelet(seen, directory)
+    # The kubeadm package brings a drop-in that starts its own kubelet, unless a later one overrides it.
+    switched = packages and not (seen["kubeadm_drop_in"] or seen.get("start_overridden"))
+    started = "" if switched else installation.other_kubelet(seen, directory)
     others = sorted({*installation.shadowing(seen, directory).values(), started} - {""})
     place = PurePosixPath(seen["binaries"].get("unit", {}).get("path") or f"{directory}/kubelet").parent
     bundle = f"for this host, set kubeops_package_source=bundle and upgrade_cluster_bin_dir={place}"

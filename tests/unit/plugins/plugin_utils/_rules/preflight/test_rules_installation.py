@@ -60,6 +60,12 @@ NODES: dict[str, tuple[str, dict[str, str], str, str]] = {
         "/usr/bin",
         "/usr/bin",
     ),
+    "override of a packaged unit": (
+        KUBESPRAY.replace("=/etc/systemd/", "=/usr/lib/systemd/").replace("DropInPaths=", f"DropInPaths={OVERRIDE}"),
+        {**ENV, OVERRIDE: "[Service]\nExecStart=\nExecStart=/opt/k8s/kubelet $KUBELET_ADDRESS $KUBELET_ARGS\n"},
+        "/opt/k8s",
+        "/usr/bin",
+    ),
     "wrapper": (KUBESPRAY.replace("/kubelet ", "/start-kubelet "), {}, LOCAL, "/usr/bin"),
 }
 
@@ -89,6 +95,7 @@ def observed(node: str) -> dict[str, Any]:
         ("kubespray", True, "repository", "1.36.3", {"node.kubelet_replaced": "error", "node.shadowed": "warning"}),
         ("package with own unit", True, "repository", "1.36.3", {"node.kubelet_files": "warning"}),
         ("package with own unit", True, "bundle", "1.36.3", {"node.kubelet_replaced": "error"}),
+        ("override of a packaged unit", True, "bundle", "1.36.3", {"node.kubelet_replaced": "error"}),
         ("override", True, "bundle", "1.36.3", {"node.kubelet_files": "warning"}),
         ("kubespray after a reset", False, "preinstalled", "1.36.3", {"node.kubelet_unit": "error"}),
         ("kubespray after a reset", False, "bundle", "1.36.3", {"node.shadowed": "warning"}),
@@ -125,6 +132,7 @@ def test_a_bundle_may_go_to_the_directory_of_the_other_binaries() -> None:
         ("kubespray", "bundle", "/usr/bin", "upgrade_cluster_bin_dir=/usr/local/bin", "warning"),
         ("kubespray", "repository", LOCAL, "lose the settings in /etc/kubernetes/kubelet-config.yaml", "warning"),
         ("kubespray", "", "", "", "warning"),
+        ("override of a packaged unit", "repository", "/usr/bin", "still run /opt/k8s/kubelet", "warning"),
         (
             "no package manager",
             "repository",
