@@ -342,11 +342,23 @@ def test_rescue_of_a_member_that_lost_its_disk(cluster: Cluster, served: Served)
 
 
 def test_patch_with_reboots(cluster: Cluster, served: Served) -> None:
+    """A removal that is started meanwhile is refused."""
     before = {name: cluster.sh(name, BOOT_ID) for name in CONTROL_PLANES}
     for name in CONTROL_PLANES:
         cluster.sh(name, "echo linux-image-lab > /run/reboot-required.pkgs; touch /run/reboot-required")
-    served("patch_nodes", **REBOOTS)
+    rivals: list[PlaybookRun] = []
+
+    def remove_during_the_first_reboot(stop: threading.Event) -> None:
+        while not stop.wait(2):
+            if any(cluster.sh(name, BOOT_ID, check=False) != boot for name, boot in before.items()):
+                rivals.append(cluster.run(playbook="remove_node", extra={**CONFIRMED, "node": "w1"}))
+                return
+
+    with in_background(remove_during_the_first_reboot):
+        served("patch_nodes", **REBOOTS)
     assert all(cluster.sh(name, BOOT_ID) != boot for name, boot in before.items())
+    (rival,) = rivals
+    assert rival.changed_hosts == {} and "held by patch_nodes, run by" in rival.refusals, rival.tail()
 
 
 def test_ca_rotation(cluster: Cluster, client: Probe, served: Served) -> None:
