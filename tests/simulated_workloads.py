@@ -31,7 +31,7 @@ POLL_SECONDS = 0.2
 class Workloads:
     """The simulation, and what it has done.
 
-    broken: new pods crash on these nodes. started: "DAEMONSET NODE" of every new pod, in order.
+    broken: new pods crash on these nodes, and stay in back-off. started: "DAEMONSET NODE" of every new pod, in order.
     rolled: the same for the pods that a rolling update has replaced.
     """
 
@@ -47,11 +47,6 @@ class Workloads:
         for name in self.nodes:
             labels = {"node-role.kubernetes.io/control-plane": ""} if name == self.nodes[0] else {}
             self.api.create(object_path("nodes", ""), {"metadata": {"name": name, "labels": labels}, "status": READY})
-
-    def repair(self) -> None:
-        """Let the crashed pods recover."""
-        self.broken.clear()
-        self._changed.set()
 
     def run(self, stop: threading.Event) -> None:
         for resource in WATCHED:
@@ -117,8 +112,6 @@ class Workloads:
             self.api.delete(object_path("pods", pods[node]["metadata"]["name"], metadata["namespace"]))
         for node in (node for node in self.nodes if node not in pods):
             self._pod(item, owned, node)
-        for pod in (pod for node, pod in pods.items() if node not in self.broken and not api_object.is_ready(pod)):
-            self._report(pod, "pods", "", {**READY, "containerStatuses": None})
         ready = sum(map(api_object.is_ready, pods.values()))
         status = {
             "observedGeneration": metadata["generation"],

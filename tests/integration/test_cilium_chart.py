@@ -138,9 +138,9 @@ def test_with_kube_proxy_a_failing_node_and_a_limit(tmp_path: Path) -> None:
         assert "the rollout of cilium stopped at node w2" in run.refusals, run.tail()
         assert workloads.started == ["cilium w2"]
 
-        workloads.repair()
+        workloads.broken.clear()
         assert "cilium was not updated on w1" in network.run(NEW, CHANGED, "--limit", "cp1,w2").output
-        assert workloads.started == ["cilium-envoy w2", "cilium cp1", "cilium-envoy cp1"]
+        assert workloads.started == ["cilium w2", "cilium-envoy w2", "cilium cp1", "cilium-envoy cp1"]
         assert network.versions() == {"cp1": NEW, "w1": OLD, "w2": NEW}
 
         assert network.run(NEW, CHANGED).changed_tasks == predicted.changed_tasks

@@ -76,10 +76,13 @@ class DaemonSet:
         self.api.patch(self.path, {"metadata": {"annotations": {LAST_NODE: node}}}, MERGE_PATCH)
 
     def replace(self, node: str, seconds: float, *, always: bool = False) -> Object:
-        """Replace this node's pod if it is outdated, and return the new one when it is ready."""
+        """Replace this node's pod if it is outdated or not ready, and return the new one when it is ready.
+
+        The pod of a failed rollout would otherwise stay in the kubelet's back-off for up to five minutes.
+        """
         revision, item = self.revision(), self.read()
         old = self.pods(item, node).get(node)
-        if old and (always or revision_of(old) != revision):
+        if old and (always or revision_of(old) != revision or not api_object.is_ready(old)):
             self.api.delete(object_path("pods", old["metadata"]["name"], self.namespace))
         pod = clock.watch(lambda: self.pods(item, node).get(node), _settled, seconds, POLL_SECONDS)
         if pod is None or not api_object.is_ready(pod):

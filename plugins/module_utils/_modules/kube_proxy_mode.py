@@ -41,7 +41,9 @@ def run(module: Call) -> dict[str, Any]:
             return {"changed": due}
         if not module.check_mode:
             proxy_mode.select(api, seen, params["mode"], params["configuration"], params["node"])
-            DaemonSet(api, proxy_mode.NAMESPACE, proxy_mode.NAME).replace(params["node"], params["timeout"])
+            # A pod from an interrupted run has the current template, but may have read an earlier configuration.
+            proxy = DaemonSet(api, proxy_mode.NAMESPACE, proxy_mode.NAME)
+            proxy.replace(params["node"], params["timeout"], always=True)
         return {"changed": True}
 
 
