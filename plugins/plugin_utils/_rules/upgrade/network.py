@@ -15,6 +15,7 @@ from ....module_utils._version.verdict import Verdict, verdict
 from ....module_utils._version.version import Minor
 
 ADDONS = "https://kubernetes.io/docs/concepts/cluster-administration/addons/"
+UNCHECKED = "no Calico or Cilium is installed; other pod networks are not checked"
 SERVER = "gate.proxy_server"
 IPVS = "https://github.com/kubernetes/enhancements/issues/5495"
 
@@ -23,7 +24,7 @@ def gates(cluster: Mapping[str, Any], target: Minor) -> list[Verdict]:
     """cluster: the result of upgrade_cluster_facts."""
     networks = cluster.get("pod_networks", ())
     source = compatibility.SOURCES[networks[0]["name"]] if networks else ADDONS
-    supported = "the pod network is tested with the target version"
+    supported = "the pod network is tested with the target version" if networks else UNCHECKED
     return [
         verdict("gate.pod_network", supported, source, _pod_network(cluster, target)),
         verdict("gate.proxy_mode", "kube-proxy has one mode, which is not deprecated", IPVS, _proxy_mode(cluster)),

@@ -29,6 +29,7 @@ def test_pod_network(container: str, image: str, minor: int, words: str) -> None
     found = network.gates({"pod_networks": compatibility.installed(pods)}, Minor(1, minor))[0]
     assert found.status == ("warning" if words else "ok")
     assert [words in f"{one.message}; {one.fix}" for one in found.findings] == [True] * bool(words)
+    assert ("are not checked" in found.title) == (container == "kube-flannel")
 
 
 @pytest.mark.parametrize(
