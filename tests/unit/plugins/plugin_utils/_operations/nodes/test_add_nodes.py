@@ -62,6 +62,15 @@ def test_who_else_has_to_know(given: dict[str, Any], balancers: list[str], alone
     assert [change.host for change in add_nodes.changes(here(**given), found)] == [*balancers, *balancers, *alone]
 
 
+def test_the_plan_lists_every_local_load_balancer_for_a_new_control_plane() -> None:
+    local = here(kubeops_joining=["cp2"], kubeops_load_balancer="local")
+    changes = add_nodes.changes(local, add_nodes.beside(local))
+    reasons = {change.host: change.reason for change in changes if change.stage == "load_balancer"}
+    assert reasons == dict.fromkeys(
+        ("cp1", "w1"), "a control plane node joins, and every node has its own load balancer"
+    )
+
+
 @pytest.mark.parametrize(
     ("nodes", "answered", "expected"),
     [
