@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import os
 import subprocess
+import sys
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -183,9 +184,15 @@ def test_a_measurement_waits_for_every_lane_of_tests(tmp_path: Path):
 def test_linters_pause_during_a_measurement(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
     monkeypatch.setattr(lint, "LOGS", tmp_path)
     monkeypatch.setenv(run_tests.quiet.VARIABLE, str(tmp_path / "busy.lock"))
-    script = 'echo $$ > "$0.part"; mv "$0.part" "$0"; until [ -e "$1" ]; do sleep 0.05; done'
+    # Not a shell: if its child is stopped between vfork and exec, ps never shows the shell as stopped.
+    script = (
+        "import os, time\n"
+        "with open('part', 'w') as file: print(os.getpid(), file=file)\n"
+        "os.rename('part', 'pid')\n"
+        "while not os.path.exists('go'): time.sleep(0.05)"
+    )
     pid, go = tmp_path / "pid", tmp_path / "go"
-    check = lint.Check("slow", ("sh", "-c", script, str(pid), str(go)))
+    check = lint.Check("slow", (sys.executable, "-c", script), cwd=tmp_path)
     with ThreadPoolExecutor() as pool:
         outcomes = pool.submit(lint.run_all, [check], lambda _outcome: None, 60)
         while not outcomes.done() and not pid.exists():
