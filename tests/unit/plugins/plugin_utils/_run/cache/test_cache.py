@@ -94,7 +94,8 @@ def test_zip_files_are_kept_for_the_same_sources(
 
 
 def test_ansible_builds_a_module_once_and_no_option_is_stored(tmp_path: Path) -> None:
-    task = {"kubeops.cluster.managed_files": {"files": [{"path": str(tmp_path / "file"), "content": "{{ text }}"}]}}
+    file = {"path": str(tmp_path / "file"), "content": "{{ text }}", "backup": False}
+    task = {"kubeops.cluster.managed_files": {"files": [file]}}
     (tmp_path / "play.json").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": [task]}]))
     environment = {
         **{name: value for name, value in os.environ.items() if name != "KUBEOPS_NO_CACHE"},
