@@ -21,7 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from tools import paths
+from tools import optimized_python, paths
 
 REQUIREMENTS = paths.ROOT / "requirements"
 STAMP = "kubeops.stamp"
@@ -41,6 +41,11 @@ class Environment:
     def python(self) -> str | None:
         """The first interpreter at hand that this environment may use."""
         return next((found for version in self.pythons if (found := paths.find_python(version))), None)
+
+    def is_made_from(self, python: str) -> bool:
+        """Whether it exists, with this interpreter."""
+        stamp = self.directory / STAMP
+        return stamp.is_file() and stamp.read_text().startswith(f"{python}\n")
 
 
 ENVIRONMENTS = (
@@ -72,13 +77,12 @@ def ensure_venv_module(python: str) -> None:
 def create(environment: Environment, python: str) -> None:
     """Create the environment, or bring one of the same interpreter up to date."""
     print(f"{environment.name}: {environment.directory.relative_to(paths.ROOT)} from {python}", flush=True)
-    stamp = environment.directory / STAMP
-    same = stamp.is_file() and stamp.read_text().startswith(f"{python}\n")
+    same = environment.is_made_from(python)
     subprocess.run([python, "-m", "venv", *([] if same else ["--clear"]), str(environment.directory)], check=True)
     pip = [str(environment.directory / "bin" / "python"), "-m", "pip", "install", "--quiet", "--quiet"]
     pip += ["--disable-pip-version-check", "--requirement", str(REQUIREMENTS / environment.requirements)]
     subprocess.run(pip, check=True)
-    stamp.write_text(stamp_text(python))
+    (environment.directory / STAMP).write_text(stamp_text(python))
 
 
 def describe(environment: Environment) -> str:
@@ -90,14 +94,18 @@ def describe(environment: Environment) -> str:
 
 
 def usable(environment: Environment) -> str:
-    """The interpreter it is made from; empty, and said, where this machine has none and can do without."""
+    """The interpreter it is made from; empty, and said, where this machine has none and can do without.
+
+    An existing environment is not replaced only to make it faster.
+    """
     python = environment.python()
     if python is None:
         message = f"{environment.name}: none of Python {', '.join(environment.pythons)} found"
         if environment.required:
             sys.exit(f"{message}. Fix: install one of them.")
         print(f"{message}; its tests are skipped")
-    return python or ""
+        return ""
+    return python if environment.is_made_from(python) else optimized_python.instead_of(python)
 
 
 def up_to_date(environment: Environment, python: str) -> bool:
@@ -128,9 +136,9 @@ def main() -> int:
     parser.add_argument("--quiet", action="store_true", help="say nothing where nothing is to be done")
     quiet = parser.parse_args().quiet
     paths.link_collection()
-    wanted = {environment: python for environment in ENVIRONMENTS if (python := usable(environment))}
     with (paths.VENV_NEWEST.parent / "venv.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # a second make would clear what the first one fills
+        wanted = {environment: python for environment in ENVIRONMENTS if (python := usable(environment))}
         due = {environment: python for environment, python in wanted.items() if not up_to_date(environment, python)}
         for python in due.values():  # apt-get takes no second one beside it
             ensure_venv_module(python)

@@ -15,6 +15,7 @@ The last line sums everything up: ``N passed, N failed, N skipped``.
 from __future__ import annotations
 
 import argparse
+import compileall
 import contextlib
 import json
 import os
@@ -204,6 +205,8 @@ def prepare_lab() -> None:
     if os.geteuid() != 0 or not shutil.which("apt-get"):
         print("\nNo lab: its machines need root and a Linux of the Debian family. Tests on machines are skipped.")
         return
+    # Tests start this program for every command on a node. With PYTHONDONTWRITEBYTECODE, each start would compile it.
+    compileall.compile_dir(paths.ROOT / "tests" / "lab", quiet=1)
     process = processes.start([sys.executable, "-m", "tests.lab", "setup"], paths.ROOT, os.environ)
     if processes.wait(process, SETUP_LIMIT) != 0:
         print("\nNo lab: its packages could not be installed (above). Tests on machines are skipped.", flush=True)
