@@ -27,6 +27,9 @@ from .cluster import BUNDLE, FIVE_NODES, Cluster
 
 LAB_ID = os.environ.get("KUBEOPS_E2E_LAB", "e2e")
 KEEP = bool(os.environ.get("KUBEOPS_E2E_KEEP"))
+# Only long tests need a second worker.
+SHARED_NODES = FIVE_NODES if os.environ.get("KUBEOPS_E2E_FULL") else FIVE_NODES.removesuffix(",w2:workers")
+SHARED_NAMES = tuple(node.partition(":")[0] for node in SHARED_NODES.split(","))
 SMALL = 2  # nodes; a larger cluster needs the cores that the unit and integration tests use
 # The files in this list share one cluster, which is created first and broken last. Files with a cluster of their own
 # run before them, as two clusters slow each other down. Tests that count lost requests pause the linters
@@ -138,8 +141,8 @@ def make_cluster() -> Iterator[Callable[[str, str, str], Cluster]]:
 
 @pytest.fixture(scope="session")
 def bare_cluster(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
-    """Five bare nodes, on which the tests of creation make the cluster that later tests share."""
-    made = make_cluster(LAB_ID, version, FIVE_NODES)
+    """Bare nodes, on which the tests of creation make the cluster that later tests share."""
+    made = make_cluster(LAB_ID, version, SHARED_NODES)
     made.extra_vars["kubeops_cni"] = pod_network()
     return made
 

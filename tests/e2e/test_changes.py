@@ -57,6 +57,7 @@ def served_names(cluster: Cluster, node: str) -> list[str]:
     return names.get_values_for_type(x509.DNSName)
 
 
+@FULL_ONLY
 def test_extra_san_is_served_by_every_api_server(cluster: Cluster) -> None:
     apply(cluster, kubeops_api_server_extra_sans=["api.example.com"])
     for node in CONTROL_PLANES:
@@ -71,9 +72,10 @@ def test_what_the_cluster_was_made_with_is_refused_as_a_setting(cluster: Cluster
         "kubeops_pod_subnet": "10.245.0.0/16",
         "kubeops_dns_domain": "other.local",
         "kubeops_external_etcd": {
-            "endpoints": ["https://192.0.2.9:2379"], **dict.fromkeys(("ca_file", "cert_file", "key_file"), str(file))
+            "endpoints": [f"https://{cluster.address('w1')}:2379"],  # preflight connects to it
+            **dict.fromkeys(("ca_file", "cert_file", "key_file"), str(file)),
         },
-    }  # fmt: skip
+    }
     run = cluster.run(extra=other)
     assert run.rc != 0
     assert run.changed_hosts == {}, run.changed_tasks

@@ -8,9 +8,8 @@ from pathlib import Path
 import pytest
 
 from .cluster import FULL_ONLY, Cluster, Probe
+from .conftest import SHARED_NAMES
 from .secrets_watch import SecretsWatch, kept_secrets, leaks, traces
-
-NAMES = ("cp1", "cp2", "cp3", "w1", "w2")
 
 # Tasks whose change a check run on bare nodes can't foresee, and why.
 UNPREDICTABLE = {
@@ -46,7 +45,7 @@ def test_bare_nodes_become_a_verified_cluster(bare_cluster: Cluster, runs: dict[
     with watch.running():
         run = bare_cluster.run("-vvv", "--diff", log=tmp_path / "create.log")
     assert run.rc == 0, run.tail()
-    bare_cluster.assert_healthy(NAMES)
+    bare_cluster.assert_healthy(SHARED_NAMES)
     runs["created"] = run.changed_tasks
 
     bundled = bare_cluster.bundled_runtime().get("kubeops_container_runtime_version")
@@ -67,7 +66,7 @@ def test_the_prediction_came_true(cluster: Cluster, runs: dict[str, object]) -> 
 
 
 def test_secrets_on_the_nodes_are_for_root_alone(cluster: Cluster) -> None:
-    for node in NAMES:
+    for node in SHARED_NAMES:
         assert cluster.sh(node, SECRET_FILES) == "", node
 
 
@@ -80,7 +79,7 @@ def test_no_key_is_in_journals_logs_units_or_open_files(cluster: Cluster) -> Non
 def test_nothing_is_left_of_the_join(cluster: Cluster) -> None:
     assert cluster.sh("cp1", "kubeadm --kubeconfig /etc/kubernetes/admin.conf token list -o json || true").strip() == ""
     assert "kubeadm-certs" not in cluster.kubectl("cp1", "-n kube-system get secrets -o name")
-    for node in NAMES:
+    for node in SHARED_NAMES:
         assert cluster.sh(node, "find /run/kubeops -type f -not -name '*.lock' 2>/dev/null || true") == "", node
 
 

@@ -7,7 +7,7 @@ import json
 from pathlib import Path
 
 from .background import in_background
-from .cluster import Cluster
+from .cluster import FULL_ONLY, Cluster
 from .replicas import Replicas, deployment
 
 
@@ -23,6 +23,7 @@ def where(cluster: Cluster) -> set[str]:
     return set(cluster.kubectl("cp1", "get pods -l app=pair -o jsonpath='{.items[*].spec.nodeName}'").split())
 
 
+@FULL_ONLY
 def test_two_replicas_on_one_node_move_one_after_the_other(cluster: Cluster, tmp_path: Path) -> None:
     """No budget guards them, so the Eviction API alone would take both at once."""
     cluster.kubectl("cp1", "cordon w2")

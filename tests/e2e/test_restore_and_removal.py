@@ -1,21 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The last tests on the shared cluster: etcd is restored from a snapshot, then a control plane and a worker leave.
+"""The last tests on the shared cluster: etcd is restored from a snapshot, then nodes leave.
 
 The long tests of both are in test_etcd_rescue.py and test_remove_node.py.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 
-from .cluster import Cluster
+from .cluster import FULL_ONLY, Cluster
+from .conftest import SHARED_NAMES
 from .etcd_gateway import STACKED, assert_same_content
 from .test_remove_node import CONFIRMED, assert_control_planes, removed, watched
 
 CONTROL_PLANES = ("cp1", "cp2", "cp3")
 
 
-def test_a_restore_brings_back_the_state_of_the_snapshot(cluster: Cluster, tmp_path: Path) -> None:
+def back_up_and_restore(cluster: Cluster, tmp_path: Path, names: Sequence[str]) -> None:
+    """The cluster of these nodes must have the state of the snapshot afterwards."""
     cluster.kubectl("cp1", "create configmap before-the-snapshot")
     run = cluster.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path)})
     assert run.rc == 0, run.tail()
@@ -26,14 +29,21 @@ def test_a_restore_brings_back_the_state_of_the_snapshot(cluster: Cluster, tmp_p
     assert run.rc == 0, run.tail()
     found = cluster.kubectl("cp1", "get configmaps -o name").split()
     assert "configmap/before-the-snapshot" in found and "configmap/after-the-snapshot" not in found
+    cluster.assert_healthy(names)
+
+
+@FULL_ONLY
+def test_a_restore_brings_back_the_state_of_the_snapshot(cluster: Cluster, tmp_path: Path) -> None:
+    back_up_and_restore(cluster, tmp_path, SHARED_NAMES)
     assert_same_content(cluster, CONTROL_PLANES, STACKED)
-    cluster.assert_healthy([*CONTROL_PLANES, "w1", "w2"])
 
 
-def test_a_control_plane_and_a_worker_leave_while_the_api_answers(cluster: Cluster) -> None:
-    with watched(cluster, "cp3 and w2 leave"):
-        run = removed(cluster, "cp3", "w2")
+def test_nodes_leave_while_the_api_answers(cluster: Cluster) -> None:
+    """A control plane, and the second worker if the cluster has one."""
+    leaving = [name for name in ("cp3", "w2") if name in SHARED_NAMES]
+    with watched(cluster, f"removal of {' and '.join(leaving)}"):
+        run = removed(cluster, *leaving)
     assert run.rc == 0, run.tail()
     assert_control_planes(cluster, "cp1", "cp2", gone="cp3")
-    for node in ("cp3", "w2"):
+    for node in leaving:
         assert cluster.sh(node, "pgrep -x 'kubelet|etcd'; ls /etc/kubernetes/*.conf", check=False) == "", node

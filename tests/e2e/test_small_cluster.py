@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One control plane and one worker: created by a run that was killed, then upgraded by one minor version.
+"""One control plane and one worker: created by a run that was killed, upgraded by one minor version, and restored.
 
 The long tests of interruptions and upgrades have five nodes: test_interruption.py, test_upgrade_cluster.py.
 """
@@ -7,12 +7,14 @@ The long tests of interruptions and upgrades have five nodes: test_interruption.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import pytest
 
 from .cluster import Cluster
 from .conftest import KEEP, bundle_versions, own_lab
 from .replicas import deployment
+from .test_restore_and_removal import back_up_and_restore
 
 NAMES = ("cp1", "w1")
 # It runs on the control plane while the only worker is drained.
@@ -56,3 +58,7 @@ def test_upgrade_by_one_minor_version(small: Cluster, version: str) -> None:
     small.kubectl("cp1", "rollout status deployment/web --timeout=120s")
     again = small.run(playbook="upgrade_cluster")
     assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
+
+
+def test_a_restore_brings_back_the_state_of_the_snapshot(small: Cluster, tmp_path: Path) -> None:
+    back_up_and_restore(small, tmp_path, NAMES)
