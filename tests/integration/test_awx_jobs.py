@@ -11,6 +11,7 @@ from pathlib import Path
 
 import yaml
 
+from tests.e2e.cluster import FULL_ONLY
 from tools import paths
 
 PATTERN = paths.ROOT / "extensions/patterns/kubernetes_clusters"
@@ -28,6 +29,7 @@ CLUSTER = {
 }
 
 
+@FULL_ONLY
 def test_the_drift_job_ignores_blank_answers_and_keeps_a_signed_plan(tmp_path: Path) -> None:
     templates = yaml.safe_load((PATTERN / "setup.yml").read_text())["controller_templates"]
     template = next(one for one in templates if one["name"] == "Kubernetes: look for drift")

@@ -246,6 +246,7 @@ def test_a_manifest_that_is_not_the_pinned_one_is_refused(upstream: Upstream) ->
     assert done.returncode != 0 and f"{upstream.url}/{FLANNEL} does not match its checksum" in done.stdout
 
 
+@FULL_ONLY
 @helm_chart.with_helm
 def test_a_chart_is_found_in_the_bundle_by_its_checksum(upstream: Upstream) -> None:
     packaged = helm_chart.archive(upstream.root)

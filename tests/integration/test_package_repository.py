@@ -153,6 +153,7 @@ def test_a_second_run_changes_nothing(node: Node) -> None:
     assert done.returncode == 0 and changed(done) == 0, done.stdout
 
 
+@FULL_ONLY
 def test_a_node_that_has_everything_asks_nobody(node: Node) -> None:
     """A repository that is away stops no run that needs nothing of it."""
     Handler.asked.clear()
@@ -195,12 +196,14 @@ def upgraded(node: Node, step: str, **variables: object) -> dict[str, str]:
     return {name: found[name][0] for name in PACKAGES[:3]}
 
 
+@FULL_ONLY
 def test_an_upgrade_downloads_first(node: Node) -> None:
     """With the repository's key, though the node has one that was written later, as of another minor."""
     node.shell("echo expired > /etc/apt/keyrings/kubeops-kubernetes.asc")
     assert upgraded(node, "download") == dict.fromkeys(PACKAGES[:3], "1.36.2-1.1")
 
 
+@FULL_ONLY
 def test_a_download_is_no_upgrade(node: Node) -> None:
     """Where it ended there, the version that runs is still the cluster's."""
     done = node.run(kubeops_version="1.36.2", kubeops_repository_key=node.key("good"))
@@ -208,6 +211,7 @@ def test_a_download_is_no_upgrade(node: Node) -> None:
     assert upgraded(node, "download") == dict.fromkeys(PACKAGES[:3], "1.36.2-1.1")
 
 
+@FULL_ONLY
 def test_what_was_downloaded_is_installed_without_the_repository(node: Node) -> None:
     Handler.asked.clear()
     found = upgraded(node, "install", kubernetes_packages_names=["kubeadm"])

@@ -118,6 +118,7 @@ def test_variables_of_roles_may_be_private(inventory: Path) -> None:
     assert ACTS in done.stdout
 
 
+@FULL_ONLY
 def test_a_renewal_refreshes_metric_and_report(inventory: Path) -> None:
     """Or alerts on the old certificates go on until the next check."""
     answers = {"cert_renew": {"changed": False, "plan": [], "named": {}}, "cert_check": {"certificates": []}}

@@ -14,12 +14,12 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
 from tools import paths
 
 HERE = Path(__file__).parent / "progress"
 # Below the licence.
 EXPECTED = (HERE / "expected.txt").read_text(encoding="utf-8").partition("\n")[2]
-CORES = pytest.mark.parametrize("venv", [paths.VENV_OLDEST, paths.VENV_NEWEST], ids=["oldest", "newest"])
 LIVE = re.compile(r"([^\n]*)\n\x1b\[1A\r\x1b\[K")
 COLOR = re.compile(r"\x1b\[[\d;]*m")
 CLOCK = re.compile(r"^ *\d+:\d\d  ", re.MULTILINE)
@@ -65,7 +65,9 @@ def without_times(text: str) -> str:
     return TOOK.sub("", CLOCK.sub("0:00  ", text))
 
 
-@CORES
+@pytest.mark.parametrize(
+    "venv", [pytest.param(paths.VENV_OLDEST, marks=FULL_ONLY), paths.VENV_NEWEST], ids=["oldest", "newest"]
+)
 def test_through_a_pipe(venv: Path, tmp_path: Path) -> None:
     log = tmp_path / "log"
     with log.open("wb") as file:
@@ -74,7 +76,9 @@ def test_through_a_pipe(venv: Path, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("venv", "color"), [(paths.VENV_OLDEST, "\x1b[0;33m"), (paths.VENV_NEWEST, "")], ids=["oldest", "newest-no-colour"]
+    ("venv", "color"),
+    [(paths.VENV_OLDEST, "\x1b[0;33m"), pytest.param(paths.VENV_NEWEST, "", marks=FULL_ONLY)],
+    ids=["oldest", "newest-no-colour"],
 )
 def test_in_a_terminal(venv: Path, color: str, tmp_path: Path) -> None:
     text = in_terminal(venv, tmp_path, ANSIBLE_NOCOLOR=str(not color))
@@ -90,6 +94,7 @@ def test_in_a_terminal(venv: Path, color: str, tmp_path: Path) -> None:
     assert without_times(COLOR.sub("", left)).replace(str(tmp_path), "/tmp") == head + cut + tail
 
 
+@FULL_ONLY
 def test_verbose(tmp_path: Path) -> None:
     log = tmp_path / "log"
     with log.open("wb") as file:

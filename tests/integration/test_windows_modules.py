@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 from ansible.release import __version__
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.windows import server
 from tools import paths
 
@@ -42,6 +43,7 @@ echo "error execution phase preflight: this token is wrong: abcdef.0123456789abc
 [ "$1" = join ]
 """
 pytestmark = [
+    FULL_ONLY,
     pytest.mark.skipif(not PWSH, reason="pwsh is not installed"),
     pytest.mark.skipif(
         tuple(map(int, __version__.split(".")[:2])) < (2, 21), reason="runs PowerShell on Linux from ansible-core 2.21"

@@ -126,6 +126,7 @@ def test_a_bare_server_becomes_a_node(joined: server.Server) -> None:
         assert not seen.allows("C:\\var\\lib\\kubelet\\config.yaml", acl.USER_TOKEN, acl.READ)
 
 
+@FULL_ONLY
 def test_a_second_run_changes_nothing(node: server.Server) -> None:
     run = create(node)
     assert run.code == 0, run.text
