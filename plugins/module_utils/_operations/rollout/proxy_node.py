@@ -3,13 +3,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """On a node whose kube-proxy has a new mode: removes the rules of the other modes, and tests Services.
 
-kube-proxy's own cleanup (platformCleanup in cmd/kube-proxy/app/server_linux.go) ignores errors, and does nothing
-between iptables and IPVS. Leftover rules would keep routing to pods that no longer exist.
+kube-proxy's own cleanup (platformCleanup in cmd/kube-proxy/app/server_linux.go) ignores errors, does nothing
+between iptables and IPVS, and skips IPVS if modprobe fails in its container. Leftover rules would keep routing to
+pods that no longer exist.
 """
 
 from __future__ import annotations
 
+import errno
 import re
+import socket
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures.thread import BrokenThreadPool
@@ -25,6 +28,8 @@ from ..._host.firewall import netlink
 from ..reset import act, firewall, plan, probe
 
 IPVS_INTERFACE = "kube-ipvs0"
+VIRTUAL_SERVERS = "flush"
+IP_VS_SO_SET_FLUSH = 1157  # include/uapi/linux/ip_vs.h in the kernel
 TABLES = ("ip kube-proxy", "ip6 kube-proxy")
 # "table chain" of pkg/proxy/iptables and pkg/proxy/ipvs. The kubelet, CNI plugins and kube-router have other KUBE-
 # chains, and may jump to KUBE-MARK-MASQ.
@@ -52,6 +57,8 @@ def leftovers(mode: str, saved: Mapping[str, str], tables: Sequence[str], interf
     """Steps that remove what only other modes use (pure)."""
     reason, unused = f"kube-proxy does not use it in {mode} mode", re.compile(UNUSED_CHAINS[mode])
     if mode != "ipvs" and IPVS_INTERFACE in interfaces:
+        # All of them, like CleanupLeftovers in pkg/proxy/ipvs. First, because only the interface shows who made them.
+        yield Step(VIRTUAL_SERVERS, "IPVS virtual servers", reason)
         yield Step(plan.INTERFACE, IPVS_INTERFACE, reason)
     for program, text in saved.items():
         for removal in firewall.of_chains(text, unused):
@@ -70,14 +77,26 @@ def verify(runner: Runner, expected: Expected, seconds: float, settle: float) ->
 
 def _attempt(runner: Runner, expected: Expected) -> bool:
     _require_mode(expected)
-    steps = list(leftovers(expected.mode, probe.saved_rules(runner), netlink.tables(), probe.interfaces(runner)))
-    if steps:
-        act.carry_out(runner, steps)
+    for step in leftovers(expected.mode, probe.saved_rules(runner), netlink.tables(), probe.interfaces(runner)):
+        if step.action == VIRTUAL_SERVERS:
+            _flush_virtual_servers()
+        else:
+            act.carry_out(runner, [step])
     _require_services(expected.services, None)
     process = pod_paths.owner(expected.pod) if expected.pod else None
     if process is not None:  # a sandbox with its own kernel has no process here
         _require_services(expected.services, process)
     return True
+
+
+def _flush_virtual_servers() -> None:
+    """Of both IP families. The node may have no ipvsadm."""
+    try:
+        with socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_RAW) as control:
+            control.setsockopt(socket.IPPROTO_IP, IP_VS_SO_SET_FLUSH, b"")
+    except OSError as error:
+        if error.errno != errno.ENOPROTOOPT:  # without the module ip_vs, there are none
+            raise KubeopsError("cannot delete the IPVS virtual servers", seen=str(error)) from error
 
 
 def _require_mode(expected: Expected) -> None:

@@ -165,13 +165,14 @@ SAVED = """*nat
 -A OUTPUT -j KUBE-ROUTER-HAIRPIN
 COMMIT
 """
+IPVS = "IPVS virtual servers kube-ipvs0"
 
 
 @pytest.mark.parametrize(
     ("mode", "removed"),
     [
-        ("nftables", "kube-ipvs0 OUTPUT -j KUBE-SERVICES KUBE-NODE-PORT KUBE-SERVICES KUBE-SVC-NPX46M4PTMTKRN6Y"),
-        ("iptables", "kube-ipvs0 KUBE-NODE-PORT ip kube-proxy"),
+        ("nftables", f"{IPVS} OUTPUT -j KUBE-SERVICES KUBE-NODE-PORT KUBE-SERVICES KUBE-SVC-NPX46M4PTMTKRN6Y"),
+        ("iptables", f"{IPVS} KUBE-NODE-PORT ip kube-proxy"),
         ("ipvs", "KUBE-SVC-NPX46M4PTMTKRN6Y ip kube-proxy"),
     ],
 )
