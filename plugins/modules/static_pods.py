@@ -39,6 +39,11 @@ options:
     description: Seconds to wait for the processes to exit, or for the API server.
     type: int
     default: 120
+  url:
+    description: For V(verified), the URL of this node's API server. By default it is read from the manifest.
+    type: str
+    default: ''
+    version_added: 1.1.0
 """
 
 EXAMPLES = r"""
@@ -111,7 +116,7 @@ def verified(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
         return {"changed": False, "names": []}
     runner = Runner(module)
     with journal.exclusive(LOCK_SECONDS):  # a module of a killed run may still be restarting them
-        api_storage.require_working(module.params["timeout"])
+        api_storage.require_working(module.params["timeout"], module.params["url"])
         kubelet_server.settle(runner)
         pods = [component.StaticPod(runner, name) for name in names]
         down = [pod.name for pod in pods if not containers.running(pod.name)]
@@ -138,6 +143,7 @@ def main() -> None:
             "state": {"type": "str", "choices": list(STATES), "required": True},
             "names": {"type": "list", "elements": "str", "required": True},
             "timeout": {"type": "int", "default": 120},
+            "url": {"type": "str", "default": ""},
         },
         supports_check_mode=True,
     )

@@ -360,7 +360,7 @@ STEPS = (
     ("Restore every member from the same snapshot", 1.5),
     ("Start etcd, then the API servers", 2.0),
     ("Wait until all members form one", 3.0),
-    ("Wait until every API server is ready", 2.0),
+    ("Wait until every API server can read and write", 2.0),
     ("Wait for the kubelets", 2.0),
 )
 

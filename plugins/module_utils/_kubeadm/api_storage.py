@@ -36,11 +36,14 @@ THREADS = 8
 UNAUTHORIZED, SERVER_ERROR = 401, 500
 
 
-def require_working(seconds: float) -> None:
-    """Wait until reads and a write succeed. Raises Refusal with RULE if only /readyz does, else KubeopsError."""
+def require_working(seconds: float, url: str = "") -> None:
+    """Wait until reads and a write succeed. Raises Refusal with RULE if only /readyz does, else KubeopsError.
+
+    url: of this node's API server, instead of the one in its manifest.
+    """
     with admin() as client:
         # A server that still throttles is not ready for clients, so HTTP 429 must not be hidden by a retry.
-        api, passed = replace(client, timeout=REQUEST_SECONDS, retries=False), set[str]()
+        api, passed = replace(client, url=url or client.url, timeout=REQUEST_SECONDS, retries=False), set[str]()
         failures = clock.watch(lambda: _failures(api, passed), operator.not_, seconds, 0.5)
         if not failures:
             return
@@ -53,8 +56,8 @@ def require_working(seconds: float) -> None:
         raise Refusal(
             f"the API server reports that it is ready, but requests still fail after {seconds:g} s",
             seen=some(failures),
-            fix="it stays out of the load balancers; check etcd and restart kube-apiserver on this node, then run the "
-            "playbook again",
+            fix="check etcd and restart kube-apiserver on this node, then run the playbook again; if it was taken out "
+            "of the load balancers, it stays out until then",
             rule=RULE,
         )
 

@@ -37,19 +37,10 @@
   when: "'control_plane' in group_names"
 
 # Check each at its own address: through the endpoint in admin.conf, one ready server would answer for all.
-- name: Wait until every API server is ready
-  ansible.builtin.command:
-    argv:
-      - kubectl
-      - --kubeconfig=/etc/kubernetes/admin.conf
-      - "--server={{ __etcd_restore.api }}"
-      - --request-timeout=5s
-      - get
-      - --raw
-      - /readyz
-  register: __etcd_restore_ready
-  changed_when: false
-  until: __etcd_restore_ready.rc == 0
-  retries: "{{ etcd_restore_timeout | int // 3 }}"
-  delay: 3
+- name: Wait until every API server can read and write
+  kubeops.cluster.static_pods:
+    state: verified
+    names: []
+    url: "{{ __etcd_restore.api }}"
+    timeout: "{{ etcd_restore_timeout }}"
   when: "'control_plane' in group_names and not ansible_check_mode"
