@@ -10,11 +10,13 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._kubeadm.identity import Identity
-from ..plugin_utils._run.control_plane import ControlPlanes
+from ..plugin_utils._run.control_plane import TRY_NEXT, ControlPlanes
 
 MODULE = "kubeops.cluster.cluster_identity"
 # Always print the result, like debug: users read it before they confirm.
 SHOWN = {"_ansible_verbose_always": True}
+# Includes errors without a rule: an API server whose etcd was bootstrapped empty is ready, but denies admin.conf.
+ANY_ERROR = (*TRY_NEXT, "")
 
 
 class ActionModule(ActionBase):
@@ -25,7 +27,7 @@ class ActionModule(ActionBase):
         super().run(tmp, task_vars)
         control_planes, arguments = ControlPlanes(self, task_vars or {}), self._task.args
         for offline in (False, True):
-            host, result = control_planes.run(MODULE, {**arguments, "offline": offline})
+            host, result = control_planes.run(MODULE, {**arguments, "offline": offline}, ANY_ERROR)
             if not result.get("failed"):
                 result.pop("invocation", None)
                 return {**result, **SHOWN, "control_plane": host}

@@ -61,6 +61,11 @@ nodes:
   type: list
   elements: str
   sample: [cp1, w1]
+uid:
+  description: UID of the namespace kube-system. Empty if no API server responds.
+  returned: success
+  type: str
+  version_added: 1.1.0
 """
 
 from typing import Any

@@ -30,6 +30,7 @@ class Identity:
         ca_fingerprint: SHA-256 of its CA certificate, in lowercase hex digits without colons.
         made_at: ISO 8601; when its first namespace was created, or its CA if the API is unreachable.
         nodes: names; empty if the API is unreachable.
+        uid: of the namespace kube-system; empty if the API is unreachable.
     """
 
     name: str
@@ -37,6 +38,7 @@ class Identity:
     ca_fingerprint: str = ""
     made_at: str = ""
     nodes: tuple[str, ...] = ()
+    uid: str = ""
 
     def as_dict(self) -> dict[str, Any]:
         """Return plain data for results."""
@@ -81,7 +83,9 @@ def observe(name: str, *, offline: bool = False) -> Identity:
         return Identity(name, server, fingerprint, made)
     with admin() as api:
         api.require_healthy()
-        return Identity(name, server, fingerprint, _made(api) or made, _nodes(api))
+        first = (api.get(object_path("namespaces", "kube-system")) or {}).get("metadata", {})
+        made = first.get("creationTimestamp") or made
+        return Identity(name, server, fingerprint, made, _nodes(api), first.get("uid", ""))
 
 
 def _authority() -> tuple[str, str]:
@@ -91,11 +95,6 @@ def _authority() -> tuple[str, str]:
     except Unreadable:
         return "", ""
     return authority.fingerprint, authority.not_before.isoformat()
-
-
-def _made(api: ApiClient) -> str:
-    namespace = api.get(object_path("namespaces", "kube-system")) or {}
-    return str(namespace.get("metadata", {}).get("creationTimestamp", ""))
 
 
 def _nodes(api: ApiClient) -> tuple[str, ...]:

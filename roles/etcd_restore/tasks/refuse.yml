@@ -14,23 +14,6 @@
 - name: Require the cluster's name, a snapshot and every host
   kubeops.cluster.role_plan: {role: etcd_restore_request}
 
-- name: Read the cluster's UID
-  ansible.builtin.command:
-    argv:
-      - kubectl
-      - --kubeconfig=/etc/kubernetes/admin.conf
-      - --request-timeout=5s
-      - get
-      - namespace
-      - kube-system
-      - --output=jsonpath={.metadata.uid}
-  register: __etcd_restore_uid
-  changed_when: false
-  check_mode: false
-  # The API server may be down in a cluster that needs a restore.
-  failed_when: false
-  when: "'control_plane' in group_names"
-
 - name: Inspect the etcd data directories
   kubeops.cluster.node_step: {name: etcd_restore_disk}
   register: __etcd_restore_disk

@@ -185,9 +185,9 @@ def _disks(host: Host, names: list[str]) -> list[Mapping[str, Any]]:
 
 
 def identity(host: Host) -> tuple[list[str], list[str]]:
-    """Return the cluster's UIDs and CA hashes. UIDs from the API come before those read from disk."""
-    told = [result(host, "__etcd_restore_uid", name) for name in host.group("control_plane")]
-    uids = [answer["stdout"] for answer in told if answer.get("rc") == 0]
+    """Return the cluster's UIDs and CA hashes. The UID from the API comes before those read from disk."""
+    served = host["__etcd_restore_identity"].get("uid")
+    uids = [served] if served else []
     uids += [uid for disk in _disks(host, hosts(host)) if (uid := (disk.get("data") or {}).get("kubernetes_uid"))]
     return uids, unique(*(disk["kubernetes_cas"] for disk in _disks(host, host.group("control_plane"))))
 

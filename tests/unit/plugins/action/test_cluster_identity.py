@@ -25,7 +25,7 @@ KNOWN = {"changed": False, "text": "the cluster production (...)"}
 def test_whom_it_asks(monkeypatch: pytest.MonkeyPatch, answers: list[dict[str, Any]], text: str, host: str) -> None:
     asked: list[bool] = []
 
-    def run(_module: str, arguments: dict[str, Any]) -> tuple[str, dict[str, Any]]:
+    def run(_module: str, arguments: dict[str, Any], _try_next: object) -> tuple[str, dict[str, Any]]:
         asked.append(arguments["offline"])
         return "cp1", dict(answers[len(asked) - 1])
 

@@ -185,3 +185,10 @@ def test_every_restore_makes_another_cluster_above_all_that_clients_have_seen() 
 def test_one_host_that_failed_stops_all() -> None:
     with pytest.raises(KubeopsError, match=r"^cp2 failed, so the restore stops on all hosts"):
         etcd_restore.refuse_partial(seen_by(ROLE, {"cp1": {}, "cp2": {}}, ansible_play_hosts=["cp1"]))
+
+
+@pytest.mark.parametrize(("served", "expected"), [("of-api", "of-api"), ("", "of-disk")])
+def test_the_snapshot_is_compared_with_the_uid_from_the_api_or_else_from_disk(served: str, expected: str) -> None:
+    disk = {"data": {"kubernetes_uid": "of-disk"}, "kubernetes_cas": []}
+    here = seen_by(ROLE, {"cp1": {"__etcd_restore_disk": disk}}, **ASKED, __etcd_restore_identity={"uid": served})
+    assert etcd_restore.verification(here)["expect_kubernetes_uid"] == expected
