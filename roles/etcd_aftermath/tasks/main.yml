@@ -58,9 +58,5 @@
   run_once: true
 
 - name: Wait until every node is Ready
-  ansible.builtin.command:
-    argv: "{{ ['kubectl', '--kubeconfig=/etc/kubernetes/admin.conf', 'wait', '--for=condition=Ready',
-               '--timeout=' ~ etcd_aftermath_timeout ~ 's', 'node'] + __etcd_aftermath.awaited }}"
-  changed_when: false
+  kubeops.cluster.node_step: {name: etcd_aftermath_readiness}
   run_once: true
-  delegate_to: "{{ __etcd_aftermath.asked | default(inventory_hostname) }}"

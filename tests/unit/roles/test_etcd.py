@@ -116,7 +116,7 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
     set_up = [look, "etcd_certificates", "control_plane", "etcd_unit", look]
     save = ["etcd_rescue_snapshot", "etcd_rescue_saved", "systemd_service stopped", "etcd_rescue_salvage"]
     stop = ["etcd_rescue_newest", "static_pods stopped", "systemd_service stopped", "etcd_rescue_newest"]
-    restore = ["etcd_restore restored", "systemd_service started", "static_pods started"]
+    restore = ["etcd_restore restored", "systemd_service started", "static_pods started", "static_pods verified"]
     steps = [*set_up, *save, *set_up, *stop, *restore]
     assert course(scene, steps, "e1") == steps
     assert fetched(scene) == ["/private/one.db", "/private/one.db.json"]

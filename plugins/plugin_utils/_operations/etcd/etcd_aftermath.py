@@ -5,13 +5,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
+from ....module_utils._core.errors import KubeopsError
 from ....module_utils._version.version import KubeVersion
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.schema import LEFT_ALONE
 from ..._run.host import WINDOWS, Host, unique
-from ..._run.step import SHOWN, Plans
+from ..._run.step import SHOWN, Plans, Steps, on_demand
 from .etcd import listed, result
 
 
@@ -43,6 +45,21 @@ def left(host: Host) -> dict[str, Any]:
     )
     wanted = host["__etcd_aftermath"]["awaited"]
     return {"line": line, "absent": [name for name in nodes["silent"] + nodes["missing"] if name in wanted]}
+
+
+def readiness(host: Host) -> dict[str, Any]:
+    """Options of nodes_ready."""
+    return {"nodes": host["__etcd_aftermath"]["awaited"], "timeout": host["etcd_aftermath_timeout"]}
+
+
+def require_ready(host: Host, found: Mapping[str, Any]) -> None:
+    """Raise KubeopsError if nodes_ready has found any node that is not Ready."""
+    if found["not_ready"]:
+        raise KubeopsError(
+            f"some nodes are not Ready after {host['etcd_aftermath_timeout']} s",
+            "; ".join(f"{name}: {reason}" for name, reason in found["not_ready"].items()),
+            "check the kubelet's log on those nodes, or run diagnose_cluster",
+        )
 
 
 def versions(host: Host) -> dict[str, list[str]]:
@@ -80,6 +97,9 @@ def _names(host: Host, hosts: list[str]) -> list[str]:
     return [node["name"] for node in cluster_nodes(hosts, host.hostvars)]
 
 
+STEPS: Steps = {
+    "etcd_aftermath_readiness": on_demand("etcd", "nodes_ready", readiness, refuse=require_ready),
+}
 PLANS: Plans = {
     "etcd_aftermath_awaited": awaited,
     "etcd_aftermath_left": left,

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_aftermath
 
-from tests.etcd_hosts import seen_by
+from tests.etcd_hosts import refused, seen_by
 
 
 @pytest.mark.parametrize(
@@ -33,3 +33,15 @@ def test_nodes_of_windows_have_to_be_back(
     given |= {"__etcd_aftermath": found, "__etcd_aftermath_nodes": {"nodes": nodes}}
     left = etcd_aftermath.left(seen_by("etcd_aftermath", hosts, **given))
     assert left["absent"] == absent and "stale: none; phantom pods: lost" in left["line"]
+
+
+@pytest.mark.parametrize(
+    ("not_ready", "message"),
+    [({}, ""), ({"w1": "Ready is False: KubeletNotReady"}, "not Ready after 180 s.*w1: Ready is False")],
+)
+def test_every_awaited_node_must_become_ready(not_ready: dict[str, str], message: str) -> None:
+    here = seen_by("etcd_aftermath", {"cp1": {}}, __etcd_aftermath={"awaited": ["cp1", "w1"]})
+    step = etcd_aftermath.STEPS["etcd_aftermath_readiness"]
+    assert step.options(here) == {"nodes": ["cp1", "w1"], "timeout": 180} and step.refuse
+    with refused(message):
+        step.refuse(here, {"not_ready": not_ready})
