@@ -9,7 +9,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: nodes_ready
-short_description: Find nodes that are not Ready (internal)
+short_description: Find nodes or workloads that are not ready (internal)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -27,6 +27,26 @@ options:
     type: list
     elements: str
     required: true
+  workloads:
+    description: Workloads whose rollout must also be complete.
+    type: list
+    elements: dict
+    default: []
+    version_added: 1.1.0
+    suboptions:
+      kind:
+        description: Kind of the workload.
+        type: str
+        choices: [Deployment, DaemonSet, StatefulSet]
+        required: true
+      namespace:
+        description: Its namespace.
+        type: str
+        required: true
+      name:
+        description: Its name.
+        type: str
+        required: true
   timeout:
     description:
       - Seconds to wait for this control plane's API server and for nodes that are not Ready. Check mode does not wait.
@@ -44,7 +64,9 @@ EXAMPLES = r"""
 
 RETURN = r"""
 not_ready:
-  description: The condition of each node that is not Ready, by name. Empty if all are Ready.
+  description:
+    - The condition of each node that is not Ready, by name, and of each workload that has not rolled out. Empty if all
+      are ready.
   returned: success
   type: dict
   sample: {"w2": "Ready is Unknown: NodeStatusUnknown"}
@@ -55,14 +77,14 @@ control_plane:
 """
 
 import operator
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
 from ..module_utils._core.edge import run_module
-from ..module_utils._kube import api_object
+from ..module_utils._kube import api_object, workload
 from ..module_utils._kube.api import ApiClient, admin, object_path
 
 POLL_SECONDS = 2.0
@@ -82,28 +104,49 @@ def _condition(item: Mapping[str, Any]) -> str:
     return "" if entry["status"] == "True" else f"Ready is {entry['status']}: {entry.get('reason', '')}"
 
 
-def settled(client: ApiClient, wanted: list[str], timeout: float) -> dict[str, str]:
-    """Poll until the API server and all nodes are ready. Raises Refusal if the API server is not ready in time."""
+def not_rolled_out(client: ApiClient, workloads: Iterable[Mapping[str, str]]) -> dict[str, str]:
+    """Describe each workload whose rollout is incomplete. A StatefulSet's rollout ends at its partition."""
+    found = {}
+    for one in workloads:
+        item = client.get(object_path(workload.KINDS[one["kind"]], one["name"], one["namespace"], workload.APPS))
+        reason = workload.pending(item, workload.partition(item)) if item else "it does not exist"
+        if reason:
+            found[f"{one['kind']} {one['namespace']}/{one['name']}"] = reason
+    return found
+
+
+def settled(
+    client: ApiClient, wanted: list[str], timeout: float, workloads: Sequence[Mapping[str, str]] = ()
+) -> dict[str, str]:
+    """Poll until the nodes and workloads are ready. Raises Refusal if the API server is not ready in time."""
     if not clock.until(client.ready, timeout, POLL_SECONDS):
         client.require_healthy()
 
     def look() -> dict[str, str]:
-        return not_ready(client.items(object_path("nodes", "")), wanted)
+        nodes = client.items(object_path("nodes", "")) if wanted else []
+        return {**not_ready(nodes, wanted), **not_rolled_out(client, workloads)}
 
     return clock.watch(look, operator.not_, timeout, POLL_SECONDS)
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
-    """Return the nodes that are not Ready."""
+    """Return the nodes and workloads that are not ready."""
     with admin() as client:
         timeout = 0 if module.check_mode else module.params["timeout"]
-        return {"changed": False, "not_ready": settled(client, module.params["nodes"], timeout)}
+        found = settled(client, module.params["nodes"], timeout, module.params["workloads"])
+        return {"changed": False, "not_ready": found}
 
 
 def main() -> None:
     """Entry point."""
+    reference = {
+        "kind": {"type": "str", "choices": list(workload.KINDS), "required": True},
+        "namespace": {"type": "str", "required": True},
+        "name": {"type": "str", "required": True},
+    }
     options = {
         "nodes": {"type": "list", "elements": "str", "required": True},
+        "workloads": {"type": "list", "elements": "dict", "default": [], "options": reference},
         "timeout": {"type": "int", "default": 60},
     }
     run_module(AnsibleModule(options, supports_check_mode=True), run)

@@ -7,18 +7,12 @@
   run_once: true
 
 - name: Wait for the add-ons to roll out
-  ansible.builtin.command:
-    argv:
-      - kubectl
-      - --kubeconfig=/etc/kubernetes/admin.conf
-      - --namespace={{ item.namespace }}
-      - rollout
-      - status
-      - "{{ item.kind }}/{{ item.name }}"
-      - --timeout={{ addons_timeout }}s
+  kubeops.cluster.node_step:
+    name: addons_rollout
+    options:
+      workloads: ["{{ item }}"]
   loop: "{{ __addons_batch.workloads }}"
   loop_control:
     label: "{{ item.name }}"
-  changed_when: false
   run_once: true
   when: not ansible_check_mode

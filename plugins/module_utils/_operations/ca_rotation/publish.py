@@ -22,6 +22,7 @@ from ..._core.errors import KubeopsError
 from ..._core.plan import Refused, Step
 from ..._kube import kubeconfig
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
+from ..._kube.workload import APPS, KINDS, on_delete, partition, rolled_out
 from ..._pki import load
 from ..._pki.model import Certificate, Unreadable
 
@@ -29,8 +30,6 @@ ROOT_CA = "kube-root-ca.crt"
 ANNOTATION = "kubeops.io/trusts-ca"
 # Set on a workload that was not ready before its restart, so that no run waits for it.
 UNREADY_ANNOTATION = "kubeops.io/was-not-ready"
-KINDS = {"Deployment": "deployments", "DaemonSet": "daemonsets", "StatefulSet": "statefulsets"}
-BY_HAND = "OnDelete"
 NEVER = "~"  # after every time stamp
 CLUSTER_INFO = object_path("configmaps", "cluster-info", "kube-public")
 AUTHENTICATION = object_path("configmaps", "extension-apiserver-authentication", "kube-system")
@@ -44,7 +43,6 @@ PUBLISH_TIMEOUT = 180.0
 # Time for a starting workload to become ready.
 SETTLE_TIMEOUT = 60.0
 POLL_SECONDS = 1.0
-APPS = "apps/v1"
 ROOT_CAS = f"/api/v1/configmaps?fieldSelector=metadata.name%3D{ROOT_CA}"
 VARIABLE = "rotate_ca_restart_workloads"
 BEHIND = "check the logs of kube-controller-manager"
@@ -216,7 +214,9 @@ def left_behind(client: ApiClient, scope: str) -> list[str]:
     mark = _mark()
     if not mark:
         return []
-    replaced = {(one.kind, one.namespace, one.name) for one in workloads(client, scope, mark) if not _by_hand(one.item)}
+    replaced = {
+        (one.kind, one.namespace, one.name) for one in workloads(client, scope, mark) if not on_delete(one.item)
+    }
     pods = client.items("/api/v1/pods?fieldSelector=status.phase%3DRunning")
     incoming = prints(files.read_text(f"{paths.PKI}/ca-next.crt") or "")
     published = {item["metadata"]["namespace"]: published_at(item, incoming) for item in client.items(ROOT_CAS)}
@@ -285,23 +285,7 @@ def held(item: Mapping[str, Any]) -> str:
     spec = item["spec"]
     if spec.get("replicas") == 0:
         return ""
-    partition = ((spec.get("updateStrategy") or {}).get("rollingUpdate") or {}).get("partition", 0)
-    return "it is paused" if spec.get("paused") else f"its partition is {partition}" if partition else ""
-
-
-def rolled_out(item: Mapping[str, Any] | None) -> bool:
-    """Whether every pod of a Deployment, DaemonSet or StatefulSet is up to date and ready."""
-    if item is None:
-        return True
-    status = item.get("status", {})
-    if status.get("observedGeneration", 0) < item["metadata"].get("generation", 0):
-        return False
-    if _by_hand(item):
-        return True
-    wanted = status.get("desiredNumberScheduled", item["spec"].get("replicas", 0))
-    updated = status.get("updatedNumberScheduled", status.get("updatedReplicas", 0))
-    ready = status.get("numberReady", status.get("readyReplicas", 0))
-    return bool(updated >= wanted and ready >= wanted and status.get("replicas", wanted) <= wanted)
+    return "it is paused" if spec.get("paused") else f"its partition is {partition(item)}" if partition(item) else ""
 
 
 def prints(pem: str) -> frozenset[str]:
@@ -359,10 +343,6 @@ def _merged(client: ApiClient, rule: Rule) -> list[str]:
         }
         client.patch(AUTHENTICATION, {"data": pems}, MERGE_PATCH)
     return list(stale)
-
-
-def _by_hand(item: Mapping[str, Any]) -> bool:
-    return (item["spec"].get("updateStrategy") or {}).get("type") == BY_HAND
 
 
 def _controller(metadata: Mapping[str, Any]) -> tuple[str, str] | None:

@@ -14,8 +14,9 @@ from ..._core.plan import Plan
 from ..._core.runner import Runner
 from ..._kube import kubeconfig
 from ..._kube.api import MERGE_PATCH, ApiClient, admin, object_path
+from ..._kube.workload import rolled_out
 from ..._kubeadm import command, stored_configuration
-from ..ca_rotation.publish import CLUSTER_INFO, rolled_out
+from ..ca_rotation.publish import CLUSTER_INFO
 from . import plan
 from .certificate import node_document
 

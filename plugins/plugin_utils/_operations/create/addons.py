@@ -16,11 +16,12 @@ import yaml
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.plan import Plan
+from ....module_utils._kube import workload
 from ....module_utils._kube.apply import plan as apply_plan
 from ....module_utils._kube.apply.objects import as_list, key
 from ..._run.control_plane import PATIENCE_SECONDS, ControlPlanes
 from ..._run.host import ROLES, Host
-from ..._run.step import COLLECTION, Plans, Steps, procedure
+from ..._run.step import COLLECTION, Plans, Steps, on_demand, procedure
 from ..charts import chart as charts
 from ..charts import deploy, helm, source
 from ..charts.chart import ABSENT, PRESENT, Chart
@@ -56,7 +57,7 @@ IMAGES = {
     ),
 }
 UNVERIFIED = "--kubelet-insecure-tls"
-WORKLOADS = ("DaemonSet", "Deployment", "StatefulSet")
+WORKLOADS = tuple(workload.KINDS)
 
 
 @dataclass(frozen=True)
@@ -121,10 +122,26 @@ def plan(host: Host) -> dict[str, Any]:
 def workloads(items: Iterable[Mapping[str, Any]]) -> list[dict[str, str]]:
     """The workloads that must become ready."""
     return [
-        {"kind": one["kind"].lower(), "name": key(one).name, "namespace": key(one).namespace}
+        {"kind": one["kind"], "name": key(one).name, "namespace": key(one).namespace}
         for one in items
-        if one["kind"] in WORKLOADS
+        if one["kind"] in WORKLOADS and one["apiVersion"] == workload.APPS
     ]
+
+
+def rollout(host: Host) -> dict[str, Any]:
+    """Options of nodes_ready. The task names the workloads."""
+    return {"nodes": [], "timeout": host["addons_timeout"]}
+
+
+def require_rolled_out(host: Host, found: Mapping[str, Any]) -> None:
+    """Raise KubeopsError if nodes_ready has found an incomplete rollout."""
+    if found["not_ready"]:
+        raise KubeopsError(
+            f"an add-on is not ready after {host['addons_timeout']} s",
+            "; ".join(f"{name}: {reason}" for name, reason in found["not_ready"].items()),
+            "kubectl describe pods in that namespace shows why. Correct the cause, or raise addons_timeout, then run "
+            "again",
+        )
 
 
 def apply(planes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> dict[str, Any]:
@@ -223,6 +240,7 @@ def image(host: Host, name: str) -> str:
 
 STEPS: Steps = {
     "addons": procedure("addons", apply),
+    "addons_rollout": on_demand("addons", "nodes_ready", rollout, refuse=require_rolled_out),
 }
 PLANS: Plans = {
     "addons": plan,

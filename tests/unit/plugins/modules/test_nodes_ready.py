@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -72,3 +73,29 @@ def test_without_time_it_is_looked_at_once() -> None:
 def test_an_api_server_that_does_not_become_ready_is_refused() -> None:
     with pytest.raises(Refusal, match="is not ready"):
         nodes_ready.settled(Client(None, None), ["w1"], 0)
+
+
+ROLLED_OUT = {"observedGeneration": 2, "replicas": 3, "updatedReplicas": 3, "readyReplicas": 3}
+
+
+@pytest.mark.parametrize(
+    ("strategy", "status", "reason"),
+    [
+        ({}, {}, ""),
+        ({}, None, "it does not exist"),
+        ({}, {"observedGeneration": 1}, "its controller has not seen the change yet"),
+        ({}, {"readyReplicas": 2}, "3 of 3 pods are up to date, and 2 are ready"),
+        ({}, {"replicas": 4}, "old pods are still running"),
+        ({"rollingUpdate": {"partition": 2}}, {"updatedReplicas": 1}, ""),
+        ({"rollingUpdate": {"partition": 1}}, {"updatedReplicas": 1}, "1 of 3 pods are up to date, and 3 are ready"),
+        ({"type": "OnDelete"}, {"updatedReplicas": 0}, ""),
+    ],
+)
+def test_a_workload_must_have_rolled_out(strategy: dict[str, Any], status: dict[str, int] | None, reason: str) -> None:
+    spec = {"replicas": 3, "updateStrategy": strategy}
+    item = None if status is None else {"metadata": {"generation": 2}, "spec": spec, "status": ROLLED_OUT | status}
+    client = SimpleNamespace(
+        ready=lambda: True, get={"/apis/apps/v1/namespaces/db/statefulsets/main": item}.__getitem__
+    )
+    found = nodes_ready.settled(client, [], 0, [{"kind": "StatefulSet", "namespace": "db", "name": "main"}])
+    assert found == ({"StatefulSet db/main": reason} if reason else {})

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube import workload
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.ca_rotation import publish, report
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue
 
@@ -147,7 +148,7 @@ def test_two_incoming_cas_are_refused() -> None:
     ],
 )
 def test_a_rollout_is_over(spec: dict[str, Any], status: dict[str, Any], expected: bool) -> None:
-    assert publish.rolled_out({"metadata": {"generation": 3}, "spec": spec, "status": status}) is expected
+    assert workload.rolled_out({"metadata": {"generation": 3}, "spec": spec, "status": status}) is expected
 
 
 OLD, NEW = "old", "new"

@@ -1,0 +1,42 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The state of the rollout of a Deployment, DaemonSet or StatefulSet (pure)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+APPS = "apps/v1"
+KINDS = {"Deployment": "deployments", "DaemonSet": "daemonsets", "StatefulSet": "statefulsets"}
+
+
+def on_delete(item: Mapping[str, Any]) -> bool:
+    """Whether its controller updates a pod only after someone else has deleted it."""
+    return (item["spec"].get("updateStrategy") or {}).get("type") == "OnDelete"
+
+
+def partition(item: Mapping[str, Any]) -> int:
+    """How many pods of a StatefulSet keep the old template."""
+    return int(((item["spec"].get("updateStrategy") or {}).get("rollingUpdate") or {}).get("partition", 0))
+
+
+def pending(item: Mapping[str, Any], outdated: int = 0) -> str:
+    """Why the rollout is incomplete; empty if it is complete. outdated: how many pods may keep the old template."""
+    status = item.get("status", {})
+    if status.get("observedGeneration", 0) < item["metadata"].get("generation", 0):
+        return "its controller has not seen the change yet"
+    if on_delete(item):
+        return ""
+    wanted = status.get("desiredNumberScheduled", item["spec"].get("replicas", 0))
+    updated = status.get("updatedNumberScheduled", status.get("updatedReplicas", 0))
+    ready = status.get("numberReady", status.get("readyReplicas", 0))
+    if updated < wanted - outdated or ready < wanted:
+        return f"{updated} of {wanted} pods are up to date, and {ready} are ready"
+    return "old pods are still running" if status.get("replicas", wanted) > wanted else ""
+
+
+def rolled_out(item: Mapping[str, Any] | None) -> bool:
+    """Whether every pod is up to date and ready, or the workload is gone."""
+    return item is None or not pending(item)
