@@ -15,7 +15,6 @@ import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from functools import partial
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
@@ -42,6 +41,7 @@ class ApiClient:
     """Sends requests to one API server. identity_file holds the client certificate and key; timeout is in seconds.
 
     retries: whether a throttled request is repeated, for at most another timeout.
+    connection: see kept. Without one, each request has its own.
     """
 
     url: str
@@ -49,14 +49,29 @@ class ApiClient:
     identity_file: str
     timeout: float = TIMEOUT_SECONDS
     retries: bool = True
+    connection: http.KeptConnection | None = None
 
     def at(self, url: str) -> ApiClient:
         """Return a client with the same credentials for another API server."""
-        return replace(self, url=url)
+        return replace(self, url=url, connection=None)
 
     def within(self, seconds: float) -> ApiClient:
         """Return a client with another timeout."""
-        return replace(self, timeout=seconds)
+        return replace(self, timeout=seconds, connection=None)
+
+    def kept(self, server_name: str | None = None, connect_timeout: float | None = None) -> ApiClient:
+        """Return a client for one thread that sends all requests over one connection. The caller must close it.
+
+        server_name: the name that the server's certificate must have, instead of the URL's host.
+        """
+        context = http.tls_context(self.ca_file, self.identity_file, self.identity_file, insecure=False)
+        connection = http.KeptConnection(self.url, context, self.timeout, server_name, connect_timeout)
+        return replace(self, connection=connection)
+
+    def close(self) -> None:
+        """Close the kept connection. The next request opens a new one."""
+        if self.connection:
+            self.connection.close()
 
     def get(self, path: str) -> dict[str, Any] | None:
         """Return an object or a list, None where it does not exist."""
@@ -126,17 +141,23 @@ class ApiClient:
         headers: Mapping[str, str] | None = None,
     ) -> http.Response:
         """Return the response with any HTTP status; raises KubeopsError if the server does not respond."""
-        send = partial(
-            http.request,
-            self.url + path,
-            method=method,
-            body=None if body is None else json.dumps(body),
-            headers={"Accept": "application/json, */*", "Content-Type": "application/json", **(headers or {})},
-            ca_file=self.ca_file,
-            cert_file=self.identity_file,
-            key_file=self.identity_file,
-            timeout=self.timeout,
-        )
+        text = None if body is None else json.dumps(body)
+        sent = {"Accept": "application/json, */*", "Content-Type": "application/json", **(headers or {})}
+
+        def send() -> http.Response:
+            if self.connection:
+                return self.connection.request(method, path, sent, text)
+            return http.request(
+                self.url + path,
+                method=method,
+                body=text,
+                headers=sent,
+                ca_file=self.ca_file,
+                cert_file=self.identity_file,
+                key_file=self.identity_file,
+                timeout=self.timeout,
+            )
+
         return retried(send, self.timeout if self.retries else 0)
 
     def _send(

@@ -6,17 +6,14 @@
 from __future__ import annotations
 
 import json
-import ssl
 import tempfile
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager
-from functools import partial
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
 from ...module_utils._core.errors import KubeopsError
-from ...module_utils._core.http import KeptConnection
 from ...module_utils._kube import api
 from ...module_utils._pki import issue
 from ...module_utils._pki.access.helm_user import HELM_USER
@@ -37,20 +34,17 @@ class Session:
     def __init__(self, address: str, port: int, directory: Path) -> None:
         self.url = f"https://[{address}]:{port}" if ":" in address else f"https://{address}:{port}"
         self.address, self.port, self.directory = address, port, directory
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.load_verify_locations(directory / CA)
-        context.load_cert_chain(directory / IDENTITY)
-        self._connection = KeptConnection(self.url, context, REQUEST_SECONDS, SERVER_NAME, CONNECT_SECONDS)
+        client = api.ApiClient(self.url, str(directory / CA), str(directory / IDENTITY), REQUEST_SECONDS)
+        self._client = client.kept(SERVER_NAME, CONNECT_SECONDS)
 
     def close(self) -> None:
         """Close the connection. The next request opens a new one."""
-        self._connection.close()
+        self._client.close()
 
     def request(self, path: str, method: str = "GET", accept: str = "application/json") -> dict[str, Any] | None:
         """Return the decoded response; None for HTTP 404."""
-        send = partial(self._connection.request, method, path, {"Accept": accept})
         try:
-            answer = api.retried(send, REQUEST_SECONDS)
+            answer = self._client.request(path, method, headers={"Accept": accept})
         except KubeopsError as error:  # its URL is that of the relay
             raise KubeopsError("the API server is unreachable", error.seen) from error
         return api.decoded(answer, method, path)

@@ -13,12 +13,12 @@ from functools import partial
 from http.client import responses
 from typing import Any
 
-from ..._core import http, paths
+from ..._core import paths
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.finding import some
 from ..._etcd import envelope
 from ..._etcd.gateway import Gateway, first_answer
-from ..._kube.api import CONFLICT, MERGE_PATCH, METADATA, NOT_FOUND, ApiClient, object_path, retried
+from ..._kube.api import CONFLICT, MERGE_PATCH, METADATA, NOT_FOUND, ApiClient, object_path
 from ..._kubeadm import cluster_probe, own_etcd, stored_configuration
 from ..._kubeadm.encryption import FLAG
 from . import flag
@@ -122,10 +122,9 @@ def _touch(api: ApiClient, names: Sequence[str]) -> list[str]:
     GuaranteedUpdate, k8s.io/apiserver/pkg/storage/etcd3/store.go). A patch cannot undo a concurrent update.
     """
     failures, in_a_row = list[str](), 0
-    context = http.tls_context(api.ca_file, api.identity_file, api.identity_file, insecure=False)
-    with closing(http.KeptConnection(api.url, context, WRITE_SECONDS)) as connection:
+    with closing(api.within(WRITE_SECONDS).kept()) as client:
         for name in names:
-            failure = _patch(connection, name)
+            failure = _patch(client, name)
             failures += [f"{name}: {failure}"] if failure else []
             in_a_row = in_a_row + 1 if failure else 0
             if in_a_row == MOST_FAILURES:
@@ -133,12 +132,11 @@ def _touch(api: ApiClient, names: Sequence[str]) -> list[str]:
     return failures
 
 
-def _patch(connection: http.KeptConnection, name: str) -> str:
+def _patch(api: ApiClient, name: str) -> str:
     namespace, __, secret = name.partition("/")
     headers = {"Content-Type": MERGE_PATCH, "Accept": METADATA.format("")}
-    send = partial(connection.request, "PATCH", object_path("secrets", secret, namespace), headers, "{}")
     try:
-        answer = retried(send, WRITE_SECONDS)
+        answer = api.request(object_path("secrets", secret, namespace), "PATCH", {}, headers)
     except KubeopsError as error:
         return error.seen
     # The body is not shown, because a webhook's message may quote the Secret.
