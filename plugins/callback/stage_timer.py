@@ -41,8 +41,8 @@ from collections.abc import Callable
 from typing import Any
 
 from ansible.plugins.callback import CallbackBase
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import columns
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.files import write_atomic
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan import columns
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import output
 
 CONTROLLER_ONLY = frozenset(

@@ -11,12 +11,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
+from . import columns
 from .errors import way_out
 
 ERROR = "error"
 WARNING = "warning"
 VALUE_WIDTH = 80
 HOSTS_SHOWN = 4
+# Of the columns for the level and the rule.
+WIDTHS = (8, 28)
 URL_LOGIN = re.compile(r"//[^/@\s]+@")
 
 
@@ -103,7 +106,7 @@ def _rows(finding: Finding, width: int) -> list[str]:
     if finding.variable:
         value = f" = {finding.value}" if finding.value else ""
         about = f"{finding.variable}{value}: {about}"
-    head = f"{finding.level.upper():<8} {finding.rule:<28} {where}"
+    head = columns.padded((finding.level.upper(), finding.rule, where), WIDTHS)
     return [head, *_indented(about, width), *_indented(f"Fix: {finding.fix}", width)]
 
 

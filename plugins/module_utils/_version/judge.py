@@ -10,13 +10,15 @@ from dataclasses import dataclass, field
 from datetime import date
 from typing import Any
 
-from .._core.finding import ERROR, WARNING, Finding, some, table
+from .._core import columns
+from .._core.finding import ERROR, WARNING, WIDTHS, Finding, some, table
 from . import floors, given, road, skew
 from .model import APISERVER, Observation, observation_from_mapping
 from .releases import KNOWN, Catalogue
 from .verdict import Verdict, status_of, verdict
 from .version import KubeVersion
 
+STAGE_WIDTH = 14
 WORKERS = (road.EVERY_HOP, road.LAST_HOP)
 # Of judge_mapping.
 OPTIONS = ("target", "available", "workers", "release_data", "end_of_life")
@@ -120,7 +122,7 @@ def as_table(judgement: Judgement) -> str:
 
 
 def _rule(entry: Verdict) -> Iterable[str]:
-    yield f"{entry.status:<8} {entry.rule:<28} {entry.title}"
+    yield columns.padded((entry.status, entry.rule, entry.title), WIDTHS)
     if entry.reason:
         yield f"         Reason: {entry.reason}"
     if entry.findings:
@@ -157,4 +159,4 @@ def _stages(steps: Sequence[road.Step]) -> list[str]:
     ways: dict[tuple[str, str], list[str]] = {}
     for (stage, node), texts in moves.items():
         ways.setdefault((stage, ", ".join(texts)), []).append(node or "cluster")
-    return [f"{stage:<14} {some(nodes, 12)}: {way}" for (stage, way), nodes in ways.items()]
+    return [columns.padded((stage, f"{some(nodes, 12)}: {way}"), [STAGE_WIDTH]) for (stage, way), nodes in ways.items()]

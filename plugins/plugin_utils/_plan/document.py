@@ -11,9 +11,9 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 
-from ...module_utils._core import prometheus
+from ...module_utils._core import columns, prometheus
 from ...module_utils._core.finding import counted, some
-from . import columns, typical
+from . import typical
 from .decide import HOUSEKEEPING, MEMBERSHIP, Change
 from .wording import readable
 

@@ -8,10 +8,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from ...module_utils._core import columns
 from . import state
 from .state import Facts
 
 Check = Mapping[str, str]
+# Of a check's result and name.
+WIDTHS = (5, 19)
 
 
 def of_server(node: str, facts: Facts | None, error: str) -> list[Check]:
@@ -55,6 +58,6 @@ def _describe(facts: Mapping[str, Any]) -> str:
 
 def _lines(checks: Sequence[Check]) -> Iterator[str]:
     for check in checks:
-        yield f"  {'FAIL' if check['fix'] else 'ok':<5} {check['name']:<19} {check['detail']}"
+        yield "  " + columns.padded(("FAIL" if check["fix"] else "ok", check["name"], check["detail"]), WIDTHS)
         if check["fix"]:
             yield f"        Fix: {check['fix']}"

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ..._core import columns
 from . import model
 
 # Stages by the names that the playbook uses; two of them concern the cluster, not its nodes.
@@ -23,6 +24,7 @@ WORDS = {
     model.FINISHED: "temporary files are removed",
 }
 ORDER = tuple(WORDS)
+STAGE_WIDTH = 10
 _LEVELS = (model.NOTHING, *model.STAGES)
 ON_CONTROL_PLANES = (model.MADE, model.SIGNED, model.FINISHED)
 
@@ -61,7 +63,10 @@ def report(
     """
     if not started["authorities"]:
         return {"table": ["nothing to rotate"], "refusals": []}
-    stages = [f"{stage:<10} {words}: {_progress(stage, results, control_planes)}" for stage, words in WORDS.items()]
+    stages = [
+        columns.padded((stage, f"{words}: {_progress(stage, results, control_planes)}"), [STAGE_WIDTH])
+        for stage, words in WORDS.items()
+    ]
     left = [f"also due, but left for a later run: {', '.join(started['left'])}"] if started.get("left") else []
     return {
         "table": [f"{', '.join(started['authorities'])} to rotate", *left, *stages],

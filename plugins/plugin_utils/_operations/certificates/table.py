@@ -9,10 +9,9 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from ....module_utils._core import duration
+from ....module_utils._core import columns, duration
 from ....module_utils._core.finding import some
 from ....module_utils._pki.policy import LEVELS, OK, order
-from ..._plan import columns
 from ..._run import unreachable
 
 Row = Mapping[str, Any]

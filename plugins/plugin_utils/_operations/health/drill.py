@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ....module_utils._core import columns
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._rules.inventory import rules_environment
@@ -16,6 +17,7 @@ from ..._run.host import Host, named, unique
 from ..._run.step import Plans
 
 ROLE = "drill_node_failure"
+RESULT_WIDTH = 7
 # Seconds to wait beyond the target, to measure by how much it is missed.
 LONGER = 120
 # Extra seconds before the node recovers automatically, beyond the longest wait of the run.
@@ -96,7 +98,8 @@ def judged(what: str, seconds: Mapping[str, float], targets: Mapping[str, int], 
     lines = [f"{what}: {f'{len(missed)} of {len(targets)} targets missed' if missed else 'all targets met'}"]
     for name, target in targets.items():
         took = f"{seconds[name]:g} s" if name in seconds else "timed out"
-        lines.append(f"{'MISSED' if name in missed else 'ok':<8}{MEASURED[name]}: {took}, target {target} s")
+        row = ("MISSED" if name in missed else "ok", f"{MEASURED[name]}: {took}, target {target} s")
+        lines.append(columns.padded(row, [RESULT_WIDTH]))
     if missed and fail:
         raise KubeopsError("\n".join(lines), fix="; ".join(FASTER[name] for name in missed))
     return {"shown": lines, "missed": missed, "seconds": dict(seconds)}

@@ -8,15 +8,15 @@ from __future__ import annotations
 import json
 from dataclasses import asdict, dataclass
 
-from ....module_utils._core import prometheus
+from ....module_utils._core import columns, prometheus
 from ....module_utils._core.finding import ERROR, WARNING, table
 from ....module_utils._version.verdict import OK, UNKNOWN
-from ..._plan import columns
 from .model import Check
 
 FORMAT = 1
 # In order of severity. The index is the value in the metric.
 LEVELS = (OK, UNKNOWN, WARNING, ERROR)
+STATUS_WIDTH = max(map(len, LEVELS))
 
 
 @dataclass(frozen=True)
@@ -77,7 +77,9 @@ def _summary(check: Check) -> str:
 
 def lines(document: Document) -> list[str]:
     """One line for each check, followed by the findings."""
-    rows = columns.aligned([(f"{one.status:<7}", one.title, _summary(one)) for one in document.checks])
+    rows = columns.aligned(
+        [(columns.padded([one.status], [STATUS_WIDTH]), one.title, _summary(one)) for one in document.checks]
+    )
     found = [finding for one in document.checks for finding in one.findings]
     return [*rows, *(["", *table(found).splitlines()] if found else ())]
 

@@ -22,7 +22,13 @@ def aligned(rows: Sequence[Sequence[str]], limits: Sequence[int] = ()) -> list[s
             max(1, min(word, LONGEST_WORD), min(width, limit)) for word, width, limit in zip(words, widths, limits)
         ]
         rows = [line for row in rows for line in _wrapped(row, widths)]
-    return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+    with_gap = [width + 1 for width in widths[:-1]]
+    return [padded(row, with_gap).rstrip() for row in rows]
+
+
+def padded(row: Sequence[str], widths: Sequence[int]) -> str:
+    """Return one line of a table with fixed columns. widths: of all cells but the last; a space follows each."""
+    return " ".join([*map(str.ljust, row, widths), *row[len(widths) :]])
 
 
 def _wrapped(row: Sequence[str], widths: Sequence[int]) -> list[tuple[str, ...]]:
