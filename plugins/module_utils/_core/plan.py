@@ -32,7 +32,11 @@ class Step:
 
 @dataclass(frozen=True)
 class Refused:
-    """A rule that forbids the plan: its ID, the evidence, the variable to change, and a fix that is never empty."""
+    """A rule that forbids the plan: its ID, the evidence, the variable to change, and a fix that is never empty.
+
+    It is not a Finding: it always stops the module, concerns only that host, and is shown as an error and not in a
+    table. Its fields are the keys of the return value `refusals`, which playbooks of users read.
+    """
 
     rule: str
     evidence: str

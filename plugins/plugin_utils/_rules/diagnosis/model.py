@@ -37,7 +37,10 @@ Row = Mapping[str, Any]
 
 @dataclass(frozen=True)
 class Cause:
-    """One finding.
+    """One finding of a diagnosis.
+
+    It is not a Finding of _core, which grades a setting as an error or a warning. A cause has no level and no variable:
+    it is ranked by certainty and by what it explains, and it carries the evidence from each host.
 
     Attributes:
         rule: the rule id, such as api.expired_certificates.

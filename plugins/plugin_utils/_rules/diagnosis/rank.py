@@ -119,7 +119,7 @@ def as_dict(cause: Cause) -> dict[str, Any]:
 
 
 def table(causes: Sequence[Cause]) -> list[str]:
-    """The findings as lines of text."""
+    """The findings as a numbered list. It has no columns: an effect refers to its cause by number."""
     if not causes:
         return ["Nothing wrong was found."]
     return [line for number, cause in enumerate(causes, 1) for line in _rows(number, cause)]
