@@ -14,7 +14,8 @@ version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
   - Restarts systemd units in order, and waits until the CRI responds on their sockets. If a local API server responded
-    before, it also waits for that. Containers keep running meanwhile.
+    before, it also waits for that. Containers keep running meanwhile, except in Docker Engine without
+    C(live-restore).
   - It always restarts. M(kubeops.cluster.managed_files) tells whether a restart is due.
   - For members of a cluster, use the batches of P(kubeops.cluster.runtime_restart_batches#filter).
 options:
@@ -59,6 +60,11 @@ seconds:
   sample:
     sockets: 0.41
     url: 0.44
+stops_containers:
+  description: Whether the restart would stop the running containers.
+  returned: in check mode
+  type: bool
+  version_added: 1.1.0
 """
 
 from typing import Any
@@ -68,7 +74,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.plan import Plan, Step
 from ..module_utils._core.runner import Runner
-from ..module_utils._host.runtime.restart import Target, restart
+from ..module_utils._host.runtime.restart import Target, restart, stops_containers
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
@@ -81,7 +87,9 @@ def run(module: AnsibleModule) -> dict[str, Any]:
         after="".join(f"restart {unit}\n" for unit in target.units),
     )
     result = plan.as_result()
-    if not module.check_mode:
+    if module.check_mode:
+        result["stops_containers"] = stops_containers(Runner(module), target)
+    else:
         result["seconds"] = restart(Runner(module), target)
     return result
 

@@ -23,6 +23,7 @@ CERTS_DIR = "/etc/containerd/certs.d"
 # CRI-O and Docker read a registry's CA certificates from a subdirectory named after its host and port.
 CRIO_CERTS = "/etc/containers/certs.d"
 DOCKER_CERTS = "/etc/docker/certs.d"
+DOCKER_CONFIG = "/etc/docker/daemon.json"
 CRIO_MIRRORS = "/etc/containers/registries.conf.d/50-kubeops.conf"
 CRIO_AUTH = "/etc/crio/kubeops-auth.json"
 HEADER = f"# {MARKER}\n"
@@ -164,7 +165,7 @@ def _docker(settings: Settings) -> list[dict[str, Any]]:
     daemon = json.dumps(docker_config(settings), indent=2) + "\n"
     files = [
         *_authorities(settings, DOCKER_CERTS),
-        _file("/etc/docker/daemon.json", daemon),
+        _file(DOCKER_CONFIG, daemon),
         _file("/etc/systemd/system/cri-docker.service.d/10-kubeops.conf", _cri_dockerd_unit(settings)),
     ]
     if settings.auth:

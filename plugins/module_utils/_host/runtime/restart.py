@@ -5,22 +5,27 @@
 
 from __future__ import annotations
 
+import json
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
+from ..._core import files
 from ..._core.clock import monotonic
 from ..._core.errors import KubeopsError
-from ..._core.http import request
+from ..._core.http import SOCKET_SCHEME, get_json, request
 from ..._core.runner import Runner
 from ..files.act import unit_error
 from ..systemd.probe import read_units
 from . import cri
+from .files import DOCKER_CONFIG
 
 POLL = 0.2
 # /readyz is readable for everybody by default; 401 and 403 come from a live server with anonymous access off.
 ALIVE = (200, 401, 403)
+DOCKER = "docker"
+DOCKER_INFO = f"{SOCKET_SCHEME}://%2Frun%2Fdocker.sock/info"
 
 
 @dataclass(frozen=True)
@@ -55,6 +60,22 @@ def restart(runner: Runner, target: Target) -> dict[str, float]:
         )
         seconds["url"] = round(monotonic() - started, 2)
     return seconds
+
+
+def stops_containers(runner: Runner, target: Target) -> bool:
+    """Whether the restart stops the running containers. Those of containerd and CRI-O outlive their daemon.
+
+    Docker Engine stops them unless both the old and the new daemon have live-restore (Shutdown and restore in moby's
+    daemon/daemon.go).
+    """
+    # A request to its socket would start a stopped Docker Engine.
+    if DOCKER not in target.units or not read_units(runner, [DOCKER])[DOCKER].active:
+        return False
+    try:
+        configured = json.loads(files.read_text(DOCKER_CONFIG) or "{}").get("live-restore")
+        return not (configured and get_json(DOCKER_INFO, timeout=30.0).get("LiveRestoreEnabled"))
+    except (KubeopsError, ValueError):
+        return True  # nothing shows that they keep running
 
 
 def _restart_unit(runner: Runner, unit: str, timeout: float) -> None:

@@ -13,6 +13,7 @@ from ....module_utils._host.runtime.model import RUNTIMES, parse_version
 from ..._inventory import bundled_runtime
 from ..._run import observed
 from ..._run.host import ROLES, Host
+from ..._run.maintenance import Disruption, DryRun
 from ..._run.step import Plans, Step, Steps, on_demand
 from .bundle_files import manifest
 from .container_runtime_files import container_runtime_files
@@ -177,6 +178,18 @@ def restart(host: Host) -> dict[str, Any]:
     }
 
 
+def disrupts(host: Host, dry_run: DryRun) -> Disruption | None:
+    """Only Docker Engine can stop the static pods when it restarts; see stops_containers in _host/runtime/restart.py.
+
+    An upgrade installs the runtime on a node that is already in maintenance. For a broken node, the restart may be
+    the repair.
+    """
+    if host["container_runtime_name"] != "docker" or host["container_runtime_step"] != "all":
+        return None
+    serves = host.name in host.group("control_plane") and host.node.get("kubernetes", {}).get("state") == "complete"
+    return Disruption() if serves and dry_run()["stops_containers"] else None
+
+
 def restarts(host: Host) -> dict[str, list[list[str]]]:
     """Hosts of the play that restart the runtime, batch after batch."""
     play = {name: host.hostvars[name] for name in host["ansible_play_hosts"]}
@@ -195,7 +208,7 @@ def _restarts(variables: Mapping[str, Any], check_mode: bool) -> bool:
 
 STEPS: Steps = {
     "container_runtime_files": Step("container_runtime", "managed_files", files),
-    "container_runtime_restart": on_demand("container_runtime", "runtime_restart", restart),
+    "container_runtime_restart": on_demand("container_runtime", "runtime_restart", restart, disrupts=disrupts),
 }
 PLANS: Plans = {
     "container_runtime_restarts": restarts,

@@ -276,6 +276,28 @@ def test_who_restarts_the_runtime(
     assert container_runtime.restarts(here) == {"batches": batches}
 
 
+@pytest.mark.parametrize(
+    ("state", "given", "stops", "maintenance"),
+    [
+        ("complete", {}, True, True),
+        ("complete", {}, False, False),
+        ("partial", {}, None, False),
+        ("complete", {"container_runtime_name": "containerd"}, None, False),
+        ("complete", {"container_runtime_step": "install"}, None, False),
+        ("complete", {"groups": {"control_plane": ["another"]}}, None, False),
+    ],
+)
+def test_a_restart_that_stops_the_control_plane_runs_in_maintenance(
+    state: str, given: dict[str, Any], stops: bool | None, maintenance: bool
+) -> None:
+    """stops: what the dry run finds; None where it must not be needed."""
+    here = node("container_runtime", state, **{"container_runtime_name": "docker", **given})
+    disrupts = container_runtime.STEPS["container_runtime_restart"].disrupts
+    assert disrupts
+    found = disrupts(here, lambda: {} if stops is None else {"stops_containers": stops})
+    assert (found is not None) is maintenance
+
+
 @pytest.mark.parametrize(("step", "state"), [("all", "present"), ("install", "present"), ("download", "downloaded")])
 def test_packages_of_kubernetes(step: str, state: str) -> None:
     """crictl is installed for operators, in every step."""
