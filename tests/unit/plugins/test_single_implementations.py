@@ -4,11 +4,14 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+import yaml
 
-PLUGINS = Path(__file__).parents[3] / "plugins"
+ROOT = Path(__file__).parents[3]
+PLUGINS = ROOT / "plugins"
 
 
 @pytest.mark.parametrize(
@@ -24,8 +27,46 @@ PLUGINS = Path(__file__).parents[3] / "plugins"
             r'\[\s*"kubectl",', {"module_utils/_kube/apply/kubectl.py", "modules/pod_cidr_info.py"}, id="API client"
         ),
         pytest.param(r'\[\s*"crictl",', set(), id="CRI client"),
+        pytest.param(r"KeptConnection\(", {"module_utils/_kube/api.py"}, id="kept connection"),
+        pytest.param(r"(?<!def )\bretried\(", {"module_utils/_kube/api.py"}, id="retry after throttling"),
+        # The others pad a netlink attribute and a stopwatch.
+        pytest.param(
+            r"\.[lr]just\b|:[<>^](\d+|\{[^{}]+\})\}",
+            {
+                "module_utils/_core/columns.py",
+                "module_utils/_host/firewall/netlink.py",
+                "plugin_utils/_output/progress/run.py",
+            },
+            id="table",
+        ),
+        # Refused and Cause say why they are not a Finding. A Failure is a failed task in a report.
+        pytest.param(
+            r"(?m)^    rule: str.*\n(    \w.*\n)*    fix: str|^    fix: str.*\n(    \w.*\n)*    rule: str",
+            {
+                "module_utils/_core/finding.py",
+                "module_utils/_core/plan.py",
+                "plugin_utils/_output/report/state.py",
+                "plugin_utils/_rules/diagnosis/model.py",
+            },
+            id="finding",
+        ),
     ],
 )
-def test_only_these_files_run_the_command(pattern: str, allowed: set[str]) -> None:
+def test_only_these_files_implement_it(pattern: str, allowed: set[str]) -> None:
     found = [path for path in PLUGINS.rglob("*.py") if re.search(pattern, path.read_text(encoding="utf-8"))]
     assert {str(path.relative_to(PLUGINS)) for path in found} == allowed
+
+
+def test_no_task_runs_kubectl_or_crictl() -> None:
+    tasks = [*ROOT.glob("roles/*/tasks/**/*.yml"), *ROOT.glob("playbooks/**/*.yml")]
+    commands = [(path, text) for path in tasks for text in _commands(yaml.safe_load(path.read_text(encoding="utf-8")))]
+    assert commands and not [path for path, text in commands if re.search(r"\b(kube|cri)ctl\b", text)]
+
+
+def _commands(found: object) -> Iterator[str]:
+    """The text of every task that runs a command."""
+    if isinstance(found, dict) and any(str(key).rpartition(".")[2] in ("command", "shell", "raw") for key in found):
+        yield str(found)
+    elif isinstance(found, (dict, list)):
+        for inner in found.values() if isinstance(found, dict) else found:
+            yield from _commands(inner)
