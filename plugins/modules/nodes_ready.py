@@ -119,7 +119,8 @@ def settled(
     client: ApiClient, wanted: list[str], timeout: float, workloads: Sequence[Mapping[str, str]] = ()
 ) -> dict[str, str]:
     """Poll until the nodes and workloads are ready. Raises Refusal if the API server is not ready in time."""
-    if not clock.until(client.ready, timeout, POLL_SECONDS):
+    # Any control plane can report on workloads, so the next one is asked at once.
+    if not clock.until(client.ready, 0 if workloads else timeout, POLL_SECONDS):
         client.require_healthy()
 
     def look() -> dict[str, str]:

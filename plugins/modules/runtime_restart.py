@@ -61,7 +61,7 @@ seconds:
     sockets: 0.41
     url: 0.44
 stops_containers:
-  description: Whether the restart would stop the running containers.
+  description: Whether the restart would stop the running containers. It is false if O(url) does not answer.
   returned: in check mode
   type: bool
   version_added: 1.1.0
@@ -74,7 +74,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core.edge import run_module
 from ..module_utils._core.plan import Plan, Step
 from ..module_utils._core.runner import Runner
-from ..module_utils._host.runtime.restart import Target, restart, stops_containers
+from ..module_utils._host.runtime.restart import Target, restart, stops_containers, url_answers
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
@@ -88,7 +88,8 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     )
     result = plan.as_result()
     if module.check_mode:
-        result["stops_containers"] = stops_containers(Runner(module), target)
+        down = target.url and not url_answers(target.url)  # the restart may be its repair
+        result["stops_containers"] = not down and stops_containers(Runner(module), target)
     else:
         result["seconds"] = restart(Runner(module), target)
     return result

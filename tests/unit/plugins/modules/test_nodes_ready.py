@@ -75,6 +75,11 @@ def test_an_api_server_that_does_not_become_ready_is_refused() -> None:
         nodes_ready.settled(Client(None, None), ["w1"], 0)
 
 
+def test_for_workloads_the_api_server_is_not_waited_for() -> None:
+    with pytest.raises(Refusal, match="is not ready"):
+        nodes_ready.settled(Client(None, None, []), [], 300, [{"kind": "Deployment", "namespace": "a", "name": "b"}])
+
+
 ROLLED_OUT = {"observedGeneration": 2, "replicas": 3, "updatedReplicas": 3, "readyReplicas": 3}
 
 
