@@ -30,6 +30,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import lock_record
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.runs import is_alive
 
+from tests.lab import cgroups, naming
 from tests.lab.paths import DEFAULT_BUNDLE
 
 from .background import in_background
@@ -69,7 +70,8 @@ def cluster(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
 @pytest.fixture(scope="module")
 def client(cluster: Cluster) -> Iterator[Probe]:
     host, port = str(cluster.inventory_vars()["kubeops_endpoint"]).rsplit(":", 1)
-    with Probe(host, int(port), of=cluster, writes=True).running() as probe:
+    probe = Probe(host, int(port), of=cluster, writes=True)
+    with cgroups.favored(cgroups.detect(), naming.PREFIX), probe.running():
         yield probe
 
 

@@ -11,7 +11,7 @@ import os
 import signal
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -71,6 +71,22 @@ def beside(layout: Layout, procs: Sequence[Path]) -> list[Path]:
     for group in groups:
         group.mkdir(exist_ok=True)
     return [group / "cgroup.procs" for group in groups]
+
+
+@contextmanager
+def favored(layout: Layout, name: str) -> Iterator[None]:
+    """Give the group eight times the default CPU weight.
+
+    By default, all nodes together weigh as much as one Ansible worker. etcd then stalls for seconds on a busy host,
+    which it would not do on machines of its own.
+    """
+    file, default = ("cpu.shares", 1024) if layout.version == 1 else ("cpu.weight", 100)
+    path = next(root / name / file for root in layout.roots if (root / name / file).exists())
+    path.write_text(str(8 * default))
+    try:
+        yield
+    finally:
+        path.write_text(str(default))
 
 
 def _delegate(group: Path) -> None:
