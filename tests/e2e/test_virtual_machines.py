@@ -1,43 +1,55 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A virtual machine with swap, a firewall, DHCP and two network cards joins, and survives a reboot and a power cut."""
+"""Virtual machines with swap, a firewall, DHCP, two cards or SELinux join, and survive a reboot and a power cut.
+
+The tests of the workers share one cluster, and run in this order.
+"""
 
 from __future__ import annotations
 
+import contextlib
 import json
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 import pytest
 
+from tests.lab import cgroups, naming
 from tests.lab.host import missing_packages
 from tests.virtual_machine import BOOT_SECONDS, eventually, reboot
 
 from .cluster import FULL_ONLY, Cluster, Probe
-from .conftest import own_lab, pod_network
+from .conftest import KEEP, own_lab, pod_network
 
 pytestmark = [
     FULL_ONLY,
     pytest.mark.skipif(bool(missing_packages(vms=True)), reason="needs QEMU: python3 -m tests.lab setup --vms"),
 ]
 FEATURES = "swap+firewalld+two-cards"
+# Debian 12's SELinux policy stops firewalld, so these are two machines.
+WORKERS = {"v1": FEATURES, "v2": "selinux"}
 IMAGE = "registry.k8s.io/e2e-test-images/agnhost:2.53"
 # Emulation is about ten times slower than the host.
 PATIENT = {"cluster_verify_timeout": 900}
+ZONES = "firewall-cmd --permanent --list-all-zones"
 
-Start = Callable[[str, str], Cluster]
 
-
-@pytest.fixture
-def start(version: str) -> Iterator[Start]:
-    """(nodes, VM with its features) -> a lab. The VM may be added to it by a later call."""
-    cluster = Cluster(own_lab("vm"), version, {"kubeops_cni": pod_network(), **PATIENT})
-    cluster.remove()
-
-    def up(nodes: str, vm: str) -> Cluster:
-        cluster.lab("up", "--id", cluster.lab_id, "--nodes", nodes, *(["--vm", vm] if vm else []))
-        return cluster
-
-    yield up
-    cluster.remove()
+@contextlib.contextmanager
+def with_new_machines(name: str, version: str, containers: str, group: str, vms: dict[str, str]) -> Iterator[Cluster]:
+    """A cluster on the containers, and virtual machines in its inventory that have not joined."""
+    cluster = Cluster(own_lab(name), version, {"kubeops_cni": pod_network(), **PATIENT})
+    try:
+        if not (KEEP and cluster.inventory.exists()):
+            cluster.remove()
+            cluster.up(containers)
+            cluster.created()
+        with cgroups.favored(cgroups.detect(), naming.PREFIX):
+            machines = [f"--vm={vm}:{features}" for vm, features in vms.items()]
+            cluster.lab("up", "--id", cluster.lab_id, "--nodes", ",".join(f"{vm}:{group}" for vm in vms), *machines)
+            yield cluster
+    finally:
+        if not KEEP:
+            cluster.remove()
 
 
 def succeeds(cluster: Cluster, playbook: str, **variables: object) -> None:
@@ -45,94 +57,136 @@ def succeeds(cluster: Cluster, playbook: str, **variables: object) -> None:
     assert run.rc == 0, run.tail()
 
 
-def run_pod(cluster: Cluster) -> None:
-    overrides = json.dumps({"spec": {"nodeName": "v1"}})
-    cluster.kubectl("cp1", f"run web --image={IMAGE} --overrides='{overrides}' -- netexec --http-port=8080")
+def run_pod(cluster: Cluster, vm: str) -> None:
+    overrides = json.dumps({"spec": {"nodeName": vm, "terminationGracePeriodSeconds": 1}})
+    cluster.kubectl("cp1", f"run web-{vm} --image={IMAGE} --overrides='{overrides}' -- netexec --http-port=8080")
 
 
-def serves(cluster: Cluster) -> bool:
+def serves(cluster: Cluster, vm: str) -> bool:
     """The pod on the VM responds to another node, and its kubelet to the API server."""
-    address = cluster.kubectl("cp1", "get pod web -o jsonpath={.status.podIP}")
+    address = cluster.kubectl("cp1", f"get pod web-{vm} -o jsonpath={{.status.podIP}}")
     fetch = f"import urllib.request as r; print(r.urlopen('http://{address}:8080/hostname', timeout=5).read().decode())"
-    if not address or cluster.sh("cp1", f'python3 -c "{fetch}"', check=False).strip() != "web":
+    if not address or cluster.sh("cp1", f'python3 -c "{fetch}"', check=False).strip() != f"web-{vm}":
         return False
-    return cluster.kubectl("cp1", "get --raw /api/v1/nodes/v1/proxy/healthz") == "ok"
+    return cluster.kubectl("cp1", f"get --raw /api/v1/nodes/{vm}/proxy/healthz") == "ok"
 
 
-def assert_in_service(cluster: Cluster) -> None:
-    eventually(lambda: serves(cluster), BOOT_SECONDS)
-    assert cluster.sh("v1", "swapon --show --noheadings; systemctl is-active firewalld").split() == ["active"]
+def assert_in_service(cluster: Cluster, *vms: str) -> None:
+    for vm in vms:
+        eventually(partial(serves, cluster, vm), BOOT_SECONDS)
+        assert cluster.sh(vm, "swapon --show --noheadings") == ""
+        if WORKERS[vm] == FEATURES:
+            assert cluster.sh(vm, "firewall-cmd --state").strip() == "running"
+        else:
+            assert cluster.sh(vm, "getenforce").strip() == "Enforcing"
+
+
+def reboot_all(cluster: Cluster, *vms: str) -> None:
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(reboot, [partial(cluster.sh, vm, check=False) for vm in vms]))
 
 
 def holds_address(cluster: Cluster, node: str) -> bool:
     return f" {cluster.inventory_vars()['kubeops_vip']}/" in cluster.sh(node, "ip address")
 
 
-def test_worker(start: Start) -> None:
-    start("cp1:control_plane", "").created()
-    cluster = start("v1:workers", f"v1:{FEATURES}")
-    zones = cluster.sh("v1", "firewall-cmd --permanent --list-all-zones")
-    succeeds(cluster, "add_nodes")
-    succeeds(cluster, "create_cluster")  # with the pod network bridge, this gives cp1 its route
-    assert not cluster.run().changed_hosts
-    run_pod(cluster)
-    assert_in_service(cluster)
-
-    reboot(lambda command: cluster.sh("v1", command, check=False))
-    assert_in_service(cluster)
-    cluster.lab("restart", "--id", cluster.lab_id, "v1")
-    assert_in_service(cluster)
-
-    cluster.kubectl("cp1", "delete pod web")
-    succeeds(cluster, "remove_node", node="v1", kubeops_confirm="kubernetes")
-    assert cluster.sh("v1", "firewall-cmd --permanent --list-all-zones") == zones
+def assert_tunnel_at_node_ip(cluster: Cluster) -> None:
+    """Not at the address of the other card, which has the default route, and not at the virtual address."""
+    if pod_network() == "flannel":
+        annotations = json.loads(cluster.kubectl("cp1", "get node v1 -o json"))["metadata"]["annotations"]
+        assert annotations["flannel.alpha.coreos.com/public-ip"] == cluster.address("v1")
 
 
-def test_a_firewall_that_blocks_pods_or_the_kubelet_fails_the_join(start: Start) -> None:
-    start("cp1:control_plane", "").created()
-    cluster = start("v1:workers", "v1:firewalld")
-    cluster.sh("v1", "firewall-cmd --add-port=8472/udp")
-    run = cluster.run(playbook="add_nodes", extra={"kubeops_firewall": "ignore"})
-    assert run.rc != 0
-    assert "cannot connect to the kubelet" in run.refusals
-    assert "cannot reach the test pod" in run.refusals
-    succeeds(cluster, "add_nodes")
+class TestWorkers:
+    @pytest.fixture(scope="class")
+    def cluster(self, version: str) -> Iterator[Cluster]:
+        with with_new_machines("vm-workers", version, "cp1:control_plane", "workers", WORKERS) as made:
+            made.sh("v1", f"test -e /root/zones || {ZONES} > /root/zones")
+            yield made
+
+    def test_a_firewall_that_blocks_pods_and_the_kubelet_fails_the_join(self, cluster: Cluster) -> None:
+        cluster.sh("v1", "firewall-cmd --add-port=8472/udp")
+        run = cluster.run(playbook="add_nodes", extra={"kubeops_firewall": "ignore"})
+        cluster.sh("v1", "firewall-cmd --remove-port=8472/udp")
+        assert run.rc != 0
+        assert "cannot connect to the kubelet" in run.refusals, run.tail()
+        assert "cannot reach the test pod" in run.refusals, run.tail()
+        assert "kubeops.io/unverified" in cluster.kubectl("cp1", "get node v1 -o jsonpath={.spec.taints}")
+
+    def test_they_join_and_serve_pods(self, cluster: Cluster) -> None:
+        succeeds(cluster, "add_nodes")
+        if pod_network() == "bridge":
+            succeeds(cluster, "create_cluster")  # gives cp1 its routes
+        again = cluster.run()
+        assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
+        for vm in WORKERS:
+            run_pod(cluster, vm)
+        assert_in_service(cluster, *WORKERS)
+        assert_tunnel_at_node_ip(cluster)
+
+    def test_installed_files_have_their_selinux_labels(self, cluster: Cluster) -> None:
+        assert not cluster.sh("v2", "restorecon -nv /usr/bin/kube* /opt/cni/bin/* /etc/systemd/system/kubelet.service")
+
+    def test_reboot(self, cluster: Cluster) -> None:
+        reboot_all(cluster, *WORKERS)
+        assert_in_service(cluster, *WORKERS)
+
+    def test_power_cut(self, cluster: Cluster) -> None:
+        cluster.lab("restart", "--id", cluster.lab_id, *WORKERS)
+        assert_in_service(cluster, *WORKERS)
+
+    def test_removal_restores_the_firewall(self, cluster: Cluster) -> None:
+        assert cluster.sh("v1", ZONES) != cluster.sh("v1", "cat /root/zones")
+        cluster.kubectl("cp1", "delete pod web-v1")
+        succeeds(cluster, "remove_node", node="v1", kubeops_confirm="kubernetes")
+        assert cluster.sh("v1", ZONES) == cluster.sh("v1", "cat /root/zones")
 
 
-def test_control_plane_that_holds_the_virtual_address(start: Start) -> None:
-    start("cp1:control_plane,cp2:control_plane", "").created()
-    cluster = start("v1:control_plane", f"v1:{FEATURES}")
-    succeeds(cluster, "create_cluster")
-    run_pod(cluster)
-    api = Probe(cluster.inventory_vars()["kubeops_vip"], 8443, of=cluster)
+class TestControlPlane:
+    @pytest.fixture(scope="class")
+    def cluster(self, version: str) -> Iterator[Cluster]:
+        containers = "cp1:control_plane,cp2:control_plane"
+        with with_new_machines("vm-cp", version, containers, "control_plane", {"v1": FEATURES}) as made:
+            yield made
 
-    def move_address_to_vm() -> None:
+    @pytest.fixture
+    def api(self, cluster: Cluster) -> Probe:
+        """A client of the virtual address, which the VM holds."""
+        probe = Probe(cluster.inventory_vars()["kubeops_vip"], 8443, of=cluster)
         for node in ("cp1", "cp2"):
             cluster.sh(node, "systemctl stop keepalived")
-        eventually(lambda: holds_address(cluster, "v1") and api.once() is None, BOOT_SECONDS)
+        eventually(lambda: holds_address(cluster, "v1") and probe.once() is None, BOOT_SECONDS)
         for node in ("cp1", "cp2"):
             cluster.sh(node, "systemctl start keepalived")
+        return probe
 
-    assert_in_service(cluster)
-    move_address_to_vm()
-    reboot(lambda command: cluster.sh("v1", command, check=False))
-    assert_in_service(cluster)
+    def assert_whole(self, cluster: Cluster) -> None:
+        assert_in_service(cluster, "v1")
+        ready = f"get --raw /readyz --server https://{cluster.address('v1')}:6443"
+        eventually(lambda: cluster.kubectl("cp1", ready) == "ok", BOOT_SECONDS)
+        assert sum(holds_address(cluster, node) for node in ("cp1", "cp2", "v1")) == 1
+        assert_tunnel_at_node_ip(cluster)
 
-    move_address_to_vm()
-    cluster.lab("stop", "--id", cluster.lab_id, "v1")
-    eventually(lambda: api.once() is None, 60)
-    assert holds_address(cluster, "cp1") != holds_address(cluster, "cp2")
-    cluster.lab("start", "--id", cluster.lab_id, "v1")
-    assert_in_service(cluster)
-    assert sum(holds_address(cluster, node) for node in ("cp1", "cp2", "v1")) == 1
+    def test_it_joins_and_serves_pods(self, cluster: Cluster) -> None:
+        succeeds(cluster, "create_cluster")
+        run_pod(cluster, "v1")
+        self.assert_whole(cluster)
 
+    def test_reboot_with_the_virtual_address(self, cluster: Cluster, api: Probe) -> None:
+        if pod_network() == "flannel":  # it chooses its address when it starts
+            agent = "-n kube-flannel {} pod --field-selector spec.nodeName=v1"
+            cluster.kubectl("cp1", agent.format("delete"))
+            eventually(lambda: " 1/1 " in cluster.kubectl("cp1", agent.format("get")), BOOT_SECONDS)
+            eventually(partial(serves, cluster, "v1"), BOOT_SECONDS)
+            assert_tunnel_at_node_ip(cluster)
+        reboot_all(cluster, "v1")
+        self.assert_whole(cluster)
+        assert api.once() is None
 
-def test_worker_with_selinux_in_enforcing_mode(start: Start) -> None:
-    """With Debian's policy, which does not confine haproxy as that of RHEL does."""
-    start("cp1:control_plane", "").created()
-    cluster = start("v1:workers", "v1:selinux")
-    succeeds(cluster, "create_cluster")
-    run_pod(cluster)
-    eventually(lambda: serves(cluster), BOOT_SECONDS)
-    assert cluster.sh("v1", "getenforce").strip() == "Enforcing"
-    assert not cluster.sh("v1", "restorecon -nv /usr/bin/kube* /opt/cni/bin/* /etc/systemd/system/kubelet.service")
+    def test_power_cut_moves_the_virtual_address(self, cluster: Cluster, api: Probe) -> None:
+        assert holds_address(cluster, "v1")
+        cluster.lab("stop", "--id", cluster.lab_id, "v1")
+        eventually(lambda: api.once() is None, 60)
+        assert holds_address(cluster, "cp1") != holds_address(cluster, "cp2")
+        cluster.lab("start", "--id", cluster.lab_id, "v1")
+        self.assert_whole(cluster)
