@@ -12,7 +12,9 @@ class ModuleDocFragment:
     DOCUMENTATION = r"""
 options:
   endpoints:
-    description: etcd client URLs. The member list is read from the first one that responds.
+    description:
+      - etcd client URLs. The member list is read from the first one that responds.
+      - The default also reaches a stacked etcd that listens on C(::1) instead, as in an IPv6 cluster.
     type: list
     elements: str
     default: ['https://127.0.0.1:2379']

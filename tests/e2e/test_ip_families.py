@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from ipaddress import ip_address
 
@@ -60,7 +61,7 @@ def test_a_second_family_is_refused(family: Cluster) -> None:
     added = {name: f"{value},{more}" for (name, value), more in zip(subnets.items(), ("10.244.0.0/16", "10.96.0.0/12"))}
     run = family.run(extra=added)
     assert (run.rc != 0, run.changed_hosts) == (True, {}), run.tail()
-    assert "network.added_family" in run.refusals, run.tail()
+    assert re.search(r"ERROR +network\.added_family", run.output), run.tail()
 
 
 def test_a_live_cluster_gets_the_node_ip_as_a_planned_change(family: Cluster) -> None:

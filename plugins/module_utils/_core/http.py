@@ -236,10 +236,11 @@ def _connection(
 ) -> http.client.HTTPConnection:
     if parts.scheme == SOCKET_SCHEME:
         return _SocketConnection(parts, timeout)
+    # Without a port, http.client would take the last part of an IPv6 address for one.
     host = parts.hostname or ""
     if parts.scheme == "http":
-        return http.client.HTTPConnection(host, parts.port, timeout=timeout)
-    return _NamedHTTPSConnection(host, parts.port, timeout, context, server_name or host)
+        return http.client.HTTPConnection(host, parts.port or 80, timeout=timeout)
+    return _NamedHTTPSConnection(host, parts.port or 443, timeout, context, server_name or host)
 
 
 def tls_context(ca_file: str | None, cert_file: str | None, key_file: str | None, insecure: bool) -> ssl.SSLContext:

@@ -9,6 +9,7 @@ from .._core import paths
 
 CLIENT_PORT, PEER_PORT = PORTS = (2379, 2380)
 METRICS_PORT = 2381
+LOCAL, LOCAL_IPV6 = f"https://127.0.0.1:{CLIENT_PORT}", f"https://[::1]:{CLIENT_PORT}"
 
 # With stacked etcd, use the API server's etcd client certificate.
 STACKED = {"ca_file": paths.ETCD_CA, "cert_file": paths.ETCD_CLIENT_CERT, "key_file": paths.ETCD_CLIENT_KEY}

@@ -12,14 +12,14 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._core.runner import Runner
-from .access import CLIENT_PORT, STACKED, url
-from .gateway import Gateway
+from .access import LOCAL, STACKED
+from .gateway import Gateway, local_url
 from .packing import Packer
 from .programs import Source
 from .retention import CLASSES
 
 CONNECTION: dict[str, Any] = {
-    "endpoints": {"type": "list", "elements": "str", "default": [url("127.0.0.1", CLIENT_PORT)]},
+    "endpoints": {"type": "list", "elements": "str", "default": [LOCAL]},
     "ca_file": {"type": "path", "default": STACKED["ca_file"]},
     "cert_file": {"type": "path", "default": STACKED["cert_file"]},
     "key_file": {"type": "path", "default": STACKED["key_file"], "no_log": False},
@@ -35,10 +35,8 @@ UNPACKING: dict[str, Any] = {"decryption_file": {"type": "path", "no_log": False
 
 def gateways(params: Mapping[str, Any]) -> list[Gateway]:
     """Return a gateway for every endpoint, in order."""
-    return [
-        Gateway(url.rstrip("/"), params["ca_file"], params["cert_file"], params["key_file"])
-        for url in params["endpoints"]
-    ]
+    urls = [local_url() if given == LOCAL else given.rstrip("/") for given in params["endpoints"]]
+    return [Gateway(one, params["ca_file"], params["cert_file"], params["key_file"]) for one in urls]
 
 
 def packer(params: Mapping[str, Any], runner: Runner) -> Packer:

@@ -16,9 +16,11 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from typing import Any
 
-from .._core import grpc, http
+from .._core import files, grpc, http, paths
 from .._core.errors import KubeopsError, LastingError
+from .._kube import static_pod
 from . import quorum, tls
+from .access import LOCAL, LOCAL_IPV6
 from .choice import Status, is_of, status_from_json, with_health
 from .model import Member, member_from_json
 
@@ -36,6 +38,17 @@ NOT_FOUND = 404
 UNAVAILABLE = 503
 # https://grpc.io/docs/guides/status-codes/: retrying does not help with these.
 INVALID_ARGUMENT, PERMISSION_DENIED, UNIMPLEMENTED, UNAUTHENTICATED = 3, 7, 12, 16
+
+
+def local_url() -> str:
+    """Return the loopback URL of this node's member.
+
+    With an IPv6 node address, stacked etcd listens on ::1 instead of 127.0.0.1 (getEtcdCommand in kubeadm's
+    phases/etcd/local.go).
+    """
+    etcd = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or "")
+    listening = etcd.argument("listen-client-urls").split(",")
+    return LOCAL_IPV6 if LOCAL_IPV6 in listening and LOCAL not in listening else LOCAL
 
 
 @dataclass(frozen=True)

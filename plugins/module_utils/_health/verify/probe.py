@@ -13,7 +13,7 @@ from urllib.parse import quote
 
 from ..._core import http, paths
 from ..._core.errors import KubeopsError
-from ..._etcd.gateway import Gateway
+from ..._etcd.gateway import Gateway, local_url
 from ..._etcd.model import Member
 from ..._kube.api import ApiClient, object_path
 from ..state import ClusterState
@@ -23,7 +23,6 @@ from .model import Api, Condition, Expected, Observed, SeenNode, nodes_from_api,
 
 THREADS = 16
 TIMEOUT = 5.0
-ETCD_URL = "https://127.0.0.1:2379"
 DNS_SERVICE = "kube-dns"  # its name for compatibility, whatever serves it
 DNS_DEPLOYMENT = "coredns"
 # https://kubernetes.io/docs/reference/using-api/api-concepts/#receiving-resources-as-tables
@@ -101,7 +100,7 @@ def api_server(client: ApiClient, address: str) -> Api:
 
 
 def _members() -> tuple[tuple[Member, ...] | None, str]:
-    gateway = Gateway(ETCD_URL, paths.ETCD_CA, paths.ETCD_CLIENT_CERT, paths.ETCD_CLIENT_KEY)
+    gateway = Gateway(local_url(), paths.ETCD_CA, paths.ETCD_CLIENT_CERT, paths.ETCD_CLIENT_KEY)
     try:
         return tuple(gateway.members_with_health()), ""
     except KubeopsError as error:

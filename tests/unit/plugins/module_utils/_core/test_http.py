@@ -9,6 +9,7 @@ import ssl
 import subprocess
 from contextlib import suppress
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import http
@@ -96,3 +97,10 @@ def test_a_lost_network_names_the_url(monkeypatch: pytest.MonkeyPatch, number: i
     with pytest.raises(KubeopsError) as raised, http.open_stream("http://192.0.2.1/s", "{}") as answer:
         answer.read()
     assert (raised.value.what, raised.value.seen) == (what, f"{type(error).__name__}: {error}")
+
+
+@pytest.mark.parametrize(("scheme", "port"), [("http", 80), ("https", 443)])
+def test_an_ipv6_address_without_a_port(scheme: str, port: int) -> None:
+    context = http.tls_context(None, None, None, insecure=True)
+    connection = http._connection(urlsplit(f"{scheme}://[fd00:96::1]/readyz"), context, None, 1.0)
+    assert (connection.host, connection.port) == ("fd00:96::1", port)
