@@ -112,7 +112,9 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._core import clock
 from ..module_utils._core.edge import run_module
+from ..module_utils._core.finding import Finding
 from ..module_utils._core.runner import Runner
 from ..module_utils._health.verify import argspec, inbound, judge, pods
 from ..module_utils._health.verify.model import Node
@@ -120,6 +122,8 @@ from ..module_utils._kube.api import ApiClient, admin
 
 # How long to wait for pods on nodes that are not required: a new node should reach a pod on another node.
 OTHERS_SECONDS = 15
+# A pod can be Ready before other nodes have a route to it, and while the pod network's agent restarts.
+TRAFFIC_SECONDS = 20
 OPTIONS: dict[str, Any] = {
     "state": {"type": "str", "choices": ["present", "absent", "verified"], "default": "present"},
     "nodes": {**argspec.NODES, "default": []},
@@ -139,12 +143,15 @@ def present(client: ApiClient, runner: Runner, params: dict[str, Any]) -> dict[s
     only = [] if params["whole"] else [node.name for node in nodes]
     pods.create(client, params["image"], params["timeout"], only)
     ready, findings = pods.wait(client, nodes, params["timeout"], OTHERS_SECONDS if only else 0)
-    if params["through_api"]:
-        findings += pods.through_api(client, ready, nodes)
-    if params["through_node"]:
-        findings += inbound.routed(runner, ready, nodes)
-    if params["kubelets"]:
-        findings += inbound.kubelets([node for node in nodes if node.required])
+
+    def traffic() -> list[Finding]:
+        return [
+            *(pods.through_api(client, ready, nodes) if params["through_api"] else ()),
+            *(inbound.routed(runner, ready, nodes) if params["through_node"] else ()),
+            *(inbound.kubelets([node for node in nodes if node.required]) if params["kubelets"] else ()),
+        ]
+
+    findings += clock.watch(traffic, lambda found: not judge.errors(found), min(TRAFFIC_SECONDS, params["timeout"]))
     if judge.errors(findings):
         raise judge.error(findings, "The pod and kubelet connectivity test failed")
     return {"changed": False, "pods": ready, "findings": [finding.as_dict() for finding in findings]}
