@@ -17,3 +17,9 @@ bugfixes:
   - node_prep - IPv6 forwarding no longer deletes a default route that comes from router advertisements.
   - load_balancer - turns on the SELinux boolean ``haproxy_connect_any``, without which haproxy does not start on RHEL.
   - New files and binaries get the SELinux label that the policy defines for their path.
+  - Verification and the etcd modules reach stacked etcd on control plane nodes with an IPv6 address.
+  - cluster_verify - retries traffic to the test pods for 20 seconds, because the pod network may still be restarting.
+  - container_runtime - installs cri-dockerd on a new node that has Docker Engine already.
+  - container_runtime - with Docker Engine, pods in a dual-stack cluster report both of their addresses.
+  - kubernetes_packages - with CRI-O from a bundle, the first pods no longer get addresses from podman's network.
+  - Requests to an IPv6 address without a port, such as the test of the API Service, use the default port.

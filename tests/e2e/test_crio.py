@@ -28,12 +28,15 @@ pytestmark = [
 ]
 NODES = ("cp1", "w1")
 RUNC = "/usr/local/sbin/lab-runc"
-# The lab's nodes may have no right to lower oom_score_adj. containerd has a setting for that, CRI-O has none.
+# The lab's nodes may lack CAP_SYS_RESOURCE. runc can then neither lower oom_score_adj nor give that capability to a
+# privileged container. containerd allows for both, CRI-O and Docker Engine 20.10 do not.
 WRAPPER = """\
 #!/bin/sh
 before=
 for word; do
-  case $before in --bundle|-b) sed -i 's/"oomScoreAdj": *-[0-9]*/"oomScoreAdj":0/' "$word/config.json";; esac
+  case $before in --bundle|-b)
+    sed -i -e 's/"oomScoreAdj": *-[0-9]*/"oomScoreAdj":0/' -e 's/"CAP_SYS_RESOURCE",//g' "$word/config.json"
+  esac
   before=$word
 done
 exec /usr/libexec/crio/runc "$@"

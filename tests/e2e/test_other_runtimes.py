@@ -15,6 +15,7 @@ from typing import Any
 
 import pytest
 
+from tests.lab.image import mirror
 from tests.package_repository import served
 
 from . import traffic
@@ -39,6 +40,13 @@ PREPARE = {
     "crio": f"mkdir -p {STORE} /var/lib/containers && mount --bind {STORE} /var/lib/containers",
     "docker": f"apt-get install --yes docker.io && sed -i 's#/usr/libexec/crio/runc#runc#' {RUNC}",
 }
+# A lab node has no package sources. Recommended packages would bring pam_systemd, which the lab leaves out.
+APT = """\
+. /etc/os-release
+echo "deb {mirror} $VERSION_CODENAME main" > /etc/apt/sources.list
+echo 'APT::Install-Recommends "false";' > /etc/apt/apt.conf.d/lab
+export DEBIAN_FRONTEND=noninteractive
+apt-get update --error-on=any"""
 pytestmark = FULL_ONLY
 
 
@@ -47,7 +55,7 @@ def install(cluster: Cluster, runtime: str, package: Path) -> None:
     with served(package.parent, f"{cluster.address('w1').rpartition('.')[0]}.1") as url:
         download = f"import urllib.request as r; r.urlretrieve('{url}/{package.name}', '/root/runtime.deb')"
         cluster.sh("w1", f'python3 -c "{download}"')
-    cluster.sh("w1", f"apt-get update && {PREPARE[runtime]} && apt-get install --yes /root/runtime.deb")
+    cluster.sh("w1", f"{APT.format(mirror=mirror())} && {PREPARE[runtime]} && apt-get install --yes /root/runtime.deb")
 
 
 @pytest.fixture(scope="module", params=list(PACKAGES))
@@ -77,6 +85,7 @@ def mixed(version: str, request: pytest.FixtureRequest, tmp_path_factory: pytest
 def test_the_node_joins_and_runs_pods(mixed: Cluster) -> None:
     mixed.assert_healthy(NODES)
     traffic.verify(mixed, NODES)
+    assert "podman" not in mixed.sh("w1", "ls /etc/cni/net.d")
     again = mixed.run()
     assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
 

@@ -10,7 +10,8 @@ argument_specs:
         the packages. An upgrade also updates C(cri-tools) and C(kubernetes-cni) to the newest versions in that
         repository. Tested with apt, and with dnf 4 on Debian, but not yet on a distribution of the dnf family.
       - C(bundle) installs from a bundle directory and imports its images, so the container runtime must run.
-        For CRI-O, it installs C(podman) from the distribution to import them.
+        For CRI-O, it installs C(podman) from the distribution to import them. On a new node, it removes podman's
+        default network from C(/etc/cni/net.d) and keeps a backup.
     author: kubeops.cluster contributors
     options:
       kubernetes_packages_source:

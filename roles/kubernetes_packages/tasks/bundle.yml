@@ -5,6 +5,11 @@
     name: image_importer
   when: kubernetes_packages_container_runtime == 'crio'
 
+- name: Keep CRI-O from using podman's network for pods
+  kubeops.cluster.node_step:
+    name: image_importer_network
+  when: kubernetes_packages_container_runtime == 'crio'
+
 - name: Binaries, CNI plugins and images
   kubeops.cluster.node_step:
     name: bundle

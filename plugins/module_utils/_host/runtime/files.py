@@ -194,6 +194,8 @@ def _cri_dockerd_unit(settings: Settings) -> str:
         "pod-infra-container-image": settings.sandbox_image,
         "cni-bin-dir": settings.cni_bin_dir,
         "cni-conf-dir": settings.cni_conf_dir,
+        # Without it, pods report only their IPv4 address (GetPodIPs in cri-dockerd's network/plugins.go).
+        **({"ipv6-dual-stack": "true"} if settings.dual_stack else {}),
     }
     given = " ".join(argument(f"--{name}={value}") for name, value in flags.items())
     command = f"/usr/bin/cri-dockerd --container-runtime-endpoint fd:// --network-plugin=cni {given}"

@@ -84,7 +84,13 @@ def another_version(host: Host) -> bool:
 
 def missing(host: Host) -> bool:
     """Whether the runtime must be installed, or changed to another version."""
-    return not program(host) or another_version(host)
+    return not program(host) or another_version(host) or lacks_cri_dockerd(host)
+
+
+def lacks_cri_dockerd(host: Host) -> bool:
+    """Whether a new node has Docker Engine, but not the adapter that the kubelet needs for it."""
+    new = host["container_runtime_name"] == "docker" and not host.member
+    return new and bool(program(host)) and "cri-dockerd" not in host.node["binaries"]
 
 
 def in_use(host: Host) -> str:
@@ -148,6 +154,7 @@ def configuration(host: Host) -> dict[str, Any]:
             "auth": host.get("kubeops_registry_auth") or {},
             "unit": unit(host),
             "drop_ins": imports_drop_ins(host),
+            "dual_stack": "," in str(host.setting("kubeops_pod_subnet")),
             "given": list(host.hostvars[host.name]),
             "overrides": host["container_runtime_config_overrides"],
             **{name: host[f"container_runtime_{name}"] for name in same},

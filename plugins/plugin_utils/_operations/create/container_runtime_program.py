@@ -21,6 +21,7 @@ from .container_runtime import (
     externally_managed,
     found_version,
     in_use,
+    lacks_cri_dockerd,
     live,
     missing,
     program,
@@ -99,7 +100,7 @@ def refusals(host: Host) -> Iterator[Refusal]:
 def _not_installable(host: Host) -> Iterator[Refusal]:
     name, version = host["container_runtime_name"], wanted_version(host)
     if source(host) == "preinstalled":
-        wanted = f"{RUNTIMES[name].binary} {version}".rstrip()
+        wanted = "cri-dockerd" if lacks_cri_dockerd(host) else f"{RUNTIMES[name].binary} {version}".rstrip()
         yield Refusal(
             f"container_runtime_source is preinstalled, but {wanted} is not installed",
             fix="install it, or set container_runtime_source to package or bundle",
@@ -171,6 +172,8 @@ def named(host: Host) -> list[dict[str, str]]:
     version = "" if name == "docker" else wanted_version(host)
     given = [(package, "") for package in host["container_runtime_packages"]]
     given = given or [(OF_DOCKER, OF_DOCKER)] if _docker(host) else given
+    # An installed Docker Engine may come from another package, which docker.io would replace.
+    default = PACKAGES[name][1:] if lacks_cri_dockerd(host) else PACKAGES[name]
     own = deb if not given and not host["container_runtime_repository"] else ""
     return [
         {
@@ -179,7 +182,7 @@ def named(host: Host) -> list[dict[str, str]]:
             "version": version if apt in VERSIONED else "",
             "deb": own if apt == "cri-dockerd" else "",
         }
-        for apt, dnf in given or PACKAGES[name]
+        for apt, dnf in given or default
     ]
 
 

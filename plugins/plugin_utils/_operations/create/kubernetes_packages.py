@@ -21,6 +21,7 @@ ADVICE = (
 )
 OLDER = "set kubeops_version to the installed version or a newer one: Kubernetes does not support downgrades"
 WITH_KUBELET = ("cri-tools", "kubernetes-cni")
+PODMAN_NETWORK = "/etc/cni/net.d/87-podman-bridge.conflist"
 # kubeadm starts it after it has written its configuration.
 KUBELET_SERVICE = {"name": "kubelet", "state": "reported", "enabled": True, "start": False}
 
@@ -91,6 +92,14 @@ def image_importer(host: Host) -> dict[str, Any]:
     return {"packages": [{"name": "podman"}], "services": False, **access(host)}
 
 
+def image_importer_network(host: Host) -> dict[str, Any] | None:
+    """Debian's podman package has a CNI configuration, which CRI-O would use for pods until the pod network starts.
+
+    None on a joined node, whose pod network takes precedence.
+    """
+    return None if host.member else {"files": [{"path": PODMAN_NETWORK, "state": "absent"}]}
+
+
 def kubelet_unit(host: Host) -> dict[str, Any] | None:
     """The kubelet's unit: written for a bundle, and only enabled for a package, which provides its own.
 
@@ -111,5 +120,6 @@ STEPS: Steps = {
     "bundle": Step("kubernetes_packages", "bundle_install", bundle),
     "kubernetes_packages": Step("kubernetes_packages", "packages", packages),
     "image_importer": on_demand("kubernetes_packages", "packages", image_importer),
+    "image_importer_network": on_demand("kubernetes_packages", "managed_files", image_importer_network),
     "kubelet_unit": Step("kubernetes_packages", "managed_files", kubelet_unit),
 }

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
+from fnmatch import fnmatch
 from pathlib import Path
 from typing import Any
 
@@ -73,6 +74,45 @@ def test_where_cri_dockerd_comes_from(given: dict[str, Any], deb: str, fallback:
     found = container_runtime_program.packages(node("container_runtime", container_runtime_name="docker", **given))
     assert found and found["packages"][-1]["deb"] == deb
     assert ((found["fallback"] or {}).get("deb") or "").endswith(fallback) and bool(found["fallback"]) is bool(fallback)
+
+
+def docker(state: str, *binaries: str, **given: Any) -> Host:
+    facts = {"binaries": {name: {"path": f"/usr/bin/{name}", "version": "28.0.0"} for name in binaries}}
+    return node("container_runtime", state, container_runtime_name="docker", facts=facts, **given)
+
+
+def test_an_installed_docker_engine_gets_only_cri_dockerd() -> None:
+    found = container_runtime_program.packages(docker("absent", "dockerd"))
+    assert found and [package["name"] for package in found["packages"]] == ["cri-dockerd"]
+    assert container_runtime_program.packages(docker("absent", "dockerd", "cri-dockerd")) is None
+    assert container_runtime_program.packages(docker("complete", "dockerd")) is None
+    with pytest.raises(Refusal, match="cri-dockerd is not installed"):
+        container_runtime_program.plan(docker("absent", "dockerd", container_runtime_source="preinstalled"))
+
+
+@pytest.mark.parametrize(("subnet", "expected"), [("10.244.0.0/16", False), ("10.244.0.0/16,fd00::/56", True)])
+def test_cri_dockerd_reports_both_addresses_of_dual_stack_pods(subnet: str, expected: bool) -> None:
+    files = container_runtime.configuration(docker("absent", "dockerd", kubeops_pod_subnet=subnet))["files"]
+    assert any("--ipv6-dual-stack=true" in file.get("content", "") for file in files) is expected
+
+
+def test_podman_leaves_no_network_for_the_pods_of_a_new_node() -> None:
+    found = kubernetes_packages.image_importer_network(node("kubernetes_packages"))
+    assert found == {"files": [{"path": "/etc/cni/net.d/87-podman-bridge.conflist", "state": "absent"}]}
+    assert kubernetes_packages.image_importer_network(node("kubernetes_packages", "complete")) is None
+
+
+@pytest.mark.parametrize(("state", "reloaded"), [("absent", ["NetworkManager"]), ("complete", [])])
+def test_network_manager_ignores_the_interfaces_of_pods(state: str, reloaded: list[str]) -> None:
+    assert node_prep.network_manager(node("node_prep", state)) is None
+    found = node_prep.network_manager(
+        node("node_prep", state, facts={"services": {"NetworkManager": {"active": True}}})
+    )
+    assert found and [service["name"] for service in found["services"]] == reloaded
+    patterns = found["files"][0]["content"].partition("unmanaged-devices+=")[2].strip().split(";")
+    links = ("cni0", "flannel.1", "flannel-v6.1", "cali1a2b", "vxlan.calico", "eth0", "lxcbr0")
+    managed = [link for link in links if not any(fnmatch(f"interface-name:{link}", one) for one in patterns)]
+    assert managed == ["eth0", "lxcbr0"]
 
 
 def test_crio_comes_from_the_repository_of_its_minor() -> None:
