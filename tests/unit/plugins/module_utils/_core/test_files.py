@@ -83,3 +83,13 @@ def test_remove(tmp_path: Path) -> None:
     assert kept is not None
     assert (path.exists(), files.read_text(kept)) == (False, "text")
     assert files.remove(str(path)) is None
+
+
+def test_selinux_labels_of_new_and_replaced_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    labels: list[bytes] = []
+    monkeypatch.setattr(files.selinux, "default_label", lambda path: f"policy for {path.name}".encode())
+    monkeypatch.setattr(os, "getxattr", lambda _path, _name: b"existing")
+    monkeypatch.setattr(os, "setxattr", lambda _path, _name, label: labels.append(label))
+    for content in ("new", "replaced"):
+        files.write_atomic(str(tmp_path / "kubelet"), content)
+    assert labels == [b"policy for kubelet", b"existing"]
