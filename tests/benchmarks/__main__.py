@@ -13,56 +13,89 @@ idle          create_cluster with nothing to do against `ansible all -m ping`; a
               and 100 ms of round-trip time
 node_facts    one node_facts call per node against `command: true` and `setup`
 preflight     the inventory phase of preflight for 1,000 hosts against 100: processor time
+plan_upgrade  plan_upgrade on five nodes against one
 rotate_ca     rotate_ca against the sum of the restarts that it causes, and failed requests
 scale         create_cluster on hosts that answer with recorded results, against a play of two pings: processor time
               and memory of the controller, with nothing to do and to add one worker
-upgrade       upgrade_cluster through the minors of the bundle against the bare kubeadm, drain and kubelet steps
-              (upgrade.sh), and its failed requests; plan_upgrade on five nodes against one
+upgrade       upgrade_cluster by one minor version on four nodes against the bare kubeadm, drain and kubelet steps
+              (upgrade.sh), and failed requests
 version_skew  verdicts and upgrade path of up to 10,000 nodes: processor time and memory
 
+They run in the given order, and a failure does not stop the next one. Name "create idle changes rotate_ca" in a row:
+they then share one cluster. The output of each run on a cluster is kept in .build/benchmarks.
+
+KUBEOPS_E2E_VERSIONS     the Kubernetes version, which is the target of an upgrade (the newest of the bundle)
+KUBEOPS_E2E_KEEP         leave the last nodes in the lab "bench"
 KUBEOPS_BENCH_LAB        changes, idle, rotate_ca: use and change the cluster of this lab instead of creating one
 KUBEOPS_BENCH_VARIABLES  changes, idle, rotate_ca: extra variables of that cluster, as JSON
-KUBEOPS_BENCH_ROUNDS     create, idle: rounds, of which the median counts (3)
+KUBEOPS_BENCH_ROUNDS     create, idle, plan_upgrade: rounds, of which the median counts (3)
 KUBEOPS_BENCH_WORKERS    growth: numbers of workers (2,8,25)
 KUBEOPS_BENCH_HOSTS      scale: numbers of hosts (10,100,1000)
 """
 
 from __future__ import annotations
 
+import contextlib
+import io
 import sys
+import time
+import traceback
 
 from tests.e2e.conftest import why_not
 
 from . import certificates, changes, create, etcd, growth, idle, node_facts, preflight, scale, upgrade, version_skew
+from .nodes import Lab
 
-BENCHMARKS = {
-    "certificates": certificates.main,
-    "changes": changes.settings,
+ON_A_CLUSTER = {
     "create": create.main,
-    "etcd": etcd.main,
-    "growth": growth.main,
     "idle": idle.main,
+    "changes": changes.settings,
+    "rotate_ca": changes.rotation,
+    "upgrade": upgrade.main,
+    "plan_upgrade": upgrade.plan,
+    "growth": growth.main,
+}
+OTHERS = {
+    "certificates": certificates.main,
+    "etcd": etcd.main,
     "node_facts": node_facts.main,
     "preflight": preflight.main,
-    "rotate_ca": changes.rotation,
     "scale": scale.main,
-    "upgrade": upgrade.main,
     "version_skew": version_skew.main,
 }
-NEED_A_CLUSTER = ("changes", "create", "growth", "idle", "rotate_ca", "upgrade")
+
+
+def run(name: str, lab: Lab) -> None:
+    if name in OTHERS:
+        lab.close()
+        OTHERS[name]()
+    elif reason := why_not():
+        print(f"{name}: skipped, {reason}")
+    else:
+        ON_A_CLUSTER[name](lab)
 
 
 def main(names: list[str]) -> int:
-    if set(names) - set(BENCHMARKS):
+    known = [*OTHERS, *ON_A_CLUSTER]
+    if set(names) - set(known):
         print(__doc__)
         return 0 if names == ["--help"] else 2
-    for name in names or list(BENCHMARKS):
-        if name in NEED_A_CLUSTER and (reason := why_not()):
-            print(f"{name}: skipped, {reason}")
-        else:
-            BENCHMARKS[name]()
-    return 0
+    failed = []
+    with contextlib.closing(Lab()) as lab:
+        for name in names or known:
+            print(f"\n== {name}, at {time.strftime('%H:%M:%S')}")
+            try:
+                run(name, lab)
+            except Exception:
+                traceback.print_exc()
+                failed.append(name)
+                lab.close()
+    if failed:
+        print(f"failed: {', '.join(failed)}")
+    return 1 if failed else 0
 
 
 if __name__ == "__main__":
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(line_buffering=True)
     sys.exit(main(sys.argv[1:]))

@@ -8,24 +8,22 @@ import json
 import threading
 from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime, timezone
-from functools import partial
+from functools import cache, partial
 from typing import Any
 
 from tests.e2e.background import in_background
-from tests.e2e.cluster import BUNDLE, KUBEADM_EXTRA, Cluster
+from tests.e2e.cluster import BUNDLE, Cluster
 
-from . import restarts
-from .nodes import client_of, passed, running
+from . import restarts, runs
+from .nodes import Lab, client_of, etcd_image, pin_etcd, settled
 from .table import Row, render, verdict
 
 GOAL = 1.5
 FOLLOW_SECONDS = 5.0
 
 
-def measure(
-    cluster: Cluster, title: str, playbook: str, variables: Mapping[str, object], alone: Callable[[str], float]
-) -> None:
-    """alone: the seconds of one restart of a component."""
+def measure(cluster: Cluster, title: str, playbook: str, alone: Callable[[str], float], **variables: object) -> None:
+    """alone: measures one restart of a component. That is done after the run, so that it cannot affect the run."""
     client = client_of(cluster)
 
     def follow(stop: threading.Event) -> None:
@@ -34,12 +32,13 @@ def measure(
 
     credentials = in_background(follow) if playbook == "rotate_ca" else contextlib.nullcontext()
     with restarts.counted(cluster) as counts, client.running(), credentials:
-        run = passed(cluster.run(playbook=playbook, extra=variables))
+        run = runs.playbook(cluster, playbook, **variables)
+    print(f"{title}, with restarts of {dict(counts)}:", run.profile(), sep="\n")
+    print(verdict(f"failed requests, of {client.requests}", len(client.failures), 0), *client.failures[:10], sep="\n")
     if not counts:
         raise RuntimeError(f"{title}: nothing restarted")
-    print(f"{title} took {run.seconds:.0f} s")
-    print(verdict(f"failed requests, of {client.requests}", len(client.failures), 0), *client.failures[:10], sep="\n")
-    baseline = restarts.total(counts, {name: alone(name) for name in counts})
+    settled(cluster)
+    baseline = restarts.total(counts, {name: alone(name) for name in restarts.HEALTH if name in counts})
     rows = [Row("the restarts alone", [baseline]), Row(f"{playbook}.yml", [run.seconds], goal=GOAL)]
     print(render(f"{title} (3 control planes, seconds)", rows))
 
@@ -56,31 +55,31 @@ def numbers(image: str) -> list[int]:
     return [int(part) for part in image.rpartition(":")[2].partition("-")[0].split(".")]
 
 
-def settings() -> None:
-    with running() as cluster:
-        replaced = partial(restarts.replaced, cluster)
-        # Another value each time, so that a lab can be used again.
-        value = 10000 + int(datetime.now(timezone.utc).timestamp()) % 10000
-        cluster.extra_vars["kubeops_controller_manager_extra_args"] = {"terminated-pod-gc-threshold": str(value)}
-        measure(cluster, "a flag of the controller manager", "create_cluster", {}, replaced)
+def settings(lab: Lab) -> None:
+    cluster = lab.running()
+    replaced = cache(partial(restarts.replaced, cluster))
+    # Another value each time, so that a lab can be used again.
+    value = 10000 + int(datetime.now(timezone.utc).timestamp()) % 10000
+    cluster.extra_vars["kubeops_controller_manager_extra_args"] = {"terminated-pod-gc-threshold": str(value)}
+    measure(cluster, "a flag of the controller manager", "create_cluster", replaced)
 
-        now = cluster.sh("cp1", "grep image: /etc/kubernetes/manifests/etcd.yaml").split()[-1]
-        image = other_etcd(json.loads((BUNDLE / "manifest.json").read_text())["files"], now)
-        if image is None:
-            print("a new etcd image: skipped, the bundle has no other patch release of this etcd")
-            return
-        archive = f"{cluster.inventory_vars()['kubeops_bundle_on_node']}/{image['path']}"
-        for node in restarts.CONTROL_PLANES:  # nodes get only the images of their Kubernetes version
-            cluster.sh(node, f"ctr -n k8s.io images import {archive}")
-        etcd = {"etcd": {"local": {"imageTag": image["name"].rpartition(":")[2]}}}
-        variables = {KUBEADM_EXTRA: {"ClusterConfiguration": etcd}}
-        measure(cluster, "a new etcd image", "create_cluster", variables, replaced)
+    image = other_etcd(json.loads((BUNDLE / "manifest.json").read_text())["files"], etcd_image(cluster))
+    if image is None:
+        print("a new etcd image: skipped, the bundle has no other patch release of this etcd")
+        return
+    archive = f"{cluster.inventory_vars()['kubeops_bundle_on_node']}/{image['path']}"
+    for node in restarts.CONTROL_PLANES:  # nodes get only the images of their Kubernetes version
+        cluster.sh(node, f"ctr -n k8s.io images import {archive}")
+    pin_etcd(cluster, image["name"])
+    measure(settled(cluster), "a new etcd image", "create_cluster", replaced)
 
 
-def rotation() -> None:
-    with running() as cluster:
-        alone = restarts.restarted(cluster)
-        now = f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
-        name = cluster.extra_vars.get("kubeops_cluster_name", "kubernetes")
-        variables = {"kubeops_confirm": name, "rotate_ca_made_before": now}
-        measure(cluster, "new CAs", "rotate_ca", variables, alone.__getitem__)
+def rotation(lab: Lab) -> None:
+    cluster = lab.running()
+    restarted = cache(partial(restarts.restarted, cluster))
+    variables = {
+        "kubeops_confirm": cluster.extra_vars.get("kubeops_cluster_name", "kubernetes"),
+        "rotate_ca_made_before": f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}",
+        "rotate_ca_error_budget": -1,  # failed requests are printed, and do not stop the run
+    }
+    measure(cluster, "new CAs", "rotate_ca", lambda name: restarted()[name], **variables)

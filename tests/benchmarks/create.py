@@ -4,14 +4,12 @@
 from __future__ import annotations
 
 import json
-import os
-import tempfile
-from pathlib import Path
 
-from tests.e2e.cluster import Cluster, PlaybookRun
+from tests.e2e.cluster import Cluster
 from tests.e2e.conftest import wanted_versions
 
-from .nodes import ROUNDS, fresh, passed, remove, script_nodes, script_seconds
+from . import runs
+from .nodes import ROUNDS, Lab, bundle_files, script_nodes
 from .table import Row, render
 
 KUBELET = {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"}
@@ -21,12 +19,18 @@ KUBE_PROXY = {"apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubePro
 def script_settings(cluster: Cluster) -> dict[str, str]:
     """What create.sh is told: the same nodes, bundle and node settings as the playbook."""
     variables = cluster.inventory_vars()
+    files = bundle_files(cluster.version)
+    paths = {file.name: file.path for file in files}
     settings = {
-        **script_nodes(cluster),
+        **script_nodes(cluster, files),
+        "BINARIES": " ".join(file.path for file in files if file.kind in ("binary", "tool")),
+        "CNI_PLUGINS": " ".join(file.path for file in files if file.kind == "cni_plugins"),
+        "CONTAINERD": paths.get("containerd", ""),
+        "RUNC": paths.get("runc", ""),
+        "PAUSE": max(name for name in paths if "/pause:" in name),
         "VIP_ENDPOINT": str(variables["kubeops_endpoint"]),
         "KUBERNETES_VERSION": cluster.version,
         "CGROUP_DRIVER": str(variables.get("kubeops_cgroup_driver", "systemd")),
-        "IGNORE_PREFLIGHT": ",".join(variables.get("kubeops_ignore_preflight", [])),
         "KUBE_PROXY": json.dumps({**KUBE_PROXY, **variables.get("kubeops_kube_proxy_config", {})}),
     }
     # Without the lab's eviction thresholds, a nearly full disk would taint the nodes.
@@ -38,24 +42,16 @@ def script_settings(cluster: Cluster) -> dict[str, str]:
     return {**settings, "ETCD": json.dumps(extra.get("etcd", {"local": {}}))}
 
 
-def playbook(cluster: Cluster, stats: Path) -> PlaybookRun:
-    os.environ["KUBEOPS_STAGE_TIMER_JSON"] = str(stats)
-    run = passed(cluster.run())
-    stages = [stage for stage in json.loads(stats.read_text())["stages"] if stage["seconds"] >= 0.5]
-    print("create_cluster.yml:", *(f"  {stage['seconds']:.0f} s  {stage['name']}" for stage in stages), sep="\n")
-    return run
-
-
-def main() -> None:
+def main(lab: Lab) -> None:
     version = wanted_versions()[-1]
     script, create = [], []
-    try:
-        with tempfile.TemporaryDirectory() as scratch:
-            for __ in range(ROUNDS):
-                script.append(script_seconds("create.sh", script_settings(fresh(version)))[0])
-                create.append(playbook(fresh(version), Path(scratch, "stats.json")).seconds)
-    finally:
-        remove()
+    for __ in range(ROUNDS):
+        script.append(runs.script("create.sh", script_settings(lab.fresh(version))).seconds)
+        cluster = lab.fresh(version)
+        run = runs.playbook(cluster)
+        print("create_cluster.yml:", run.profile(), sep="\n")
+        create.append(run.seconds)
+        lab.share(cluster)
     rows = [
         Row("shell script, bare nodes to Ready", script),
         Row("create_cluster.yml, bare nodes to verified", create, goal=1.15),

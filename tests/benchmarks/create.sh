@@ -4,15 +4,15 @@
 # with the same bundle, which the nodes see at $BUNDLE_ON_NODE. No checks, no plan,
 # no second run.
 #
-#   NODES="cp1=10.0.0.1 cp2=... cp3=... w1=... w2=..."  cp* are control planes
-#   VIP_ENDPOINT=host:port  KUBERNETES_VERSION=1.36.3  SSH_KEY=path
-#   CGROUP_DRIVER  IGNORE_PREFLIGHT  RESTRICT_OOM (what these nodes need)
+#   VIP_ENDPOINT=host:port  KUBERNETES_VERSION=1.36.3  PAUSE=image, and what nodes.sh needs
+#   BINARIES, CNI_PLUGINS, CONTAINERD, RUNC  paths in the bundle; without the last two, nodes keep their runtime
+#   CGROUP_DRIVER  RESTRICT_OOM (what these nodes need)
 #   KUBELET, KUBE_PROXY  a KubeletConfiguration and a KubeProxyConfiguration, in JSON
 #   ETCD  the key etcd of the ClusterConfiguration, in JSON
 set -euo pipefail
 
 : "${CGROUP_DRIVER:=systemd}" "${KUBELET:?}"
-: "${IGNORE_PREFLIGHT:=none}" "${RESTRICT_OOM:=false}" "${KUBE_PROXY:?}" "${ETCD:?}"
+: "${RESTRICT_OOM:=false}" "${KUBE_PROXY:?}" "${ETCD:?}"
 vip=${VIP_ENDPOINT%:*} vip_port=${VIP_ENDPOINT##*:}
 # shellcheck source=tests/benchmarks/nodes.sh
 source "$(dirname "$0")/nodes.sh"
@@ -33,17 +33,11 @@ net.bridge.bridge-nf-call-iptables = 1
 F
 sysctl -q -p /etc/sysctl.d/99-kubernetes.conf || true
 swapoff -a || true
-pause=\$(python3 - <<'F'
-import json
-files = json.load(open("$BUNDLE_ON_NODE/manifest.json"))["files"]
-print(max(f["name"] for f in files if f["kind"] == "image" and "/pause:" in f["name"] and "v$KUBERNETES_VERSION" in f["kubernetes"]))
-F
-)
 mkdir -p /etc/containerd /opt/cni/bin /etc/cni/net.d
 cat >/etc/containerd/config.toml <<F
 version = 2
 [plugins."io.containerd.grpc.v1.cri"]
-  sandbox_image = "\$pause"
+  sandbox_image = "$PAUSE"
   restrict_oom_score_adj = $RESTRICT_OOM
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/opt/cni/bin"
@@ -53,19 +47,17 @@ version = 2
     [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
       SystemdCgroup = $([[ $CGROUP_DRIVER == systemd ]] && echo true || echo false)
 F
-shopt -s nullglob
-# Like the playbook: the newest runtime of the bundle, or else the one of the node's image.
-newest() { printf '%s\n' "\$@" | sort -V | tail -n 1; }
-if [[ -d $BUNDLE_ON_NODE/runtime/containerd ]]; then
-  tar -xzf "\$(newest $BUNDLE_ON_NODE/runtime/containerd/*/amd64/*.tar.gz)" -C /usr/local
-  install -m 0755 "\$(newest $BUNDLE_ON_NODE/runtime/runc/*/amd64/runc)" /usr/local/bin/
+cd $BUNDLE_ON_NODE
+if [[ -n "$CONTAINERD" ]]; then
+  tar -xzf "$CONTAINERD" -C /usr/local/bin --transform 's|.*/||'
+  install -m 0755 "$RUNC" /usr/local/bin/runc
   mkdir -p /etc/systemd/system/containerd.service.d
   printf '[Service]\nExecStart=\nExecStart=/usr/local/bin/containerd\n' >/etc/systemd/system/containerd.service.d/bundle.conf
   systemctl daemon-reload
 fi
 systemctl restart containerd
-install -m 0755 $BUNDLE_ON_NODE/kubernetes/v$KUBERNETES_VERSION/amd64/* $BUNDLE_ON_NODE/tools/crictl/*/amd64/crictl /usr/bin/
-tar -xzf $BUNDLE_ON_NODE/cni/*/amd64/*.tgz -C /opt/cni/bin
+install -m 0755 $BINARIES /usr/bin/
+tar -xzf $CNI_PLUGINS -C /opt/cni/bin
 mkdir -p /etc/systemd/system/kubelet.service.d
 cat >/etc/systemd/system/kubelet.service <<'F'
 [Service]
@@ -96,6 +88,7 @@ global
   log /dev/log local0
 defaults
   mode tcp
+  option redispatch
   timeout connect 5s
   timeout client 10m
   timeout server 10m
@@ -104,7 +97,8 @@ frontend api
   default_backend api
 backend api
   option httpchk GET /readyz
-  default-server check check-ssl verify none inter 500ms fall 2 rise 1
+  # A check times out after inter, and a busy API server needs longer than 500 ms.
+  default-server check check-ssl verify none inter 2s fastinter 500ms downinter 500ms fall 3 rise 1
 $(backends)
 F
 device=\$(ip -o addr show to $2 | awk '{print \$2; exit}')
@@ -205,7 +199,7 @@ first=$(tr ' ' '\n' <<<"$NODES" | head -n 1)
 stage prepare
 each prepare '*'
 stage images
-each import_images '*' "$KUBERNETES_VERSION"
+each import_images '*'
 stage 'load balancer'
 each balance 'cp*'
 stage init
@@ -218,15 +212,17 @@ for node in $NODES; do
 done
 stage 'workers join'
 each join 'w*' "$token" ""
-subnets=$(on "${first#*=}" <<'NODE'
-export KUBECONFIG=/etc/kubernetes/admin.conf
-until [[ $(kubectl get nodes -o jsonpath='{.items[*].spec.podCIDR}' | wc -w) -eq $(kubectl get nodes -o name | wc -l) ]]; do sleep 0.2; done
-kubectl get nodes -o jsonpath='{range .items[*]}{.metadata.name}{" "}{.status.addresses[?(@.type=="InternalIP")].address}{" "}{.spec.podCIDR}{"\n"}{end}'
+stage 'pod network and Ready'
+kubectl="kubectl --kubeconfig /etc/kubernetes/admin.conf --server https://${first#*=}:6443"
+# kubeadm join ends before the kubelet has registered its Node.
+subnets=$(on "${first#*=}" <<NODE
+until [[ \$($kubectl get nodes -o jsonpath='{.items[*].spec.podCIDR}' | wc -w) -eq $(wc -w <<<"$NODES") ]]; do
+  ((SECONDS < 120)) || { echo "a node has no pod subnet" >&2; exit 1; }
+  sleep 0.2
+done
+$kubectl get nodes -o jsonpath='{range .items[*]}{.metadata.name}{" "}{.status.addresses[?(@.type=="InternalIP")].address}{" "}{.spec.podCIDR}{"\n"}{end}'
 NODE
 )
-stage 'pod network and Ready'
 each connect_pods '*' "$subnets"
-on "${first#*=}" <<'NODE'
-kubectl --kubeconfig /etc/kubernetes/admin.conf wait --for=condition=Ready nodes --all --timeout=120s >/dev/null
-NODE
+on "${first#*=}" <<<"$kubectl wait --for=condition=Ready nodes --all --timeout=120s >/dev/null"
 stage end

@@ -8,8 +8,9 @@ from collections.abc import Mapping
 
 from tests.e2e.conftest import wanted_versions
 
-from .idle import idle_seconds
-from .nodes import fresh, passed, remove
+from . import runs
+from .idle import idle_run
+from .nodes import Lab, settled
 from .table import Row, render
 
 WORKERS = sorted(int(count) for count in os.environ.get("KUBEOPS_BENCH_WORKERS", "2,8,25").split(","))
@@ -24,17 +25,20 @@ def rows(seconds: Mapping[int, float]) -> list[Row]:
     ]
 
 
-def main() -> None:
+def main(lab: Lab) -> None:
     created: dict[int, float] = {}
     idle: dict[int, float] = {}
     try:
         for count in WORKERS:
             nodes = ["cp1:control_plane", *(f"w{number}:workers" for number in range(1, count + 1))]
-            cluster = fresh(wanted_versions()[-1], ",".join(nodes))
-            created[count] = passed(cluster.run()).seconds
-            idle[count] = idle_seconds(cluster)
+            cluster = lab.fresh(wanted_versions()[-1], ",".join(nodes))
+            run = runs.playbook(cluster)
+            print(f"{count} workers, bare nodes to verified:", run.profile(), sep="\n")
+            created[count] = run.seconds
+            run = idle_run(settled(cluster))
+            print(f"{count} workers, nothing to do:", run.profile(), sep="\n")
+            idle[count] = run.seconds
     finally:
-        remove()
         # Also if the machine could not carry the largest cluster.
         for name, seconds in (("bare nodes to verified", created), ("nothing to do", idle)):
             if seconds:

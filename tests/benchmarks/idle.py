@@ -4,17 +4,15 @@
 from __future__ import annotations
 
 import shlex
-import subprocess
 import sys
 import tempfile
-import time
 from dataclasses import replace
 from pathlib import Path
 
 from tests.e2e.cluster import Cluster
 
-from . import delay
-from .nodes import ROUNDS, passed, running
+from . import delay, runs
+from .nodes import ROUNDS, Lab
 from .table import Row, render
 
 GOAL = 3.0
@@ -22,24 +20,28 @@ ROUND_TRIP_SECONDS = 0.1
 DEFAULT_SSH_ARGS = "-C -o ControlMaster=auto -o ControlPersist=60s"
 
 
-def ping_seconds(cluster: Cluster) -> float:
+def ping(cluster: Cluster) -> runs.Run:
     argv = [str(Path(sys.executable).with_name("ansible")), f"--inventory={cluster.inventory}", "all", "-m", "ping"]
-    started = time.monotonic()
-    subprocess.run(argv, env=cluster.environment, stdin=subprocess.DEVNULL, capture_output=True, check=True)
-    return time.monotonic() - started
+    return runs.measured("ping", argv, cluster.environment)
 
 
-def idle_seconds(cluster: Cluster) -> float:
-    run = passed(cluster.run())
+def idle_run(cluster: Cluster) -> runs.Run:
+    run = runs.playbook(cluster)
     if run.changed_hosts:
-        raise RuntimeError(f"the run had something to do: {sorted(run.changed_tasks)}")
-    return run.seconds
+        raise RuntimeError(f"the run had something to do: {sorted(run.changed_tasks)}; output in {run.log}")
+    return run
 
 
-def rows(cluster: Cluster) -> list[Row]:
-    """A first round opens the SSH connections and fills the cache. It does not count."""
-    pings, runs = zip(*[(ping_seconds(cluster), idle_seconds(cluster)) for __ in range(1 + ROUNDS)][1:])
-    return [Row("ansible all -m ping", pings), Row("create_cluster.yml, nothing to do", runs, goal=GOAL)]
+def compare(cluster: Cluster, conditions: str) -> None:
+    """A first ping opens the SSH connections. The run that created the cluster has filled the cache."""
+    ping(cluster)
+    pings, done = zip(*[(ping(cluster), idle_run(cluster)) for __ in range(ROUNDS)])
+    rows = [
+        Row("ansible all -m ping", [run.seconds for run in pings]),
+        Row("create_cluster.yml, nothing to do", [run.seconds for run in done], goal=GOAL),
+    ]
+    print(render(f"idle ({conditions}, seconds)", rows), runs.middle(done).profile(), sep="\n")
+    print(f"  the ping used {runs.middle(pings).cpu:.1f} s of controller CPU")
 
 
 def far_away(cluster: Cluster, directory: Path) -> Cluster:
@@ -54,10 +56,12 @@ def far_away(cluster: Cluster, directory: Path) -> Cluster:
     return replace(cluster, extra_environment=environment)
 
 
-def main() -> None:
-    with running() as cluster, tempfile.TemporaryDirectory() as directory:
-        nodes = f"{len(cluster.nodes())} nodes"
-        cold = idle_seconds(replace(cluster, extra_environment={"KUBEOPS_NO_CACHE": "1"}))
-        print(render(f"idle ({nodes}, seconds)", [*rows(cluster), Row("the same without the cache", [cold])]))
-        title = f"idle ({nodes}, Ansible's defaults, {ROUND_TRIP_SECONDS * 1000:.0f} ms round trip, seconds)"
-        print(render(title, rows(far_away(cluster, Path(directory)))))
+def main(lab: Lab) -> None:
+    cluster = lab.running()
+    nodes = f"{len(cluster.nodes())} nodes"
+    compare(cluster, nodes)
+    cold = idle_run(replace(cluster, extra_environment={"KUBEOPS_NO_CACHE": "1"}))
+    print(f"  without the cache: {cold.seconds:.1f} s, with {cold.cpu:.1f} s of controller CPU")
+    with tempfile.TemporaryDirectory() as directory:
+        far = far_away(cluster, Path(directory))
+        compare(far, f"{nodes}, Ansible's defaults, {ROUND_TRIP_SECONDS * 1000:.0f} ms round trip")

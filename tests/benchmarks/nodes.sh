@@ -3,8 +3,10 @@
 # What the benchmarks' plain scripts share: commands on nodes over ssh, images, stages with their seconds.
 #
 #   NODES="cp1=10.0.0.1 cp2=... w1=..."  cp* are control planes
-#   SSH_KEY=path  BUNDLE_ON_NODE=directory
-: "${NODES:?}" "${SSH_KEY:?}" "${BUNDLE_ON_NODE:=/var/lib/kubeops/bundle}"
+#   SSH_KEY=path  BUNDLE_ON_NODE=directory  IGNORE_PREFLIGHT=check,check
+#   CONTROL_PLANE_IMAGES, WORKER_IMAGES  paths in the bundle
+: "${NODES:?}" "${SSH_KEY:?}" "${BUNDLE_ON_NODE:?}" "${IGNORE_PREFLIGHT:=none}"
+: "${CONTROL_PLANE_IMAGES:?}" "${WORKER_IMAGES:?}"
 
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -14,18 +16,14 @@ on() { # on ADDRESS: runs the script on standard input there
     -o ControlMaster=auto -o ControlPersist=60 -o ControlPath="$scratch/%h" "root@$1" bash -seuo pipefail
 }
 
-import_images() { # import_images NAME ADDRESS VERSION
+import_images() { # import_images NAME ADDRESS
+  local images=$WORKER_IMAGES
+  [[ $1 == cp* ]] && images=$CONTROL_PLANE_IMAGES
   on "$2" <<NODE
+cd $BUNDLE_ON_NODE
 # Like the playbook: without --local, ctr 2 takes twice the processor time. ctr 1.6 has no such flag.
 flag=\$([[ \$(ctr images import --help) == *--local* ]] && echo --local || true)
-python3 - <<'F' | xargs -n 1 ctr -n k8s.io images import \$flag >/dev/null
-import json
-files = json.load(open("$BUNDLE_ON_NODE/manifest.json"))["files"]
-roles = {"node", "test", "control_plane"} if "$1".startswith("cp") else {"node", "test"}
-for f in files:
-    if f["kind"] == "image" and f["role"] in roles and (not f["kubernetes"] or "v$3" in f["kubernetes"]):
-        print("$BUNDLE_ON_NODE/" + f["path"])
-F
+echo $images | xargs -n 1 -P 2 ctr -n k8s.io images import \$flag >/dev/null
 NODE
 }
 

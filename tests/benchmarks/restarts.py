@@ -47,33 +47,34 @@ END"""
 EDITS = (r"s/^  labels:$/&\n    benchmark: restart/", "/^    benchmark: restart$/d")
 
 
-def static_pods(cluster: Cluster) -> set[tuple[str, str]]:
-    """Component and id of the running containers on all control planes."""
-    found = (each for node in CONTROL_PLANES for each in runtime(cluster.lab_id, node).containers())
-    return {(each.name, each.id) for each in found if each.running and each.name in HEALTH}
-
-
-def kubelet_starts(cluster: Cluster) -> int:
-    count = "journalctl --unit=kubelet --output=cat _PID=1 | grep -c ^Started"
-    return sum(int(cluster.sh(node, count, check=False)) for node in cluster.nodes())
+def kubelet_starts(cluster: Cluster, since: float) -> int:
+    """Not the difference of two counts: a full journal drops its oldest entries."""
+    count = f"journalctl --unit=kubelet --since=@{since:.0f} --output=cat _PID=1 | grep -c ^Started"
+    return sum(int(cluster.sh(node, count, check=False)) for node in cluster.inventory_data()["all"]["hosts"])
 
 
 @contextlib.contextmanager
 def counted(cluster: Cluster) -> Iterator[Counter[str]]:
     """After the block, the counter has the restarts by component."""
     restarts: Counter[str] = Counter()
-    before, kubelets = static_pods(cluster), kubelet_starts(cluster)
+    runtimes = [runtime(cluster.lab_id, node) for node in CONTROL_PLANES]
+
+    def static_pods() -> set[tuple[str, str]]:
+        found = (each for client in runtimes for each in client.containers())
+        return {(each.name, each.id) for each in found if each.running and each.name in HEALTH}
+
+    before, started = static_pods(), time.time()
     seen = set(before)
 
     def watch(stop: threading.Event) -> None:
         while not stop.wait(2):  # the kubelet removes ended containers
             with contextlib.suppress(KubeopsError):  # the next poll sees the same containers
-                seen.update(static_pods(cluster))
+                seen.update(static_pods())
 
     with in_background(watch):
         yield restarts
-    restarts.update(name for name, __ in (seen | static_pods(cluster)) - before)
-    restarts.update([KUBELET] * (kubelet_starts(cluster) - kubelets))
+    restarts.update(name for name, __ in (seen | static_pods()) - before)
+    restarts.update([KUBELET] * kubelet_starts(cluster, started))
 
 
 def replaced(cluster: Cluster, component: str) -> float:

@@ -1,73 +1,65 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""upgrade_cluster.yml through every minor of the bundle, beside a plain shell script with the bare steps.
-
-Also plan_upgrade.yml on the five nodes beside the same on a cluster of one node.
-
-Environment:
-  KUBEOPS_E2E_UPGRADE  where the road starts (default: the oldest version of the bundle)
-"""
+"""upgrade_cluster.yml by one minor version, beside a shell script with the bare steps. Also plan_upgrade.yml."""
 
 from __future__ import annotations
 
-import os
+from tests.e2e.cluster import FIVE_NODES
+from tests.e2e.conftest import bundle_versions, wanted_versions
 
-from tests.e2e.cluster import FIVE_NODES, Cluster
-from tests.e2e.conftest import bundle_versions
-
-from .nodes import FIVE_NAMES, client_of, fresh, passed, remove, script_nodes, script_seconds
+from . import runs
+from .nodes import ROUNDS, Lab, bundle_files, client_of, script_nodes
 from .table import Row, render, verdict
 
-PLANS = 3
+FOUR_NODES = FIVE_NODES.removesuffix(",w2:workers")
 
 
-def road() -> list[str]:
-    """Versions from where the road starts to the newest of the bundle."""
-    versions = bundle_versions()
-    return versions[versions.index(os.environ.get("KUBEOPS_E2E_UPGRADE") or versions[0]) :]
+def step() -> tuple[str, str] | None:
+    """The bundle's newest version of the minor version before the target, and the target."""
+    target = wanted_versions()[-1]
+    before = [each for each in bundle_versions() if int(each.split(".")[1]) + 1 == int(target.split(".")[1])]
+    if not before:
+        print(f"upgrade: skipped, the bundle has no minor version before {target}")
+        return None
+    return before[-1], target
 
 
-def plan_seconds(cluster: Cluster, target: str) -> list[float]:
-    return [
-        passed(cluster.run(playbook="plan_upgrade", extra={"kubeops_version": target})).seconds for __ in range(PLANS)
-    ]
-
-
-def main() -> None:
-    if len(road()) < 2:
-        print("upgrade: skipped, the bundle has one version only")
+def main(lab: Lab) -> None:
+    """The playbook creates both clusters: one from create.sh has other API server flags and load balancers."""
+    if not (versions := step()):
         return
-    try:
-        compare(*road())
-    finally:
-        remove()
+    start, target = versions
 
-
-def compare(start: str, *hops: str) -> None:
-    single = fresh(start, "cp1:control_plane").created()
-    plan_of_one = plan_seconds(single, hops[0])
-
-    bare = fresh(start, FIVE_NODES).created()
-    plan_of_five = plan_seconds(bare, hops[0])
-    settings = {
-        **script_nodes(bare),
-        "VERSIONS": " ".join(hops),
-        "IGNORE_PREFLIGHT": ",".join(bare.inventory_vars().get("kubeops_ignore_preflight", [])) or "none",
-    }
-    script, images = script_seconds("upgrade.sh", settings, apart="images of ")
-    Cluster(bare.lab_id, hops[-1]).assert_healthy(FIVE_NAMES)
-
-    cluster = fresh(start, FIVE_NODES).created()
-    # Time is what is measured: what clients saw is printed, and stops nothing.
-    wanted = {"kubeops_version": hops[-1], "upgrade_cluster_error_budget": -1}
+    cluster = lab.created(start, FOUR_NODES, cluster_verify_depth="quick")
     with client_of(cluster).running() as client:
-        run = passed(cluster.run(playbook="upgrade_cluster", extra=wanted))
+        # Failed requests are printed, and do not stop the run.
+        run = runs.playbook(cluster, "upgrade_cluster", kubeops_version=target, upgrade_cluster_error_budget=-1)
+    print("upgrade_cluster.yml:", run.profile(), sep="\n")
+    print(verdict(f"failed requests, of {client.requests}", len(client.failures), 0), *client.failures[:10], sep="\n")
+
+    bare = lab.created(start, FOUR_NODES, cluster_verify_depth="quick")
+    installed = bundle_files(start)
+    settings = script_nodes(bare, [file for file in bundle_files(target) if file not in installed])
+    with client_of(bare).running() as client:  # for the same load
+        script = runs.script("upgrade.sh", {**settings, "KUBERNETES_VERSION": target})
+    print(f"  {len(client.failures)} of {client.requests} requests failed")
+    images = runs.stage_seconds(script.output, "images")
     rows = [
         # The measure is what kubeadm, drains and kubelets take; the playbook counts as a whole, with its prefetch.
-        Row("shell script, bare steps without images", [script - images]),
+        Row("shell script, bare steps without images", [script.seconds - images]),
         Row("shell script, its images", [images]),
         Row("upgrade_cluster.yml, planned to verified", [run.seconds], goal=1.0),
     ]
-    print(render(f"upgrade ({' to '.join([start, *hops])}, 3 control planes + 2 workers, seconds)", rows))
-    print(verdict(f"failed requests, of {client.requests}", len(client.failures), 0))
-    rows = [Row("plan_upgrade.yml, one node", plan_of_one), Row("plan_upgrade.yml, five nodes", plan_of_five)]
-    print(render(f"plan ({start} to {hops[0]}, seconds)", rows))
+    print(render(f"upgrade ({start} to {target}, 3 control planes + 1 worker, seconds)", rows))
+
+
+def plan(lab: Lab) -> None:
+    if not (versions := step()):
+        return
+    start, target = versions
+    rows = []
+    for name, nodes in (("one node", "cp1:control_plane"), ("five nodes", FIVE_NODES)):
+        cluster = lab.created(start, nodes, cluster_verify_depth="quick")
+        done = [runs.playbook(cluster, "plan_upgrade", kubeops_version=target) for __ in range(ROUNDS)]
+        print(f"plan_upgrade.yml, {name}:", runs.middle(done).profile(), sep="\n")
+        rows.append(Row(f"plan_upgrade.yml, {name}", [run.seconds for run in done]))
+    print(render(f"plan_upgrade ({start} to {target}, seconds)", rows))

@@ -1,36 +1,37 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The measure of upgrade_cluster.yml: the bare kubeadm, drain and kubelet steps of one road as a plain ssh
-# script, in the same order. No plan, no gates, no snapshot, no verification, no load balancer. Images are stages of
-# their own, and no part of the measure.
+# The measure of upgrade_cluster.yml: the bare kubeadm, drain and kubelet steps to the next minor version as a plain
+# ssh script, in the same order. No plan, no gates, no snapshot, no verification, no load balancer. Images are a stage
+# of their own, and no part of the measure.
 #
-#   NODES="cp1=10.0.0.1 ..."  VERSIONS="1.35.6 1.36.3" one a hop  SSH_KEY=path  IGNORE_PREFLIGHT
+#   KUBERNETES_VERSION=1.36.3, and what nodes.sh needs
 set -euo pipefail
 
-: "${VERSIONS:?}" "${IGNORE_PREFLIGHT:=none}"
+version=${KUBERNETES_VERSION:?}
 # shellcheck source=tests/benchmarks/nodes.sh
 source "$(dirname "$0")/nodes.sh"
 
 first=$(tr ' ' '\n' <<<"$NODES" | head -n 1)
 
+# Without a load balancer that knows, the endpoint also leads to an API server that is just starting.
+retried() { # retried ADDRESS COMMAND: repeats it for two minutes, as a person would
+  local deadline=$((SECONDS + 120))
+  until on "$1" <<<"$2"; do
+    ((SECONDS < deadline)) || return 1
+    echo "  retry: $2" >&2
+    sleep 1
+  done
+}
+
 upgrade() { # upgrade NAME ADDRESS VERSION: kubeadm, and what it does on this node
   local step=node
   [[ "$1=$2" == "$first" ]] && step="apply --yes v$3"
-  on "$2" <<NODE
-install -m 0755 $BUNDLE_ON_NODE/kubernetes/v$3/amd64/kubeadm /usr/bin/
-kubeadm upgrade $step --ignore-preflight-errors=$IGNORE_PREFLIGHT >/run/upgrade.log
-NODE
+  on "$2" <<<"install -m 0755 $BUNDLE_ON_NODE/kubernetes/v$3/amd64/kubeadm /usr/bin/"
+  retried "$2" "kubeadm upgrade $step --ignore-preflight-errors=$IGNORE_PREFLIGHT"
 }
 
-# Without a load balancer that knows, the endpoint also leads to an API server that is just starting.
 kubectl_on_first() {
-  local attempt
-  for attempt in {1..30}; do
-    on "${first#*=}" <<<"kubectl --kubeconfig /etc/kubernetes/admin.conf $* >/dev/null" && return
-    echo "attempt $attempt of kubectl $1 failed"
-    sleep 1
-  done
-  return 1
+  retried "${first#*=}" "kubectl --kubeconfig /etc/kubernetes/admin.conf $*"
 }
 
 kubelet() { # kubelet NAME ADDRESS VERSION
@@ -55,14 +56,12 @@ one_by_one() { # one_by_one FUNCTION PATTERN ARGUMENT...
   done
 }
 
-for version in $VERSIONS; do
-  stage "images of $version"
-  each import_images '*' "$version"
-  stage "API servers to $version"
-  one_by_one upgrade 'cp*' "$version"
-  stage "kubelets of control planes to $version"
-  one_by_one kubelet 'cp*' "$version"
-  stage "workers to $version"
-  one_by_one kubelet 'w*' "$version"
-done
+stage images
+each import_images '*'
+stage 'API servers'
+one_by_one upgrade 'cp*' "$version"
+stage 'kubelets of control planes'
+one_by_one kubelet 'cp*' "$version"
+stage workers
+one_by_one kubelet 'w*' "$version"
 stage end
