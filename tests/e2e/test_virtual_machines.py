@@ -125,7 +125,9 @@ class TestWorkers:
         assert_tunnel_at_node_ip(cluster)
 
     def test_installed_files_have_their_selinux_labels(self, cluster: Cluster) -> None:
-        assert not cluster.sh("v2", "restorecon -nv /usr/bin/kube* /opt/cni/bin/* /etc/systemd/system/kubelet.service")
+        assert not cluster.sh(
+            "v2", "restorecon -nv /usr/bin/kube* /opt/cni/bin/* /usr/lib/systemd/system/kubelet.service"
+        )
 
     def test_reboot(self, cluster: Cluster) -> None:
         reboot_all(cluster, *WORKERS)
