@@ -13,7 +13,7 @@ from ansible.plugins.action import ActionBase
 from ..plugin_utils._operations import cluster_parts, comparison
 from ..plugin_utils._operations.create.bundle_files import selected
 from ..plugin_utils._operations.windows import windows_worker
-from ..plugin_utils._run import host
+from ..plugin_utils._run import host, role_defaults
 
 MODULE = "kubeops.cluster.node_compare"
 
@@ -27,7 +27,8 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Run the module with options from the roles' variables."""
         result: dict[str, Any] = super().run(tmp, task_vars)
-        here = host.of_task(self, task_vars or {})
+        variables = task_vars or {}
+        here = host.of_task(self, {**variables, **role_defaults.resolved(variables)})
         given = self._task.args.get("parts")
         if here.windows:
             return {**result, "changed": False, "differs": [], **windows_worker.compared(here)}
