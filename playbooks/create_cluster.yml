@@ -11,15 +11,34 @@
   vars:
     playbook_needs: [control_plane, workers, windows_workers, load_balancers, etcd]
 
-- name: Preflight - check every node and plan the changes
+# The role preflight in three plays, because even a skipped task costs the controller as much as a ping.
+- name: Variables - check them and read the cluster's settings
   # Without a control plane node, match all hosts, so that preflight can report the error.
-  hosts: >-
+  hosts: &checked >-
     {{ ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd'] | kubeops.cluster.hosts_due('all')
        if groups['control_plane'] | default([]) else 'all' }}
   gather_facts: false
-  roles:
-    - kubeops.cluster.preflight
   tasks:
+    - name: Arguments
+      ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: arguments}
+
+    - name: Given variables
+      ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: given}
+
+- name: Variables - keep the cluster's values for unset variables
+  hosts: "{{ ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd'] | kubeops.cluster.hosts_due('kept') }}"
+  gather_facts: false
+  tasks:
+    - name: Keep the cluster's values
+      ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: keep_live}
+
+- name: Preflight - check every node and plan the changes
+  hosts: *checked
+  gather_facts: false
+  tasks:
+    - name: Check
+      ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: checks}
+
     - name: Plan
       ansible.builtin.import_role:
         name: kubeops.cluster.cluster_plan

@@ -40,12 +40,12 @@ from ..plugin_utils._rules.preflight import rules as node_rules
 from ..plugin_utils._rules.preflight import rules_kubespray
 from ..plugin_utils._rules.preflight.model import Observed, Thresholds
 from ..plugin_utils._rules.preflight.targets import targets
-from ..plugin_utils._run import kubespray_variables, observed, output, several_lines
+from ..plugin_utils._run import kubespray_variables, observed, output, role_arguments, several_lines
 from ..plugin_utils._run.host import OnceForAllHosts, named
 from ..plugin_utils._run.output_path import output_path, warn_if_lost
 from ..plugin_utils._run.playbook_run import inventories, playbooks, started
 
-PHASES = ("playbook", "given", "inventory", "nodes", "reminder")
+PHASES = ("playbook", "arguments", "given", "inventory", "nodes", "reminder")
 # Other tools' variables, read for hosts that are mapped to this collection's groups.
 THEIR_VARIABLES = ("ip", "access_ip", "etcd_data_dir")
 OTHER_VARIABLES = (
@@ -108,30 +108,15 @@ class ActionModule(OnceForAllHosts):
             }
         )
         variables = task_vars or {}
+        if options["phase"] == "arguments":
+            return {**result, **role_arguments.validate("preflight", self._templar, variables)}
         if options["phase"] == "reminder":
             reports = [variables.get(name) or {} for name in options["reports"]]
             # The callback progress repeats all warnings by itself.
             return self._conclude(result, [] if output.chosen() else reported(reports), {})
         new = self._joining(variables) if options["phase"] != "playbook" or options["needs"] else []
         if options["phase"] == "playbook":
-            hosts = {name: named(self._templar.template(variables.get(name))) for name in options["hosts"]}
-            found_in = environments(variables, new, drill=options["drill"])
-            run = started(variables, options, self._task.tags, hosts, found_in)
-            samples = self._samples(variables, new, options["variables"])
-            found = rules_playbook.check(samples, run)
-            for host in samples.variables if run.selected else ():
-                found += extra_vars.wrong_types(host, variables["hostvars"][host])
-            found += ignored_variables(variables, self._loader) if run.selected else []
-            if not variables["groups"].get("all"):
-                found = [*not_plain(inventories(), self._loader)] or found
-            result["report"] = report_of(samples) if run.selected else {}
-            if result["report"]:
-                found += filter(None, [report.fault(**result["report"])])
-            result["joining"] = [{"host": one.host, "group": one.group, **one.variables} for one in new if run.selected]
-            result["joining"] += [{"host": host, "group": LEFT_ALONE} for host in left_alone(variables)]
-            implicit = kubespray.implicit_members(variables["groups"]) if run.selected else []
-            result["joining"] += [{"host": host, "group": kubespray.CLUSTER} for host in implicit]
-            return self._conclude(result, found, options["ignore"])
+            return self._playbook(result, variables, options, new)
         inventory, broken = self._inventory(variables, new)
         around = surroundings(inventory, options["end_of_life"], self._loader)
         if options["phase"] == "given":
@@ -157,6 +142,29 @@ class ActionModule(OnceForAllHosts):
                 theirs = {host: kubespray_variables.of_host(variables["hostvars"], host) for host in seen.facts}
                 found += rules_kubespray.check(seen, theirs)
             result["left_out"] = list(seen.left_out)
+        return self._conclude(result, found, options["ignore"])
+
+    def _playbook(
+        self, result: dict[str, Any], variables: Mapping[str, Any], options: Mapping[str, Any], new: list[Joining]
+    ) -> dict[str, Any]:
+        """The phase playbook."""
+        hosts = {name: named(self._templar.template(variables.get(name))) for name in options["hosts"]}
+        found_in = environments(variables, new, drill=options["drill"])
+        run = started(variables, options, self._task.tags, hosts, found_in)
+        samples = self._samples(variables, new, options["variables"])
+        found = rules_playbook.check(samples, run)
+        for host in samples.variables if run.selected else ():
+            found += extra_vars.wrong_types(host, variables["hostvars"][host])
+        found += ignored_variables(variables, self._loader) if run.selected else []
+        if not variables["groups"].get("all"):
+            found = [*not_plain(inventories(), self._loader)] or found
+        result["report"] = report_of(samples) if run.selected else {}
+        if result["report"]:
+            found += filter(None, [report.fault(**result["report"])])
+        result["joining"] = [{"host": one.host, "group": one.group, **one.variables} for one in new if run.selected]
+        result["joining"] += [{"host": host, "group": LEFT_ALONE} for host in left_alone(variables)]
+        implicit = kubespray.implicit_members(variables["groups"]) if run.selected else []
+        result["joining"] += [{"host": host, "group": kubespray.CLUSTER} for host in implicit]
         return self._conclude(result, found, options["ignore"])
 
     def _joining(self, variables: Mapping[str, Any]) -> list[Joining]:

@@ -31,8 +31,9 @@ options:
       - V(balancers) and V(alone) select existing hosts that must be updated when a control plane node joins.
         V(balancers) are the load balancers, and V(alone) is the formerly single control plane node.
       - V(local) is like V(due) if every node has its own load balancer, and otherwise selects no host. Added in 1.1.0.
+      - V(kept) selects the hosts for which M(kubeops.cluster.live_settings) found values to keep. Added in 1.1.0.
     type: str
-    choices: [due, setup, whole, all, balancers, alone, local]
+    choices: [due, setup, whole, all, balancers, alone, local, kept]
     default: due
 """
 
@@ -56,6 +57,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed impo
 from jinja2 import pass_context
 
 PLAN = "__cluster_plan"
+LIVE = "__preflight_live"
 BESIDE = ("balancers", "alone")
 
 
@@ -68,6 +70,8 @@ def hosts_due(context: Mapping[str, Any], names: Sequence[str], which: str = "du
     members = dict.fromkeys(host for name in names for host in groups.get(name) or ())
     left = groups.get(LEFT_ALONE) or ()
     hosts = [host for host in members if host not in left and (chosen is None or host in chosen)]
+    if which == "kept":
+        return [host for host in hosts if host in raw(context["hostvars"], host).get(LIVE, {}).get("kept", ())]
     plan = {} if which == "all" else planned(hosts, context.get("hostvars") or {})
     if which in BESIDE:
         return list(plan.get(which, ()))

@@ -60,6 +60,13 @@ options:
     type: list
     elements: str
     default: []
+  reachability:
+    description:
+      - Name of a variable with options for M(kubeops.cluster.reachability). On a node that has not joined completely,
+        that module runs too, and its return values are added to the result.
+      - The variable is read only on such a node. If it is empty, nothing is tested.
+    type: str
+    version_added: 1.1.0
 extends_documentation_fragment:
   - kubeops.cluster.kubeadm.lock
   - kubeops.cluster.attributes.reads
@@ -277,6 +284,12 @@ ansible_facts:
             etcd_settled: true
             duplicate_manifests: []
             kubespray: false
+peers:
+  description: As M(kubeops.cluster.reachability) returns it, like C(names), C(sources) and C(virtual_address).
+  returned: if O(reachability) tested the node
+  type: list
+  elements: dict
+  version_added: 1.1.0
 """
 
 from typing import Any
@@ -300,6 +313,7 @@ def main() -> None:
     spec = {
         "gather_subset": {"type": "list", "elements": "str", "default": ["all"], "choices": ["all", *SECTIONS]},
         "disks": {"type": "list", "elements": "str", "default": []},
+        "reachability": {"type": "str"},  # for the action plugin
         "lock_timeout": argspec.LOCK_TIMEOUT,
     }
     run_module(AnsibleModule(argument_spec=spec, supports_check_mode=True), observe)

@@ -15,6 +15,7 @@ description:
   - The phase V(playbook) checks whether a playbook has anything to do, and finds hosts in other tools' groups. The
     phase V(given) refuses inventory errors that do not depend on a running cluster's settings. The phase V(inventory)
     checks everything in the inventory. None of these connects to a node.
+  - The phase V(arguments) validates every host's variables against the argument spec of the role C(preflight).
   - The phase V(reminder) repeats the warnings of earlier phases at the end of a long run.
   - The phase V(nodes) checks the fact C(kubeops_node) from M(kubeops.cluster.node_facts) for the play's reachable
     hosts.
@@ -25,7 +26,7 @@ options:
     description: Which rules to apply.
     type: str
     required: true
-    choices: [playbook, given, inventory, nodes, reminder]
+    choices: [playbook, arguments, given, inventory, nodes, reminder]
   requires:
     description: In the phase V(playbook), groups that must have a host in the inventory, regardless of C(--limit).
     type: list

@@ -1,58 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# playbooks/create_cluster.yml imports the same three parts, each in its own play.
 ---
-- name: Check the variables
-  kubeops.cluster.preflight:
-    phase: given
-    ignore: "{{ preflight_ignore }}"
-    end_of_life: "{{ preflight_end_of_life }}"
-  run_once: true
+- name: Check the given variables, and read the cluster's values
+  ansible.builtin.import_tasks: given.yml
 
-- name: Read unset variables from the running cluster
-  ansible.builtin.import_tasks: live_settings.yml
+- name: Keep the cluster's values
+  ansible.builtin.import_tasks: keep_live.yml
 
-- name: Check the inventory
-  kubeops.cluster.preflight:
-    phase: inventory
-    ignore: "{{ preflight_ignore }}"
-    end_of_life: "{{ preflight_end_of_life }}"
-  run_once: true
-  register: __preflight_inventory
-
-- name: Verify the signatures of what will be installed
-  kubeops.cluster.role_plan: {role: signatures}
-  run_once: true
-  when: kubeops_signatures is defined or kubeops_bundle_signers is defined
-
-- name: Observe the node
-  kubeops.cluster.node_facts:
-    disks: "{{ preflight_disk_free_mib | list }}"
-
-- name: Test the node's network connectivity
-  kubeops.cluster.reachability:
-    peers: "{{ __preflight_inventory.targets[inventory_hostname].peers }}"
-    names: "{{ __preflight_inventory.targets[inventory_hostname].names }}"
-    sources: "{{ __preflight_inventory.targets[inventory_hostname].sources }}"
-    virtual_address: "{{ __preflight_inventory.targets[inventory_hostname].virtual_address }}"
-    timeout: "{{ preflight_reachability_timeout }}"
-  register: __preflight_reachability
-  when:
-    - preflight_reachability | bool
-    - ansible_facts.kubeops_node.kubernetes.state | default('absent') != 'complete'
-
-- name: Check the nodes
-  kubeops.cluster.preflight:
-    phase: nodes
-    ignore: "{{ preflight_ignore }}"
-    end_of_life: "{{ preflight_end_of_life }}"
-    reachability: __preflight_reachability
-    thresholds:
-      control_plane_cpus: "{{ preflight_control_plane_cpus }}"
-      control_plane_memory_mib: "{{ preflight_control_plane_memory_mib }}"
-      worker_cpus: "{{ preflight_worker_cpus }}"
-      worker_memory_mib: "{{ preflight_worker_memory_mib }}"
-      disk_free_mib: "{{ preflight_disk_free_mib }}"
-      windows_disk_free_mib: "{{ preflight_windows_disk_free_mib }}"
-      time_offset: "{{ preflight_time_offset }}"
-      tested_os: "{{ preflight_tested_os }}"
-  run_once: true
-  register: __preflight_nodes
+- name: Check the inventory and the nodes
+  ansible.builtin.import_tasks: checks.yml

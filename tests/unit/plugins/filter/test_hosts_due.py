@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.filter.group_pattern import group_pattern
-from ansible_collections.kubeops.cluster.plugins.filter.hosts_due import PLAN, hosts_due
+from ansible_collections.kubeops.cluster.plugins.filter.hosts_due import LIVE, PLAN, hosts_due
 
 GROUPS = {"control_plane": ["a", "b"], "workers": ["b", "c"]}
 ONE = {"due": ["c"], "whole": True, "balancers": ["a"], "alone": []}
@@ -34,6 +34,13 @@ def test_hosts_due(plan: dict[str, Any] | None, which: str, joining: list[str] |
     hostvars: dict[str, Any] = {host: {} if plan is None else {PLAN: plan} for host in joining or "abc"}
     context = {"groups": GROUPS, "hostvars": hostvars, "kubeops_joining": joining}
     assert hosts_due(context, ["control_plane", "workers"], which) == expected
+
+
+def test_each_host_says_whether_it_has_values_to_keep() -> None:
+    """Host a was unreachable in an earlier play, and still has an older result."""
+    live = {"kept": {"c": {"kubeops_cni": "none"}}}
+    hostvars = {"a": {LIVE: {"kept": {}}}, "b": {}, "c": {LIVE: live}}
+    assert hosts_due({"groups": GROUPS, "hostvars": hostvars}, ["control_plane", "workers"], "kept") == ["c"]
 
 
 def test_a_group_that_is_not_there() -> None:
