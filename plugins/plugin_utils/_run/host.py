@@ -21,8 +21,8 @@ from . import observed
 
 ROLES = Path(__file__).parents[3] / "roles"
 # Not templated here. Ansible templates other hosts' variables on access; templating all of them would be slow, and
-# would fail if any is invalid. Groups and facts contain no templates.
-AS_THEY_ARE = ("hostvars", "groups", "ansible_facts")
+# would fail if any is invalid. The others contain no templates; preflight's results have an entry for every host.
+AS_THEY_ARE = ("hostvars", "groups", "ansible_facts", "__preflight_inventory", "__preflight_live")
 # Hosts that this play removes from the cluster. They stay in the inventory until the user deletes them.
 LEAVING = "kubeops_leaving"
 WINDOWS = "windows_workers"
