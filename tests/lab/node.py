@@ -44,6 +44,7 @@ do
   done
 done
 """
+BANNER_SECONDS = 30
 
 
 @dataclass(frozen=True)
@@ -207,6 +208,8 @@ def wait_for_ssh(machine: Machine, timeout: float) -> None:
     deadline = time.monotonic() + timeout
     while time.monotonic() < deadline:
         with suppress(OSError), socket.create_connection((machine.address, 22), timeout=1) as peer:
+            # Each connection starts an sshd process. Abandoned ones would pile up on a slow machine.
+            peer.settimeout(BANNER_SECONDS)
             if peer.recv(4) == b"SSH-":
                 return
         if machine.node.vm is not None and not is_running(machine):

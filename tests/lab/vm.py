@@ -169,7 +169,9 @@ def qemu_arguments(machine: Machine) -> list[str]:
         *("-nodefaults", "-display", "none", "-serial", "stdio", "-smp", "2", "-m", str(MEMORY_MIB)),
         *("-uuid", str(names.product_uuid(name)), "-device", "virtio-rng-pci"),
         *("-kernel", str(machine.base / "vmlinuz"), "-initrd", str(machine.base / "initrd.img")),
-        *("-append", f"root=LABEL=root rw console=ttyS0 quiet mitigations=off {security}"),
+        # norandmaps: with random addresses, QEMU 7.2 translates each program again at every start, and then searches
+        # all those copies whenever it runs.
+        *("-append", f"root=LABEL=root rw console=ttyS0 quiet mitigations=off norandmaps {security}"),
         # A power cut kills QEMU but not the host, so writes need not reach the host's disk.
         *("-drive", "file=disk,format=raw,if=virtio,cache=unsafe"),
         *("-drive", "file=bundle-disk,format=raw,if=virtio,readonly=on"),
