@@ -81,7 +81,7 @@ def favored(layout: Layout, name: str) -> Iterator[None]:
     which it would not do on machines of its own.
     """
     file, default = ("cpu.shares", 1024) if layout.version == 1 else ("cpu.weight", 100)
-    path = [root / name / file for root in layout.roots if (root / name / file).exists()][0]
+    (path,) = {(root / name / file).resolve() for root in layout.roots if (root / name / file).exists()}
     path.write_text(str(8 * default))
     try:
         yield
