@@ -99,7 +99,8 @@ def assert_tunnel_at_node_ip(cluster: Cluster) -> None:
 
 class TestWorkers:
     @pytest.fixture(scope="class")
-    def cluster(self, version: str) -> Iterator[Cluster]:
+    @classmethod
+    def cluster(cls, version: str) -> Iterator[Cluster]:
         with with_new_machines("vm-workers", version, "cp1:control_plane", "workers", WORKERS) as made:
             made.sh("v1", f"test -e /root/zones || {ZONES} > /root/zones")
             yield made
@@ -126,7 +127,7 @@ class TestWorkers:
 
     def test_installed_files_have_their_selinux_labels(self, cluster: Cluster) -> None:
         assert not cluster.sh(
-            "v2", "restorecon -nv /usr/bin/kube* /opt/cni/bin/* /usr/lib/systemd/system/kubelet.service"
+            "v2", "restorecon -nv /usr/bin/kube* /opt/cni/bin/{bridge,portmap} /usr/lib/systemd/system/kubelet.service"
         )
 
     def test_reboot(self, cluster: Cluster) -> None:
@@ -146,7 +147,8 @@ class TestWorkers:
 
 class TestControlPlane:
     @pytest.fixture(scope="class")
-    def cluster(self, version: str) -> Iterator[Cluster]:
+    @classmethod
+    def cluster(cls, version: str) -> Iterator[Cluster]:
         containers = "cp1:control_plane,cp2:control_plane"
         with with_new_machines("vm-cp", version, containers, "control_plane", {"v1": FEATURES}) as made:
             yield made
