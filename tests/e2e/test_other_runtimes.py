@@ -2,7 +2,7 @@
 """A worker with CRI-O, and one with Docker Engine and cri-dockerd: join, pods, upgrade and removal, from a bundle.
 
 KUBEOPS_CRIO_DEB and KUBEOPS_CRI_DOCKERD_DEB name the Debian packages that these projects publish. podman and Docker
-Engine come from the node's Debian mirror. The tests of each runtime run in this order.
+Engine come from the node's Debian mirror. The tests share one cluster, and run in this order.
 """
 
 from __future__ import annotations
@@ -23,8 +23,10 @@ from .cluster import FULL_ONLY, Cluster
 from .conftest import KEEP, bundle_versions, own_lab, pod_network
 from .test_crio import RUNC, WRAPPER
 
-NODES = ("cp1", "w1")
-PACKAGES = {"crio": "KUBEOPS_CRIO_DEB", "docker": "KUBEOPS_CRI_DOCKERD_DEB"}
+# Each worker is named after its runtime.
+VARIABLES = {"crio": "KUBEOPS_CRIO_DEB", "docker": "KUBEOPS_CRI_DOCKERD_DEB"}
+PACKAGES = {runtime: Path(os.environ[name]) for runtime, name in VARIABLES.items() if os.environ.get(name)}
+NODES = ("cp1", *PACKAGES)
 REPORTED = {"crio": "cri-o", "docker": "docker"}
 # The root of a lab node is an overlay, and overlays do not stack.
 STORE = "/var/lib/containerd/other"
@@ -47,45 +49,49 @@ echo "deb {mirror} $VERSION_CODENAME main" > /etc/apt/sources.list
 echo 'APT::Install-Recommends "false";' > /etc/apt/apt.conf.d/lab
 export DEBIAN_FRONTEND=noninteractive
 apt-get update --error-on=any"""
-pytestmark = FULL_ONLY
+pytestmark = [FULL_ONLY, pytest.mark.skipif(not PACKAGES, reason=f"{' and '.join(VARIABLES.values())} are not set")]
 
 
-def install(cluster: Cluster, runtime: str, package: Path) -> None:
-    cluster.sh("w1", f"cat > {RUNC} <<'EOF'\n{WRAPPER}EOF\nchmod 755 {RUNC}")
-    with served(package.parent, f"{cluster.address('w1').rpartition('.')[0]}.1") as url:
+def install(cluster: Cluster, runtime: str) -> None:
+    package = PACKAGES[runtime]
+    cluster.sh(runtime, f"cat > {RUNC} <<'EOF'\n{WRAPPER}EOF\nchmod 755 {RUNC}")
+    with served(package.parent, f"{cluster.address(runtime).rpartition('.')[0]}.1") as url:
         download = f"import urllib.request as r; r.urlretrieve('{url}/{package.name}', '/root/runtime.deb')"
-        cluster.sh("w1", f'python3 -c "{download}"')
-    cluster.sh("w1", f"{APT.format(mirror=mirror())} && {PREPARE[runtime]} && apt-get install --yes /root/runtime.deb")
+        cluster.sh(runtime, f'python3 -c "{download}"')
+    prepare = f"{APT.format(mirror=mirror())} && {PREPARE[runtime]}"
+    cluster.sh(runtime, f"{prepare} && apt-get install --yes /root/runtime.deb")
 
 
-@pytest.fixture(scope="module", params=list(PACKAGES))
-def mixed(version: str, request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+@pytest.fixture(scope="module")
+def mixed(version: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """At the minor version before `version`, if the bundle has it. The control plane has containerd."""
-    runtime, package = request.param, Path(os.environ.get(PACKAGES[request.param]) or "/nowhere")
-    if not package.is_file():
-        pytest.skip(f"{PACKAGES[runtime]} does not name a package")
     before = [each for each in bundle_versions() if int(each.split(".")[1]) == int(version.split(".")[1]) - 1]
-    cluster = Cluster(own_lab(runtime), before[-1] if before else version, {"kubeops_cni": pod_network()})
-    variables = {"kubeops_container_runtime": runtime, "container_runtime_config_overrides": OVERRIDES[runtime]}
-    inventory = tmp_path_factory.mktemp(runtime) / "worker.yml"
-    inventory.write_text(json.dumps({"all": {"hosts": {"w1": variables}}}))
+    cluster = Cluster(own_lab("runtimes"), before[-1] if before else version, {"kubeops_cni": pod_network()})
+    hosts = {
+        runtime: {"kubeops_container_runtime": runtime, "container_runtime_config_overrides": OVERRIDES[runtime]}
+        for runtime in PACKAGES
+    }
+    inventory = tmp_path_factory.mktemp("runtimes") / "workers.yml"
+    inventory.write_text(json.dumps({"all": {"hosts": hosts}}))
     cluster.extra_inventories.append(inventory)
-    cluster.remove()
-    cluster.lab("up", "--id", cluster.lab_id, "--nodes", "cp1:control_plane,w1:workers", "--internet")
     try:
-        install(cluster, runtime, package)
-        cluster.created()
-        assert {name.partition("://")[0] for name in cluster.runtimes()} == {"containerd", REPORTED[runtime]}
-        yield cluster
+        if not (KEEP and cluster.inventory.exists()):
+            cluster.remove()
+            nodes = ",".join(["cp1:control_plane", *(f"{runtime}:workers" for runtime in PACKAGES)])
+            cluster.lab("up", "--id", cluster.lab_id, "--nodes", nodes, "--internet")
+            for runtime in PACKAGES:
+                install(cluster, runtime)
+        yield cluster.created()
     finally:
         if not KEEP:
             cluster.remove()
 
 
-def test_the_node_joins_and_runs_pods(mixed: Cluster) -> None:
+def test_the_nodes_join_and_run_pods(mixed: Cluster) -> None:
     mixed.assert_healthy(NODES)
+    assert {name.partition("://")[0] for name in mixed.runtimes()} == {"containerd", *map(REPORTED.get, PACKAGES)}
     traffic.verify(mixed, NODES)
-    assert "podman" not in mixed.sh("w1", "ls /etc/cni/net.d")
+    assert not [node for node in PACKAGES if "podman" in mixed.sh(node, "ls /etc/cni/net.d")]
     again = mixed.run()
     assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
 
@@ -103,4 +109,6 @@ def test_upgrade(mixed: Cluster, version: str) -> None:
 def test_reset(mixed: Cluster) -> None:
     run = mixed.run(playbook="reset_cluster", extra={"kubeops_confirm": "kubernetes"})
     assert run.rc == 0, run.tail()
-    assert mixed.sh("w1", "grep -ls kubepods /proc/[0-9]*/cgroup; ls /etc/kubernetes/kubelet.conf", check=False) == ""
+    for node in PACKAGES:
+        left = mixed.sh(node, "grep -ls kubepods /proc/[0-9]*/cgroup; ls /etc/kubernetes/kubelet.conf", check=False)
+        assert left == "", node
