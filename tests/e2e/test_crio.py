@@ -29,13 +29,14 @@ pytestmark = [
 NODES = ("cp1", "w1")
 RUNC = "/usr/local/sbin/lab-runc"
 # The lab's nodes may lack CAP_SYS_RESOURCE. runc can then neither lower oom_score_adj nor give that capability to a
-# privileged container. containerd allows for both, CRI-O and Docker Engine 20.10 do not.
-WRAPPER = """\
-#!/bin/sh
+# privileged container. containerd allows for both, CRI-O and Docker Engine 20.10 do not. They may also lack the cgroup
+# controller hugetlb, for which CRI-O sets limits.
+WRAPPER = r"""#!/bin/sh
 before=
 for word; do
   case $before in --bundle|-b)
-    sed -i -e 's/"oomScoreAdj": *-[0-9]*/"oomScoreAdj":0/' -e 's/"CAP_SYS_RESOURCE",//g' "$word/config.json"
+    sed -i -e 's/"oomScoreAdj": *-[0-9]*/"oomScoreAdj":0/' -e 's/"CAP_SYS_RESOURCE",//g' \
+      -e 's/"hugepageLimits"/"ignored"/' "$word/config.json"
   esac
   before=$word
 done
