@@ -70,9 +70,11 @@ def hosts_due(context: Mapping[str, Any], names: Sequence[str], which: str = "du
     members = dict.fromkeys(host for name in names for host in groups.get(name) or ())
     left = groups.get(LEFT_ALONE) or ()
     hosts = [host for host in members if host not in left and (chosen is None or host in chosen)]
+    hostvars = context.get("hostvars") or {}  # --syntax-check and --list-hosts have none
     if which == "kept":
-        return [host for host in hosts if host in raw(context["hostvars"], host).get(LIVE, {}).get("kept", ())]
-    plan = {} if which == "all" else planned(hosts, context.get("hostvars") or {})
+        known = (host for host in hosts if host in hostvars)
+        return [host for host in known if host in raw(hostvars, host).get(LIVE, {}).get("kept", ())]
+    plan = {} if which == "all" else planned(hosts, hostvars)
     if which in BESIDE:
         return list(plan.get(which, ()))
     if not plan:

@@ -43,6 +43,10 @@ def test_each_host_says_whether_it_has_values_to_keep() -> None:
     assert hosts_due({"groups": GROUPS, "hostvars": hostvars}, ["control_plane", "workers"], "kept") == ["c"]
 
 
+def test_nothing_is_kept_before_the_run_starts() -> None:
+    assert hosts_due({"groups": GROUPS}, ["control_plane"], "kept") == []
+
+
 def test_a_group_that_is_not_there() -> None:
     assert hosts_due({"groups": GROUPS}, ["etcd"]) == []
 
