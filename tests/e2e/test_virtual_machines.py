@@ -29,7 +29,7 @@ FEATURES = "swap+firewalld+two-cards"
 # Debian 12's SELinux policy stops firewalld, so these are two machines.
 WORKERS = {"v1": FEATURES, "v2": "selinux"}
 IMAGE = "registry.k8s.io/e2e-test-images/agnhost:2.53"
-# Emulation is about ten times slower than the host.
+# Emulation is about twenty times slower than the host.
 PATIENT = {"cluster_verify_timeout": 900}
 ZONES = "firewall-cmd --permanent --list-all-zones"
 

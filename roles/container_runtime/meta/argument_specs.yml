@@ -18,7 +18,7 @@ argument_specs:
         joined without this import gets it when the directory has files, from containerd 2.0 on. In containerd 1.x, a
         drop-in replaces the whole section of each plugin that it names. containerd 2.3 rejects a drop-in with a higher
         C(version) than C(config.toml), which has 3; set C(version) in O(container_runtime_config_overrides) to raise it.
-      - containerd is tested in clusters. No cluster has been tested with CRI-O or Docker Engine.
+      - CRI-O and Docker Engine are tested only on workers that already had their packages.
     author: kubeops.cluster contributors
     options:
       container_runtime_name:
