@@ -46,7 +46,10 @@ def local_url() -> str:
     With an IPv6 node address, stacked etcd listens on ::1 instead of 127.0.0.1 (getEtcdCommand in kubeadm's
     phases/etcd/local.go).
     """
-    etcd = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or "")
+    try:
+        etcd = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or "")
+    except PermissionError:  # a user with their own client certificate needs no root
+        return LOCAL
     listening = etcd.argument("listen-client-urls").split(",")
     return LOCAL_IPV6 if LOCAL_IPV6 in listening and LOCAL not in listening else LOCAL
 

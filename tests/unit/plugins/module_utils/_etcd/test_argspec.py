@@ -6,7 +6,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import files, paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import argspec
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.gateway import Gateway
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.verify import probe
@@ -32,3 +32,12 @@ def test_local_member(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, listening
 
     monkeypatch.setattr(Gateway, "members_with_health", lambda gateway: [gateway.url])
     assert probe._members() == ((expected,), "")
+
+
+def test_the_default_endpoint_needs_no_root(monkeypatch: pytest.MonkeyPatch) -> None:
+    def denied(path: str) -> bytes:
+        raise PermissionError(13, "Permission denied", path)
+
+    monkeypatch.setattr(files, "read_bytes", denied)
+    params = {name: option["default"] for name, option in argspec.CONNECTION.items()}
+    assert [gateway.url for gateway in argspec.gateways(params)] == ["https://127.0.0.1:2379"]
