@@ -25,6 +25,10 @@ class ActionModule(ActionBase):
         """Run the module and relate its clock to ours."""
         result: dict[str, Any] = super().run(tmp, task_vars)
         here = host.of_task(self, task_vars or {})
+        probe = self._task.args.get("reachability")
+        if probe and probe not in (task_vars or {}):
+            message = f"reachability names the variable {probe}, which is not defined; define it, or omit the option"
+            return {**result, "failed": True, "msg": message}
         sent = clock.now().timestamp()
         if here.windows:
             host.without_sudo(self)
@@ -40,7 +44,6 @@ class ActionModule(ActionBase):
         time = facts.get(observed.FACT, {}).get("time")
         if time:
             time["offset"] = [round(time["unix"] - received, 3), round(time["unix"] - sent, 3)]
-        probe = self._task.args.get("reachability")
         state = (facts.get(observed.FACT, {}).get("kubernetes") or {}).get("state")
         if probe and not result.get("failed") and state != COMPLETE and here[probe]:
             reached = self._reachability(here[probe], task_vars)

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 import yaml
@@ -22,8 +22,10 @@ def validate(role: str, templar: Any, variables: Mapping[str, Any]) -> dict[str,
     specs = yaml.safe_load((ROLES / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))
     spec = specs["argument_specs"]["main"]["options"]
     wrong: dict[str, list[str]] = {}
+    of_play = _outranking(role, spec, variables)
     for host in variables["ansible_play_batch"]:
         own = variables if host == variables["inventory_hostname"] else observed.raw(variables["hostvars"], host)
+        own = {**own, **of_play}
         given = {name: own[name] for name in spec if name in own}
         if given:
             for error in errors(spec, given, templar.copy_with_new_env(available_variables={**variables, **own})):
@@ -32,6 +34,13 @@ def validate(role: str, templar: Any, variables: Mapping[str, Any]) -> dict[str,
         return {"changed": False}
     lines = [f"{error} ({some(hosts)})" for error, hosts in wrong.items()]
     return {"failed": True, "msg": "\n".join(["Validation of arguments failed:", *lines]), "argument_errors": [*wrong]}
+
+
+def _outranking(role: str, names: Iterable[str], variables: Mapping[str, Any]) -> dict[str, Any]:
+    """Values that come from neither the host nor the role's defaults. The play sets them, so every host has them."""
+    defaults = yaml.safe_load((ROLES / role / "defaults" / "main.yml").read_text(encoding="utf-8"))
+    below = {**defaults, **observed.raw(variables["hostvars"], variables["inventory_hostname"])}
+    return {name: variables[name] for name in names if name in variables and variables[name] != below.get(name)}
 
 
 def errors(spec: Mapping[str, Any], given: Mapping[str, Any], templar: Any) -> list[str]:

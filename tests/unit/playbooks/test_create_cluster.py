@@ -68,6 +68,20 @@ def test_an_invalid_argument_of_any_host_is_refused(tmp_path: Path) -> None:
     assert "Read the settings of the live cluster" not in said
 
 
+def test_a_play_variable_outranks_an_invalid_value_in_the_inventory(tmp_path: Path) -> None:
+    inventory = scale.inventory(4, new=False)
+    workers(inventory)["w3"]["preflight_worker_cpus"] = "many"
+    code, said = run(tmp_path, inventory, [{**CREATE, "vars": {"preflight_worker_cpus": 2}}], "--check")
+    assert code == 0, said
+
+
+def test_node_facts_names_an_undefined_variable_for_its_network_test(tmp_path: Path) -> None:
+    task = {"kubeops.cluster.node_facts": {"reachability": "mistyped"}}
+    code, said = run(tmp_path, scale.inventory(4, new=False), [{"hosts": "w3", "gather_facts": False, "tasks": [task]}])
+    assert code != 0
+    assert "reachability names the variable mistyped, which is not defined" in said
+
+
 @pytest.mark.parametrize(("play", "wanted"), [(CREATE, True), (ROLE, False)], ids=["refused", "turned off"])
 def test_the_network_of_a_new_host_is_tested(tmp_path: Path, play: dict[str, Any], wanted: bool) -> None:
     inventory = scale.inventory(4, new=True)
