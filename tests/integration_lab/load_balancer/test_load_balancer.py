@@ -284,5 +284,10 @@ def test_the_address_leaves_a_node_that_dies(balanced: Balanced) -> None:
         while not balanced.holders(others):
             assert time.monotonic() < deadline, f"nobody takes the virtual address of {holder}"
             time.sleep(0.5)
-        time.sleep(2)
+        # Until its health checks have timed out, haproxy still tries the dead API server.
+        failed = -1
+        while failed != len(client.failures):
+            assert time.monotonic() < deadline, f"still failing: {client.failures[-1]}"
+            failed = len(client.failures)
+            time.sleep(client.timeout + 1)
     assert client.requests[-1][0] > client.failures[-1][0], f"still failing: {client.failures[-1]}"
