@@ -13,7 +13,7 @@ from typing import Any
 
 from .._core.runner import Runner
 from .access import LOCAL, STACKED
-from .gateway import Gateway, local_url
+from .gateway import Gateway, loopback_url
 from .packing import Packer
 from .programs import Source
 from .retention import CLASSES
@@ -35,7 +35,7 @@ UNPACKING: dict[str, Any] = {"decryption_file": {"type": "path", "no_log": False
 
 def gateways(params: Mapping[str, Any]) -> list[Gateway]:
     """Return a gateway for every endpoint, in order."""
-    urls = [local_url() if given == LOCAL else given.rstrip("/") for given in params["endpoints"]]
+    urls = [loopback_url() if given == LOCAL else given.rstrip("/") for given in params["endpoints"]]
     return [Gateway(one, params["ca_file"], params["cert_file"], params["key_file"]) for one in urls]
 
 

@@ -40,7 +40,7 @@ UNAVAILABLE = 503
 INVALID_ARGUMENT, PERMISSION_DENIED, UNIMPLEMENTED, UNAUTHENTICATED = 3, 7, 12, 16
 
 
-def local_url() -> str:
+def loopback_url() -> str:
     """Return the loopback URL of this node's member.
 
     With an IPv6 node address, stacked etcd listens on ::1 instead of 127.0.0.1 (getEtcdCommand in kubeadm's

@@ -13,7 +13,7 @@ from urllib.parse import quote
 
 from ..._core import http, paths
 from ..._core.errors import KubeopsError
-from ..._etcd.gateway import Gateway, local_url
+from ..._etcd.gateway import Gateway, loopback_url
 from ..._etcd.model import Member
 from ..._kube.api import ApiClient, object_path
 from ..state import ClusterState
@@ -100,7 +100,7 @@ def api_server(client: ApiClient, address: str) -> Api:
 
 
 def _members() -> tuple[tuple[Member, ...] | None, str]:
-    gateway = Gateway(local_url(), paths.ETCD_CA, paths.ETCD_CLIENT_CERT, paths.ETCD_CLIENT_KEY)
+    gateway = Gateway(loopback_url(), paths.ETCD_CA, paths.ETCD_CLIENT_CERT, paths.ETCD_CLIENT_KEY)
     try:
         return tuple(gateway.members_with_health()), ""
     except KubeopsError as error:
