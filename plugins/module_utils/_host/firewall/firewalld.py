@@ -8,9 +8,10 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path, PurePosixPath
 
-from ..._core import files, paths
+from ..._core import clock, files, paths
 from ..._core.errors import KubeopsError
 from ..._core.plan import Step
 from ..._core.runner import Runner
@@ -23,6 +24,8 @@ from .model import ALLOW, REMOVE
 # firewalld's rules have no comments, so the entries that this collection added are listed here.
 RECORD = str(PurePosixPath(paths.BACKUPS).with_name("firewalld.json"))
 TIMEOUT = 300.0
+# D-Bus gives up after 25 s (_DBUS_DEFAULT_TIMEOUT_VALUE in dbus/dbus-connection-internal.h).
+NO_REPLY = "Did not receive a reply"
 CONTAINER_SHIMS = ("containerd-shim", "conmon")
 
 
@@ -37,7 +40,7 @@ def observe(runner: Runner) -> Observed:
     if running:
         commands += [["firewall-cmd", "--list-all-zones"], ["firewall-cmd", "--list-all-policies"]]
     with ThreadPoolExecutor(len(commands)) as pool:
-        permanent, default, *live = pool.map(lambda argv: runner.run(argv, timeout=TIMEOUT).stdout, commands)
+        permanent, default, *live = pool.map(partial(_run, runner), commands)
     policy = plan.parse_listing(live[1]).get(plan.POLICY) if running else None
     return Observed(
         permanent=plan.parse_listing(permanent),
@@ -81,7 +84,21 @@ def _change(runner: Runner, running: bool, verb: str, steps: Iterable[Step]) -> 
             batches.setdefault((*command, f"--zone={zone}"), {}).setdefault(kind, []).append(value)
     for command, kinds in batches.items():
         for kind, values in kinds.items():
-            runner.run([*command, *(f"--{verb}-{kind}={value}" for value in values)], timeout=TIMEOUT)
+            _run(runner, [*command, *(f"--{verb}-{kind}={value}" for value in values)])
+
+
+def _run(runner: Runner, argv: Sequence[str]) -> str:
+    """The command's output. It is repeated while firewalld is too busy to reply.
+
+    A repeated change is only a warning (__cmd_sequence in src/firewall/command.py).
+    """
+    deadline = clock.monotonic() + TIMEOUT
+    while True:
+        try:
+            return runner.run(argv, timeout=TIMEOUT).stdout
+        except KubeopsError as error:
+            if NO_REPLY not in error.seen or clock.monotonic() >= deadline:
+                raise
 
 
 def _running(runner: Runner) -> bool:
