@@ -7,10 +7,13 @@ import os
 from collections.abc import Mapping
 
 from tests.e2e.conftest import wanted_versions
+from tests.lab import cgroups
+from tests.lab.naming import Names
+from tests.lab.paths import Paths
 
 from . import runs
 from .idle import idle_run
-from .nodes import Lab, settled
+from .nodes import LAB_ID, Lab, settled
 from .table import Row, render
 
 WORKERS = sorted(int(count) for count in os.environ.get("KUBEOPS_BENCH_WORKERS", "2,8,25").split(","))
@@ -28,14 +31,17 @@ def rows(seconds: Mapping[int, float]) -> list[Row]:
 def main(lab: Lab) -> None:
     created: dict[int, float] = {}
     idle: dict[int, float] = {}
+    control_plane = Names(Paths.from_environment().scope, LAB_ID).node_cgroup("cp1")
     try:
         for count in WORKERS:
             nodes = ["cp1:control_plane", *(f"w{number}:workers" for number in range(1, count + 1))]
             cluster = lab.fresh(wanted_versions()[-1], ",".join(nodes))
-            run = runs.playbook(cluster)
-            print(f"{count} workers, bare nodes to verified:", run.profile(), sep="\n")
-            created[count] = run.seconds
-            run = idle_run(settled(cluster))
+            # Otherwise it gets as little CPU time as each worker, and its components lose their Leases.
+            with cgroups.favored(cgroups.detect(), control_plane):
+                run = runs.playbook(cluster)
+                print(f"{count} workers, bare nodes to verified:", run.profile(), sep="\n")
+                created[count] = run.seconds
+                run = idle_run(settled(cluster))
             print(f"{count} workers, nothing to do:", run.profile(), sep="\n")
             idle[count] = run.seconds
     finally:
