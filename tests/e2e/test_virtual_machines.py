@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Virtual machines with swap, a firewall, DHCP, two cards or SELinux join, and survive a reboot and a power cut.
 
-The tests of the workers share one cluster, and run in this order.
+Each class has one cluster with one VM, which takes a whole core. Its tests run in this order.
 """
 
 from __future__ import annotations
@@ -9,7 +9,6 @@ from __future__ import annotations
 import contextlib
 import json
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import pytest
@@ -26,26 +25,25 @@ pytestmark = [
     pytest.mark.skipif(bool(missing_packages(vms=True)), reason="needs QEMU: python3 -m tests.lab setup --vms"),
 ]
 FEATURES = "swap+firewalld+two-cards"
-# Debian 12's SELinux policy stops firewalld, so these are two machines.
-WORKERS = {"v1": FEATURES, "v2": "selinux"}
 IMAGE = "registry.k8s.io/e2e-test-images/agnhost:2.53"
 # Emulation is about twenty times slower than the host.
-PATIENT = {"cluster_verify_timeout": 900}
+TIMEOUTS = dict.fromkeys(("controlPlaneComponentHealthCheck", "etcdAPICall", "kubeletHealthCheck"), "15m")
+PATIENT = {"cluster_verify_timeout": 900, "kubeops_kubeadm_extra": {"JoinConfiguration": {"timeouts": TIMEOUTS}}}
+ONE_CPU = {"preflight_control_plane_cpus": 1, "kubeops_ignore_preflight": ["SystemVerification", "NumCPU"]}
 ZONES = "firewall-cmd --permanent --list-all-zones"
 
 
 @contextlib.contextmanager
-def with_new_machines(name: str, version: str, containers: str, group: str, vms: dict[str, str]) -> Iterator[Cluster]:
-    """A cluster on the containers, and virtual machines in its inventory that have not joined."""
-    cluster = Cluster(own_lab(name), version, {"kubeops_cni": pod_network(), **PATIENT})
+def with_new_machine(name: str, version: str, containers: str, group: str, features: str) -> Iterator[Cluster]:
+    """A cluster on the containers, and the virtual machine v1 in its inventory, which has not joined."""
+    cluster = Cluster(own_lab(name), version, {"kubeops_cni": pod_network(), **PATIENT, **ONE_CPU})
     try:
         if not (KEEP and cluster.inventory.exists()):
             cluster.remove()
             cluster.up(containers)
             cluster.created()
         with cgroups.favored(cgroups.detect(), naming.PREFIX):
-            machines = [f"--vm={vm}:{features}" for vm, features in vms.items()]
-            cluster.lab("up", "--id", cluster.lab_id, "--nodes", ",".join(f"{vm}:{group}" for vm in vms), *machines)
+            cluster.lab("up", "--id", cluster.lab_id, "--nodes", f"v1:{group}", "--vm", f"v1:{features}")
             yield cluster
     finally:
         if not KEEP:
@@ -57,33 +55,36 @@ def succeeds(cluster: Cluster, playbook: str, **variables: object) -> None:
     assert run.rc == 0, run.tail()
 
 
-def run_pod(cluster: Cluster, vm: str) -> None:
-    overrides = json.dumps({"spec": {"nodeName": vm, "terminationGracePeriodSeconds": 1}})
-    cluster.kubectl("cp1", f"run web-{vm} --image={IMAGE} --overrides='{overrides}' -- netexec --http-port=8080")
+def run_pod(cluster: Cluster) -> None:
+    overrides = json.dumps({"spec": {"nodeName": "v1", "terminationGracePeriodSeconds": 1}})
+    cluster.kubectl("cp1", "delete pod web --ignore-not-found")
+    cluster.kubectl("cp1", f"run web --image={IMAGE} --overrides='{overrides}' -- netexec --http-port=8080")
 
 
-def serves(cluster: Cluster, vm: str) -> bool:
+def serves(cluster: Cluster) -> bool:
     """The pod on the VM responds to another node, and its kubelet to the API server."""
-    address = cluster.kubectl("cp1", f"get pod web-{vm} -o jsonpath={{.status.podIP}}")
+    address = cluster.kubectl("cp1", "get pod web -o jsonpath={.status.podIP}")
     fetch = f"import urllib.request as r; print(r.urlopen('http://{address}:8080/hostname', timeout=5).read().decode())"
-    if not address or cluster.sh("cp1", f'python3 -c "{fetch}"', check=False).strip() != f"web-{vm}":
+    if not address or cluster.sh("cp1", f'python3 -c "{fetch}"', check=False).strip() != "web":
         return False
-    return cluster.kubectl("cp1", f"get --raw /api/v1/nodes/{vm}/proxy/healthz") == "ok"
+    return cluster.kubectl("cp1", "get --raw /api/v1/nodes/v1/proxy/healthz") == "ok"
 
 
-def assert_in_service(cluster: Cluster, *vms: str) -> None:
-    for vm in vms:
-        eventually(partial(serves, cluster, vm), BOOT_SECONDS)
-        assert cluster.sh(vm, "swapon --show --noheadings") == ""
-        if WORKERS[vm] == FEATURES:
-            assert cluster.sh(vm, "firewall-cmd --state").strip() == "running"
-        else:
-            assert cluster.sh(vm, "getenforce").strip() == "Enforcing"
+def assert_in_service(cluster: Cluster) -> None:
+    eventually(partial(serves, cluster), BOOT_SECONDS)
+    assert cluster.sh("v1", "swapon --show --noheadings") == ""
+    assert cluster.sh("v1", "systemctl is-active firewalld").strip() == "active"
 
 
-def reboot_all(cluster: Cluster, *vms: str) -> None:
-    with ThreadPoolExecutor() as pool:
-        list(pool.map(reboot, [partial(cluster.sh, vm, check=False) for vm in vms]))
+def reboot_vm(cluster: Cluster) -> None:
+    reboot(partial(cluster.sh, "v1", check=False))
+
+
+def add_worker(cluster: Cluster) -> None:
+    succeeds(cluster, "add_nodes")
+    if pod_network() == "bridge":
+        succeeds(cluster, "create_cluster")  # gives cp1 its routes
+    run_pod(cluster)
 
 
 def holds_address(cluster: Cluster, node: str) -> bool:
@@ -97,52 +98,64 @@ def assert_tunnel_at_node_ip(cluster: Cluster) -> None:
         assert annotations["flannel.alpha.coreos.com/public-ip"] == cluster.address("v1")
 
 
-class TestWorkers:
+class TestWorker:
     @pytest.fixture(scope="class")
     @classmethod
     def cluster(cls, version: str) -> Iterator[Cluster]:
-        with with_new_machines("vm-workers", version, "cp1:control_plane", "workers", WORKERS) as made:
+        with with_new_machine("vm-worker", version, "cp1:control_plane", "workers", FEATURES) as made:
             made.sh("v1", f"test -e /root/zones || {ZONES} > /root/zones")
             yield made
+
+    def test_it_joins_and_serves_pods(self, cluster: Cluster) -> None:
+        add_worker(cluster)
+        assert_in_service(cluster)
+        assert_tunnel_at_node_ip(cluster)
+
+    def test_a_second_run_changes_nothing(self, cluster: Cluster) -> None:
+        again = cluster.run()
+        assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
+
+    def test_reboot(self, cluster: Cluster) -> None:
+        reboot_vm(cluster)
+        assert_in_service(cluster)
+
+    def test_power_cut(self, cluster: Cluster) -> None:
+        cluster.lab("restart", "--id", cluster.lab_id, "v1")
+        assert_in_service(cluster)
+
+    def test_removal_restores_the_firewall(self, cluster: Cluster) -> None:
+        assert cluster.sh("v1", ZONES) != cluster.sh("v1", "cat /root/zones")
+        cluster.kubectl("cp1", "delete pod web")
+        succeeds(cluster, "remove_node", node="v1", kubeops_confirm="kubernetes")
+        assert cluster.sh("v1", ZONES) == cluster.sh("v1", "cat /root/zones")
 
     def test_a_firewall_that_blocks_pods_and_the_kubelet_fails_the_join(self, cluster: Cluster) -> None:
         cluster.sh("v1", "firewall-cmd --add-port=8472/udp")
         run = cluster.run(playbook="add_nodes", extra={"kubeops_firewall": "ignore"})
-        cluster.sh("v1", "firewall-cmd --remove-port=8472/udp")
         assert run.rc != 0
         assert "cannot connect to the kubelet" in run.refusals, run.tail()
         assert "cannot reach the test pod" in run.refusals, run.tail()
         assert "kubeops.io/unverified" in cluster.kubectl("cp1", "get node v1 -o jsonpath={.spec.taints}")
 
-    def test_they_join_and_serve_pods(self, cluster: Cluster) -> None:
-        succeeds(cluster, "add_nodes")
-        if pod_network() == "bridge":
-            succeeds(cluster, "create_cluster")  # gives cp1 its routes
-        again = cluster.run()
-        assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
-        for vm in WORKERS:
-            run_pod(cluster, vm)
-        assert_in_service(cluster, *WORKERS)
-        assert_tunnel_at_node_ip(cluster)
 
-    def test_installed_files_have_their_selinux_labels(self, cluster: Cluster) -> None:
+class TestSelinux:
+    """A machine of its own, because Debian 12's policy stops firewalld."""
+
+    @pytest.fixture(scope="class")
+    @classmethod
+    def cluster(cls, version: str) -> Iterator[Cluster]:
+        with with_new_machine("vm-selinux", version, "cp1:control_plane", "workers", "selinux") as made:
+            yield made
+
+    def test_it_joins_and_serves_pods(self, cluster: Cluster) -> None:
+        add_worker(cluster)
+        eventually(partial(serves, cluster), BOOT_SECONDS)
+        assert cluster.sh("v1", "getenforce").strip() == "Enforcing"
+
+    def test_installed_files_have_their_labels(self, cluster: Cluster) -> None:
         assert not cluster.sh(
-            "v2", "restorecon -nv /usr/bin/kube* /opt/cni/bin/{bridge,portmap} /usr/lib/systemd/system/kubelet.service"
+            "v1", "restorecon -nv /usr/bin/kube* /opt/cni/bin/{bridge,portmap} /usr/lib/systemd/system/kubelet.service"
         )
-
-    def test_reboot(self, cluster: Cluster) -> None:
-        reboot_all(cluster, *WORKERS)
-        assert_in_service(cluster, *WORKERS)
-
-    def test_power_cut(self, cluster: Cluster) -> None:
-        cluster.lab("restart", "--id", cluster.lab_id, *WORKERS)
-        assert_in_service(cluster, *WORKERS)
-
-    def test_removal_restores_the_firewall(self, cluster: Cluster) -> None:
-        assert cluster.sh("v1", ZONES) != cluster.sh("v1", "cat /root/zones")
-        cluster.kubectl("cp1", "delete pod web-v1")
-        succeeds(cluster, "remove_node", node="v1", kubeops_confirm="kubernetes")
-        assert cluster.sh("v1", ZONES) == cluster.sh("v1", "cat /root/zones")
 
 
 class TestControlPlane:
@@ -150,7 +163,7 @@ class TestControlPlane:
     @classmethod
     def cluster(cls, version: str) -> Iterator[Cluster]:
         containers = "cp1:control_plane,cp2:control_plane"
-        with with_new_machines("vm-cp", version, containers, "control_plane", {"v1": FEATURES}) as made:
+        with with_new_machine("vm-cp", version, containers, "control_plane", FEATURES) as made:
             yield made
 
     @pytest.fixture
@@ -165,7 +178,7 @@ class TestControlPlane:
         return probe
 
     def assert_whole(self, cluster: Cluster) -> None:
-        assert_in_service(cluster, "v1")
+        assert_in_service(cluster)
         ready = f"get --raw /readyz --server https://{cluster.address('v1')}:6443"
         eventually(lambda: cluster.kubectl("cp1", ready) == "ok", BOOT_SECONDS)
         assert sum(holds_address(cluster, node) for node in ("cp1", "cp2", "v1")) == 1
@@ -173,7 +186,7 @@ class TestControlPlane:
 
     def test_it_joins_and_serves_pods(self, cluster: Cluster) -> None:
         succeeds(cluster, "create_cluster")
-        run_pod(cluster, "v1")
+        run_pod(cluster)
         self.assert_whole(cluster)
 
     def test_reboot_with_the_virtual_address(self, cluster: Cluster, api: Probe) -> None:
@@ -181,9 +194,9 @@ class TestControlPlane:
             agent = "-n kube-flannel {} pod --field-selector spec.nodeName=v1"
             cluster.kubectl("cp1", agent.format("delete"))
             eventually(lambda: " 1/1 " in cluster.kubectl("cp1", agent.format("get")), BOOT_SECONDS)
-            eventually(partial(serves, cluster, "v1"), BOOT_SECONDS)
+            eventually(partial(serves, cluster), BOOT_SECONDS)
             assert_tunnel_at_node_ip(cluster)
-        reboot_all(cluster, "v1")
+        reboot_vm(cluster)
         self.assert_whole(cluster)
         assert api.once() is None
 

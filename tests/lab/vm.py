@@ -41,6 +41,9 @@ mkfs.ext4 -q -F -L root -E "offset=$OFFSET,lazy_itable_init=0,lazy_journal_init=
 # mkfs.ext4 1.47.0 does not copy the label of the root directory.
 debugfs -w -R "ea_set / security.selinux system_u:object_r:root_t:s0" "disk.new?offset=$OFFSET"
 """
+# norandmaps: with random addresses, QEMU 7.2 translates each program again at every start, and then searches all those
+# copies whenever it runs. tsc: the kernel must not fall back to a clock that costs a system call to read.
+FOR_SPEED = "mitigations=off init_on_alloc=0 norandmaps tsc=reliable"
 JOIN_CGROUPS = 'for procs in $NODE_CGROUPS; do echo $$ > "$procs"; done; exec "$@"'
 
 
@@ -153,10 +156,10 @@ def kvm_works(cpuinfo: str) -> bool:
 
 def _accelerator() -> list[str]:
     if os.access("/dev/kvm", os.R_OK | os.W_OK) and kvm_works(Path("/proc/cpuinfo").read_text()):
-        return ["-accel", "kvm", "-cpu", "host"]
+        return ["-accel", "kvm", "-cpu", "host", "-smp", "2"]
     # x86-64-v2 with AES: emulated AVX is slower than the code that programs use without it.
-    # One thread for both CPUs: with one each, a guest on a busy host has locked up during its boot.
-    return ["-accel", "tcg,thread=single", "-cpu", "Westmere"]
+    # One CPU: with a thread for each of two, a guest on a busy host has locked up during its boot.
+    return ["-accel", "tcg,thread=single", "-cpu", "Westmere", "-smp", "1"]
 
 
 def qemu_arguments(machine: Machine) -> list[str]:
@@ -166,12 +169,10 @@ def qemu_arguments(machine: Machine) -> list[str]:
         cards[network.public_port(machine.node)] = public_mac(names, name)
     security = "security=selinux" if "selinux" in features else ""
     arguments = [
-        *("-nodefaults", "-display", "none", "-serial", "stdio", "-smp", "2", "-m", str(MEMORY_MIB)),
+        *("-nodefaults", "-display", "none", "-serial", "stdio", "-m", str(MEMORY_MIB)),
         *("-uuid", str(names.product_uuid(name)), "-device", "virtio-rng-pci"),
         *("-kernel", str(machine.base / "vmlinuz"), "-initrd", str(machine.base / "initrd.img")),
-        # norandmaps: with random addresses, QEMU 7.2 translates each program again at every start, and then searches
-        # all those copies whenever it runs.
-        *("-append", f"root=LABEL=root rw console=ttyS0 quiet mitigations=off norandmaps {security}"),
+        *("-append", f"root=LABEL=root rw console=ttyS0 quiet {FOR_SPEED} {security}"),
         # A power cut kills QEMU but not the host, so writes need not reach the host's disk.
         *("-drive", "file=disk,format=raw,if=virtio,cache=unsafe"),
         *("-drive", "file=bundle-disk,format=raw,if=virtio,readonly=on"),
