@@ -12,7 +12,7 @@ from functools import partial
 from pathlib import Path, PurePosixPath
 
 from ..._core import clock, files, paths
-from ..._core.errors import KubeopsError
+from ..._core.errors import KubeopsError, LastingError
 from ..._core.plan import Step
 from ..._core.runner import Runner
 from ..systemd.probe import read_units
@@ -92,13 +92,16 @@ def _run(runner: Runner, argv: Sequence[str]) -> str:
 
     A repeated change is only a warning (__cmd_sequence in src/firewall/command.py).
     """
-    deadline = clock.monotonic() + TIMEOUT
-    while True:
+
+    def attempt() -> str:
         try:
             return runner.run(argv, timeout=TIMEOUT).stdout
         except KubeopsError as error:
-            if NO_REPLY not in error.seen or clock.monotonic() >= deadline:
+            if NO_REPLY in error.seen:
                 raise
+            raise LastingError(error.what, error.seen, error.fix, error.details) from error
+
+    return clock.watch(attempt, lambda _output: True, TIMEOUT)
 
 
 def _running(runner: Runner) -> bool:
