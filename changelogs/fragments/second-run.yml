@@ -2,6 +2,9 @@
 ---
 bugfixes:
   - >-
+    kubeadm_join - a control plane node joins with ``timeouts.controlPlaneComponentHealthCheck`` of
+    ``InitConfiguration``. The next run no longer restarts its components for another startup probe.
+  - >-
     coredns_spread - wait until the replicas are scheduled, check where an evicted replica lands, and ignore nodes that
     CoreDNS cannot run on. A second run of ``create_cluster`` no longer moves a replica.
   - check_cluster - without ``kubeops_version`` in the inventory, use the version that the control planes run.

@@ -47,7 +47,9 @@ options:
     type: path
     default: ''
   extra:
-    description: Additional fields by document kind. Only C(JoinConfiguration) is used.
+    description:
+      - Additional fields by document kind. C(JoinConfiguration) is used.
+      - A control plane node also takes C(timeouts.controlPlaneComponentHealthCheck) from C(InitConfiguration).
     type: dict
     default: {}
   after:

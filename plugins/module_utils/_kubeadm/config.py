@@ -34,6 +34,7 @@ ADDONS = ("coredns", "kube-proxy")
 # kubeadm init always creates a bootstrap token; this one is never used, and the controller manager's
 # token cleaner removes it a second later. (kubeadm takes 0 for "never expires".)
 INIT_TOKEN_TTL = "1s"
+STARTUP_TIMEOUT = "controlPlaneComponentHealthCheck"
 # Fields of Credentials.
 CREDENTIALS = ("endpoint", "token", "ca_cert_hashes", "certificate_key")
 API_SERVER_VOLUME = "kubeops"
@@ -169,6 +170,11 @@ def join_document(
             "localAPIEndpoint": _local_endpoint(node),
             "certificateKey": credentials.certificate_key,
         }
+        # It sets the startup probes (GetStaticPodSpecs in cmd/kubeadm/app/phases/controlplane/manifests.go), and later
+        # runs compare them with those of kubeadm init.
+        timeouts = _overlaid(_head("InitConfiguration"), extra).get("timeouts") or {}
+        if timeouts.get(STARTUP_TIMEOUT):
+            document["timeouts"] = {STARTUP_TIMEOUT: timeouts[STARTUP_TIMEOUT]}
     return _overlaid(_with_patches(document, node), extra)
 
 

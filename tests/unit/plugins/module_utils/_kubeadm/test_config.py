@@ -162,3 +162,14 @@ def test_flags_of_a_workers_kubelet_come_from_what_it_joined_with() -> None:
         "criSocket": "unix:///x",
     }
     assert (cluster["kubernetesVersion"], cluster["certificatesDir"]) == ("v1.36.3", "/run/empty")
+
+
+def test_a_control_plane_joins_with_the_startup_timeout_of_init():
+    init = {"InitConfiguration": {"timeouts": {"controlPlaneComponentHealthCheck": "15m", "etcdAPICall": "5m"}}}
+    own = {"JoinConfiguration": {"timeouts": {"discovery": "9m"}}}
+    assert config.join_document(NODE, CREDENTIALS, True, {**init, **own})["timeouts"] == {
+        "controlPlaneComponentHealthCheck": "15m",
+        "discovery": "9m",
+    }
+    assert "timeouts" not in config.join_document(NODE, CREDENTIALS, False, init)
+    assert "timeouts" not in config.join_document(NODE, CREDENTIALS, True, {})
