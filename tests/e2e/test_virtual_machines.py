@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Virtual machines with swap, a firewall, DHCP, two cards or SELinux join, and survive a reboot and a power cut.
 
-Each class has one cluster with one VM, which takes a whole core. Its tests run in this order.
+Each class has one cluster with one VM, and its tests run in this order.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ import pytest
 
 from tests.lab import cgroups, naming
 from tests.lab.host import missing_packages
+from tests.lab.vm import has_kvm
 from tests.virtual_machine import BOOT_SECONDS, eventually, reboot
 
 from .cluster import FULL_ONLY, Cluster, Probe
@@ -24,23 +25,25 @@ pytestmark = [
     FULL_ONLY,
     pytest.mark.skipif(bool(missing_packages(vms=True)), reason="needs QEMU: python3 -m tests.lab setup --vms"),
 ]
-FEATURES = "swap+firewalld+two-cards"
+FEATURES = "swap+firewalld+two-cards+two-cpus"
 IMAGE = "registry.k8s.io/e2e-test-images/agnhost:2.53"
 # Emulation is about twenty times slower than the host.
-TIMEOUTS = dict.fromkeys(("controlPlaneComponentHealthCheck", "etcdAPICall", "kubeletHealthCheck"), "15m")
-PATIENT = {"cluster_verify_timeout": 900, "kubeops_kubeadm_extra": {"JoinConfiguration": {"timeouts": TIMEOUTS}}}
-ONE_CPU = {"preflight_control_plane_cpus": 1, "kubeops_ignore_preflight": ["SystemVerification", "NumCPU"]}
+PATIENT = {"cluster_verify_timeout": 900, "load_balancer_check_interval": 10000}
 ZONES = "firewall-cmd --permanent --list-all-zones"
 
 
 @contextlib.contextmanager
 def with_new_machine(name: str, version: str, containers: str, group: str, features: str) -> Iterator[Cluster]:
     """A cluster on the containers, and the virtual machine v1 in its inventory, which has not joined."""
-    cluster = Cluster(own_lab(name), version, {"kubeops_cni": pod_network(), **PATIENT, **ONE_CPU})
+    cluster = Cluster(own_lab(name), version, {"kubeops_cni": pod_network(), **PATIENT})
     try:
         if not (KEEP and cluster.inventory.exists()):
             cluster.remove()
             cluster.up(containers)
+        if "load_balancers" in containers:  # the lab sets no virtual address for a single control plane node
+            address = f"{cluster.address('cp1').rpartition('.')[0]}.100"
+            cluster.extra_vars.update(kubeops_vip=address, kubeops_endpoint=f"{address}:8443")
+        if "v1" not in cluster.inventory_data()["all"]["hosts"]:
             cluster.created()
         with cgroups.favored(cgroups.detect(), naming.PREFIX):
             cluster.lab("up", "--id", cluster.lab_id, "--nodes", f"v1:{group}", "--vm", f"v1:{features}")
@@ -80,15 +83,17 @@ def reboot_vm(cluster: Cluster) -> None:
     reboot(partial(cluster.sh, "v1", check=False))
 
 
-def add_worker(cluster: Cluster) -> None:
-    succeeds(cluster, "add_nodes")
-    if pod_network() == "bridge":
-        succeeds(cluster, "create_cluster")  # gives cp1 its routes
+def add(cluster: Cluster) -> None:
+    succeeds(cluster, "create_cluster")
     run_pod(cluster)
 
 
+def virtual_address(cluster: Cluster) -> str:
+    return str({**cluster.inventory_vars(), **cluster.extra_vars}["kubeops_vip"])
+
+
 def holds_address(cluster: Cluster, node: str) -> bool:
-    return f" {cluster.inventory_vars()['kubeops_vip']}/" in cluster.sh(node, "ip address")
+    return f" {virtual_address(cluster)}/" in cluster.sh(node, "ip address")
 
 
 def assert_tunnel_at_node_ip(cluster: Cluster) -> None:
@@ -98,30 +103,71 @@ def assert_tunnel_at_node_ip(cluster: Cluster) -> None:
         assert annotations["flannel.alpha.coreos.com/public-ip"] == cluster.address("v1")
 
 
-class TestWorker:
+class HolderOfTheVirtualAddress:
+    """OTHERS: the containers that can hold it too."""
+
+    OTHERS: tuple[str, ...] = ()
+
+    @pytest.fixture
+    def api(self, cluster: Cluster) -> Probe:
+        """A client of the virtual address, which the VM holds."""
+        probe = Probe(virtual_address(cluster), 8443, of=cluster)
+        for node in self.OTHERS:
+            cluster.sh(node, "systemctl stop keepalived")
+        eventually(lambda: holds_address(cluster, "v1") and probe.once() is None, BOOT_SECONDS)
+        for node in self.OTHERS:
+            cluster.sh(node, "systemctl start keepalived")
+        return probe
+
+    def holders(self, cluster: Cluster) -> list[str]:
+        return [node for node in self.OTHERS if holds_address(cluster, node)]
+
+    def assert_whole(self, cluster: Cluster) -> None:
+        assert_in_service(cluster)
+        assert len(self.holders(cluster)) + holds_address(cluster, "v1") == 1
+        assert_tunnel_at_node_ip(cluster)
+
+    def test_it_joins_and_serves_pods(self, cluster: Cluster) -> None:
+        add(cluster)
+        self.assert_whole(cluster)
+
+    def test_reboot_with_the_virtual_address(self, cluster: Cluster, api: Probe) -> None:
+        if pod_network() == "flannel":  # it chooses its address when it starts
+            agent = "-n kube-flannel {} pod --field-selector spec.nodeName=v1"
+            cluster.kubectl("cp1", agent.format("delete"))
+            eventually(lambda: " 1/1 " in cluster.kubectl("cp1", agent.format("get")), BOOT_SECONDS)
+            eventually(partial(serves, cluster), BOOT_SECONDS)
+            assert holds_address(cluster, "v1")
+            assert_tunnel_at_node_ip(cluster)
+        reboot_vm(cluster)
+        self.assert_whole(cluster)
+        assert api.once() is None
+
+    def test_power_cut_moves_the_virtual_address(self, cluster: Cluster, api: Probe) -> None:
+        assert holds_address(cluster, "v1")
+        cluster.lab("stop", "--id", cluster.lab_id, "v1")
+        eventually(lambda: api.once() is None, 60)
+        assert len(self.holders(cluster)) == 1
+        cluster.lab("start", "--id", cluster.lab_id, "v1")
+        self.assert_whole(cluster)
+
+
+class TestWorker(HolderOfTheVirtualAddress):
+    """It is also a load balancer."""
+
+    OTHERS = ("cp1",)
+
     @pytest.fixture(scope="class")
     @classmethod
     def cluster(cls, version: str) -> Iterator[Cluster]:
-        with with_new_machine("vm-worker", version, "cp1:control_plane", "workers", FEATURES) as made:
+        containers = "cp1:control_plane+load_balancers"
+        with with_new_machine("vm-worker", version, containers, "workers+load_balancers", FEATURES) as made:
             made.sh("v1", f"test -e /root/zones || {ZONES} > /root/zones")
             yield made
-
-    def test_it_joins_and_serves_pods(self, cluster: Cluster) -> None:
-        add_worker(cluster)
-        assert_in_service(cluster)
-        assert_tunnel_at_node_ip(cluster)
 
     def test_a_second_run_changes_nothing(self, cluster: Cluster) -> None:
         again = cluster.run()
         assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
-
-    def test_reboot(self, cluster: Cluster) -> None:
-        reboot_vm(cluster)
-        assert_in_service(cluster)
-
-    def test_power_cut(self, cluster: Cluster) -> None:
-        cluster.lab("restart", "--id", cluster.lab_id, "v1")
-        assert_in_service(cluster)
 
     def test_removal_restores_the_firewall(self, cluster: Cluster) -> None:
         assert cluster.sh("v1", ZONES) != cluster.sh("v1", "cat /root/zones")
@@ -148,7 +194,7 @@ class TestSelinux:
             yield made
 
     def test_it_joins_and_serves_pods(self, cluster: Cluster) -> None:
-        add_worker(cluster)
+        add(cluster)
         eventually(partial(serves, cluster), BOOT_SECONDS)
         assert cluster.sh("v1", "getenforce").strip() == "Enforcing"
 
@@ -158,7 +204,10 @@ class TestSelinux:
         )
 
 
-class TestControlPlane:
+@pytest.mark.skipif(not has_kvm(), reason="needs KVM: under emulation, the etcd member does not catch up")
+class TestControlPlane(HolderOfTheVirtualAddress):
+    OTHERS = ("cp1", "cp2")
+
     @pytest.fixture(scope="class")
     @classmethod
     def cluster(cls, version: str) -> Iterator[Cluster]:
@@ -166,44 +215,7 @@ class TestControlPlane:
         with with_new_machine("vm-cp", version, containers, "control_plane", FEATURES) as made:
             yield made
 
-    @pytest.fixture
-    def api(self, cluster: Cluster) -> Probe:
-        """A client of the virtual address, which the VM holds."""
-        probe = Probe(cluster.inventory_vars()["kubeops_vip"], 8443, of=cluster)
-        for node in ("cp1", "cp2"):
-            cluster.sh(node, "systemctl stop keepalived")
-        eventually(lambda: holds_address(cluster, "v1") and probe.once() is None, BOOT_SECONDS)
-        for node in ("cp1", "cp2"):
-            cluster.sh(node, "systemctl start keepalived")
-        return probe
-
     def assert_whole(self, cluster: Cluster) -> None:
-        assert_in_service(cluster)
+        super().assert_whole(cluster)
         ready = f"get --raw /readyz --server https://{cluster.address('v1')}:6443"
         eventually(lambda: cluster.kubectl("cp1", ready) == "ok", BOOT_SECONDS)
-        assert sum(holds_address(cluster, node) for node in ("cp1", "cp2", "v1")) == 1
-        assert_tunnel_at_node_ip(cluster)
-
-    def test_it_joins_and_serves_pods(self, cluster: Cluster) -> None:
-        succeeds(cluster, "create_cluster")
-        run_pod(cluster)
-        self.assert_whole(cluster)
-
-    def test_reboot_with_the_virtual_address(self, cluster: Cluster, api: Probe) -> None:
-        if pod_network() == "flannel":  # it chooses its address when it starts
-            agent = "-n kube-flannel {} pod --field-selector spec.nodeName=v1"
-            cluster.kubectl("cp1", agent.format("delete"))
-            eventually(lambda: " 1/1 " in cluster.kubectl("cp1", agent.format("get")), BOOT_SECONDS)
-            eventually(partial(serves, cluster), BOOT_SECONDS)
-            assert_tunnel_at_node_ip(cluster)
-        reboot_vm(cluster)
-        self.assert_whole(cluster)
-        assert api.once() is None
-
-    def test_power_cut_moves_the_virtual_address(self, cluster: Cluster, api: Probe) -> None:
-        assert holds_address(cluster, "v1")
-        cluster.lab("stop", "--id", cluster.lab_id, "v1")
-        eventually(lambda: api.once() is None, 60)
-        assert holds_address(cluster, "cp1") != holds_address(cluster, "cp2")
-        cluster.lab("start", "--id", cluster.lab_id, "v1")
-        self.assert_whole(cluster)

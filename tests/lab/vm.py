@@ -154,12 +154,16 @@ def kvm_works(cpuinfo: str) -> bool:
     return bool(re.search(r"^flags\s*:.*\b(vmx|svm)\b", cpuinfo, re.MULTILINE))
 
 
-def _accelerator() -> list[str]:
-    if os.access("/dev/kvm", os.R_OK | os.W_OK) and kvm_works(Path("/proc/cpuinfo").read_text()):
+def has_kvm() -> bool:
+    return os.access("/dev/kvm", os.R_OK | os.W_OK) and kvm_works(Path("/proc/cpuinfo").read_text())
+
+
+def _accelerator(machine: Machine) -> list[str]:
+    if has_kvm():
         return ["-accel", "kvm", "-cpu", "host", "-smp", "2"]
     # x86-64-v2 with AES: emulated AVX is slower than the code that programs use without it.
-    # One CPU: with a thread for each of two, a guest on a busy host has locked up during its boot.
-    return ["-accel", "tcg,thread=single", "-cpu", "Westmere", "-smp", "1"]
+    # One CPU by default: with two, a guest on a busy host has locked up during its boot.
+    return ["-accel", "tcg", "-cpu", "Westmere", "-smp", "2" if "two-cpus" in _features(machine) else "1"]
 
 
 def qemu_arguments(machine: Machine) -> list[str]:
@@ -235,5 +239,5 @@ def start(machine: Machine, bundle: Path | None) -> None:
     _create_bundle_disk(machine.directory / "bundle-disk", bundle)
     network.attach_vm(machine.names, machine.lab, machine.node)
     _restart_dhcp(machine)
-    argv = ["qemu-system-x86_64", *_accelerator(), *qemu_arguments(machine)]
+    argv = ["qemu-system-x86_64", *_accelerator(machine), *qemu_arguments(machine)]
     _launch(machine, machine.cgroup, argv, machine.console)
