@@ -15,7 +15,6 @@ import pytest
 
 from tests.lab import cgroups, naming
 from tests.lab.host import missing_packages
-from tests.lab.vm import has_kvm
 from tests.virtual_machine import BOOT_SECONDS, eventually, reboot
 
 from .cluster import FULL_ONLY, Cluster, Probe
@@ -28,7 +27,22 @@ pytestmark = [
 FEATURES = "swap+firewalld+two-cards+two-cpus"
 IMAGE = "registry.k8s.io/e2e-test-images/agnhost:2.53"
 # Emulation is about twenty times slower than the host.
-PATIENT = {"cluster_verify_timeout": 900, "load_balancer_check_interval": 10000}
+TIMEOUTS = (
+    "controlPlaneComponentHealthCheck",
+    "etcdAPICall",
+    "kubeletHealthCheck",
+    "kubernetesAPICall",
+    "tlsBootstrap",
+)
+PATIENT = {
+    "cluster_verify_timeout": 900,
+    "load_balancer_check_interval": 10000,
+    "kubeops_etcd_extra_args": {"heartbeat-interval": "500", "election-timeout": "5000"},
+    "kubeops_kubeadm_extra": {
+        **{kind: {"timeouts": dict.fromkeys(TIMEOUTS, "15m")} for kind in ("InitConfiguration", "JoinConfiguration")},
+        "ClusterConfiguration": {"encryptionAlgorithm": "ECDSA-P256"},  # cheaper TLS handshakes
+    },
+}
 ZONES = "firewall-cmd --permanent --list-all-zones"
 
 
@@ -204,7 +218,6 @@ class TestSelinux:
         )
 
 
-@pytest.mark.skipif(not has_kvm(), reason="needs KVM: under emulation, the etcd member does not catch up")
 class TestControlPlane(HolderOfTheVirtualAddress):
     OTHERS = ("cp1", "cp2")
 
