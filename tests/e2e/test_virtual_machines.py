@@ -10,6 +10,7 @@ import contextlib
 import json
 from collections.abc import Iterator
 from functools import partial
+from pathlib import Path
 
 import pytest
 
@@ -43,13 +44,31 @@ PATIENT = {
         "ClusterConfiguration": {"encryptionAlgorithm": "ECDSA-P256"},  # cheaper TLS handshakes
     },
 }
+# Probes and health checks that time out are repeated at once, and their TLS handshakes alone saturate an emulated CPU.
+RARE_CHECKS = {
+    "load_balancer_check_interval": 60000,
+    "kubeops_api_server_extra_args": {"etcd-healthcheck-timeout": "30s", "etcd-readycheck-timeout": "30s"},
+}
+RARE_PROBES = {
+    "livenessProbe": {"periodSeconds": 120, "timeoutSeconds": 60},
+    "readinessProbe": {"periodSeconds": 15, "timeoutSeconds": 60},
+}
 ZONES = "firewall-cmd --permanent --list-all-zones"
 
 
+def write_patches(directory: Path) -> None:
+    """kubeadm patches for components on an emulated CPU: fewer probes, and less garbage collection."""
+    for name in ("etcd", "kube-apiserver"):
+        container = {"name": name, "env": [{"name": "GOGC", "value": "400"}], **RARE_PROBES}
+        (directory / f"{name}.json").write_text(json.dumps({"spec": {"containers": [container]}}))
+
+
 @contextlib.contextmanager
-def with_new_machine(name: str, version: str, containers: str, group: str, features: str) -> Iterator[Cluster]:
+def with_new_machine(
+    name: str, version: str, containers: str, group: str, features: str, **variables: object
+) -> Iterator[Cluster]:
     """A cluster on the containers, and the virtual machine v1 in its inventory, which has not joined."""
-    cluster = Cluster(own_lab(name), version, {"kubeops_cni": pod_network(), **PATIENT})
+    cluster = Cluster(own_lab(name), version, {"kubeops_cni": pod_network(), **PATIENT, **variables})
     try:
         if not (KEEP and cluster.inventory.exists()):
             cluster.remove()
@@ -223,9 +242,11 @@ class TestControlPlane(HolderOfTheVirtualAddress):
 
     @pytest.fixture(scope="class")
     @classmethod
-    def cluster(cls, version: str) -> Iterator[Cluster]:
-        containers = "cp1:control_plane,cp2:control_plane"
-        with with_new_machine("vm-cp", version, containers, "control_plane", FEATURES) as made:
+    def cluster(cls, version: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+        containers, patches = "cp1:control_plane,cp2:control_plane", tmp_path_factory.mktemp("patches")
+        write_patches(patches)
+        variables = {**RARE_CHECKS, "kubeops_patches": str(patches)}
+        with with_new_machine("vm-cp", version, containers, "control_plane", FEATURES, **variables) as made:
             yield made
 
     def assert_whole(self, cluster: Cluster) -> None:
