@@ -23,6 +23,12 @@ def running(name: str) -> list[int]:
     return [int(entry.name) for entry in Path("/proc").glob("[0-9]*") if _is(entry, name)]
 
 
+def writing_to(path: str) -> list[int]:
+    """Return the IDs of the processes whose standard output is that file."""
+    wanted = str(Path(path).resolve())
+    return [int(entry.name) for entry in Path("/proc").glob("[0-9]*") if _target(entry / "fd" / "1") == wanted]
+
+
 def arguments(pid: int) -> list[str]:
     """Return a process's command line; empty if it has exited."""
     return [word for word in _read(Path("/proc", str(pid), "cmdline")).split("\0") if word]
@@ -54,10 +60,14 @@ def _is(entry: Path, name: str) -> bool:
 
 def _network(entry: Path) -> str:
     """Return a process's network namespace; empty if it cannot be read."""
+    return _target(entry / "ns" / "net")
+
+
+def _target(link: Path) -> str:
     try:
-        return str((entry / "ns" / "net").readlink())
+        return str(link.readlink())
     except OSError:
-        return ""
+        return ""  # the process has exited, or belongs to another user
 
 
 def _start_ticks(entry: Path) -> int:

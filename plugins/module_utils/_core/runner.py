@@ -54,7 +54,6 @@ class Programs:
 class Serving:
     """A background process. `code` returns None while it runs."""
 
-    pid: int
     code: Callable[[], int | None]
 
     def alive(self) -> bool:
@@ -127,7 +126,7 @@ class Runner:
                 start_new_session=True,
             )
         try:
-            yield Serving(process.pid, process.poll)
+            yield Serving(process.poll)
         finally:
             process.kill()
             process.wait()

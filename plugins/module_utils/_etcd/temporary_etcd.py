@@ -14,7 +14,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from urllib.parse import quote
 
-from .._core import clock, files, workdir
+from .._core import clock, files, processes, workdir
 from .._core.errors import KubeopsError
 from .._core.http import SOCKET_SCHEME
 from .._core.runner import Runner, Serving
@@ -114,7 +114,6 @@ def _served(
     limit = MEMORY_BEYOND_SNAPSHOT + size
     words = with_limits(runner, limit, [etcd, *ARGUMENTS, *more])
     with runner.serving(words, f"{work}/log", work, _environment(limit)) as serving:
-        Path(work, "pid").write_text(str(serving.pid), encoding="ascii")
         gateway = Gateway(f"{SOCKET_SCHEME}://{quote(f'{work}/{SOCKET}', safe='')}", "", "", "")
         _wait(gateway, serving, work)
         yield gateway, serving
@@ -169,16 +168,12 @@ def _wait(gateway: Gateway, serving: Serving, work: str) -> None:
 
 
 def end_processes(directory: str) -> None:
-    """Kill the etcd that an interrupted run left in directory, and wait until it has exited."""
-    text = files.read_text(f"{directory}/pid") or ""
-    while text.isdigit() and _works_in(directory, int(text)):
-        with suppress(ProcessLookupError):
-            os.kill(int(text), signal.SIGKILL)
+    """Kill the etcd that an interrupted run left in directory, and wait until it has exited.
+
+    It is found by its log, because a run can be killed before it could write a process ID to a file.
+    """
+    while left := processes.writing_to(f"{directory}/log"):
+        for pid in left:
+            with suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
         time.sleep(POLL_SECONDS)
-
-
-def _works_in(directory: str, pid: int) -> bool:
-    try:
-        return Path(f"/proc/{pid}/cwd").readlink() == Path(directory)
-    except OSError:
-        return False

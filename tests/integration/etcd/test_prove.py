@@ -98,7 +98,7 @@ def test_the_next_test_restore_removes_what_a_killed_one_left(single: EtcdCluste
     module.stdin.write(json.dumps({"ANSIBLE_MODULE_ARGS": wanted}).encode())
     module.stdin.close()
     deadline = time.monotonic() + 60
-    while not list(Path(workdir.room()).glob(f"{temporary_etcd.WORK_PREFIX}*/pid")):
+    while not list(Path(workdir.room()).glob(f"{temporary_etcd.WORK_PREFIX}*/log")):
         assert module.poll() is None and time.monotonic() < deadline
         time.sleep(0.01)
     module.send_signal(signal.SIGKILL)

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import signal
+import subprocess
 from collections.abc import Callable
 from pathlib import Path
 from types import SimpleNamespace
@@ -69,6 +71,20 @@ def test_without_room_nothing_is_tried(trial: Callable[[str, str], object], monk
     monkeypatch.setattr(temporary_etcd.shutil, "disk_usage", lambda _place: free)
     with pytest.raises(NotProvenError, match="not enough disk space"):
         trial("exit 1", "exit 1")
+
+
+def test_the_process_of_an_interrupted_run_is_killed_and_no_other(tmp_path: Path) -> None:
+    work = tmp_path / "work"
+    work.mkdir()
+    (tmp_path / "link").symlink_to(work)
+    with (
+        (work / "log").open("ab") as log,
+        subprocess.Popen(["sleep", "9"], cwd=work, stdout=log) as left,
+        subprocess.Popen(["tail", "-f", "log"], cwd=work, stdout=subprocess.DEVNULL) as reader,
+    ):
+        temporary_etcd.end_processes(str(tmp_path / "link"))
+        reader.terminate()
+        assert (left.wait(), reader.wait()) == (-signal.SIGKILL, -signal.SIGTERM)
 
 
 @pytest.mark.parametrize(

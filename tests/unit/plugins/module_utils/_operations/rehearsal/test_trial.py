@@ -29,7 +29,7 @@ class Programs:
         self.started.append([word for word in argv if word.startswith("--")])
         said = self.logs.pop(0)
         Path(log).write_text(said)
-        yield Serving(1, lambda: 1 if said else None)
+        yield Serving(lambda: 1 if said else None)
 
 
 @pytest.fixture
