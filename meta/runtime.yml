@@ -95,6 +95,7 @@ action_groups:
     - stale_nodes
     - static_pods
     - submit_plan
+    - take_over
     - upgrade_cluster_facts
     - upgrade_node_facts
     - upgrade_plan

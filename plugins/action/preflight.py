@@ -426,6 +426,7 @@ def observe(variables: Mapping[str, Any], inventory: Inventory, around: Surround
         live_runtime=str(live.get("runtime_version") or ""),
         live_nodes=live.get("pod_subnets") or (),
         proxy_server=str(live.get("proxy_server") or ""),
+        taking_over=bool(variables.get("playbook_takes_over")),
     )
 
 

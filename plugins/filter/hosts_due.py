@@ -12,7 +12,7 @@ version_added: 1.0.0
 description:
   - For C(hosts) of a play that follows M(kubeops.cluster.cluster_plan) in the same run.
   - Without a plan, it returns all hosts of the groups. If the play sets C(kubeops_joining), only those hosts are
-    returned.
+    returned. If it sets C(playbook_skipped) to V(true), none are.
 author:
   - kubeops.cluster contributors (@kubeops)
 positional: which
@@ -64,7 +64,7 @@ BESIDE = ("balancers", "alone")
 @pass_context
 def hosts_due(context: Mapping[str, Any], names: Sequence[str], which: str = "due") -> list[str]:
     """Apply the plan; see DOCUMENTATION."""
-    if which == "local" and load_balancer(context) != "local":
+    if context.get("playbook_skipped") or (which == "local" and load_balancer(context) != "local"):
         return []
     groups, chosen = context["groups"], context.get("kubeops_joining")
     members = dict.fromkeys(host for name in names for host in groups.get(name) or ())

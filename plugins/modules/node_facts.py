@@ -237,6 +237,7 @@ ansible_facts:
           description:
             - The container runtime, its CRI socket and whether it responds. Name is V(null) without one.
             - C(managed) says whether this collection wrote its configuration.
+            - C(base_spec) is the path of Kubespray's OCI specification, if containerd uses it.
           type: dict
           returned: always
           sample: {name: containerd, version: 2.1.4, socket: /run/containerd/containerd.sock, live: true, managed: true}

@@ -21,6 +21,7 @@ TASKS = {
     "patch_nodes": ("Drain the node", "Install the newest packages", "Reboot", "Uncordon the node"),
     "remove_node": ("Drain the node", "Remove the etcd member", "Delete the Node object"),
     "replace_control_plane": ("Remove the etcd member", "Delete the Node object", "Join as a control plane"),
+    "take_over_cluster": ("Restart the kubelet with", "Replace the etcd service", "Point the API server"),
     "reset_cluster": ("Remove Kubernetes",),
 }
 

@@ -101,8 +101,13 @@ def _variables(environment: str, texts: Mapping[str, str]) -> dict[str, tuple[st
         words = environment.split()
     found = {word.partition("=")[0]: (word.partition("=")[2], "") for word in words}
     for path, text in texts.items():
-        found.update({name: (value.replace("\\\n", ""), path) for name, value in _ASSIGNMENT.findall(text)})
+        found.update({name: (value, path) for name, value in assignments(text).items()})
     return found
+
+
+def assignments(text: str) -> dict[str, str]:
+    """The variables in an environment file, with their quotes (pure)."""
+    return {name: value.replace("\\\n", "") for name, value in _ASSIGNMENT.findall(text)}
 
 
 def _flag(flags: str, name: str) -> str:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import shutil
 import socket
+import ssl
 import tempfile
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
@@ -89,10 +90,10 @@ def wanted_names(cluster: config.Cluster, node: config.Node) -> list[str]:
     return [name for name in (*cluster.extra_sans, host, node.address) if name]
 
 
-def served_names(url: str) -> frozenset[str]:
-    """Return the SANs of the served certificate, which may differ from the file on disk."""
-    parts = urlsplit(url)
-    context = http.tls_context(paths.CA_CERT, None, None, insecure=False)
+def served_names(url: str, context: ssl.SSLContext | None = None) -> frozenset[str]:
+    """Return the SANs of the served certificate, which may differ from the file on disk. context: for etcd."""
+    parts, server = urlsplit(url), "etcd" if context else "the API server"
+    context = context or http.tls_context(paths.CA_CERT, None, None, insecure=False)
     address = (parts.hostname or "", parts.port or 443)
     try:
         plain = socket.create_connection(address, timeout=5)
@@ -100,7 +101,7 @@ def served_names(url: str) -> frozenset[str]:
             names = (secured.getpeercert() or {}).get("subjectAltName", ())
     except OSError as error:
         raise KubeopsError(
-            f"the API server at {url} did not present a certificate",
+            f"{server} at {url} did not present a certificate",
             seen=str(error),
             fix="check that it is running, then run again",
         ) from error

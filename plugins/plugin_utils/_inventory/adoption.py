@@ -246,7 +246,8 @@ def _remarks(seen: Values, live: LiveCluster) -> Iterator[str]:
     if seen.get("kubespray"):
         yield (
             "Kubespray's kubelets read /etc/kubernetes/kubelet-config.yaml, which the cluster does not store. Copy the "
-            f"settings that new nodes need, such as maxPods and systemReserved, to {KUBELET}."
+            f"settings that new nodes need, such as maxPods and systemReserved, to {KUBELET}. The playbook "
+            "take_over_cluster does that."
         )
     if seen.get("renewal_timer"):
         yield (
@@ -274,7 +275,7 @@ def _comments(seen: Values, live: LiveCluster) -> dict[str, str]:
     kubespray = _has_kubespray_proxy(seen, live)
     balancer = f"{balancers} stays in front of the API servers."
     if kubespray:
-        balancer = "Kubespray's proxy stays on its workers. New workers get haproxy on the same loopback port."
+        balancer = "Until take_over_cluster has run, Kubespray's proxy stays, and new workers get haproxy on its port."
     return {
         "kubeops_package_source": "The Kubernetes binaries were not installed from packages. Set repository or bundle "
         "before you upgrade or add nodes.",

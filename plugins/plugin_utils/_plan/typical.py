@@ -33,6 +33,7 @@ SECONDS = {
     "encrypt_secrets": 30,
     "etcd_restore": 60,
     "reset_node": 15,
+    "take_over_cluster": 15,
 }
 OTHERS = 10
 # The total for a machine without Kubernetes.
@@ -47,6 +48,7 @@ ONE_AT_A_TIME = frozenset(
         "patch_nodes",
         "remove_node",
         "renew_certificates",
+        "take_over_cluster",
         "upgrade_cluster",
     }
 )

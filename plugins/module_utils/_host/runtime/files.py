@@ -114,6 +114,7 @@ def _containerd_v3(settings: Settings) -> dict[str, Any]:
 def _runc(settings: Settings) -> dict[str, Any]:
     options = {"SystemdCgroup": settings.cgroup_driver == "systemd"}
     runc = {"runtime_type": "io.containerd.runc.v2", "options": options}
+    runc.update({"base_runtime_spec": settings.base_spec} if settings.base_spec else {})
     return {"default_runtime_name": "runc", "runtimes": {"runc": runc}}
 
 

@@ -43,7 +43,7 @@ class Settings:
     `version` is the runtime's own, "" when it is not installed yet. `mirrors` maps a registry host to
     mirror URLs in order; `auth` maps a registry host to {"username", "password"}. `unit` is the text of containerd's
     systemd unit, "" if a package provides it. `drop_ins`: whether containerd imports DROP_INS.
-    `dual_stack`: whether pods have an address in both IP families.
+    `dual_stack`: whether pods have an address in both IP families. `base_spec`: the OCI specification for runc.
     """
 
     name: str
@@ -60,6 +60,7 @@ class Settings:
     unit: str = ""
     drop_ins: bool = True
     dual_stack: bool = False
+    base_spec: str = ""
     overrides: Mapping[str, Any] = field(default_factory=dict)
 
 

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 from ..._core import files
@@ -17,6 +18,8 @@ WRITTEN = {
     "crio": "/etc/crio/crio.conf.d/10-kubeops.conf",
     "docker": "/etc/systemd/system/cri-docker.service.d/10-kubeops.conf",
 }
+# Kubespray limits the open files of containers with this OCI specification, which it generates on each node.
+_BASE_SPEC = re.compile(r'runtimes\.runc\][^\[]*base_runtime_spec = "(/etc/containerd/cri-base\.json)"')
 
 
 def managed(name: str) -> bool:
@@ -29,3 +32,9 @@ def drop_ins(pattern: str = DROP_INS) -> str:
     if pattern in (files.read_text(WRITTEN["containerd"]) or ""):
         return "imported"
     return "ignored" if any(Path(pattern).parent.glob(Path(pattern).name)) else "none"
+
+
+def base_spec() -> dict[str, str]:
+    """The fact base_spec, if containerd starts containers from Kubespray's specification."""
+    found = _BASE_SPEC.search(files.read_text(WRITTEN["containerd"]) or "")
+    return {"base_spec": found[1]} if found and Path(found[1]).exists() else {}

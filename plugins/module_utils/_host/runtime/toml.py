@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes TOML 1.0 (https://toml.io/en/v1.0.0); the standard library only reads it. Pure."""
+"""Writes TOML 1.0 (https://toml.io/en/v1.0.0), and reads a subset: Python 3.9 has no parser. Pure."""
 
 from __future__ import annotations
 
@@ -9,9 +9,55 @@ import json
 import math
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from typing import Any
 
 _BARE_KEY = re.compile(r"[A-Za-z0-9_-]+\Z")
+_PART = r"""(?:[A-Za-z0-9_-]+|"[^"\\]*"|'[^']*')"""
+_KEYS = rf"{_PART}(?:\s*\.\s*{_PART})*"
+_HEADER = re.compile(rf"\[\s*({_KEYS})\s*\]\s*(?:#.*)?")
+_SETTING = re.compile(rf"({_KEYS})\s*=\s*(.+)")
+_STRING = re.compile(r""""(?:[^"\\]|\\.)*"|'([^']*)'|#.*""")
+
+
+def loads(text: str) -> dict[str, Any]:
+    """Read tables, and strings, numbers, Booleans and arrays that fit on one line.
+
+    Raises ValueError for anything else. It names the line but does not quote it, because it may be secret.
+    """
+    document: dict[str, Any] = {}
+    table, lines = document, [line.strip() for line in text.splitlines()]
+    for number, line in enumerate(lines, 1):
+        if line and not line.startswith("#"):
+            table = _read(document, table, line, number)
+    return document
+
+
+def _read(document: dict[str, Any], table: dict[str, Any], line: str, number: int) -> dict[str, Any]:
+    """Add a line to the document, and return the table of the next one."""
+    with suppress(ValueError, TypeError, AttributeError):
+        if header := _HEADER.fullmatch(line):
+            return _below(document, _parts(header[1]))
+        if setting := _SETTING.fullmatch(line):
+            *parents, key = _parts(setting[1])
+            _below(table, parents)[key] = json.loads(_STRING.sub(_as_json, setting[2]))
+            return table
+    raise ValueError(f"line {number} has syntax that is not supported")
+
+
+def _parts(keys: str) -> list[str]:
+    return [part[1:-1] if part[0] in "\"'" else part for part in re.findall(_PART, keys)]
+
+
+def _below(table: dict[str, Any], path: Sequence[str]) -> dict[str, Any]:
+    for key in path:
+        table = table.setdefault(key, {})
+    return table
+
+
+def _as_json(found: re.Match[str]) -> str:
+    """A literal string gets double quotes, and a comment is removed."""
+    return json.dumps(found[1]) if found[1] is not None else "" if found[0].startswith("#") else found[0]
 
 
 def dumps(document: Mapping[str, Any]) -> str:

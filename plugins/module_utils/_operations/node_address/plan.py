@@ -95,10 +95,11 @@ def moved(text: str, old: str, new: str) -> str:
 
 
 def with_node_ip(flags: str, addresses: Sequence[str]) -> str:
-    """Return the file of kubelet flags with these addresses."""
+    """Return the file of kubelet flags with these addresses. A kubelet that listens on the old one follows."""
     wanted = f"--node-ip={','.join(addresses)}"
-    if _NODE_IP.search(flags):
-        return _NODE_IP.sub(wanted, flags)
+    if found := _NODE_IP.search(flags):
+        old = re.escape(found[0].partition("=")[2].partition(",")[0])
+        return re.sub(rf'--address={old}(?=[\s"])', f"--address={addresses[0]}", _NODE_IP.sub(wanted, flags))
     return _FLAGS.sub(lambda match: f'{match[1]}{" ".join([*match[2].split(), wanted])}"', flags)
 
 

@@ -155,6 +155,7 @@ def configuration(host: Host) -> dict[str, Any]:
             "unit": unit(host),
             "drop_ins": imports_drop_ins(host),
             "dual_stack": "," in str(host.setting("kubeops_pod_subnet")),
+            "base_spec": (host.node.get("runtime") or {}).get("base_spec", "") if host.member else "",
             "given": list(host.hostvars[host.name]),
             "overrides": host["container_runtime_config_overrides"],
             **{name: host[f"container_runtime_{name}"] for name in same},

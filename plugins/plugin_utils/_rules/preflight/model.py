@@ -43,6 +43,7 @@ class Observed:
     live_runtime: that control plane's container runtime, as its kubelet reports it.
     live_nodes: name, addresses and pod_cidrs of each Node in the cluster.
     proxy_server: the API server URL in kube-proxy's kubeconfig.
+    taking_over: the run is take_over_cluster, which brings etcd, endpoint and kubelets in line with the inventory.
     """
 
     inventory: Inventory
@@ -55,6 +56,7 @@ class Observed:
     live_runtime: str = ""
     live_nodes: Sequence[Facts] = ()
     proxy_server: str = ""
+    taking_over: bool = False
 
     def nodes(self) -> Iterator[tuple[str, Facts]]:
         """Observed hosts that are, or become, Linux nodes."""

@@ -23,7 +23,7 @@ def _source(observed: Observed, host: str) -> str:
 
 def kubelet_unit(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """The kubelet reads the files that kubeadm writes, and this run does not switch a running one to them."""
-    for host, facts in observed.nodes():
+    for host, facts in () if observed.taking_over else observed.nodes():
         seen, joined = section(facts, "installation"), observed.state(host) == COMPLETE
         installs = _source(observed, host) != "preinstalled"
         # An installed package is not installed again, so its drop-in does not come back.
@@ -47,7 +47,7 @@ def shadowed(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     version = wanted(observed.inventory)
     for host, facts in observed.nodes():
         source, seen = _source(observed, host), section(facts, "installation")
-        if source == "preinstalled":
+        if source == "preinstalled" or observed.taking_over:
             continue
         own = observed.inventory.variables.get(host, {}).get("kubernetes_packages_bin_dir")
         directory = str(own if own and source == "bundle" else installation.PACKAGES_BIN_DIR)

@@ -442,6 +442,8 @@ def other_cluster(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         server = str(observed.kubernetes(host).get("server") or "")
         own = observed.inventory.node_ips(host) if observed.is_control_plane(host) else ()
         allowed = {endpoint[0], *own, "127.0.0.1", "localhost", "::1"}
+        for name in observed.inventory.control_planes if observed.taking_over else ():
+            allowed.update(observed.inventory.node_ips(name))
         if observed.state(host) == COMPLETE and server and _host(server) not in allowed:
             yield Finding(
                 "node.other_cluster",
@@ -498,6 +500,8 @@ def immutable_settings(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             continue
         own = next((ip for ip in observed.inventory.node_ips(host) if as_address(ip)), "")
         wanted_here = replace(_wanted(observed.inventory), address=own)
+        if observed.taking_over:
+            wanted_here = replace(wanted_here, etcd="", endpoint="", cgroup_driver="")
         for refused in made_with.refusals(wanted_here, made_with.MadeWith(**live)):
             override = _override(observed.inventory, refused.variable)
             yield Finding(

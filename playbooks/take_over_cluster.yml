@@ -1,0 +1,298 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Takes over a cluster that Kubespray created, one node at a time. It needs the inventory that adopt_cluster wrote, and
+# adds Kubespray's settings to it. An interrupted run can be repeated.
+#
+#   ansible-playbook -i inventory/prod kubeops.cluster.take_over_cluster --check --diff
+#   ansible-playbook -i inventory/prod kubeops.cluster.take_over_cluster
+---
+- name: Inventory
+  ansible.builtin.import_playbook: common/inventory.yml
+  vars:
+    playbook_needs: [control_plane, workers]
+    playbook_requires: [control_plane]
+
+- name: Lock
+  ansible.builtin.import_playbook: common/lock.yml
+
+- name: Settings - read what Kubespray configured
+  hosts: &everyone "{{ ['control_plane', 'workers'] | kubeops.cluster.group_pattern(groups) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars: {__preflight_live_quiet: true}
+  tasks:
+    - name: Given variables
+      ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: given}
+
+    - name: Keep the cluster's values
+      ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: keep_live}
+
+    - name: Observe the node
+      kubeops.cluster.node_facts:
+
+    - name: Refuse a cluster that cannot be taken over
+      kubeops.cluster.role_plan: {role: take_over_request}
+      run_once: true
+
+    - name: Read Kubespray's settings
+      kubeops.cluster.node_step: {name: take_over_found}
+      register: __take_over_found
+
+    - name: Turn the settings into variables
+      kubeops.cluster.role_plan: {role: take_over}
+      register: __take_over
+      run_once: true
+
+    - name: Use the new variables in this run
+      ansible.builtin.set_fact:
+        "{{ item.key }}": "{{ item.value }}"
+      loop: "{{ __take_over.facts[inventory_hostname] | dict2items }}"
+      loop_control:
+        label: "{{ item.key }}"
+
+- name: Plan - check every node against the new variables
+  hosts: *everyone
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    playbook_takes_over: true
+    container_runtime_adopt: true
+  tasks:
+    - name: Plan the change of the inventory
+      kubeops.cluster.node_step: {name: take_over_inventory}
+      register: __take_over_inventory
+      when: inventory_hostname == ansible_play_hosts | first
+      check_mode: true
+      changed_when: ansible_check_mode and __take_over_inventory.changed
+
+    - name: Check
+      ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: checks}
+
+    - name: Variables of the roles that act on the plan
+      ansible.builtin.import_role: {name: kubeops.cluster.cluster_plan, tasks_from: variables, rolespec_validate: false}
+
+    - name: Validate the kubeadm configuration
+      kubeops.cluster.node_step: {name: kubeadm_validate}
+      when: inventory_hostname in groups['control_plane']
+
+    - name: Plan the take-over of the node
+      kubeops.cluster.node_step: {name: take_over_plan}
+      register: __take_over_parts
+      check_mode: true
+      changed_when: ansible_check_mode and __take_over_parts.changed
+
+    - name: Plan containerd's configuration
+      kubeops.cluster.node_step: {name: container_runtime_files}
+      register: __take_over_runtime
+      when: inventory_hostname in __take_over.runtimes
+      check_mode: true
+      changed_when: ansible_check_mode and __take_over_runtime.changed
+
+    - name: Plan the new endpoint
+      when: __take_over.moves
+      check_mode: true
+      vars: &moving {kubeops_old_endpoints: "{{ __take_over.old_endpoints }}"}
+      block:
+        - name: Check the load balancers
+          kubeops.cluster.node_step: {name: load_balancer}
+          register: __take_over_balancer
+          changed_when: false
+
+        - name: Check the kubeconfigs of the nodes
+          kubeops.cluster.node_step: {name: endpoint_node}
+          register: __take_over_kubeconfigs
+          changed_when: false
+
+        - name: Check the endpoint in the cluster's ConfigMaps
+          kubeops.cluster.node_step: {name: endpoint_cluster}
+          register: __take_over_endpoint
+          when: inventory_hostname == ansible_play_hosts | first
+          changed_when: false
+
+    - name: Decide whether anything is left to take over
+      kubeops.cluster.role_plan: {role: take_over_due}
+      register: __take_over_due
+      run_once: true
+
+    - name: Report the plan
+      kubeops.cluster.submit_plan:
+        playbook: take_over_cluster
+        changes: "{{ __take_over_due.changes }}"
+        results:
+          inventory: __take_over_inventory
+          take_over_cluster: __take_over_parts
+          container_runtime: __take_over_runtime
+          load_balancer: __take_over_balancer
+          nodes: __take_over_kubeconfigs
+          cluster: __take_over_endpoint
+      run_once: true
+      when: __take_over_due.hosts | length > 0
+
+    - name: Choose the hosts of the following plays
+      ansible.builtin.add_host:
+        name: "{{ item }}"
+        groups: [kubeops_taking_over]
+      loop: "{{ __take_over_due.hosts }}"
+      changed_when: false
+
+# Adds only files that nothing reads yet, so a missing image stops the run while the inventory still fits the cluster.
+- name: Preparation - etcd's image and certificates, then the inventory
+  hosts: &control_planes >-
+    {{ [] if ansible_check_mode else groups['kubeops_taking_over'] | default([])
+       | select('in', groups['control_plane'] | default([])) | list }}
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Variables of kubernetes_packages
+      ansible.builtin.import_role: {name: kubeops.cluster.kubernetes_packages, tasks_from: variables}
+
+    - name: Variables of control_plane
+      ansible.builtin.import_role: &settings {name: kubeops.cluster.control_plane, tasks_from: variables}
+
+    - name: Import the images of the bundle
+      kubeops.cluster.node_step: {name: bundle, options: {kinds: [image]}}
+
+    - name: Write files that kubeadm and the API server read
+      kubeops.cluster.node_step: {name: control_plane_files}
+
+    - name: Pull etcd's image, and issue its certificates
+      kubeops.cluster.node_step: {name: take_over_etcd_files}
+
+    - name: Write the new variables to the inventory
+      kubeops.cluster.node_step: {name: take_over_inventory}
+      run_once: true
+
+    - name: Disable Kubespray's renewal timer
+      kubeops.cluster.node_step: {name: take_over_timer}
+
+# Control planes and the first worker one at a time, then the other workers in batches of 25%.
+- name: Kubelets - use kubeadm's unit and files
+  hosts: &nodes "{{ [] if ansible_check_mode else groups['kubeops_taking_over'] | default([]) }}"
+  gather_facts: false
+  serial: &in_turn "{{ [1] * (groups['control_plane'] | default([]) | length + 1) + ['25%'] }}"
+  any_errors_fatal: true
+  tasks:
+    - name: Restart the kubelet with kubeadm's unit
+      kubeops.cluster.node_step: {name: take_over_kubelet}
+
+- name: Nodes - kernel, Kubernetes packages, container runtime, load balancer
+  hosts: *nodes
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    <<: *moving
+    container_runtime_adopt: "{{ inventory_hostname in __take_over.runtimes }}"
+  roles:
+    - kubeops.cluster.node_prep
+    - kubeops.cluster.kubernetes_packages
+    - kubeops.cluster.container_runtime
+    - kubeops.cluster.load_balancer
+  tasks:
+    - name: Remove Kubespray's binaries if others replace them
+      kubeops.cluster.node_step: {name: take_over_binaries}
+      throttle: 1
+
+    - name: Reissue the API server certificate
+      kubeops.cluster.node_step: {name: endpoint_certificate}
+      throttle: 1
+
+    - name: Connect to an API server at the new endpoint
+      kubeops.cluster.node_step: {name: endpoint_reached}
+
+- name: Nodes - use the new endpoint
+  hosts: *nodes
+  gather_facts: false
+  serial: *in_turn
+  any_errors_fatal: true
+  vars: *moving
+  tasks:
+    - name: Update the kubeconfigs and the kubelet
+      kubeops.cluster.node_step: {name: endpoint_node}
+
+- name: Cluster - use the new endpoint, and take a snapshot
+  hosts: *control_planes
+  gather_facts: false
+  any_errors_fatal: true
+  vars: *moving
+  tasks:
+    - name: Variables of control_plane
+      ansible.builtin.import_role: *settings
+
+    - name: Update the ConfigMaps
+      kubeops.cluster.node_step: {name: endpoint_cluster}
+      run_once: true
+
+    - name: Point Calico at the new endpoint
+      kubeops.cluster.node_step: {name: take_over_clients}
+      run_once: true
+
+    - name: Take, verify and test a snapshot
+      kubeops.cluster.node_step: {name: take_over_snapshot}
+
+- name: Members of etcd - become static pods, one at a time
+  hosts: *control_planes
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Variables of control_plane
+      ansible.builtin.import_role: *settings
+
+    - name: Replace the etcd service with a static pod
+      kubeops.cluster.node_step: {name: take_over_etcd}
+
+- name: API servers - use their node's etcd, one at a time
+  hosts: *control_planes
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Variables of control_plane
+      ansible.builtin.import_role: *settings
+
+    - name: Point the API server at its node's etcd
+      kubeops.cluster.node_step: {name: take_over_api_server}
+
+- name: Control planes - CoreDNS, kubeadm's configuration and the renewal timer
+  hosts: *control_planes
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Variables of control_plane
+      ansible.builtin.import_role: *settings
+
+    - name: Replace CoreDNS with kubeadm's
+      kubeops.cluster.node_step: {name: take_over_dns}
+
+    # The manual edits that the start of the run saw were only the previous etcd flags.
+    - name: Store the cluster's new configuration
+      kubeops.cluster.node_step: {name: control_plane_settings, options: {manual: {}}}
+
+    - name: Install the renewal timer
+      ansible.builtin.include_role: {name: kubeops.cluster.renew_certificates, tasks_from: timer}
+      when: renew_certificates_timer | default('unchanged') == 'present'
+
+- name: Workers - remove nginx-proxy
+  hosts: *nodes
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Remove nginx-proxy once it has no clients
+      kubeops.cluster.node_step: {name: take_over_proxy}
+
+- name: Apply the inventory to the cluster, and verify it
+  ansible.builtin.import_playbook: create_cluster.yml
+  vars:
+    # It cannot compare a cluster that a dry run has not taken over.
+    playbook_skipped: "{{ ansible_check_mode and 'kubeops_taking_over' in groups }}"
+
+- name: Summary - list the remaining manual steps
+  hosts: *control_planes
+  gather_facts: false
+  tasks:
+    - name: List the remaining manual steps
+      kubeops.cluster.role_plan: {role: take_over_summary}
+      run_once: true
+
+- name: Unlock
+  ansible.builtin.import_playbook: common/unlock.yml

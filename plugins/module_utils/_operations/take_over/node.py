@@ -1,0 +1,180 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The parts that every node has: renewal timer, kubelet, binaries and nginx-proxy, and containerd's settings."""
+
+from __future__ import annotations
+
+import operator
+from collections.abc import Collection
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from ..._core import clock, files, paths
+from ..._core.errors import KubeopsError, Refusal
+from ..._core.plan import Plan, Refused, Step, named_diff
+from ..._core.runner import Runner
+from ..._health.upgrade.settings import yaml_scalar
+from ..._host.runtime import ownership, toml
+from ..._host.runtime.files import CERTS_DIR
+from ..._host.systemd.probe import read_units
+from ..._kubeadm import component, installation
+from ..._kubeadm.adoption_probe import RENEWAL_TIMER
+from ..reset.ownership import CNI_CONFIGURATION, LOCAL_KUBELET_UNIT
+from . import model, plan
+from .model import BIN_DIR, Part, Request
+
+KUBELET_CONFIG = f"{paths.KUBERNETES}/kubelet-config.yaml"
+PATCHES = f"{paths.KUBERNETES}/patches"
+NGINX = f"{paths.MANIFESTS}/nginx-proxy.yml"
+HAPROXY = f"{paths.MANIFESTS}/haproxy.yml"
+RUNTIME_PROXY = "/etc/systemd/system/containerd.service.d/http-proxy.conf"
+# For clients that were restarted a moment ago.
+CLIENTS_SECONDS = 120.0
+
+
+def observe(runner: Runner) -> dict[str, Any]:
+    """Kubespray's settings on this node. A part that has been taken over is None."""
+    theirs, text = model.was_kubesprays(), files.read_text(KUBELET_CONFIG) or ""
+    kubelet = {"config": text, "bound": plan.is_bound(_flags(), yaml_scalar(text, "address"))}
+    return {
+        "kubespray": theirs,
+        "kubelet": kubelet if text and Path(paths.KUBESPRAY_KUBELET_FLAGS).exists() else None,
+        "runtime": _runtime() if theirs and not ownership.managed("containerd") else None,
+        "patches": any(Path(PATCHES).glob("*.yaml")),
+        "timer": _has_timer(runner),
+    }
+
+
+def _runtime() -> dict[str, Any]:
+    """Credentials do not leave the node."""
+    config, logins = _toml(ownership.WRITTEN["containerd"]), []
+    for section in config.get("plugins", {}).values():
+        logins += list(section.get("registry", {}).pop("configs", ()))
+    hosts = {path.parent.name: _toml(str(path)) for path in sorted(Path(CERTS_DIR).glob("*/hosts.toml"))}
+    registries = {
+        name: {"server": found.get("server", ""), "mirrors": [_mirror(*one) for one in found.get("host", {}).items()]}
+        for name, found in hosts.items()
+    }
+    return {"config": config, "logins": logins, "registries": registries, "proxy": Path(RUNTIME_PROXY).exists()}
+
+
+def _mirror(url: str, settings: dict[str, Any]) -> dict[str, Any]:
+    named = settings.get("ca", [])
+    authorities = "".join(files.read_text(path) or path for path in ([named] if isinstance(named, str) else named))
+    return {**settings, "url": url, "ca": authorities, **({"header": True} if "header" in settings else {})}
+
+
+def _toml(path: str) -> dict[str, Any]:
+    try:
+        return toml.loads(files.read_text(path) or "")
+    except ValueError as error:
+        fix = "write each setting on one line, and each table under its own header"
+        raise Refusal(f"{path} cannot be read", str(error), fix, rule="take_over.runtime") from error
+
+
+def _has_timer(runner: Runner) -> bool:
+    timer = read_units(runner, [RENEWAL_TIMER])[RENEWAL_TIMER]
+    return bool(timer.active or timer.enabled)
+
+
+def _plan_timer(request: Request) -> Plan:
+    step = Step("disable", RENEWAL_TIMER, "it restarts the control plane without a quorum check")
+    return Plan((step,) * _has_timer(request.runner))
+
+
+def _flags(path: str = paths.KUBESPRAY_KUBELET_FLAGS) -> list[str]:
+    return plan.flags_of(installation.assignments(files.read_text(path) or "").values())
+
+
+@dataclass(frozen=True)
+class _KubeletWithUnit(component.Kubelet):
+    """A kubelet whose unit file may have moved."""
+
+    def reload(self, changed: Collection[str] = ()) -> None:
+        for arguments in (["daemon-reload"], ["reenable", self.name]):
+            self.runner.run(["systemctl", *arguments], timeout=model.SYSTEMCTL_SECONDS)
+        super().reload(changed)
+
+
+def _plan_kubelet(request: Request) -> Plan:
+    """The settings stay the same, so no container restarts. create_cluster then generates the configuration anew."""
+    retired = model.retirement(KUBELET_CONFIG, paths.KUBESPRAY_KUBELET_FLAGS)
+    config, flags = files.read_text(KUBELET_CONFIG), _flags()
+    if config is None:
+        return Plan(retired)
+    refusals = list(plan.kubelet_refusals(files.read_text(LOCAL_KUBELET_UNIT) or "", flags))
+    if not Path(BIN_DIR, "kubelet").exists():
+        refusals.append(Refused("take_over.variant", f"the kubelet is not in {BIN_DIR}", "", "move it there"))
+    text = plan.flags_file(flags, _flags(paths.KUBELET_FLAGS), yaml_scalar(config, "address"))
+    texts = {paths.KUBELET_CONFIG: config, paths.KUBELET_FLAGS: text, **request.unit_files, LOCAL_KUBELET_UNIT: None}
+    step = Step("restart", "kubelet", "it gets kubeadm's unit and files, with its current settings", texts)
+    diff = named_diff(paths.KUBELET_FLAGS, files.read_text(paths.KUBELET_FLAGS) or "", text)
+    return Plan((step, *retired), tuple(refusals), diffs=(diff,))
+
+
+def _move_kubelet(request: Request, planned: Plan) -> None:
+    for step in (one for one in planned.steps if one.action != model.RETIRE):
+        model.keep(LOCAL_KUBELET_UNIT)
+        for path in request.unit_files:
+            Path(path).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
+        _KubeletWithUnit(request.runner).replace(step.data)
+    unread = installation.observe(request.runner)["unread"]
+    if unread:
+        fix = "remove the drop-in that sets ExecStart (systemctl cat kubelet shows it), then run again"
+        raise KubeopsError(f"the kubelet still does not read {' and '.join(unread)}", fix=fix)
+    model.retire(request, planned)
+
+
+def _plan_binaries(request: Request) -> Plan:
+    """Kubespray's binaries would take precedence over those in another directory."""
+    if not model.was_kubesprays() or Path(request.bin_dir).resolve() == Path(BIN_DIR).resolve():
+        return Plan()
+    theirs = [Path(BIN_DIR, name) for name in ("kubelet", "kubectl", "kubeadm")]
+    return Plan(model.retirement(*(str(path) for path in theirs if not path.is_symlink())))
+
+
+def _retire_binaries(request: Request, planned: Plan) -> None:
+    missing = [one.target for one in planned.steps if not Path(request.bin_dir, Path(one.target).name).exists()]
+    request.systemctl("daemon-reload")
+    program = read_units(request.runner, ["kubelet"])["kubelet"].program
+    if missing or Path(program).parent == Path(BIN_DIR):
+        raise KubeopsError(
+            f"the node still needs the binaries in {BIN_DIR}",
+            seen=f"the kubelet's unit starts {program}; not in {request.bin_dir}: {', '.join(missing) or 'none'}",
+            fix="reinstall the packages kubeadm, kubelet and kubectl, then run again",
+        )
+    component.Kubelet(request.runner).restart()
+    model.retire(request, planned)
+
+
+def _plan_proxy(_request: Request) -> Plan:
+    evidence = "Kubespray's haproxy pod reads /etc/haproxy/haproxy.cfg, which the load balancer would replace"
+    refused = Refused("take_over.variant", evidence, "", "run Kubespray with loadbalancer_apiserver_type: nginx first")
+    return Plan(model.retirement(NGINX), (refused,) * Path(HAPROXY).exists())
+
+
+def _retire_proxy(request: Request, planned: Plan) -> None:
+    def clients() -> list[str]:
+        sockets = request.runner.run(["ss", "-Htnp", "state", "established"], timeout=30).stdout
+        found = (str(path) for path in sorted(Path(CNI_CONFIGURATION).rglob("*")) if path.is_file())
+        return plan.proxy_clients(sockets, {path: files.read_text(path) or "" for path in found}, request.api_port)
+
+    left = clock.watch(clients, operator.not_, CLIENTS_SECONDS, 2.0)
+    if left:
+        raise Refusal(
+            "nginx-proxy still has clients on this node, so it keeps running",
+            seen=", ".join(left),
+            fix=f"point them at {request.endpoint.url}, then run again",
+            rule="take_over.proxy_clients",
+        )
+    model.retire(request, planned)
+
+
+PARTS = {
+    "timer": Part(_plan_timer, lambda request, _planned: request.systemctl("disable", "--now", RENEWAL_TIMER)),
+    "kubelet": Part(_plan_kubelet, _move_kubelet),
+    "binaries": Part(_plan_binaries, _retire_binaries),
+    "proxy": Part(_plan_proxy, _retire_proxy),
+}

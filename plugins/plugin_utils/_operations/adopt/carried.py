@@ -1,0 +1,340 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The inventory variables with which Kubespray's settings of kubelet, containerd and etcd survive a take-over (pure).
+
+A setting is carried over if all nodes agree on it, and if it is not the default of its component. What the inventory
+sets already takes precedence. Anything else is refused.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+import yaml
+
+from ....module_utils._core import paths
+from ....module_utils._core.errors import Refusal
+from ....module_utils._core.finding import some
+from ....module_utils._host.runtime import mirrors
+from ....module_utils._kubeadm.config import merge
+from ....module_utils._network.load_balancer.model import LOOPBACK
+from ....module_utils._version.version import numbers
+from ..._inventory.etcd_pin import etcd_pin
+from ..._inventory.live_settings import ETCD_FLAGS, EXTRA, FEATURE_GATES, KUBELET
+from ..._inventory.model import parse_endpoint
+from ..._inventory.schema import BY_NAME
+from .from_kubespray import LOCAL_BALANCER
+
+Values = Mapping[str, Any]
+Leaves = dict[tuple[str, ...], Any]
+
+OVERRIDES, MIRRORS = "container_runtime_config_overrides", "kubeops_registry_mirrors"
+SYSCTLS, DRIVER = "node_prep_sysctls_extra", "kubeops_cgroup_driver"
+# The defaults of the role variables that are read or set here.
+ROLE_DEFAULTS: Values = {
+    OVERRIDES: {}, SYSCTLS: {}, "container_runtime_sandbox_image": "", "renew_certificates_timer": "unchanged",
+}  # fmt: skip
+
+# pkg/kubelet/apis/config/v1beta1/defaults.go and cmd/kubeadm/app/componentconfigs/kubelet.go. Leaving these out lets a
+# hardening profile change them.
+KUBELET_DEFAULTS: Values = {
+    "authentication": {"anonymous": {"enabled": False}, "webhook": {"enabled": True}},
+    "authorization": {"mode": "Webhook"}, "containerLogMaxFiles": 5, "containerLogMaxSize": "10Mi",
+    "eventRecordQPS": 50, "healthzBindAddress": "127.0.0.1", "healthzPort": 10248, "maxPods": 110,
+    "nodeStatusUpdateFrequency": "10s", "podPidsLimit": -1, "readOnlyPort": 0, "rotateCertificates": True,
+    "staticPodPath": paths.MANIFESTS,
+}  # fmt: skip
+# kubeadm chooses between them on each node.
+RESOLVERS = ("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
+# With protectKernelDefaults, a kubelet does not start without these (setupKernelTunables in pkg/kubelet/cm).
+KERNEL_DEFAULTS = {
+    "kernel.keys.root_maxbytes": 25000000, "kernel.keys.root_maxkeys": 1000000, "kernel.panic": 10,
+    "kernel.panic_on_oops": 1, "vm.overcommit_memory": 1, "vm.panic_on_oom": 0,
+}  # fmt: skip
+
+# By the end of their path, which is the same in all versions of containerd's configuration.
+RUNTIME_DEFAULTS: Leaves = {
+    ("root",): "/var/lib/containerd", ("state",): "/run/containerd", ("oom_score",): 0,
+    ("grpc", "max_recv_message_size"): 16777216, ("grpc", "max_send_message_size"): 16777216,
+    ("debug", "address"): "", ("debug", "level"): "info", ("debug", "format"): "", ("debug", "uid"): 0,
+    ("debug", "gid"): 0, ("metrics", "address"): "", ("metrics", "grpc_histogram"): False,
+    ("max_container_log_line_size",): 16384, ("enable_selinux",): False, ("disable_apparmor",): False,
+    ("tolerate_missing_hugetlb_controller",): True, ("disable_hugetlb_controller",): True,
+    ("snapshotter",): "overlayfs", ("image_pull_progress_timeout",): "5m", ("default_runtime_name",): "runc",
+    ("registry", "config_path"): "/etc/containerd/certs.d", ("runc", "runtime_type"): "io.containerd.runc.v2",
+    ("runtime_engine",): "", ("runtime_root",): "", ("options", "Root"): "",
+    # Found on the PATH, and kept by the role container_runtime on the nodes that have it.
+    ("runc", "options", "BinaryName"): "/usr/local/bin/runc",
+    ("runc", "base_runtime_spec"): "/etc/containerd/cri-base.json",
+}  # fmt: skip
+SYSTEMD, SANDBOX = ("runc", "options", "SystemdCgroup"), (("sandbox_image",), ("pinned_images", "sandbox"))
+
+# kubeadm puts these into etcd's certificates itself.
+LOCAL_NAMES = ("localhost", "127.0.0.1", "::1")
+# kubeadm derives these from the node (getEtcdCommand in cmd/kubeadm/app/phases/etcd/local.go).
+ETCD_OF_NODE = (
+    "name", "advertise-client-urls", "initial-advertise-peer-urls", "listen-client-urls", "listen-peer-urls",
+    "initial-cluster", "initial-cluster-state", "initial-cluster-token", "trusted-ca-file", "cert-file", "key-file",
+    "peer-trusted-ca-file", "peer-cert-file", "peer-key-file",
+)  # fmt: skip
+# Of etcd, or of kubeadm. Later etcd versions refuse to start with some of these flags.
+ETCD_DEFAULTS = {
+    "client-cert-auth": "true", "peer-client-cert-auth": "true", "proxy": "off", "metrics": "basic",
+    "log-level": "info", "max-snapshots": "5", "max-wals": "5", "max-request-bytes": "1572864",
+    "quota-backend-bytes": "2147483648", "experimental-initial-corrupt-check": "true",
+    "experimental-watch-progress-notify-interval": "5s",
+}  # fmt: skip
+
+
+@dataclass(frozen=True)
+class Seen:
+    """found: each host's result of the module take_over. cluster: its entry of that name.
+
+    given: the inventory's variables, as a control plane node has them. own_overrides: the value of OVERRIDES on the
+    hosts that have another one. own_names: the names and addresses of the control plane nodes.
+    """
+
+    found: Mapping[str, Values]
+    cluster: Values
+    given: Values
+    own_overrides: Mapping[str, Values] = field(default_factory=dict)
+    own_names: Sequence[str] = ()
+
+    def value(self, name: str) -> Any:
+        """A variable, or its default."""
+        return self.given.get(name, ROLE_DEFAULTS[name] if name in ROLE_DEFAULTS else BY_NAME[name].default)
+
+    def part(self, name: str) -> dict[str, Values]:
+        """The part by host, where it has not been taken over."""
+        return {host: found[name] for host, found in self.found.items() if found.get(name)}
+
+
+def variables(seen: Seen) -> dict[str, Any]:
+    """The variables that the inventory must change, with their complete values. Raises Refusal."""
+    wanted = {**_endpoint(seen), **_kubelet(seen), **_etcd(seen)}
+    wanted.update(_runtime(seen, wanted.get(DRIVER, seen.value(DRIVER))))
+    wanted.update(_coredns(seen, wanted.get(EXTRA, seen.value(EXTRA))))
+    if seen.part("timer") and seen.value("renew_certificates_timer") == "unchanged":
+        wanted["renew_certificates_timer"] = "present"
+    return {name: value for name, value in wanted.items() if value != seen.value(name)}
+
+
+def notes(seen: Seen) -> Iterator[str]:
+    """What the variables cannot express."""
+    if (seen.cluster["coredns"] or {}).get("stays"):
+        yield f"CoreDNS is left as it is and will not be upgraded, because {seen.cluster['coredns']['stays']}."
+    if any(one["bound"] for one in seen.part("kubelet").values()):
+        yield "The kubelets keep listening only on their node's address. Those of new nodes listen on all addresses."
+    runtimes = seen.part("runtime").values()
+    if any(path[-1] == "base_runtime_spec" for one in runtimes for path in leaves(one["config"])):
+        yield "The nodes keep /etc/containerd/cri-base.json, which limits open files. New nodes have no such file."
+    closed = sorted({name for one in runtimes for name, hosts in one["registries"].items() if _server(name, hosts)})
+    if closed:
+        yield f"If all mirrors of {some(closed)} fail, containerd will try the registry itself."
+
+
+def leaves(document: Values, above: tuple[str, ...] = ()) -> Leaves:
+    """The values of nested mappings by their path."""
+    found: Leaves = {}
+    for key, value in document.items():
+        if isinstance(value, Mapping):
+            found.update(leaves(value, (*above, key)))
+        elif value is not None:
+            found[(*above, key)] = value
+    return found
+
+
+def _nested(flat: Leaves) -> dict[str, Any]:
+    document: dict[str, Any] = {}
+    for (*parents, key), value in flat.items():
+        table = document
+        for parent in parents:
+            table = table.setdefault(parent, {})
+        table[key] = value
+    return document
+
+
+def agreed(by_host: Mapping[str, Leaves], decided: Values, variable: str, other_fix: str = "") -> Leaves:
+    """The settings that all hosts have, without those that the variable decides. Raises Refusal if the hosts differ."""
+    settled, first = leaves(decided), next(iter(by_host.values()))
+    open_paths = dict.fromkeys(path for one in by_host.values() for path in one if path not in settled)
+    differing = {
+        path: [host for host, one in by_host.items() if one.get(path) != first.get(path)] for path in open_paths
+    }
+    lines = [f"{'.'.join(path)} ({some(hosts)})" for path, hosts in differing.items() if hosts]
+    if lines:
+        raise Refusal(
+            f"the nodes have different settings, and {variable} can keep only one value",
+            f"these differ from {next(iter(by_host))}: {'; '.join(lines)}",
+            f"set the values for all nodes in {variable}{other_fix}",
+            rule="take_over.differences",
+        )
+    return {path: first[path] for path in open_paths}
+
+
+def _endpoint(seen: Seen) -> dict[str, Any]:
+    address, port = parse_endpoint(str(seen.value("kubeops_endpoint"))) or ("", 0)
+    return {} if address == LOOPBACK and port != int(seen.value("kubeops_api_port")) else dict(LOCAL_BALANCER)
+
+
+def _kubelet(seen: Seen) -> dict[str, Any]:
+    if not seen.part("kubelet"):
+        return {}
+    by_host = {host: _kubelet_fields(one) for host, one in seen.part("kubelet").items()}
+    fields = agreed(by_host, seen.value(KUBELET), KUBELET, ", and those for single nodes in kubeops_patches")
+    defaults = leaves({**KUBELET_DEFAULTS, "clusterDomain": seen.value("kubeops_dns_domain")})
+    config = _nested({path: value for path, value in fields.items() if value != defaults.get(path)})
+    if config.get("featureGates") == seen.value(FEATURE_GATES):
+        del config["featureGates"]
+    own = {
+        DRIVER: config.pop("cgroupDriver", seen.value(DRIVER)),
+        "kubeops_swap": seen.value("kubeops_swap") if config.pop("failSwapOn", True) else "tolerate",
+        **({"kubeops_kubelet_serving_certificates": True} if config.pop("serverTLSBootstrap", False) else {}),
+    }
+    config = merge(config, seen.value(KUBELET))
+    sysctls = {SYSCTLS: {**KERNEL_DEFAULTS, **seen.value(SYSCTLS)}} if config.get("protectKernelDefaults") else {}
+    return {**own, KUBELET: config, **sysctls}
+
+
+def _kubelet_fields(found: Values) -> Leaves:
+    config = yaml.safe_load(str(found["config"]))
+    of_node = ["apiVersion", "kind", "containerRuntimeEndpoint"]
+    of_node += ["address"] * found["bound"] + ["resolvConf"] * (config.get("resolvConf") in RESOLVERS)
+    return leaves({name: value for name, value in config.items() if name not in of_node})
+
+
+def _etcd(seen: Seen) -> dict[str, Any]:
+    members = seen.part("etcd")
+    if not members:
+        return {}
+    by_host = {host: _etcd_flags(one["flags"]) for host, one in members.items()}
+    flags = _nested(agreed(by_host, seen.value(ETCD_FLAGS), ETCD_FLAGS))
+    running = max((one["version"] for one in members.values()), key=numbers)
+    names = sorted({name for one in members.values() for name in one["names"]} - {*seen.own_names, *LOCAL_NAMES})
+    local = {
+        "dataDir": flags.pop("data-dir", "").rstrip("/"),
+        "imageTag": etcd_pin(seen.value(EXTRA)) or etcd_tag(running, seen.cluster["etcd_tag"]),
+        "serverCertSANs": names,
+    }
+    local = {key: value for key, value in local.items() if value and value != paths.ETCD_DATA}
+    extra = merge({"ClusterConfiguration": {"etcd": {"local": local}}} if local else {}, seen.value(EXTRA))
+    return {"kubeops_external_etcd": {}, ETCD_FLAGS: {**flags, **seen.value(ETCD_FLAGS)}, EXTRA: extra}
+
+
+def _etcd_flags(flags: Mapping[str, str]) -> Leaves:
+    return {
+        (name,): value
+        for name, value in flags.items()
+        if name not in ETCD_OF_NODE and value.lower() != ETCD_DEFAULTS.get(name)
+    }
+
+
+def etcd_tag(running: str, default: str) -> str:
+    """The image tag to pin; empty if kubeadm's own is this release or a later patch of it."""
+    old, new = numbers(running), numbers(default)
+    return "" if new[:2] == old[:2] and new >= old else f"{running}-0"
+
+
+def _coredns(seen: Seen, extra: Values) -> dict[str, Any]:
+    """Kubespray pins the image tag, with which upgrades would leave CoreDNS as it is."""
+    if not seen.cluster["coredns"] or seen.cluster["coredns"]["stays"]:
+        return {}
+    cluster = dict(extra.get("ClusterConfiguration") or {})
+    dns = {key: value for key, value in (cluster.pop("dns", None) or {}).items() if key != "imageTag"}
+    cluster.update({"dns": dns} if dns else {})
+    addons = sorted({"coredns", *seen.value("kubeops_addons")})
+    return {"kubeops_addons": addons, EXTRA: {**extra, "ClusterConfiguration": cluster} if extra else extra}
+
+
+def _runtime(seen: Seen, driver: str) -> dict[str, Any]:
+    runtimes = seen.part("runtime")
+    if not runtimes:
+        return {}
+    for host, found in runtimes.items():
+        _refuse_runtime(seen, host, found, driver)
+    shared = {host: _runtime_fields(one["config"]) for host, one in runtimes.items() if host not in seen.own_overrides}
+    fix = ", or give the hosts that differ their own complete value"
+    overrides = _nested(agreed(shared, seen.value(OVERRIDES), OVERRIDES, fix)) if shared else {}
+    by_host = {host: _mirrors(one["registries"], seen.value(MIRRORS)) for host, one in runtimes.items()}
+    return {
+        OVERRIDES: merge(overrides, seen.value(OVERRIDES)),
+        MIRRORS: {**_nested(agreed(by_host, seen.value(MIRRORS), MIRRORS)), **seen.value(MIRRORS)},
+        **_sandbox(seen, next(iter(runtimes.values()))["config"]),
+    }
+
+
+def _ends(path: tuple[str, ...], end: tuple[str, ...]) -> bool:
+    return path[-len(end) :] == end
+
+
+def _runtime_fields(config: Values) -> Leaves:
+    """Without what the role container_runtime writes itself."""
+    return {
+        path: value
+        for path, value in leaves(config).items()
+        if path != ("version",)
+        and not any(_ends(path, end) for end in (SYSTEMD, *SANDBOX))
+        and not any(_ends(path, end) and value == default for end, default in RUNTIME_DEFAULTS.items())
+    }
+
+
+def _sandbox(seen: Seen, config: Values) -> dict[str, str]:
+    """The tag follows the Kubernetes version, unless the image is from another repository."""
+    image = next((str(value) for path, value in leaves(config).items() if any(_ends(path, end) for end in SANDBOX)), "")
+    usual = image.rpartition(":")[0] in ("", f"{seen.value('kubeops_image_repository')}/pause")
+    return {} if usual or seen.value("container_runtime_sandbox_image") else {"container_runtime_sandbox_image": image}
+
+
+def _refuse_runtime(seen: Seen, host: str, found: Values, driver: str) -> None:
+    fields, own = _runtime_fields(found["config"]), seen.own_overrides.get(host)
+    systemd = any(_ends(path, SYSTEMD) and value for path, value in leaves(found["config"]).items())
+    known = {name for one in seen.value("kubeops_registry_auth") for name in (one, mirrors.containerd_login_host(one))}
+    logins = [name for name in found["logins"] if name not in known]
+    lost = [".".join(path) for path in fields if own is not None and path not in leaves(own)]
+    specs = [".".join(path) for path in fields if path[-1] == "base_runtime_spec" and own is None]
+    no_proxy = found["proxy"] and not (seen.value("kubeops_http_proxy") or seen.value("kubeops_https_proxy"))
+    for failed, evidence, fix in (
+        (systemd != (driver == "systemd"), f"its cgroup driver is not the kubelet's, {driver}", "make them agree"),
+        (logins, f"it has credentials for {some(logins)}", "add them to kubeops_registry_auth, in Ansible Vault"),
+        (no_proxy, "it uses an HTTP proxy", "set kubeops_http_proxy, kubeops_https_proxy and kubeops_no_proxy"),
+        (lost, f"the host's own {OVERRIDES} lacks {', '.join(lost)}", "add these settings to it"),
+        (specs, f"new nodes would lack the file in {', '.join(specs)}", f"give this host its own {OVERRIDES}"),
+    ):
+        if failed:
+            what = f"containerd's configuration on {host} cannot be carried over"
+            raise Refusal(what, evidence, fix, rule="take_over.runtime")
+
+
+def _server(directory: str, hosts: Values) -> str:
+    """The server in a hosts.toml, unless it is the registry itself."""
+    usual = ("", f"https://{directory}", f"https://{mirrors.containerd_login_host(directory)}")
+    return "" if hosts["server"].rstrip("/") in usual else str(hosts["server"])
+
+
+def _mirrors(registries: Mapping[str, Values], decided: Values) -> Leaves:
+    found: Leaves = {}
+    for directory, hosts in registries.items():
+        name = mirrors.ALL if directory == mirrors.containerd_directory(mirrors.ALL) else directory
+        entries = [] if name in decided else [_mirror(name, one) for one in hosts["mirrors"]]
+        if _server(directory, hosts) not in ("", *(one["url"] for one in hosts["mirrors"])):
+            entries.append(_server(directory, hosts))
+        if entries not in ([], [f"https://{mirrors.containerd_login_host(name)}"]):
+            found[(name,)] = entries
+    return found
+
+
+def _mirror(registry: str, found: Values) -> Any:
+    """An entry of kubeops_registry_mirrors."""
+    entry = {name: found[name] for name in ("url", "ca", "skip_verify") if found.get(name)}
+    other = [name for name in found if name not in ("url", "ca", "skip_verify", "override_path", "capabilities")]
+    other += ["capabilities"] * (not {"pull", "resolve"} <= {*found.get("capabilities", ("pull", "resolve"))})
+    other += ["override_path"] * (bool(found.get("override_path")) != mirrors.Mirror(found["url"]).has_api_root)
+    other += ["a user name"] * ("@" in found["url"])
+    problem = f"it has {' and '.join(other)}" if other else mirrors.problem(registry, [entry])
+    if problem:
+        fix = f"add {registry} to {MIRRORS}, and its credentials to kubeops_registry_auth"
+        raise Refusal(f"a mirror of {registry} cannot be carried over", problem, fix, rule="take_over.runtime")
+    return entry if len(entry) > 1 else found["url"]

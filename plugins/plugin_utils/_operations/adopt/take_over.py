@@ -1,0 +1,264 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps and decisions of playbooks/take_over_cluster.yml."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from ....module_utils._core.errors import Refusal
+from ....module_utils._core.finding import some
+from ....module_utils._etcd import access, quorum
+from ....module_utils._kubeadm import by_hand
+from ....module_utils._network.load_balancer.model import LOOPBACK
+from ....module_utils._operations.take_over.model import BIN_DIR, KEPT
+from ..._inventory import adoption, extra_vars
+from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.schema import BY_NAME, CONTROL_PLANE, WORKERS
+from ..._rules.installation import PACKAGES_BIN_DIR
+from ..._run import approval, local_balancers, observed
+from ..._run.control_plane import ControlPlanes
+from ..._run.host import WINDOWS, Host, unique
+from ..._run.maintenance import API_SERVER, Disruption, Disrupts, DryRun, of_plan
+from ..._run.step import SHOWN, Plans, Step, Steps, on_demand, procedure
+from ..create import control_plane, kubelet_unit
+from . import carried, inventory_update
+
+ROLE = "take_over_cluster"
+PAGE = "docs/coming_from_kubespray.md"
+NODE_PARTS = ("timer", "kubelet", "binaries", "proxy")
+CONTROL_PLANE_PARTS = ("etcd_files", "etcd", "api_server")
+CLUSTER_PARTS = ("clients", "dns")
+# The take-over replaces these. Kubespray gives each node its own values.
+ETCD_CLIENT = ("etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile")
+# The variables that carried.py may read or set.
+VARIABLES = (*BY_NAME, *carried.ROLE_DEFAULTS)
+
+
+def _nodes(host: Host) -> list[str]:
+    return unique(host.group(CONTROL_PLANE), host.group(WORKERS))
+
+
+def _result(host: Host, variable: str, name: str) -> Mapping[str, Any]:
+    return observed.raw(host.hostvars, name).get(variable) or {}
+
+
+def _found(host: Host) -> dict[str, Mapping[str, Any]]:
+    return {name: _result(host, "__take_over_found", name)["found"] for name in _nodes(host)}
+
+
+def _refuse_first(problems: Iterator[tuple[Any, str, str]], rule: str) -> None:
+    for failed, seen, fix in problems:
+        if failed:
+            raise Refusal("the cluster cannot be taken over", seen, f"{fix}; see {PAGE}", rule=rule)
+
+
+def refuse_request(host: Host) -> None:
+    """What the inventory and the node facts rule out."""
+    _refuse_first(_request_problems(host), "take_over.request")
+    _refuse_first(_variants(host), "take_over.variant")
+
+
+def _request_problems(host: Host) -> Iterator[tuple[Any, str, str]]:
+    yield host.group("etcd"), "the inventory has hosts in the group etcd", "use the inventory that adopt_cluster wrote"
+    absent = [name for name in _nodes(host) if name not in host["ansible_play_hosts"]]
+    yield absent, f"the run leaves out {some(absent)}", "run it without --limit, and with every node up"
+    others = [name for name in _nodes(host) if host.node_of(name)["kubernetes"]["state"] != "complete"]
+    yield others, f"not a working node: {some(others)}", "repair it, or add it to the inventory after the take-over"
+    signed = [name for name in (approval.APPROVERS, approval.FINGERPRINT) if host.get(name)]
+    seen = f"{' and '.join(signed)} is set, but the plan of the last stage depends on the earlier ones"
+    yield signed and not host["ansible_check_mode"], seen, "have the dry run reviewed, and unset it for this run"
+    bare = [name for name in _nodes(host) if host.hostvars[name].get("kubeops_package_source") == "preinstalled"]
+    seen = f"kubeops_package_source is preinstalled for {some(bare)}, so nodes could not be added or upgraded"
+    yield bare, seen, "set it to repository or bundle in the inventory"
+
+
+def _variants(host: Host) -> Iterator[tuple[Any, str, str]]:
+    keep = "keep managing it with the inventory as it is"
+    few = len(host.group(CONTROL_PLANE)) < quorum.SPARE
+    yield few, "it has fewer than three control plane nodes, so the API would be down", "add them with Kubespray first"
+    yield not local_balancers.in_use(host), "kubeops_load_balancer is not local, as it is for nginx-proxy", keep
+    yield host.group(WINDOWS), "it has Windows workers", keep
+    others = [name for name in _nodes(host) if host.node_of(name)["runtime"]["name"] != "containerd"]
+    yield others, f"the container runtime of {some(others)} is not containerd", keep
+    events = "etcd-servers-overrides" in (host.get("kubeops_api_server_extra_args") or {})
+    yield events, "it has a separate etcd for Events", keep
+
+
+def _cluster_problems(host: Host, found: Mapping[str, Mapping[str, Any]]) -> Iterator[tuple[Any, str, str]]:
+    cluster = found[host.group(CONTROL_PLANE)[0]]["cluster"]
+    yield not any(one["kubespray"] for one in found.values()), "Kubespray installed no node", "run create_cluster"
+    unknown = sorted({*cluster["nodes"]} - {node["name"] for node in cluster_nodes(_nodes(host), host.hostvars)})
+    yield unknown, f"{some(unknown)} would lose the API", "add every node of the cluster to the inventory"
+    yield cluster["calico_uses_etcd"], "Calico stores its data in etcd", "migrate it to the Kubernetes datastore first"
+    patched = [name for name, one in found.items() if one["patches"] and one["kubelet"]]
+    fix = "copy those in /etc/kubernetes/patches to the controller, and set kubeops_patches"
+    yield patched and not host.get("kubeops_patches"), f"the kubeadm patches of {some(patched)} would be lost", fix
+    started = [name for name in found if (host.node_of(name).get("installation") or {}).get("start_overridden")]
+    yield started, f"a drop-in sets the kubelet's ExecStart on {some(started)}", "move its flags to kubelet.env"
+    manual = "; ".join(manual_settings(host["__preflight_live"].get("manual") or {}))
+    yield manual, f"static pods were edited manually: {manual}", "set kubeops_manual_settings to keep or drop"
+
+
+def manual_settings(manual: Mapping[str, Mapping[str, Mapping[str, Any]]]) -> list[str]:
+    """Manual edits, apart from the API servers' way to etcd."""
+
+    def others(found: by_hand.Settings) -> by_hand.Settings:
+        flags = {name: values for name, values in found.flags.items() if name not in ETCD_CLIENT}
+        return by_hand.Settings(flags, {name: one for name, one in found.volumes.items() if "etcd-certs" not in name})
+
+    nodes = by_hand.read(manual).items()
+    return by_hand.lines({node: {name: others(one) for name, one in own.items() if others(one)} for node, own in nodes})
+
+
+def etcd_problems(
+    addresses: Mapping[str, str], services: Mapping[str, Mapping[str, Any]], stacked: Sequence[str]
+) -> Iterator[tuple[Any, str, str]]:
+    """addresses: of the control planes. services: those with etcd.service. stacked: those with the static pod."""
+    fix = "only an etcd with one member on each control plane node can be taken over"
+    without = [name for name in addresses if name not in (*services, *stacked)]
+    yield without, f"no etcd member runs on {some(without)}", fix
+    hosts = {access.url(address, access.PEER_PORT): name for name, address in addresses.items()}
+    for found in list(services.values())[:1]:
+        members = {one["name"] or one["id"]: (hosts.get(one["peer_urls"][0]), one) for one in found["members"]}
+        apart = [name for name, (host, _member) in members.items() if host is None]
+        yield apart, f"the etcd members {some(apart)} are not at the address of a control plane node", fix
+        interrupted = [name for name, one in services.items() if one["interrupted"]]
+        down = [name for name, (host, one) in members.items() if not one["healthy"] and host not in interrupted]
+        yield down, f"the etcd members {some(down)} are not healthy", "repair them first"
+
+
+def decide(host: Host) -> dict[str, Any]:
+    """Refuse what is unsafe. Returns the inventory's new variables, and each host's facts that put them into effect."""
+    found, control_planes = _found(host), cluster_nodes(host.group(CONTROL_PLANE), host.hostvars)
+    _refuse_first(_cluster_problems(host, found), "take_over.cluster")
+    seen = _seen(host, found, [node[key] for node in control_planes for key in ("name", "address")])
+    addresses = {node["host"]: node["address"] for node in control_planes}
+    _refuse_first(etcd_problems(addresses, seen.part("etcd"), list(seen.part("stacked"))), "take_over.etcd")
+    values = carried.variables(seen)
+    _refuse_first(_variable_problems(host, seen, values), "take_over.inventory")
+    shared = {name: value for name, value in values.items() if name != carried.OVERRIDES}
+    port, endpoint = host.setting("kubeops_api_port"), values.get("kubeops_endpoint", host.get("kubeops_endpoint"))
+    old = unique([seen.cluster["endpoint"], f"localhost:{port}", f"{LOOPBACK}:{port}"])
+    return {
+        "variables": values,
+        "edits": inventory_update.instructions(values, seen.given),
+        "facts": {name: shared if name in seen.own_overrides else values for name in found},
+        "old_endpoints": [one for one in old if one != endpoint],
+        "moves": seen.cluster["endpoint"] != endpoint,
+        "runtimes": list(seen.part("runtime")),
+        SHOWN: list(carried.notes(seen)),
+    }
+
+
+def _seen(host: Host, found: Mapping[str, Mapping[str, Any]], own_names: Sequence[str]) -> carried.Seen:
+    first = host.group(CONTROL_PLANE)[0]
+    given = {name: host.hostvars[first][name] for name in VARIABLES if name in host.hostvars[first]}
+    overrides = {name: host.hostvars[name].get(carried.OVERRIDES) or {} for name in found}
+    own = {name: value for name, value in overrides.items() if value != overrides[first]}
+    return carried.Seen(found, found[first]["cluster"], given, own, own_names)
+
+
+def _variable_problems(host: Host, seen: carried.Seen, values: Mapping[str, Any]) -> Iterator[tuple[Any, str, str]]:
+    """The new values are written for all hosts, where a host's own value would take precedence."""
+    for name in (one for one in values if one != carried.OVERRIDES):
+        own = [one for one in _nodes(host) if host.hostvars[one].get(name) != seen.given.get(name)]
+        yield own, f"{name} must change, but {some(own)} has its own value", "set it only for all hosts"
+    secret = [name for name, value in values.items() if adoption.holds_secret(value)]
+    yield secret, f"{some(secret)} would contain credentials", "add that setting to the variable, in Ansible Vault"
+
+
+def inventory(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[str, Any]:
+    """Write the new variables, so that an interrupted run and all later ones have them."""
+    directory = str(host.hostvars[host.group(CONTROL_PLANE)[0]].get("inventory_dir") or "")
+    values, edits = (host["__take_over"][key] for key in ("variables", "edits"))
+    result = inventory_update.update(directory, values, edits, extra_vars.current(), check=nodes.check_mode).as_result()
+    return {key: result[key] for key in ("changed", "plan", "diff")}
+
+
+def observation(host: Host) -> dict[str, Any]:
+    """Options of the module take_over that read Kubespray's settings."""
+    return {"service_subnet": host.setting("kubeops_service_subnet")} if host.name in host.group(CONTROL_PLANE) else {}
+
+
+def _options(host: Host, parts: Sequence[str]) -> dict[str, Any]:
+    from_bundle = host.get("kubernetes_packages_source", host.setting("kubeops_package_source")) == "bundle"
+    return {
+        "parts": list(parts),
+        "endpoint": host["kubeops_endpoint"],
+        "old_endpoints": host["__take_over"]["old_endpoints"],
+        "api_port": host.setting("kubeops_api_port"),
+        "unit_files": kubelet_unit.files(BIN_DIR),
+        "bin_dir": (from_bundle and host.get("kubernetes_packages_bin_dir")) or PACKAGES_BIN_DIR,
+        **({} if {*parts} <= {*NODE_PARTS} else control_plane.documents(host)),
+    }
+
+
+def everything(host: Host) -> dict[str, Any]:
+    """All parts of a host, for the plan. One control plane node also plans those of the cluster."""
+    control_planes = host.group(CONTROL_PLANE)
+    own = CONTROL_PLANE_PARTS * (host.name in control_planes) + CLUSTER_PARTS * (host.name == control_planes[0])
+    return _options(host, (*NODE_PARTS, *own))
+
+
+def due(host: Host) -> dict[str, Any]:
+    """The hosts for the plays that act; none if nothing is left. An etcd member that is down comes first."""
+    decided, found = host["__take_over"], _found(host)
+    planned = any(_result(host, "__take_over_parts", name).get("plan") for name in found)
+    if not (planned or decided["moves"] or decided["runtimes"] or decided["variables"]):
+        return {"hosts": [], "changes": []}
+    last = {"change": "run create_cluster", "reason": "it applies the inventory, and verifies the cluster"}
+    return {
+        "hosts": sorted(found, key=lambda name: not (found[name].get("etcd") or {}).get("interrupted")),
+        "changes": [{"stage": "cluster_verify", "host": name, **last} for name in found],
+    }
+
+
+def snapshot(host: Host) -> dict[str, Any] | None:
+    """On one host that still has the service, with Kubespray's client certificate and binaries."""
+    services = {name: one["etcd"] for name, one in _found(host).items() if one.get("etcd")}
+    if list(services)[:1] != [host.name]:
+        return None
+    urls = [url for member in services[host.name]["members"] for url in member["client_urls"]]
+    name = host.setting("kubeops_cluster_name")
+    return {"state": "taken", "cluster_name": name, "prove": True, "endpoints": urls, **services[host.name]["client"]}
+
+
+def member_disruption(_host: Host, dry_run: DryRun) -> Disruption | None:
+    """The guard knows only members in static pods, so the module checks etcd's quorum itself."""
+    return Disruption([API_SERVER]) if any(step["action"] == "replace" for step in dry_run()["plan"]) else None
+
+
+def summary(host: Host) -> dict[str, Any]:
+    """What the operator has to do."""
+    addresses = [node["address"] for node in cluster_nodes(host.group(CONTROL_PLANE), host.hostvars)]
+    lines = [
+        f"The cluster has been taken over. Do not run Kubespray against it again. Its files are in {KEPT}.",
+        "Commit the inventory's new variables.",
+        f"A kubeconfig that names one of {some(addresses)}, such as /root/.kube/config, still depends on that node.",
+    ]
+    return {SHOWN: lines}
+
+
+def _part(name: str, disrupts: Disrupts | None = None) -> Step:
+    return on_demand(ROLE, "take_over", lambda host: _options(host, [name]), disrupts=disrupts)
+
+
+STEPS: Steps = {
+    "take_over_found": on_demand(ROLE, "take_over", observation),
+    "take_over_plan": on_demand(ROLE, "take_over", everything),
+    "take_over_inventory": procedure(ROLE, inventory),
+    "take_over_snapshot": on_demand(ROLE, "etcd_snapshot", snapshot),
+    **{f"take_over_{name}": _part(name) for name in (*NODE_PARTS, "etcd_files", *CLUSTER_PARTS)},
+    "take_over_etcd": _part("etcd", disrupts=member_disruption),
+    "take_over_api_server": _part("api_server", disrupts=lambda _host, dry_run: of_plan(dry_run())),
+}
+
+PLANS: Plans = {
+    "take_over_request": refuse_request,
+    "take_over": decide,
+    "take_over_due": due,
+    "take_over_summary": summary,
+}

@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""API clients on a worker, at 10 Hz each, that count failed requests. Every fifth request is a write."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from tests import quiet
+
+from .cluster import Cluster
+from .pod_client import Counted
+
+# The endpoint client goes where the node's kubelet goes, so it follows a new endpoint. The other one is like a pod.
+ENDPOINT, SERVICE = "endpoint", "service"
+# Runs on the node, with the kubelet's identity. Each request has a new connection, and fails after five seconds.
+PROGRAM = """
+import http.client, itertools, json, pathlib, re, ssl, sys, time
+node, stop, *fixed = sys.argv[1:]
+context = ssl.create_default_context(cafile="/etc/kubernetes/pki/ca.crt")
+context.load_cert_chain("/var/lib/kubelet/pki/kubelet-client-current.pem")
+for number in itertools.takewhile(lambda _number: not pathlib.Path(stop).exists(), itertools.count()):
+    started, conf = time.monotonic(), pathlib.Path("/etc/kubernetes/kubelet.conf").read_text()
+    server = fixed[0] if fixed else re.search(r"https://([\\w.:]+)", conf)[1]
+    body = None if number % 5 else json.dumps({"metadata": {"annotations": {"e2e/client": str(number)}}})
+    connection = http.client.HTTPSConnection(server, timeout=5, context=context)
+    try:
+        headers = {"Content-Type": "application/merge-patch+json"}
+        connection.request("PATCH" if body else "GET", f"/api/v1/nodes/{node}", body, headers)
+        answer = connection.getresponse()
+        text = answer.read()
+        failure = "" if answer.status == 200 else f"HTTP {answer.status} {text[:200]}"
+    except (OSError, http.client.HTTPException) as error:
+        failure = type(error).__name__
+    connection.close()
+    print(f"{time.strftime('%X')} {server} {failure}" if failure else "ok", flush=True)
+    time.sleep(max(0, started + 0.1 - time.monotonic()))
+"""
+
+
+@contextmanager
+def requests(cluster: Cluster, node: str, step: str) -> Iterator[dict[str, Counted]]:
+    """The counts of both clients are complete after the block, and are printed."""
+    quiet.wait()
+    service = cluster.kubectl("cp2", "get service kubernetes -o jsonpath='{.spec.clusterIP}'").strip()
+    counted, base = {ENDPOINT: Counted(), SERVICE: Counted()}, "/run/api-client"
+    cluster.sh(node, f"rm -f {base}.*; cat > {base}.py <<'EOF'\n{PROGRAM}\nEOF")
+    for name, server in ((ENDPOINT, ""), (SERVICE, f"{service}:443")):
+        start = f"systemd-run --collect --unit api-client-{name} -p StandardOutput=truncate:{base}.{name}"
+        cluster.sh(node, f"systemctl stop api-client-{name}; {start} python3 {base}.py {node} {base}.stop {server}")
+    try:
+        yield counted
+    finally:
+        running = cluster.sh(node, f"systemctl is-active api-client-{ENDPOINT}; touch {base}.stop").strip()
+        for name, one in counted.items():
+            lines = cluster.sh(node, f"cat {base}.{name}").splitlines()
+            one.requests, one.failures = len(lines), [line for line in lines if line != "ok"]
+            print(f"\n{step}, {name}: {len(one.failures)} of {one.requests} requests failed {one.failures[:10]}")
+    assert running == "active" and counted[ENDPOINT].requests, "the client did not run until the end"

@@ -1,0 +1,236 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A cluster that Kubespray created is taken over, and then managed like any other. The tests run in this order.
+
+KUBEOPS_E2E_KUBESPRAY=LAB:INVENTORY names a lab and Kubespray's inventory. The lab has the control planes cp1 to cp3,
+the worker w1, and an unused node w2. The bundle has the cluster's version and the next minor version. The adopted
+inventory and the logs stay in the lab's directory, so each test can also run alone. Use pytest -x -s.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from . import kills, node_client, traffic
+from .cluster import BUNDLE, KUBEADM_EXTRA, PlaybookRun, merged
+from .conftest import bundle_versions
+from .plain_kubeadm import PlainCluster
+
+LAB, __, THEIR_INVENTORY = os.environ.get("KUBEOPS_E2E_KUBESPRAY", "").partition(":")
+pytestmark = pytest.mark.skipif(
+    not THEIR_INVENTORY, reason="needs a lab that Kubespray set up: KUBEOPS_E2E_KUBESPRAY=LAB:INVENTORY"
+)
+
+CONTROL_PLANES = ("cp1", "cp2", "cp3")
+NODES = (*CONTROL_PLANES, "w1")
+NEW = "w2"
+TAKE_OVER = "take_over_cluster"
+# What an operator adds to the adopted inventory: the source of packages, and what the lab's machines need.
+FROM_LAB = (
+    "kubeops_package_source", "kubeops_bundle", "kubeops_bundle_on_node", "kubeops_ignore_preflight",
+    "container_runtime_config_overrides", KUBEADM_EXTRA,
+)  # fmt: skip
+PKI = "/etc/kubernetes/pki"
+# Asks the node's member, with the API server's certificate.
+ETCD_MEMBERS = """python3 -c '
+import re, ssl, urllib.request
+flags = dict(re.findall(r"--etcd-(\\w+)=(\\S+)", open("/etc/kubernetes/manifests/kube-apiserver.yaml").read()))
+context = ssl.create_default_context(cafile=flags["cafile"])
+context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+context.load_cert_chain(flags["certfile"], flags["keyfile"])
+print(urllib.request.urlopen("https://127.0.0.1:2379/v3/cluster/member/list", b"{}", context=context).read().decode())
+'"""
+# Settings that Kubespray gives each kubelet, and that the cluster does not store.
+KUBELET_FIELDS = ("clusterDNS", "cgroupDriver", "kubeReserved", "systemReserved", "evictionHard", "maxPods")
+
+
+@pytest.fixture
+def adopted() -> PlainCluster:
+    cluster = PlainCluster(LAB, "", names=NODES)
+    cluster.own_inventory = cluster.inventory.parent / "adopted"
+    cluster.version = cluster.nodes("cp2")["cp2"]["version"].lstrip("v")
+    return cluster
+
+
+@pytest.fixture
+def theirs(adopted: PlainCluster) -> PlainCluster:
+    return replace(adopted, own_inventory=Path(THEIR_INVENTORY))
+
+
+def passed(cluster: PlainCluster, playbook: str, *options: str, **extra: object) -> PlaybookRun:
+    log = cluster.inventory.parent / f"{playbook}.log"
+    run = cluster.run(*options, playbook=playbook, extra=extra, log=log)
+    print(f"\n{playbook} {' '.join(options)}: {run.seconds:.0f} s, log in {log}")
+    assert run.rc == 0, run.tail()
+    return run
+
+
+@contextmanager
+def without_loss(cluster: PlainCluster, step: str) -> Iterator[None]:
+    """The Service's failures are only printed: it has no load balancer that an API server could leave first."""
+    with node_client.requests(cluster, "w1", step) as counted:
+        yield
+    assert counted[node_client.ENDPOINT].failures == []
+
+
+def edit(cluster: PlainCluster, values: dict[str, Any], name: str = "group_vars/all.yml") -> None:
+    path = cluster.own_inventory / name
+    path.write_text(yaml.safe_dump(merged(yaml.safe_load(path.read_text()), values), sort_keys=False))
+
+
+def variables(cluster: PlainCluster) -> dict[str, Any]:
+    return dict(yaml.safe_load((cluster.own_inventory / "group_vars/all.yml").read_text()))
+
+
+def items(cluster: PlainCluster, what: str) -> list[dict[str, Any]]:
+    return list(json.loads(cluster.kubectl("cp2", f"get {what} -o json"))["items"])
+
+
+def workloads(cluster: PlainCluster) -> dict[str, tuple[str, str]]:
+    """The address and the container of each pod of traffic.py."""
+    pods = {pod["metadata"]["name"]: pod["status"] for pod in items(cluster, "pods -l app=traffic")}
+    return {name: (status["podIP"], status["containerStatuses"][0]["containerID"]) for name, status in pods.items()}
+
+
+def kubelet_settings(cluster: PlainCluster, node: str) -> dict[str, Any]:
+    running = json.loads(cluster.kubectl("cp2", f"get --raw /api/v1/nodes/{node}/proxy/configz"))["kubeletconfig"]
+    return {name: running.get(name) for name in KUBELET_FIELDS}
+
+
+def members(cluster: PlainCluster) -> dict[str, str]:
+    """The ID of each etcd member by its name."""
+    return {one["name"]: one["ID"] for one in json.loads(cluster.sh("cp2", ETCD_MEMBERS))["members"]}
+
+
+def etcd_images(cluster: PlainCluster) -> set[str]:
+    return {cluster.sh(node, "grep -o 'image: .*' /etc/kubernetes/manifests/etcd.yaml") for node in CONTROL_PLANES}
+
+
+def test_the_read_only_playbooks_work_with_kubesprays_inventory(theirs: PlainCluster, tmp_path: Path) -> None:
+    source = {name: theirs.inventory_vars()[name] for name in ("kubeops_package_source", "kubeops_bundle")}
+    with without_loss(theirs, "read-only playbooks"):
+        passed(theirs, "diagnose_cluster")
+        passed(theirs, "check_certificates")
+        passed(theirs, "backup_etcd", etcd_backup_controller_directory=str(tmp_path), etcd_backup_prove=True)
+        passed(theirs, "check_cluster")
+        passed(theirs, "plan_upgrade", kubeops_version=theirs.version, **source)
+
+
+def test_the_cluster_is_adopted(theirs: PlainCluster, adopted: PlainCluster) -> None:
+    with without_loss(theirs, "adopt_cluster"):
+        passed(theirs, "adopt_cluster", adopt_cluster_dest=str(adopted.own_inventory))
+    assert variables(adopted)["kubeops_external_etcd"]["on_nodes"]
+    edit(adopted, {name: value for name, value in adopted.inventory_vars().items() if name in FROM_LAB})
+
+
+def test_pods_reach_each_other_and_a_service(adopted: PlainCluster) -> None:
+    adopted.install(kinds=["image"], control_plane=False)
+    traffic.verify(adopted, NODES)
+
+
+def test_a_dry_run_shows_the_plan_and_changes_nothing(adopted: PlainCluster) -> None:
+    before = variables(adopted)
+    run = passed(adopted, TAKE_OVER, "--check", "--diff")
+    print(run.output.rpartition("\nPLAN ")[2])
+    assert "replace etcd.service" in run.output and "+kubeops_endpoint: 127.0.0.1:8443" in run.output
+    assert variables(adopted) == before
+    for node in NODES:
+        assert adopted.sh(node, f"ls -d /var/lib/kubeops/kubespray {PKI}/etcd", check=False) == ""
+
+
+def test_killed_runs_lose_no_request(adopted: PlainCluster) -> None:
+    """Each run gets further. The next test completes the take-over, and does not need this one."""
+    before = workloads(adopted), {*members(adopted).values()}
+    with without_loss(adopted, "killed take-overs"):
+        for task in kills.TASKS[TAKE_OVER]:
+            finished = adopted.run_killed_in(task, kills.SECONDS_INTO_TASK, TAKE_OVER)
+            assert finished is None, finished.tail()
+    assert (workloads(adopted), {*members(adopted).values()}) == before
+
+
+def test_the_cluster_is_taken_over(adopted: PlainCluster) -> None:
+    pods, settings = workloads(adopted), {node: kubelet_settings(adopted, node) for node in NODES}
+    ids = {*members(adopted).values()}
+    with without_loss(adopted, TAKE_OVER):
+        passed(adopted, TAKE_OVER)
+    assert (workloads(adopted), {*members(adopted).values()}) == (pods, ids)
+    assert {node: kubelet_settings(adopted, node) for node in NODES} == settings
+    assert sorted(members(adopted)) == list(CONTROL_PLANES)
+    left = "ls /etc/etcd.env /etc/kubernetes/kubelet.env /etc/kubernetes/manifests/nginx-proxy.yml"
+    assert [path for node in NODES for path in adopted.sh(node, left, check=False).split()] == []
+    assert adopted.sh("cp1", "systemctl is-active etcd k8s-certs-renew.timer", check=False).split() == ["inactive"] * 2
+    traffic.verify(adopted, NODES)
+
+
+def test_a_second_run_changes_nothing(adopted: PlainCluster) -> None:
+    assert passed(adopted, TAKE_OVER).changed_tasks == set()
+
+
+def test_a_new_worker_reaches_services(adopted: PlainCluster) -> None:
+    workers = {"workers": {"hosts": {NEW: {"ansible_host": adopted.address(NEW)}}}}
+    edit(adopted, {"all": {"children": workers}}, "hosts.yml")
+    with without_loss(adopted, "add_nodes"):
+        passed(adopted, "add_nodes")
+    traffic.verify(adopted, (*NODES, NEW))
+    assert kubelet_settings(adopted, NEW) == kubelet_settings(adopted, "w1")
+
+
+def test_all_certificates_are_renewed(adopted: PlainCluster) -> None:
+    def digests() -> set[str]:
+        files = f"{PKI}/apiserver.crt {PKI}/apiserver-etcd-client.crt {PKI}/etcd/server.crt {PKI}/etcd/peer.crt"
+        return {line for node in CONTROL_PLANES for line in adopted.sh(node, f"sha256sum {files}").splitlines()}
+
+    before = digests()
+    with without_loss(adopted, "renew_certificates"):
+        passed(adopted, "renew_certificates", renew_certificates_select="all")
+    assert digests().isdisjoint(before)
+    passed(adopted, "check_certificates")
+
+
+def test_the_first_control_plane_is_replaced(adopted: PlainCluster) -> None:
+    before, name = members(adopted), variables(adopted)["kubeops_cluster_name"]
+    with without_loss(adopted, "replace_control_plane"):
+        passed(adopted, "replace_control_plane", old="cp1", kubeops_confirm=name)
+    after = members(adopted)
+    assert [node for node in CONTROL_PLANES if after[node] != before[node]] == ["cp1"]
+    traffic.verify(adopted, (*NODES, NEW))
+
+
+def test_the_cluster_and_etcd_are_upgraded_by_one_minor_version(adopted: PlainCluster) -> None:
+    line = f"1.{int(adopted.version.split('.')[1]) + 1}."
+    targets = [version for version in bundle_versions() if version.startswith(line)]
+    assert targets, f"{BUNDLE} has no Kubernetes {line}x"
+    before, values = etcd_images(adopted), variables(adopted)
+    pin = values[KUBEADM_EXTRA]["ClusterConfiguration"].get("etcd", {}).get("local", {}).pop("imageTag", "")
+    (adopted.own_inventory / "group_vars/all.yml").write_text(
+        yaml.safe_dump({**values, "kubeops_version": targets[-1]})
+    )
+    with without_loss(adopted, "upgrade_cluster"):
+        passed(adopted, "upgrade_cluster", upgrade_cluster_unpin_etcd=bool(pin))
+    replace(adopted, version=targets[-1]).assert_healthy((*NODES, NEW))
+    assert len(etcd_images(adopted)) == 1 and etcd_images(adopted) != before
+    traffic.verify(adopted, (*NODES, NEW))
+
+
+def test_a_snapshot_is_restored(adopted: PlainCluster, tmp_path: Path) -> None:
+    passed(adopted, "backup_etcd", etcd_backup_controller_directory=str(tmp_path))
+    (snapshot,) = tmp_path.glob("*.db")
+    adopted.kubectl("cp2", "create configmap after-the-snapshot")
+    name = variables(adopted)["kubeops_cluster_name"]
+    # A restore stops all API servers, so requests fail.
+    with node_client.requests(adopted, "w1", "restore_etcd"):
+        passed(adopted, "restore_etcd", etcd_restore_snapshot=str(snapshot), kubeops_confirm=name)
+    assert "after-the-snapshot" not in [one["metadata"]["name"] for one in items(adopted, "configmaps")]
+    traffic.verify(adopted, (*NODES, NEW))
+
+
+def test_create_cluster_changes_nothing(adopted: PlainCluster) -> None:
+    assert passed(adopted, "create_cluster").changed_tasks == set()

@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""take_over_cluster with the real preflight and roles, on the simulated hosts of the benchmark scale."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from tests import kubespray_cluster as theirs
+from tests.benchmarks import scale
+from tools import paths
+
+RECORDED = (scale.RECORDED / "answers.json").read_text(encoding="utf-8")
+STEPS = [{"action": "replace", "target": "etcd.service", "reason": "a test"}]
+VARIABLES = {
+    "ansible_connection": "answering",
+    "ansible_python_interpreter": "/usr/bin/python3",
+    "kubeops_version": "1.36.3",
+    "kubeops_pod_subnet": "10.128.0.0/10",
+    "kubeops_cni": "none",
+    "kubeops_package_source": "repository",
+    "preflight_time_offset": 1e12,
+    **theirs.VARIABLES,
+}
+
+
+def answers(host: str) -> dict[str, Any]:
+    role, address = "control_plane" if host in theirs.CONTROL_PLANES else "worker", theirs.ADDRESSES[host]
+    text = RECORDED.replace("NAME", host).replace("ADDRESS", address).replace("ROLE", role)
+    recorded = json.loads(text.replace("MAC", f"02:00:00:00:00:0{host[-1]}").replace("10.9.0.1:8443", "10.8.0.2:6443"))
+    node = recorded["node_facts"]["ansible_facts"]["kubeops_node"]
+    node["runtime"].update(managed=False, base_spec="/etc/containerd/cri-base.json")
+    node["binaries"]["haproxy"] = {"path": "/usr/sbin/haproxy", "version": "2.6.12"}
+    node["kubernetes"].update(server="https://localhost:6443")
+    if role == "control_plane":
+        node["kubernetes"]["made_with"] = {"etcd": "external", "endpoint": "10.8.0.2:6443"}
+    return {
+        "node_facts": recorded["node_facts"],
+        "live_settings": recorded["live_settings"],
+        "take_over": {"found": theirs.found(host), "plan": STEPS, "changed": True},
+    }
+
+
+def run(directory: Path, *options: str, **own: Any) -> tuple[int, str]:
+    hosts = {
+        name: {"ansible_host": at, "answers": {**answers(name), **own.get(name, {})}}
+        for name, at in theirs.ADDRESSES.items()
+    }
+    groups = {"workers": {"hosts": {"w3": hosts.pop("w3")}}, "control_plane": {"hosts": hosts}}
+    (directory / "hosts.yml").write_text(json.dumps({"all": {"children": groups}}), encoding="utf-8")
+    environment = {
+        **os.environ,
+        "ANSIBLE_COLLECTIONS_PATH": str(paths.COLLECTIONS),
+        "ANSIBLE_CONNECTION_PLUGINS": str(scale.RECORDED / "connection"),
+        "ANSIBLE_PIPELINING": "1",
+    }
+    program = Path(sys.executable).with_name("ansible-playbook")
+    done = subprocess.run(
+        [program, "-i", directory, "kubeops.cluster.take_over_cluster", *options],
+        env=environment, capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL,
+    )  # fmt: skip
+    return done.returncode, done.stdout + done.stderr
+
+
+@pytest.fixture
+def variables(tmp_path: Path) -> Path:
+    path = tmp_path / "group_vars/all.yml"
+    path.parent.mkdir()
+    path.write_text(yaml.safe_dump(VARIABLES), encoding="utf-8")
+    return path
+
+
+def test_a_dry_run_shows_the_plan_and_writes_nothing(tmp_path: Path, variables: Path) -> None:
+    code, said = run(tmp_path, "--check", "--diff")
+    assert code == 0, said
+    assert "+kubeops_endpoint: 127.0.0.1:8443" in said and "replace etcd.service" in said
+    assert "Restart the kubelet with" not in said and "Compare the node with the inventory" not in said
+    assert yaml.safe_load(variables.read_text()) == VARIABLES
+
+
+def test_a_limit_is_refused_before_anything_is_written(tmp_path: Path, variables: Path) -> None:
+    code, said = run(tmp_path, "--limit", "!w3")
+    assert code != 0 and "the run leaves out w3" in " ".join(said.split())
+    assert yaml.safe_load(variables.read_text()) == VARIABLES
+
+
+def test_a_member_that_was_interrupted_comes_first_and_its_failure_stops_the_run(
+    tmp_path: Path, variables: Path
+) -> None:
+    interrupted = answers("cp2")["take_over"]
+    interrupted["found"]["etcd"]["interrupted"] = True
+    code, said = run(tmp_path, cp2={"take_over": interrupted, "static_pods": {"failed": True, "msg": "no spare"}})
+    assert code != 0
+    assert re.findall(r"TASK \[Replace the etcd service.*?^(\w+): \[(\w+)", said, re.DOTALL | re.MULTILINE) == [
+        ("fatal", "cp2")
+    ], said
+    assert "Point the API server" not in said and "Remove nginx-proxy" not in said
+    assert yaml.safe_load(variables.read_text())["kubeops_external_etcd"] == {}
