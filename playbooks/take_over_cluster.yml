@@ -37,6 +37,9 @@
       kubeops.cluster.node_step: {name: take_over_found}
       register: __take_over_found
 
+    - name: Variables of cni
+      ansible.builtin.import_role: {name: kubeops.cluster.cni, tasks_from: variables, rolespec_validate: false}
+
     - name: Turn the settings into variables
       kubeops.cluster.role_plan: {role: take_over}
       register: __take_over
@@ -263,6 +266,9 @@
 
     - name: Replace CoreDNS with kubeadm's
       kubeops.cluster.node_step: {name: take_over_dns}
+
+    - name: Start the DNS cache before kubelets use it
+      kubeops.cluster.node_step: {name: dns_cache}
 
     # The manual edits that the start of the run saw were only the previous etcd flags.
     - name: Store the cluster's new configuration

@@ -103,6 +103,6 @@ def found(host: str) -> dict[str, Any]:
     }  # fmt: skip
     cluster = {
         "endpoint": VARIABLES["kubeops_endpoint"], "nodes": list(ADDRESSES), "etcd_tag": "3.6.5-0",
-        "calico_uses_etcd": False, "coredns": {"stays": ""},
+        "calico_uses_etcd": False, "coredns": {"stays": ""}, "calico": None, "dns_cache": None,
     }  # fmt: skip
     return {**node, "etcd": etcd, "stacked": False, "cluster": cluster}

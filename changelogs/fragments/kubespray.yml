@@ -3,7 +3,8 @@
 minor_changes:
   - take_over_cluster - new playbook that takes over a Kubespray cluster node by node. etcd becomes kubeadm's static pods,
     haproxy on each node replaces nginx-proxy and the endpoint on the first control plane node, and the collection manages
-    the kubelets, containerd's configuration and CoreDNS. Kubespray's settings are added to the inventory.
+    the kubelets, containerd's configuration, CoreDNS, the DNS cache and Calico.
+    Kubespray's settings are added to the inventory.
   - container_runtime - a joined node keeps Kubespray's ``cri-base.json`` when the role takes over its configuration.
   - change_address - a kubelet whose flag ``--address`` is the node's old address gets the new one.
   - Nodes that join a running cluster have the taint ``kubeops.io/unverified`` until they pass the verification. With

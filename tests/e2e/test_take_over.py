@@ -50,6 +50,7 @@ print(urllib.request.urlopen("https://127.0.0.1:2379/v3/cluster/member/list", b"
 '"""
 # Settings that Kubespray gives each kubelet, and that the cluster does not store.
 KUBELET_FIELDS = ("clusterDNS", "cgroupDriver", "kubeReserved", "systemReserved", "evictionHard", "maxPods")
+NAMESERVERS = ["10.233.0.11", "10.233.0.10"]
 
 
 @pytest.fixture
@@ -105,6 +106,12 @@ def kubelet_settings(cluster: PlainCluster, node: str) -> dict[str, Any]:
     return {name: running.get(name) for name in KUBELET_FIELDS}
 
 
+def felix_settings(cluster: PlainCluster) -> dict[str, Any]:
+    (found,) = items(cluster, "-n kube-system daemonsets -l k8s-app=calico-node")
+    (container,) = found["spec"]["template"]["spec"]["containers"]
+    return {entry["name"]: entry.get("value") for entry in container["env"] if entry["name"].startswith("FELIX_")}
+
+
 def members(cluster: PlainCluster) -> dict[str, str]:
     """The ID of each etcd member by its name."""
     return {one["name"]: one["ID"] for one in json.loads(cluster.sh("cp2", ETCD_MEMBERS))["members"]}
@@ -158,11 +165,16 @@ def test_killed_runs_lose_no_request(adopted: PlainCluster) -> None:
 
 def test_the_cluster_is_taken_over(adopted: PlainCluster) -> None:
     pods, settings = workloads(adopted), {node: kubelet_settings(adopted, node) for node in NODES}
-    ids = {*members(adopted).values()}
+    ids, felix = {*members(adopted).values()}, felix_settings(adopted)
     with without_loss(adopted, TAKE_OVER):
         passed(adopted, TAKE_OVER)
     assert (workloads(adopted), {*members(adopted).values()}) == (pods, ids)
-    assert {node: kubelet_settings(adopted, node) for node in NODES} == settings
+    cached = {node: {**found, "clusterDNS": NAMESERVERS} for node, found in settings.items()}
+    assert {node: kubelet_settings(adopted, node) for node in NODES} == cached
+    assert variables(adopted)["kubeops_cni"] == "calico"
+    managers = "get -n kube-system daemonset/calico-node -o jsonpath={.metadata.managedFields[*].manager}"
+    assert "kubeops" in adopted.kubectl("cp2", managers).split()
+    assert felix.items() <= felix_settings(adopted).items()
     assert sorted(members(adopted)) == list(CONTROL_PLANES)
     left = "ls /etc/etcd.env /etc/kubernetes/kubelet.env /etc/kubernetes/manifests/nginx-proxy.yml"
     assert [path for node in NODES for path in adopted.sh(node, left, check=False).split()] == []

@@ -9,22 +9,21 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from .._core import clock, paths
+from .._core import paths
 from .._core.edge import Call
 from .._core.plan import Plan
 from .._core.runner import Runner
 from .._kube import daemon_set
-from .._kube.api import ApiClient, admin, object_path, ready_url
+from .._kube.api import admin, object_path, ready_url
 from .._kube.apply import plan
 from .._kube.apply.kubectl import Kubectl
 from .._kube.apply.objects import Object, key
 from .._kube.daemon_set import DaemonSet
-from .._network.cni import calico, calico_settings
+from .._network.cni import calico, calico_kubespray, calico_probe, calico_settings
 from . import kube_apply
 
 # The DaemonSets that are updated one node at a time.
 AGENTS = {"calico": calico.NODE, "cilium": "cilium"}
-LIST_SECONDS = 30.0
 CALICO: dict[str, Any] = {
     "encapsulation": {"type": "str", "choices": list(calico.MODES)},
     "mtu": {"type": "int"},
@@ -55,7 +54,9 @@ def run(module: Call) -> dict[str, Any]:
     with admin() as api:
         agents, removed = DaemonSet(api, key(agent).namespace, key(agent).name), list[Object]()
         if params["plugin"] == "calico":
-            items, removed = _calico(api, agents, items, settings)
+            live = calico_probe.live(api, agents.namespace)
+            kubectl, items = _taking_over(kubectl, items, live), _calico(items, settings, live)
+            removed = [*calico_settings.removed_peers(settings, calico_probe.custom(api, "bgppeers"))]
         if params["finish"]:
             kubectl.apply([item for item in items if key(item) == key(agent)])
             agents.mark(None)
@@ -77,21 +78,22 @@ def _apply(kubectl: Kubectl, items: list[Object], check_mode: bool) -> Plan:
     return decided
 
 
-def _calico(
-    api: ApiClient, agents: DaemonSet, items: list[Object], wanted: calico_settings.Settings
-) -> tuple[list[Object], list[Object]]:
-    """The manifest with Calico's settings, and the objects to delete."""
-    found, live = agents.read(), None
-    if found:
-        config = api.get(object_path("configmaps", calico_settings.CONFIG, agents.namespace)) or {}
-        live = calico_settings.Live(found, config.get("data", {}), _custom(api, "ippools"))
-    peers = _custom(api, "bgppeers")
-    return [*calico_settings.configure(items, wanted, live)], [*calico_settings.removed_peers(wanted, peers)]
+def _calico(items: list[Object], wanted: calico_settings.Settings, live: calico_settings.Live | None) -> list[Object]:
+    """The manifest with Calico's settings."""
+    if not (live and calico_kubespray.installed(live)):
+        return [*calico_settings.configure(items, wanted, live)]
+    documents = calico_settings.configure(items, calico_kubespray.with_defaults(wanted, live), live)
+    calico_kubespray.inherit(documents, live)
+    return [*documents]
 
 
-def _custom(api: ApiClient, resource: str) -> list[dict[str, Any]]:
-    """An API server fills its cache at the first request for a custom resource, and returns HTTP 429 meanwhile."""
-    return clock.watch(lambda: api.items(f"/apis/{calico_settings.API}/{resource}"), lambda _items: True, LIST_SECONDS)
+def _taking_over(kubectl: Kubectl, items: list[Object], live: calico_settings.Live | None) -> Kubectl:
+    """Kubespray's field manager owns the fields until the manifest has been applied once."""
+    if not (live and calico_kubespray.is_pending(live, kubectl.field_manager)):
+        return kubectl
+    running, wanted = calico.container(live.daemon_set)["image"], calico_kubespray.node_image(items)
+    calico_kubespray.refuse(calico_kubespray.obstacles(live), running, wanted)
+    return replace(kubectl, force_conflicts=True)
 
 
 def _update(kubectl: Kubectl, agents: DaemonSet, items: list[Object], check_mode: bool) -> dict[str, Any]:

@@ -41,11 +41,13 @@ class Settings:
 
 @dataclass(frozen=True)
 class Live:
-    """Calico in the cluster: its DaemonSet, the data of its ConfigMap, and its IP pools."""
+    """Calico in the cluster: its DaemonSet, the data of its ConfigMap, its IP pools, and its controllers."""
 
     daemon_set: Mapping[str, Any]
     config: Mapping[str, str]
     pools: Sequence[Mapping[str, Any]] = ()
+    controllers: Mapping[str, Any] | None = None
+    has_api_server: bool = False
 
 
 def configure(items: Iterable[Mapping[str, Any]], wanted: Settings, live: Live | None) -> list[Document]:

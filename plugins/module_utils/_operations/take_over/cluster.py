@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The parts in the cluster: workloads that use nginx-proxy, and CoreDNS."""
+"""The parts in the cluster: workloads that use nginx-proxy, and CoreDNS. Also observes Calico and the DNS cache."""
 
 from __future__ import annotations
 
@@ -17,6 +17,8 @@ from ..._core.runner import Runner
 from ..._kube import workload
 from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, admin, object_path
 from ..._kubeadm import cluster_configuration, command, config, output, reconfigure, stored_configuration
+from ..._kubeadm.live_settings_probe import FIELD_MANAGER
+from ..._network.cni import calico, calico_kubespray, calico_probe, calico_settings
 from ..._network.dns import cache, coredns
 from ..endpoint.cluster import ANNOTATION
 from . import model, plan
@@ -36,17 +38,40 @@ def observe(runner: Runner, service_subnet: str) -> dict[str, Any]:
     with admin() as api:
         api.require_healthy()
         dns = api.get(coredns.DEPLOYMENT)
-        calico = api.get(object_path("configmaps", "calico-config", NAMESPACE)) or {}
+        network = calico_probe.live(api, NAMESPACE)
         found = {
             "endpoint": cluster_configuration.endpoint(stored_configuration.read(api)),
             "nodes": [item["metadata"]["name"] for item in api.items(object_path("nodes", ""))],
             "etcd_tag": output.image_tag(images, "etcd"),
-            "calico_uses_etcd": "etcd_endpoints" in calico.get("data", {}),
+            "calico_uses_etcd": bool(network and "etcd_endpoints" in network.config),
+            "calico": _calico(network) if network and calico_kubespray.is_pending(network, FIELD_MANAGER) else None,
+            "dns_cache": _dns_cache(api),
         }
         if not dns or not plan.is_kubesprays(dns):
             return {**found, "coredns": None}
         stays = plan.why_coredns_stays(dns, output.image_tag(images, "coredns"), _conflicts(api, service_subnet))
     return {**found, "coredns": {"stays": stays}}
+
+
+def _calico(network: calico_settings.Live) -> dict[str, Any]:
+    return {
+        "image": calico.container(network.daemon_set)["image"],
+        "obstacles": calico_kubespray.obstacles(network),
+        "encapsulation": calico_kubespray.encapsulation(network),
+    }
+
+
+def _dns_cache(api: ApiClient) -> dict[str, str] | None:
+    """None without Kubespray's cache."""
+    theirs = api.get(object_path("configmaps", plan.DNS_CACHE, NAMESPACE))
+    if not theirs or not api.get(object_path("daemonsets", plan.DNS_CACHE, NAMESPACE, workload.APPS)):
+        return None
+    policies = [
+        *api.items(object_path("networkpolicies", "", group="networking.k8s.io/v1")),
+        *(one for kind in ("networkpolicies", "globalnetworkpolicies") for one in calico_probe.custom(api, kind)),
+    ]
+    cluster_dns = (api.get(coredns.CONFIG) or {}).get("data", {}).get("Corefile", "")
+    return {"stays": plan.why_cache_stays(theirs["data"].get("Corefile", ""), cluster_dns, policies)}
 
 
 def _conflicts(api: ApiClient, service_subnet: str) -> list[str]:

@@ -14,9 +14,12 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from ..._core.errors import Refusal
+from ..._core.finding import some
 from ..._core.plan import Refused
 from ..._etcd import access
 from ..._kubeadm import kubelet_flags
+from ..._network.dns import corefile
 from ..._version.version import numbers
 
 Object = Mapping[str, Any]
@@ -37,6 +40,9 @@ _COREDNS_POD = {
 }
 _COREDNS_RESOURCES = {"limits": {"memory": "300Mi"}, "requests": {"cpu": "100m", "memory": "70Mi"}}
 _APPLIED_BY = "kubectl-client-side-apply"
+
+DNS_CACHE = "nodelocaldns"
+_CACHE_PLUGINS = ("errors", "cache", "reload", "loop", "bind", "forward", "prometheus", "health")
 
 
 def flags_of(values: Iterable[str]) -> list[str]:
@@ -159,6 +165,47 @@ def why_coredns_stays(deployment: Object, default_tag: str, conflicts: Collectio
     if not () < numbers(tag) <= numbers(default_tag):
         return f"it runs {tag}, and kubeadm would install {default_tag}"
     return f"kubeadm's Service kube-dns would conflict with {', '.join(conflicts)}" if conflicts else ""
+
+
+def why_cache_stays(cache: str, cluster_dns: str, policies: Iterable[Object]) -> str:
+    """Why pods must keep Kubespray's DNS cache; empty if the collection's would give them the same answers.
+
+    cache, cluster_dns: the two Corefiles. The collection's cache is a pod with its own address, and asks only CoreDNS.
+    """
+    try:
+        servers = [entry for entry in corefile.parse(cache).block if entry.words]
+        same_upstreams = _upstreams(cache) == _upstreams(cluster_dns)
+    except Refusal as error:
+        return f"a Corefile cannot be read: {error.seen}"
+    plugins = {entry.words[0] for server in servers for entry in server.block if entry.words}
+    # The zones of the cluster, and the two reverse zones, go to CoreDNS.
+    outside = {_targets(server) for server in servers if not _is_root(server)}
+    if plugins - {*_CACHE_PLUGINS} or len(outside) > 1:
+        return "it has its own zones, hosts or plugins"
+    if not same_upstreams:
+        return "it has other upstream servers than CoreDNS"
+    blocking = sorted(one["metadata"]["name"] for one in policies if _may_block_dns(one))
+    return f"the network policies {some(blocking)} may block another DNS server" if blocking else ""
+
+
+def _upstreams(text: str) -> list[tuple[str, ...]]:
+    return [_targets(server) for server in corefile.parse(text).block if _is_root(server)]
+
+
+def _is_root(server: corefile.Entry) -> bool:
+    return server.words[:1] in (["."], [".:53"])
+
+
+def _targets(server: corefile.Entry) -> tuple[str, ...]:
+    found = server.find("forward")
+    return tuple(found.words) if found else ()
+
+
+def _may_block_dns(policy: Object) -> bool:
+    """It restricts the egress of clients, or may select the pods of the cache."""
+    spec = policy.get("spec") or {}
+    egress = "Egress" in (*spec.get("policyTypes", ()), *spec.get("types", ())) or "egress" in spec
+    return egress or policy["metadata"].get("namespace", "kube-system") == "kube-system"
 
 
 def as_kubeadms(managed_fields: Iterable[Object]) -> list[Object]:

@@ -26,6 +26,8 @@ from ..._inventory.etcd_pin import etcd_pin
 from ..._inventory.live_settings import ETCD_FLAGS, EXTRA, FEATURE_GATES, KUBELET
 from ..._inventory.model import parse_endpoint
 from ..._inventory.schema import BY_NAME
+from ..create.dns import CACHE
+from . import carried_network
 from .from_kubespray import LOCAL_BALANCER
 
 Values = Mapping[str, Any]
@@ -102,6 +104,7 @@ class Seen:
     given: Values
     own_overrides: Mapping[str, Values] = field(default_factory=dict)
     own_names: Sequence[str] = ()
+    calico: carried_network.Manifest = field(default_factory=carried_network.Manifest)
 
     def value(self, name: str) -> Any:
         """A variable, or its default."""
@@ -117,6 +120,10 @@ def variables(seen: Seen) -> dict[str, Any]:
     wanted = {**_endpoint(seen), **_kubelet(seen), **_etcd(seen)}
     wanted.update(_runtime(seen, wanted.get(DRIVER, seen.value(DRIVER))))
     wanted.update(_coredns(seen, wanted.get(EXTRA, seen.value(EXTRA))))
+    wanted.update(carried_network.variables(seen.cluster, seen.given, seen.calico))
+    if wanted.get(CACHE):
+        wanted[KUBELET] = {**wanted.get(KUBELET, seen.value(KUBELET))}
+        wanted[KUBELET].pop("clusterDNS", None)
     if seen.part("timer") and seen.value("renew_certificates_timer") == "unchanged":
         wanted["renew_certificates_timer"] = "present"
     return {name: value for name, value in wanted.items() if value != seen.value(name)}
@@ -126,6 +133,7 @@ def notes(seen: Seen) -> Iterator[str]:
     """What the variables cannot express."""
     if (seen.cluster["coredns"] or {}).get("stays"):
         yield f"CoreDNS is left as it is and will not be upgraded, because {seen.cluster['coredns']['stays']}."
+    yield from carried_network.notes(seen.cluster, seen.given, seen.calico)
     if any(one["bound"] for one in seen.part("kubelet").values()):
         yield "The kubelets keep listening only on their node's address. Those of new nodes listen on all addresses."
     runtimes = seen.part("runtime").values()

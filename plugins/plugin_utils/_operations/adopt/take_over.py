@@ -6,12 +6,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
-from ....module_utils._core.errors import Refusal
+from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._etcd import access, quorum
 from ....module_utils._kubeadm import by_hand
+from ....module_utils._network.cni import calico_kubespray
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._operations.take_over.model import BIN_DIR, KEPT
 from ..._inventory import adoption, extra_vars
@@ -23,8 +25,10 @@ from ..._run.control_plane import ControlPlanes
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.maintenance import API_SERVER, Disruption, Disrupts, DryRun, of_plan
 from ..._run.step import SHOWN, Plans, Step, Steps, on_demand, procedure
-from ..create import control_plane, kubelet_unit
+from ..create import control_plane, kubelet_unit, pod_network_manifest
+from ..create.cluster import manifest_source
 from . import carried, inventory_update
+from .carried_network import Manifest
 
 ROLE = "take_over_cluster"
 PAGE = "docs/coming_from_kubespray.md"
@@ -158,7 +162,18 @@ def _seen(host: Host, found: Mapping[str, Mapping[str, Any]], own_names: Sequenc
     given = {name: host.hostvars[first][name] for name in VARIABLES if name in host.hostvars[first]}
     overrides = {name: host.hostvars[name].get(carried.OVERRIDES) or {} for name in found}
     own = {name: value for name, value in overrides.items() if value != overrides[first]}
-    return carried.Seen(found, found[first]["cluster"], given, own, own_names)
+    cluster = found[first]["cluster"]
+    return carried.Seen(found, cluster, given, own, own_names, _calico(host) if cluster["calico"] else Manifest())
+
+
+def _calico(host: Host) -> Manifest:
+    source, digest = manifest_source(host, "calico")
+    try:
+        content = pod_network_manifest.load(source, digest, Path(host["cni_bundle"]).expanduser())
+        image = calico_kubespray.node_image(pod_network_manifest.parse(content, source))
+    except KubeopsError as error:
+        return Manifest(problem=error.what)
+    return Manifest(image, "" if image else f"the manifest {source} has no calico-node")
 
 
 def _variable_problems(host: Host, seen: carried.Seen, values: Mapping[str, Any]) -> Iterator[tuple[Any, str, str]]:

@@ -101,14 +101,15 @@ def kubelet_requests(host: Host) -> dict[str, Any] | None:
     }
 
 
-def manifest_source(host: Host) -> tuple[str, str]:
-    """Where the pod network's manifest comes from, and the SHA-256 that it has to have."""
+def manifest_source(host: Host, plugin: str = "") -> tuple[str, str]:
+    """Where the pod network's manifest comes from, and the SHA-256 that it has to have. plugin: if not the role's."""
+    plugin = plugin or host["cni_plugin"]
     own = host["cni_manifest"]
     if own:
         return own, host["cni_manifest_sha256"]
-    published = host["__cni_published"].get(host["cni_plugin"]) or {}
+    published = host["__cni_published"].get(plugin) or {}
     bundled = host.get("kubeops_package_source") == "bundle"
-    source = f"bundle:{host['cni_plugin']}" if bundled else published.get("url", "")
+    source = f"bundle:{plugin}" if bundled else published.get("url", "")
     return source, host["cni_manifest_sha256"] or published.get("sha256", "")
 
 
