@@ -1,12 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the module take_over finds on a cluster with Kubespray's default settings, and a few of an operator."""
+"""What the module take_over finds on a cluster with Kubespray's default settings, and a few of an operator.
+
+The values are a selection from a cluster that Kubespray 2.31.0 created, with other addresses and names.
+"""
 
 from __future__ import annotations
 
+import json
 from typing import Any
 
 import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime import toml
+from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni.calico_settings import Live
 
 ADDRESSES = {"cp0": "10.8.0.2", "cp1": "10.8.0.3", "cp2": "10.8.0.4", "w3": "10.9.0.5"}
 CONTROL_PLANES = ("cp0", "cp1", "cp2")
@@ -37,6 +42,10 @@ oom_score = 0
   [plugins."{IMAGES}".registry]
     config_path = "/etc/containerd/certs.d"
 """
+DNS_CACHE = "".join(
+    f"{zone}:53 {{\n  cache 30\n  reload\n  bind 169.254.25.10\n  forward . {server}\n}}\n"
+    for zone, server in {"cluster.local": "10.233.0.3", "in-addr.arpa": "10.233.0.3", ".": "10.8.0.1"}.items()
+)
 # As adopt_cluster writes them.
 VARIABLES: dict[str, Any] = {
     "kubeops_endpoint": "10.8.0.2:6443",
@@ -62,6 +71,34 @@ def kubelet(host: str, **fields: Any) -> dict[str, Any]:
         "authorization": {"mode": "Webhook"}, **fields,
     }  # fmt: skip
     return {"config": yaml.safe_dump(config), "bound": "address" not in fields}
+
+
+def calico(mtu: int = 0) -> Live:
+    """The pool has VXLAN, although the DaemonSet has no encapsulation. mtu: Kubespray's calico_mtu."""
+    env = {
+        "CALICO_IPV4POOL_IPIP": "Off", "CALICO_IPV4POOL_VXLAN": "Never", "FELIX_DEFAULTENDPOINTTOHOSTACTION": "RETURN",
+        "FELIX_CHAININSERTMODE": "Insert", "NODEIP": "", "IP_AUTODETECTION_METHOD": "can-reach=$(NODEIP)",
+        **({"CNI_MTU": str(mtu), "FELIX_VXLANMTU": str(mtu)} if mtu else {}),
+    }  # fmt: skip
+    node = {
+        "name": "calico-node", "env": [{"name": name, "value": value} for name, value in env.items()],
+        "resources": {"requests": {"cpu": "150m", "memory": "64M"}},
+    }  # fmt: skip
+    pods = {
+        "calico-node": {"containers": [node]},
+        "calico-kube-controllers": {"containers": [{"name": "calico-kube-controllers"}]},
+    }
+    daemon_set, controllers = (
+        {
+            "metadata": {"name": name, "managedFields": [{"manager": "kubectl-client-side-apply"}]},
+            "spec": {"template": {"metadata": {}, "spec": pod}},
+        }
+        for name, pod in pods.items()
+    )
+    plugins = [{"ipam": {"type": "calico-ipam"}, **({"mtu": mtu} if mtu else {})}, {"type": "bandwidth"}]
+    config = {"cluster_type": "kubespray", "calico_backend": "vxlan"}
+    pool = {"metadata": {"name": "default-pool"}, "spec": {"cidr": "10.233.64.0/18", "vxlanMode": "Always"}}
+    return Live(daemon_set, {**config, "cni_network_config": json.dumps({"plugins": plugins})}, [pool], controllers)
 
 
 def etcd_flags(host: str) -> dict[str, str]:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -123,12 +124,19 @@ def etcd_images(cluster: PlainCluster) -> set[str]:
 
 def test_the_read_only_playbooks_work_with_kubesprays_inventory(theirs: PlainCluster, tmp_path: Path) -> None:
     source = {name: theirs.inventory_vars()[name] for name in ("kubeops_package_source", "kubeops_bundle")}
+    report = tmp_path / "check.json"
     with without_loss(theirs, "read-only playbooks"):
         passed(theirs, "diagnose_cluster")
         passed(theirs, "check_certificates")
         passed(theirs, "backup_etcd", etcd_backup_controller_directory=str(tmp_path), etcd_backup_prove=True)
-        passed(theirs, "check_cluster")
-        passed(theirs, "plan_upgrade", kubeops_version=theirs.version, **source)
+        passed(theirs, "check_cluster", check_cluster_dest=str(report), check_cluster_fail_on="never")
+        plan = theirs.run(playbook="plan_upgrade", extra={"kubeops_version": theirs.version, **source})
+    # Kubespray's etcd may be older than the minimum of the newest patch release.
+    assert {*re.findall(r"^ERROR +(\S+)", plan.output, re.MULTILINE)} <= {"floor.etcd"}, plan.tail()
+    assert re.search(r"^ok +gate.observed", plan.output, re.MULTILINE), plan.tail()
+    status = {one["name"]: one["status"] for one in json.loads(report.read_text())["checks"]}
+    assert {status[name] for name in ("nodes", "certificates", "backups", "drift", "network")} == {"ok"}
+    assert "unknown" not in status.values()
 
 
 def test_the_cluster_is_adopted(theirs: PlainCluster, adopted: PlainCluster) -> None:

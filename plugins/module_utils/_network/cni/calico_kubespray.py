@@ -3,8 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Fits Calico's manifest to an installation by Kubespray, so that its settings stay in effect (pure).
 
-Server-side apply leaves the fields that only Kubespray has set. The others are copied from the cluster here. See the
-templates of Kubespray's role network_plugin/calico.
+Kubespray uses client-side apply. kubectl gives those fields to the first server-side apply, which removes what its
+manifest lacks (migrateToSSAIfNecessary in kubectl's pkg/cmd/apply/apply.go). So every run copies the settings from the
+cluster. See the templates of Kubespray's role network_plugin/calico.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from typing import Any
 from ..._core.errors import Refusal
 from ..._version.version import numbers
 from . import calico
-from .calico_settings import AUTOMATIC_MTU, CONFIG, Document, Live, Settings
+from .calico_settings import AUTOMATIC_MTU, CONFIG, MTU_ANNOTATION, Document, Live, Settings
 
 CONTROLLERS = "calico-kube-controllers"
 _NETWORK = "cni_network_config"
@@ -87,6 +88,7 @@ def inherit(documents: list[Document], live: Live) -> None:
     by_name = {(one["kind"], one["metadata"]["name"]): one for one in documents}
     config = by_name["ConfigMap", CONFIG]["data"]
     mtu = config.get("veth_mtu", AUTOMATIC_MTU)
+    config.update({**live.config, **config})
     config[_NETWORK] = re.sub(r'("mtu":\s*)\d+', rf"\g<1>{mtu}", live.config[_NETWORK])
     for kind, theirs in zip(("DaemonSet", "Deployment"), _workloads(live)):
         ours = by_name.get((kind, theirs["metadata"]["name"]))
@@ -95,27 +97,23 @@ def inherit(documents: list[Document], live: Live) -> None:
 
 
 def _inherit_pod(ours: Document, theirs: Mapping[str, Any], mtu: str) -> None:
-    pod = theirs["spec"]["template"]["spec"]
-    ours["spec"]["template"]["spec"].update({key: pod[key] for key in ("nodeSelector", "tolerations") if key in pod})
-    for container in _containers(ours):
-        same = next((one for one in _containers(theirs) if _is_same(container, one)), None)
-        if same:
-            # Under another name, Kubespray's container would stay beside this one, with its old image.
-            container.update({key: same[key] for key in ("name", "resources") if same.get(key)})
-            known = {entry["name"]: entry for entry in same.get("env") or ()}
-            for entry in container.get("env") or ():
-                _inherit_variable(entry, known.get(entry["name"]), mtu)
+    new, old = ours["spec"]["template"], theirs["spec"]["template"]
+    new["spec"].update({key: old["spec"][key] for key in ("nodeSelector", "tolerations") if key in old["spec"]})
+    kept = {key: value for key, value in (old["metadata"].get("annotations") or {}).items() if key != MTU_ANNOTATION}
+    if kept:
+        new["metadata"]["annotations"] = {**kept, **(new["metadata"].get("annotations") or {})}
+    known = {one["name"]: one for one in _containers(theirs)}
+    for container in (one for one in _containers(ours) if one["name"] in known):
+        same = known[container["name"]]
+        container.update({"resources": same["resources"]} if same.get("resources") else {})
+        container.update({"env": _environment(container.get("env") or (), same["env"], mtu)} if "env" in same else {})
 
 
-def _is_same(ours: Mapping[str, Any], theirs: Mapping[str, Any]) -> bool:
-    return bool(ours["name"] == theirs["name"] or (ours.get("command") and ours["command"] == theirs.get("command")))
-
-
-def _inherit_variable(entry: Document, theirs: Mapping[str, Any] | None, mtu: str) -> None:
-    """An entry cannot change between value and valueFrom while Kubespray's field manager owns one of them."""
-    if theirs and "POOL_" not in entry["name"]:
-        entry.clear()
-        entry.update(theirs, **({"value": mtu} if theirs["name"] in _MTU and "value" in theirs else {}))
+def _environment(ours: Iterable[Document], theirs: Iterable[Document], mtu: str) -> list[Document]:
+    """In their order, because a value may refer to an earlier one. Ours describe the pools."""
+    found = {one["name"]: {**one, "value": mtu} if one["name"] in _MTU and "value" in one else one for one in theirs}
+    found.update({one["name"]: one for one in ours if one["name"] not in found or "POOL_" in one["name"]})
+    return list(found.values())
 
 
 def _workloads(live: Live) -> list[Mapping[str, Any]]:
