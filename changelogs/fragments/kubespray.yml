@@ -14,6 +14,7 @@ minor_changes:
     without those that cannot be changed later. Existing clusters get only warnings.
   - adopt_cluster - ``adopt_cluster_source=inventory`` translates a Kubespray inventory without contacting any host.
 bugfixes:
+  - renew_certificates, rotate_ca - accept Kubespray's certificate directory ``/etc/kubernetes/ssl``.
   - The read-only playbooks and ``backup_etcd`` find the etcd client certificate, etcd metrics, DNS Service and kubelet
     configuration of a Kubespray cluster. They no longer report its file owners and etcd client paths as problems.
   - diagnose_cluster - use the cluster's DNS domain if the inventory sets none.

@@ -252,5 +252,14 @@ def test_a_snapshot_is_restored(adopted: PlainCluster, tmp_path: Path) -> None:
     traffic.verify(adopted, (*NODES, NEW))
 
 
+def test_the_cas_are_rotated(adopted: PlainCluster) -> None:
+    files = f"sha256sum {PKI}/ca.crt {PKI}/etcd/ca.crt"
+    before = {*adopted.sh("cp2", files).splitlines()}
+    with without_loss(adopted, "rotate_ca"):
+        passed(adopted, "rotate_ca", kubeops_confirm=variables(adopted)["kubeops_cluster_name"])
+    assert before.isdisjoint(adopted.sh("cp2", files).splitlines())
+    traffic.verify(adopted, (*NODES, NEW))
+
+
 def test_create_cluster_changes_nothing(adopted: PlainCluster) -> None:
     assert passed(adopted, "create_cluster").changed_tasks == set()

@@ -14,6 +14,7 @@ API_SERVER_CERT = f"{PKI}/apiserver.crt"
 ADMIN_CONF = f"{KUBERNETES}/admin.conf"
 KUBELET_CONF = f"{KUBERNETES}/kubelet.conf"
 BOOTSTRAP_CONF = f"{KUBERNETES}/bootstrap-kubelet.conf"
+KUBESPRAY_PKI = f"{KUBERNETES}/ssl"  # its certificatesDir, to which it links PKI
 ETCD_CA = f"{PKI}/etcd/ca.crt"
 ETCD_CLIENT_CERT = f"{PKI}/apiserver-etcd-client.crt"
 ETCD_CLIENT_KEY = f"{PKI}/apiserver-etcd-client.key"

@@ -116,9 +116,13 @@ def _is_new_client(leaf: model.Leaf, touched: Collection[str]) -> bool:
 
 
 def manager_manifest(manifest: str, single: str) -> str:
-    """Return the controller manager's manifest with the file that it signs with."""
-    ours = (paths.CA_CERT, model.SIGNING)
-    return _SINGLE.sub(lambda match: match[1] + (single if match[2] in ours else match[2]), manifest)
+    """Return the controller manager's manifest with the file that it signs with, in the directory that it mounts."""
+    replacements = {
+        old.replace(paths.PKI, directory): single.replace(paths.PKI, directory)
+        for old in (paths.CA_CERT, model.SIGNING)
+        for directory in (paths.PKI, paths.KUBESPRAY_PKI)
+    }
+    return _SINGLE.sub(lambda match: match[1] + replacements.get(match[2], match[2]), manifest)
 
 
 def _bundle(stage: str, authority: Authority) -> list[Step]:

@@ -82,7 +82,8 @@ def _require_complete(layout: expected_certificates.Layout) -> None:
             fix="restore the manifests first",
             rule="manifest_missing",
         )
-    if layout.pki != paths.PKI:
+    linked = layout.pki == paths.KUBESPRAY_PKI and Path(layout.pki).resolve() == Path(paths.PKI).resolve()
+    if layout.pki != paths.PKI and not linked:
         raise Refusal(
             "this control plane keeps its certificates in a custom directory, which is not supported",
             seen=f"the {expected_certificates.API_SERVER} manifest uses the certificatesDir {layout.pki}",

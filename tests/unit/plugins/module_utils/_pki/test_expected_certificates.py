@@ -106,6 +106,17 @@ def test_another_directory_of_certificates_is_kubeadms_too(tmp_path: Path, gone:
     assert refused.value.rule == "certificates_dir_unknown"
 
 
+def test_kubesprays_directory_is_renewed_through_its_link(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    theirs, default = tmp_path / "ssl", tmp_path / "pki"
+    default.symlink_to(theirs)
+    pod = StaticPod(arguments={"requestheader-client-ca-file": [f"{theirs}/front-proxy-ca.crt"]})
+    monkeypatch.setattr(renew.paths, "PKI", str(default))
+    with pytest.raises(Refusal, match="custom directory"):
+        renew._require_complete(expected_certificates.Layout(api_server=pod))
+    monkeypatch.setattr(renew.paths, "KUBESPRAY_PKI", str(theirs))
+    renew._require_complete(expected_certificates.Layout(api_server=pod))
+
+
 def test_certificates_that_the_api_server_shows_for_some_names(tmp_path: Path) -> None:
     layout = observe.layout(control_plane(tmp_path))
     given = ["/srv/a.crt,/srv/a.key", "/srv/b.crt,/srv/b.key:api.example.com,*.api.example.com"]
