@@ -5,6 +5,8 @@ minor_changes:
     haproxy on each node replaces nginx-proxy and the endpoint on the first control plane node, and the collection manages
     the kubelets, containerd's configuration, CoreDNS, the DNS cache and Calico.
     Kubespray's settings are added to the inventory.
+  - cni - ``kubeops_cni=calico`` takes over a Calico that Kubespray installed, and keeps its settings. This no longer needs
+    ``cni_force_conflicts``.
   - container_runtime - a joined node keeps Kubespray's ``cri-base.json`` when the role takes over its configuration.
   - change_address - a kubelet whose flag ``--address`` is the node's old address gets the new one.
   - Nodes that join a running cluster have the taint ``kubeops.io/unverified`` until they pass the verification. With

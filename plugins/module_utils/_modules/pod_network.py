@@ -83,7 +83,7 @@ def _calico(items: list[Object], wanted: calico_settings.Settings, live: calico_
     if not (live and calico_kubespray.installed(live)):
         return [*calico_settings.configure(items, wanted, live)]
     documents = calico_settings.configure(items, calico_kubespray.with_defaults(wanted, live), live)
-    calico_kubespray.inherit(documents, live)
+    calico_kubespray.inherit(documents, live, wanted.mtu)
     return [*documents]
 
 

@@ -64,7 +64,9 @@ argument_specs:
       cni_force_conflicts:
         type: bool
         default: false
-        description: Overwrite fields of the plugin's objects that another field manager owns (server-side apply conflicts).
+        description: >-
+          Overwrite fields of the plugin's objects that another field manager owns (server-side apply conflicts).
+          The first run on a Calico that Kubespray installed always does.
       cni_bridge_mtu:
         type: int
         default: 0

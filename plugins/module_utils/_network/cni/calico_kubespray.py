@@ -18,7 +18,7 @@ from typing import Any
 from ..._core.errors import Refusal
 from ..._version.version import numbers
 from . import calico
-from .calico_settings import AUTOMATIC_MTU, CONFIG, MTU_ANNOTATION, Document, Live, Settings
+from .calico_settings import CONFIG, MTU_ANNOTATION, Document, Live, Settings
 
 CONTROLLERS = "calico-kube-controllers"
 _NETWORK = "cni_network_config"
@@ -50,6 +50,7 @@ def obstacles(live: Live) -> list[str]:
         "it uses Typha": live.config.get("typha_service_name", "none") != "none",
         "it does not use Calico's IP address management": "calico-ipam" not in live.config.get(_NETWORK, ""),
         "it has no IPv4 pool, or pools with different encapsulations": not encapsulation(live),
+        "its routing is left to another program": live.config.get("calico_backend") == "none",
         "it has its own API server": live.has_api_server,
     }
     return [reason for reason in found if found[reason]]
@@ -76,27 +77,28 @@ def refuse(reasons: Iterable[str], running: str, wanted: str) -> None:
 
 
 def with_defaults(wanted: Settings, live: Live) -> Settings:
-    """Fill in what Kubespray keeps in other places than the upstream manifest."""
-    entries = (entry for one in _containers(live.daemon_set) for entry in one.get("env") or ())
-    fixed = next((int(entry["value"]) for entry in entries if entry["name"] == _MTU[0] and entry.get("value")), None)
-    mtu = fixed if wanted.mtu is None else wanted.mtu
-    return replace(wanted, encapsulation=wanted.encapsulation or encapsulation(live) or None, mtu=mtu)
+    """Fill in the encapsulation of the pools."""
+    return replace(wanted, encapsulation=wanted.encapsulation or encapsulation(live) or None)
 
 
-def inherit(documents: list[Document], live: Live) -> None:
-    """Give the configured manifest the cluster's CNI configuration, scheduling, resources and environment."""
+def inherit(documents: list[Document], live: Live, mtu: int | None) -> None:
+    """Give the configured manifest the cluster's CNI configuration, scheduling, resources and environment.
+
+    mtu: the inventory's, which replaces the fixed values that Kubespray wrote.
+    """
     by_name = {(one["kind"], one["metadata"]["name"]): one for one in documents}
     config = by_name["ConfigMap", CONFIG]["data"]
-    mtu = config.get("veth_mtu", AUTOMATIC_MTU)
     config.update({**live.config, **config})
-    config[_NETWORK] = re.sub(r'("mtu":\s*)\d+', rf"\g<1>{mtu}", live.config[_NETWORK])
+    config[_NETWORK] = live.config[_NETWORK]
+    if mtu is not None:
+        config[_NETWORK] = re.sub(r'("mtu":\s*)\d+', rf"\g<1>{mtu}", config[_NETWORK])
     for kind, theirs in zip(("DaemonSet", "Deployment"), _workloads(live)):
         ours = by_name.get((kind, theirs["metadata"]["name"]))
         if ours:
             _inherit_pod(ours, theirs, mtu)
 
 
-def _inherit_pod(ours: Document, theirs: Mapping[str, Any], mtu: str) -> None:
+def _inherit_pod(ours: Document, theirs: Mapping[str, Any], mtu: int | None) -> None:
     new, old = ours["spec"]["template"], theirs["spec"]["template"]
     new["spec"].update({key: old["spec"][key] for key in ("nodeSelector", "tolerations") if key in old["spec"]})
     kept = {key: value for key, value in (old["metadata"].get("annotations") or {}).items() if key != MTU_ANNOTATION}
@@ -109,10 +111,14 @@ def _inherit_pod(ours: Document, theirs: Mapping[str, Any], mtu: str) -> None:
         container.update({"env": _environment(container.get("env") or (), same["env"], mtu)} if "env" in same else {})
 
 
-def _environment(ours: Iterable[Document], theirs: Iterable[Document], mtu: str) -> list[Document]:
-    """In their order, because a value may refer to an earlier one. Ours describe the pools."""
-    found = {one["name"]: {**one, "value": mtu} if one["name"] in _MTU and "value" in one else one for one in theirs}
-    found.update({one["name"]: one for one in ours if one["name"] not in found or "POOL_" in one["name"]})
+def _environment(ours: Iterable[Document], theirs: Iterable[Document], mtu: int | None) -> list[Document]:
+    """In their order, because a value may refer to an earlier one. Ours describe the pools, and move no address."""
+    found = {one["name"]: one for one in theirs}
+    fixed = [name for name in _MTU if mtu is not None and "value" in found.get(name, ())]
+    found.update({name: {"name": name, "value": str(mtu)} for name in fixed})
+    for one in ours:
+        if "POOL_" in one["name"] or not (one["name"] in found or "AUTODETECTION" in one["name"]):
+            found[one["name"]] = one
     return list(found.values())
 
 

@@ -30,6 +30,6 @@ def live(api: ApiClient, namespace: str) -> calico_settings.Live | None:
     )
 
 
-def custom(api: ApiClient, resource: str) -> list[dict[str, Any]]:
+def custom(api: ApiClient, resource: str, group: str = calico_settings.API) -> list[dict[str, Any]]:
     """An API server fills its cache at the first request for a custom resource, and returns HTTP 429 meanwhile."""
-    return clock.watch(lambda: api.items(f"/apis/{calico_settings.API}/{resource}"), lambda _items: True, LIST_SECONDS)
+    return clock.watch(lambda: api.items(f"/apis/{group}/{resource}"), lambda _items: True, LIST_SECONDS)

@@ -45,7 +45,7 @@ def observe(runner: Runner, service_subnet: str) -> dict[str, Any]:
             "etcd_tag": output.image_tag(images, "etcd"),
             "calico_uses_etcd": bool(network and "etcd_endpoints" in network.config),
             "calico": _calico(network) if network and calico_kubespray.is_pending(network, FIELD_MANAGER) else None,
-            "dns_cache": _dns_cache(api),
+            "dns_cache": _dns_cache(api, service_subnet),
         }
         if not dns or not plan.is_kubesprays(dns):
             return {**found, "coredns": None}
@@ -61,14 +61,16 @@ def _calico(network: calico_settings.Live) -> dict[str, Any]:
     }
 
 
-def _dns_cache(api: ApiClient) -> dict[str, str] | None:
+def _dns_cache(api: ApiClient, service_subnet: str) -> dict[str, str] | None:
     """None without Kubespray's cache."""
     theirs = api.get(object_path("configmaps", plan.DNS_CACHE, NAMESPACE))
     if not theirs or not api.get(object_path("daemonsets", plan.DNS_CACHE, NAMESPACE, workload.APPS)):
         return None
+    address = cache.nameservers(service_subnet)[0]
+    if taken := sorted(_services(api, f"spec.clusterIP={address}") - {f"{NAMESPACE}/{cache.NAME}"}):
+        return {"stays": f"the Service {taken[0]} has the new cache's address, {address}"}
     policies = [
-        *api.items(object_path("networkpolicies", "", group="networking.k8s.io/v1")),
-        *(one for kind in ("networkpolicies", "globalnetworkpolicies") for one in calico_probe.custom(api, kind)),
+        one for group, kinds in plan.POLICIES.items() for kind in kinds for one in calico_probe.custom(api, kind, group)
     ]
     cluster_dns = (api.get(coredns.CONFIG) or {}).get("data", {}).get("Corefile", "")
     return {"stays": plan.why_cache_stays(theirs["data"].get("Corefile", ""), cluster_dns, policies)}
@@ -76,15 +78,13 @@ def _dns_cache(api: ApiClient) -> dict[str, str] | None:
 
 def _conflicts(api: ApiClient, service_subnet: str) -> list[str]:
     """The Services that have the name or the address of kubeadm's, but not both."""
-    services, address = object_path("services", ""), cache.nameservers(service_subnet)[-1]
-    named, placed = (
-        {f"{one['metadata']['namespace']}/{one['metadata']['name']}" for one in api.items(f"{services}?{query}")}
-        for query in (
-            "fieldSelector=" + quote(f"metadata.namespace={NAMESPACE},metadata.name={DNS_SERVICE}"),
-            "fieldSelector=" + quote(f"spec.clusterIP={address}"),
-        )
-    )
-    return sorted(named ^ placed)
+    named = _services(api, f"metadata.namespace={NAMESPACE},metadata.name={DNS_SERVICE}")
+    return sorted(named ^ _services(api, f"spec.clusterIP={cache.nameservers(service_subnet)[-1]}"))
+
+
+def _services(api: ApiClient, selector: str) -> set[str]:
+    found = api.items(f"{object_path('services', '')}?fieldSelector={quote(selector)}")
+    return {f"{one['metadata']['namespace']}/{one['metadata']['name']}" for one in found}
 
 
 def _workloads(api: ApiClient) -> Iterator[tuple[str, dict[str, Any]]]:

@@ -43,6 +43,15 @@ _APPLIED_BY = "kubectl-client-side-apply"
 
 DNS_CACHE = "nodelocaldns"
 _CACHE_PLUGINS = ("errors", "cache", "reload", "loop", "bind", "forward", "prometheus", "health")
+# Kubespray's cache does not ask CoreDNS for external names, so these have had no effect on them.
+_ANSWERING_PLUGINS = ("rewrite", "template", "k8s_external", "hosts")
+POLICIES = {
+    "networking.k8s.io/v1": ("networkpolicies",),
+    "policy.networking.k8s.io/v1alpha1": ("adminnetworkpolicies", "baselineadminnetworkpolicies"),
+    "policy.networking.k8s.io/v1alpha2": ("clusternetworkpolicies",),
+    "crd.projectcalico.org/v1": ("networkpolicies", "globalnetworkpolicies"),
+    "cilium.io/v2": ("ciliumnetworkpolicies", "ciliumclusterwidenetworkpolicies"),
+}
 
 
 def flags_of(values: Iterable[str]) -> list[str]:
@@ -173,27 +182,26 @@ def why_cache_stays(cache: str, cluster_dns: str, policies: Iterable[Object]) ->
     cache, cluster_dns: the two Corefiles. The collection's cache is a pod with its own address, and asks only CoreDNS.
     """
     try:
-        servers = [entry for entry in corefile.parse(cache).block if entry.words]
-        same_upstreams = _upstreams(cache) == _upstreams(cluster_dns)
+        cached, served = ([one for one in corefile.parse(text).block if one.words] for text in (cache, cluster_dns))
     except Refusal as error:
         return f"a Corefile cannot be read: {error.seen}"
-    plugins = {entry.words[0] for server in servers for entry in server.block if entry.words}
     # The zones of the cluster, and the two reverse zones, go to CoreDNS.
-    outside = {_targets(server) for server in servers if not _is_root(server)}
-    if plugins - {*_CACHE_PLUGINS} or len(outside) > 1:
+    if _plugins(cached) - {*_CACHE_PLUGINS} or len({_targets(one) for one in cached if not _is_root(one)}) > 1:
         return "it has its own zones, hosts or plugins"
-    if not same_upstreams:
+    if _plugins(served) & {*_ANSWERING_PLUGINS} or not all(map(_is_root, served)):
+        return "CoreDNS has its own zones, hosts or rewrite rules"
+    if [*map(_targets, filter(_is_root, cached))] != [*map(_targets, served)]:
         return "it has other upstream servers than CoreDNS"
     blocking = sorted(one["metadata"]["name"] for one in policies if _may_block_dns(one))
     return f"the network policies {some(blocking)} may block another DNS server" if blocking else ""
 
 
-def _upstreams(text: str) -> list[tuple[str, ...]]:
-    return [_targets(server) for server in corefile.parse(text).block if _is_root(server)]
+def _plugins(servers: Iterable[corefile.Entry]) -> set[str]:
+    return {entry.words[0] for server in servers for entry in server.block if entry.words}
 
 
 def _is_root(server: corefile.Entry) -> bool:
-    return server.words[:1] in (["."], [".:53"])
+    return server.words in (["."], [".:53"])
 
 
 def _targets(server: corefile.Entry) -> tuple[str, ...]:
@@ -203,9 +211,8 @@ def _targets(server: corefile.Entry) -> tuple[str, ...]:
 
 def _may_block_dns(policy: Object) -> bool:
     """It restricts the egress of clients, or may select the pods of the cache."""
-    spec = policy.get("spec") or {}
-    egress = "Egress" in (*spec.get("policyTypes", ()), *spec.get("types", ())) or "egress" in spec
-    return egress or policy["metadata"].get("namespace", "kube-system") == "kube-system"
+    rules = json.dumps([policy.get("spec"), policy.get("specs")]).lower()
+    return '"egress' in rules or policy["metadata"].get("namespace", "kube-system") == "kube-system"
 
 
 def as_kubeadms(managed_fields: Iterable[Object]) -> list[Object]:

@@ -53,6 +53,8 @@ def notes(cluster: Values, given: Values, manifest: Manifest) -> Iterator[str]:
 
 def _why_calico_stays(found: Values, given: Values, manifest: Manifest) -> str:
     """Another minor version or registry is the operator's decision."""
+    if given.get(CNI, "none") not in ("none", "calico"):
+        return f"{CNI} is {given[CNI]}"
     if found["obstacles"] or manifest.problem:
         return manifest.problem or " and ".join(found["obstacles"])
     running, wanted = map(calico_kubespray.version_of, (found["image"], manifest.image))

@@ -24,13 +24,14 @@ FROM_CONFIG = {"valueFrom": {"configMapKeyRef": {"name": "calico-config", "key":
 ACTION = "FELIX_DEFAULTENDPOINTTOHOSTACTION"
 
 
-def fitted(live: Live, wanted: Settings | None = None) -> tuple[dict[str, Any], dict[str, Any], dict[str, str]]:
+def fitted(live: Live, mtu: int | None = None) -> tuple[dict[str, Any], dict[str, Any], dict[str, str]]:
     """The pod, the environment of calico-node, and the ConfigMap's data."""
     upstream = manifest()
     pod = upstream[0]["spec"]["template"]["spec"]
     pod["containers"][0]["env"] += [{"name": ACTION, "value": "ACCEPT"}, {"name": "FELIX_VXLANMTU", **FROM_CONFIG}]
-    daemon_set, config = configure(upstream, calico_kubespray.with_defaults(wanted or Settings(), live), live)
-    calico_kubespray.inherit([daemon_set, config], live)
+    pod["containers"][0]["env"] += [{"name": "IP6_AUTODETECTION_METHOD", "value": calico.INTERNAL_IP}]
+    daemon_set, config = configure(upstream, calico_kubespray.with_defaults(Settings(mtu=mtu), live), live)
+    calico_kubespray.inherit([daemon_set, config], live, mtu)
     env = {entry.pop("name"): entry for entry in map(dict, calico.container(daemon_set)["env"])}
     return daemon_set["spec"]["template"]["spec"], env, config["data"]
 
@@ -39,6 +40,7 @@ def test_the_settings_stay() -> None:
     live = theirs.calico()
     pod, env, config = fitted(live)
     assert (env[ACTION], env["FELIX_VXLANMTU"]) == ({"value": "RETURN"}, FROM_CONFIG)
+    assert "IP6_AUTODETECTION_METHOD" not in env
     assert config["cni_network_config"] == live.config["cni_network_config"]
     assert pod["containers"][0]["resources"] == calico.container(live.daemon_set)["resources"]
 
@@ -56,8 +58,8 @@ def test_the_pools_decide_the_encapsulation_so_bird_does_not_start() -> None:
 
 @pytest.mark.parametrize(("wanted", "mtu"), [(None, 1400), (8000, 8000)])
 def test_a_fixed_mtu_stays_until_the_variable_changes_it(wanted: int | None, mtu: int) -> None:
-    __, env, config = fitted(theirs.calico(mtu=1400), Settings(mtu=wanted))
-    assert (env["FELIX_VXLANMTU"], config["veth_mtu"]) == ({"value": str(mtu)}, str(mtu))
+    __, env, config = fitted(theirs.calico(mtu=1400), wanted)
+    assert env["FELIX_VXLANMTU"] == {"value": str(mtu)}
     assert json.loads(config["cni_network_config"])["plugins"][0]["mtu"] == mtu
 
 
@@ -72,6 +74,7 @@ def test_it_is_pending_until_both_workloads_are_applied() -> None:
     ("change", "word"),
     [
         ({"typha_service_name": "calico-typha"}, "Typha"),
+        ({"calico_backend": "none"}, "routing"),
         ({"etcd_endpoints": "https://10.8.0.2:2379"}, "etcd"),
         ({"cni_network_config": '{"ipam": {"type": "host-local"}}'}, "address management"),
     ],

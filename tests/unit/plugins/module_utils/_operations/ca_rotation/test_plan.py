@@ -343,3 +343,10 @@ def test_a_kubelet_asks_again_for_a_serving_certificate_of_the_old_ca() -> None:
     )
     assert steps(plan.plan(MOVED, before)) == [("ask_again", "kubelet-server-current.pem"), ("restart", "kubelet")]
     assert plan.plan(DROPPED, before).refusals[0].rule == "ca_stage"
+
+
+def test_the_controller_manager_keeps_kubesprays_directory() -> None:
+    theirs = MANAGER.replace(PKI, "/etc/kubernetes/ssl")
+    changed = plan.manager_manifest(theirs, model.SIGNING)
+    assert changed.count("=/etc/kubernetes/ssl/ca-signing.crt") == 2
+    assert plan.manager_manifest(changed, f"{PKI}/ca.crt") == theirs

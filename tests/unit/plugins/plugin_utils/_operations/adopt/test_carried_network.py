@@ -35,6 +35,7 @@ def cluster(image: str = OURS.image, obstacles: tuple[str, ...] = (), **parts: A
         (cluster(f"{NODE}:v3.31.5"), "calico", OURS, ""),
         (cluster("mirror.example.com/calico/node:v3.32.1"), "none", OURS, "set kubeops_cni to calico"),
         (cluster(f"{NODE}:v3.32.2"), "none", OURS, "it runs"),
+        (cluster(), "manifest", OURS, "kubeops_cni is manifest"),
         (cluster(obstacles=("it uses Typha",)), "none", OURS, "Typha"),
         (cluster(), "none", Manifest(problem="the bundle has 0 manifests"), "the bundle"),
     ],
@@ -78,6 +79,7 @@ def policy(namespace: str, **spec: Any) -> dict[str, Any]:
         (theirs.DNS_CACHE, [policy("shop", policyTypes=["Ingress"])], ""),
         (theirs.DNS_CACHE, [policy("shop", policyTypes=["Egress"])], "strict"),
         (theirs.DNS_CACHE, [policy("kube-system", policyTypes=["Ingress"])], "strict"),
+        (theirs.DNS_CACHE, [{**policy("shop"), "specs": [{"egressDeny": []}]}], "strict"),
         (theirs.DNS_CACHE, [policy("", types=["Ingress"])], "strict"),
         (theirs.DNS_CACHE + "corp.example.com {\n  forward . 10.8.0.9\n}\n", [], "own zones"),
         (theirs.DNS_CACHE.replace("reload", "rewrite name a b"), [], "own zones"),
@@ -88,3 +90,8 @@ def policy(namespace: str, **spec: Any) -> dict[str, Any]:
 def test_why_the_cache_stays(cache: str, policies: list[Any], reason: str) -> None:
     found = why_cache_stays(cache, ROOT, policies)
     assert reason in found and bool(found) == bool(reason)
+
+
+@pytest.mark.parametrize("corefile", [ROOT.replace("cache 30", "rewrite name a b"), ROOT + "corp:53 {\n  cache\n}\n"])
+def test_the_cache_stays_if_coredns_would_answer_external_names_differently(corefile: str) -> None:
+    assert why_cache_stays(theirs.DNS_CACHE, corefile, []).startswith("CoreDNS has its own")
