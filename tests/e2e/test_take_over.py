@@ -14,6 +14,7 @@ import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
+from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
 
@@ -255,8 +256,9 @@ def test_a_snapshot_is_restored(adopted: PlainCluster, tmp_path: Path) -> None:
 def test_the_cas_are_rotated(adopted: PlainCluster) -> None:
     files = f"sha256sum {PKI}/ca.crt {PKI}/etcd/ca.crt"
     before = {*adopted.sh("cp2", files).splitlines()}
+    name, now = variables(adopted)["kubeops_cluster_name"], f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
     with without_loss(adopted, "rotate_ca"):
-        passed(adopted, "rotate_ca", kubeops_confirm=variables(adopted)["kubeops_cluster_name"])
+        passed(adopted, "rotate_ca", kubeops_confirm=name, rotate_ca_made_before=now)
     assert before.isdisjoint(adopted.sh("cp2", files).splitlines())
     traffic.verify(adopted, (*NODES, NEW))
 
