@@ -12,6 +12,8 @@ minor_changes:
   - "static_pods - add the states ``prepared`` and ``verified``."
   - "load_balancer_server - add the state ``observed``, and the return values ``drained`` and ``sessions``."
 bugfixes:
+  - "``remove_node`` stops the API server before it removes the etcd member. Pods' requests to that API server used to
+    fail until its lease in the Service ``kubernetes`` expired."
   - Requests that the API server throttles with HTTP 429 are repeated after the pause that it asks for.
   - The API test client of upgrades and CA rotations no longer slows a busy API server with conflicting writes.
   - "``rescue_etcd`` with ``member`` restarts that node's API server. Its requests could time out for over a minute before."

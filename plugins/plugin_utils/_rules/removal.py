@@ -53,15 +53,16 @@ class Cluster:
 class Turn:
     """The remaining steps for one host.
 
-    balanced: its API server may have clients. drained: it must be drained. member: its etcd member ID, or empty.
-    registered: it has a Node object. cleaned: it must be reset. works: its etcd member is healthy, or its kubelet if it
-    has no member.
+    balanced: its API server may have clients. drained: it must be drained. stopped: its API server must be stopped.
+    member: its etcd member ID, or empty. registered: it has a Node object. cleaned: it must be reset. works: its etcd
+    member is healthy, or its kubelet if it has no member.
     """
 
     host: str
     node: str
     balanced: bool = False
     drained: bool = False
+    stopped: bool = False
     member: str = ""
     registered: bool = False
     cleaned: bool = False
@@ -89,6 +90,7 @@ def changes(turns: Iterable[Turn]) -> Iterator[Change]:
         lines = (
             (turn.balanced, "remove its API server from the load balancers", "API requests must not fail", 5),
             (turn.drained, "drain the node", "its pods must move to other nodes", DRAIN_SECONDS),
+            (turn.stopped, "stop its API server", "it must leave the Service kubernetes", 5),
             (bool(turn.member), "remove its etcd member", "a stopped member still counts towards quorum", 5),
             (turn.registered, "delete its Node object", "the node is being removed", 5),
             (turn.cleaned, "remove Kubernetes from the machine", "the node is being removed", 15),
@@ -118,6 +120,7 @@ def _turn(one: Leaving, cluster: Cluster) -> Turn:
         node=one.node,
         balanced=alive and one.node in cluster.control_planes,
         drained=alive,
+        stopped=alive and one.answers and one.node in cluster.control_planes,
         member=own.id if own else "",
         registered=one.node in cluster.nodes,
         cleaned=one.answers and one.dirty,

@@ -22,6 +22,12 @@
             wait_timeout: "{{ remove_node_wait_timeout }}"
           when: __remove_node_turn.drained
 
+        # It needs etcd to take its address out of the Service. Otherwise pods use it until its lease expires
+        # (RemoveEndpoints in pkg/controlplane/reconcilers/lease.go of Kubernetes).
+        - name: Stop the API server
+          kubeops.cluster.static_pods: {state: stopped, names: [kube-apiserver]}
+          when: __remove_node_turn.stopped
+
         - name: Remove the etcd member while it is still running
           kubeops.cluster.etcd_member:
             state: absent

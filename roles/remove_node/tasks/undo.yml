@@ -6,6 +6,10 @@
 
 - name: Put the nodes back into service
   block:
+    - name: Start the API server
+      kubeops.cluster.static_pods: {state: started, names: [kube-apiserver]}
+      when: __remove_node_turn.stopped
+
     - name: Return the API server to the load balancers
       kubeops.cluster.node_step: {name: removal_abort}
 

@@ -19,7 +19,10 @@ SEEN = {
 }
 # Run by a control plane that stays.
 ELSEWHERE = ("cluster_identity", "preflight", "cluster_facts", "node_drain", "node_registration", "submit_plan")
-WATCHED = {"load_balancer_server", "node_drain", "etcd_member", "node_registration", "reset_node", "load_balancer"}
+WATCHED = {
+    "load_balancer_server", "node_drain", "static_pods", "etcd_member", "node_registration", "reset_node",
+    "load_balancer",
+}  # fmt: skip
 
 
 def cluster(off: Sequence[str]) -> dict[str, Any]:
@@ -69,6 +72,7 @@ WORKS = [
     "node_drain cp1 cordoned",
     *OUT,
     "node_drain cp1",
+    "static_pods cp1 stopped",
     "etcd_member cp3 absent",
     "node_registration cp1",
     "reset_node cp1",
@@ -105,11 +109,16 @@ def test_a_removal(tmp_path: Path, names: str, off: list[str], calls: list[str],
     assert said in " ".join(run.stdout.split())
 
 
-BACK = [*(f"load_balancer_server {name} ready" for name in ("cp2", "cp3", "cp1")), "node_drain cp1 schedulable"]
+BACK = [
+    "static_pods cp1 started",
+    "static_pods cp1 verified",
+    *(f"load_balancer_server {name} ready" for name in ("cp2", "cp3", "cp1")),
+    "node_drain cp1 schedulable",
+]
 
 
 @pytest.mark.parametrize(
-    ("failing", "calls"), [("load_balancer_server", [*WORKS[:2], *BACK]), ("etcd_member", [*WORKS[:6], *BACK])]
+    ("failing", "calls"), [("load_balancer_server", [*WORKS[:2], *BACK]), ("etcd_member", [*WORKS[:7], *BACK])]
 )
 def test_a_node_that_cannot_leave_serves_again(tmp_path: Path, failing: str, calls: list[str]) -> None:
     scene = stage(tmp_path, **{failing: {"failed": True, "msg": "there is no way."}})

@@ -76,11 +76,11 @@ def test_one_control_plane_may_be_left_where_that_is_wanted() -> None:
 
 
 LINES = {
-    "alive": ("1", cluster(3), ["remove its API", "drain", "remove its etcd", "delete", "remove Kubernetes"]),
+    "alive": ("1", cluster(3), ["remove its API", "drain", "stop", "remove its etcd", "delete", "remove Kubernetes"]),
     "with an external etcd": (
         "1",
         cluster(3, external=True),
-        ["remove its API", "drain", "delete", "remove Kubernetes"],
+        ["remove its API", "drain", "stop", "delete", "remove Kubernetes"],
     ),
     "a worker": ("w", cluster(3), ["drain", "delete", "remove Kubernetes"]),
     "off": ("1", cluster(3, "1"), ["remove its etcd", "delete"]),
