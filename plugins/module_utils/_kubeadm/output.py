@@ -15,7 +15,7 @@ _ERROR = re.compile(r"^(?:error:? )?(?:error execution phase|error[: ]|\[preflig
 _TOKEN = re.compile(r"\b[a-z0-9]{6}\.[a-z0-9]{16}\b")
 _CERTIFICATE_KEY = re.compile(r"\b[a-f0-9]{64}\b")
 _HASH = re.compile(r"sha256:[a-f0-9]{64}\b")
-_IMAGE_TAG = r"^{part}:\n(?:[ ]+.*\n)*?[ ]+imageTag:"
+_IMAGE_TAG = r"^{part}:\n(?:[ ].*\n)*?[ ]+imageTag:"
 # Errors of Go's net/http, of client-go's rate limiter, and of an overloaded API server
 # (staging/src/k8s.io/apimachinery/pkg/api/errors/errors.go).
 _FAILED_REQUEST = re.compile(
