@@ -725,6 +725,9 @@ def test_image_version(image: str, version: str) -> None:
         ("etcd:\n  local:\n    imageTag: 3.6.4-0\ndns: {}\n", ["etcd"]),
         ("dns:\n  imageRepository: example.com\n  imageTag: v1.12.0\netcd:\n  local:\n    dataDir: /x\n", ["dns"]),
         ("dns: {}\netcd:\n  local:\n    dataDir: /x\n", []),
+        pytest.param(
+            "etcd:\n  local:\n    extraArgs:\n" + "    - name: a\n      value: b\n" * 200, [], id="many flags"
+        ),
     ],
 )
 def test_pins_of_kubeadms_configuration(config: str, parts: list[str]) -> None:
