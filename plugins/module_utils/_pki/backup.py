@@ -29,6 +29,17 @@ def save() -> str:
     return target
 
 
+def select(contents: Mapping[str, tuple[bytes, int]], targets: Iterable[str]) -> dict[str, tuple[bytes, int]]:
+    """Return what an archive has of these files. It may name them through a linked directory, as with Kubespray."""
+    saved = {_located(path): content for path, content in contents.items()}
+    return {target: saved[_located(target)] for target in targets if _located(target) in saved}
+
+
+def _located(path: str) -> Path:
+    """Resolve only the directory: a file that is a link is archived under its own name."""
+    return Path(path).parent.resolve() / Path(path).name
+
+
 def differing(contents: Mapping[str, bytes]) -> list[str]:
     """Return the files that are missing or differ on the node."""
     return [target for target, content in contents.items() if files.read_bytes(target) != content]

@@ -19,7 +19,13 @@ SERVICE_ACCOUNTS = (f"{paths.PKI}/sa.key", f"{paths.PKI}/sa.pub")
 
 
 def restorable(saved: Mapping[str, bytes], found: Sequence[Found], names: Sequence[str] = ()) -> dict[str, bytes]:
-    """Return kubeadm's files in an archive: certificates, kubeconfigs, keys, CAs and service account keys.
+    """Return kubeadm's files in an archive."""
+    known = targets(found, names)
+    return {path: content for path, content in saved.items() if path in known}
+
+
+def targets(found: Sequence[Found], names: Sequence[str] = ()) -> list[str]:
+    """Return the paths of kubeadm's files: certificates, kubeconfigs, keys, CAs and service account keys.
 
     kubelet.conf is excluded: it belongs to the kubelet, and may embed a certificate that expired long ago.
     names: if not empty, only these certificates and their keys.
@@ -28,7 +34,7 @@ def restorable(saved: Mapping[str, bytes], found: Sequence[Found], names: Sequen
     known = {path for each in named for path in (each.entry.path, each.entry.key_path)}
     if not names:
         known |= {path for each in found for path in (each.ca_path, each.ca_key_path)} | {*SERVICE_ACCOUNTS}
-    return {path: content for path, content in saved.items() if path in known}
+    return sorted(known - {""})
 
 
 def absent(saved: Mapping[str, bytes], found: Sequence[Found], names: Sequence[str]) -> list[str]:

@@ -51,7 +51,8 @@ def _plan(observed: renew.Observed, params: dict[str, Any], valid_for: timedelta
 
 def _restore_plan(path: str, names: Sequence[str], observed: renew.Observed) -> Plan:
     found = observed.found
-    contents = {target: content for target, (content, __) in backup.read(path).items()}
+    archived = backup.select(backup.read(path), archive.targets(found))
+    contents = {target: content for target, (content, __) in archived.items()}
     saved = archive.restorable(contents, found, names)
     changing = backup.differing(saved)
     present = backup.present(archive.SERVICE_ACCOUNTS)
@@ -96,7 +97,7 @@ def _act(runner: Runner, params: dict[str, Any], planned: Plan) -> dict[str, Any
 def _write(runner: Runner, params: dict[str, Any], planned: Plan) -> None:
     if params["restore"]:
         saved = backup.read(params["restore"])
-        backup.put_back({step.target: saved[step.target] for step in planned.steps})
+        backup.put_back(backup.select(saved, [step.target for step in planned.steps]))
     else:
         renew.renew(
             renew.observe(runner, params["kubeconfigs"]).found,

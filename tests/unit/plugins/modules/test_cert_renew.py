@@ -3,8 +3,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
+from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan
@@ -99,3 +102,32 @@ def test_names_that_an_archive_does_not_have(node: Node) -> None:
         ["archive_unfit"],
         ["certificate_unknown"],
     ]
+
+
+@pytest.fixture
+def kubespray(node: Node, tmp_path: Path) -> Node:
+    """The manifests name the directory ssl. The archive names pki, which is a link to it."""
+    node.directory = tmp_path / "ssl"
+    node.directory.mkdir()
+    (tmp_path / "pki").symlink_to(node.directory)
+    node.add("apiserver", pair(300), pair(20))
+    node.archive = {str(tmp_path / "pki" / Path(path).name): saved for path, saved in node.archive.items()}
+    return node
+
+
+@pytest.mark.parametrize("names", [(), ("apiserver",)])
+def test_a_restore_through_a_linked_directory(kubespray: Node, monkeypatch: pytest.MonkeyPatch, names: Any) -> None:
+    written: dict[str, tuple[bytes, int]] = {}
+    monkeypatch.setattr(procedure.backup, "put_back", written.update)
+    planned = kubespray.plan(*names)
+    assert planned.refusals == ()
+    procedure._write(Mock(), {"restore": "/archive"}, planned)
+    assert list(written) == [str(kubespray.path("apiserver", suffix)) for suffix in ("crt", "key")]
+    assert list(written.values()) == list(kubespray.archive.values())
+
+
+def test_a_changed_ca_in_a_linked_directory_is_refused(kubespray: Node, tmp_path: Path) -> None:
+    kubespray.found = [replace(kubespray.found[0], ca_path=str(kubespray.path("ca")))]
+    kubespray.archive[str(tmp_path / "pki/ca.crt")] = (issue.make_ca(CA_KEY, "earlier", NOW, DAY), 0o644)
+    (refused,) = kubespray.plan().refusals
+    assert "CA has changed" in refused.evidence
