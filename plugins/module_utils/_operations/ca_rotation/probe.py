@@ -66,7 +66,8 @@ def observe(
 def kubelet_ca() -> str:
     """Return the file by which this node's API server verifies kubelets; empty where it does not, or none is here."""
     pod = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/{plan.API_SERVER}.yaml") or "")
-    return pod.argument("kubelet-certificate-authority")
+    # Plans name the files of Kubespray's directory by the link to it.
+    return pod.argument("kubelet-certificate-authority").replace(f"{paths.KUBESPRAY_PKI}/", f"{paths.PKI}/")
 
 
 def authority(place: model.Place, incoming: str = "") -> model.Authority:

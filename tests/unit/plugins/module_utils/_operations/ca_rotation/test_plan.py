@@ -267,7 +267,12 @@ def test_signing_restarts_the_api_server_for_its_client_certificate() -> None:
 
 
 @pytest.mark.parametrize(
-    ("flags", "expected"), [("", ""), ("    - --kubelet-certificate-authority=/pki/ca.crt\n", "/pki/ca.crt")]
+    ("flags", "expected"),
+    [
+        ("", ""),
+        ("    - --kubelet-certificate-authority=/pki/ca.crt\n", "/pki/ca.crt"),
+        ("    - --kubelet-certificate-authority=/etc/kubernetes/ssl/ca.crt\n", paths.CA_CERT),
+    ],
 )
 def test_the_file_that_kubelets_are_verified_by(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, flags: str, expected: str
