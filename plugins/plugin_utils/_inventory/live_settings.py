@@ -108,7 +108,12 @@ def kept(live: LiveCluster, given: Given) -> dict[str, Any]:
 def _without_hardening(live: LiveCluster) -> LiveCluster:
     """Remove the profile's settings. The roles add them again, unless the inventory selects a weaker profile."""
     cluster, signed = dict(live.cluster), bool(live.kubelet.get("serverTLSBootstrap"))
-    profile = profiles.beside(profiles.named(live.hardening), arguments(cluster.get("apiServer")), signed=signed)
+    profile = profiles.beside(
+        profiles.named(live.hardening),
+        arguments(cluster.get("apiServer")),
+        signed=signed,
+        certificates_dir=cluster.get("certificatesDir"),
+    )
     parts = {
         "apiServer": profile.api_server,
         "controllerManager": profile.controller_manager,

@@ -82,16 +82,20 @@ def strongest(names: Iterable[Any]) -> str:
     return max((str(name) for name in names if name in PROFILES), key=list(PROFILES).index, default=NONE)
 
 
-def beside(profile: Profile, flags: Mapping[str, Any], *, signed: bool) -> Profile:
+def beside(profile: Profile, flags: Mapping[str, Any], *, signed: bool, certificates_dir: str | None) -> Profile:
     """The part of a profile that is compatible with these API server flags.
 
     signed: whether the cluster CA signs kubelet serving certificates.
+    certificates_dir: the cluster's certificatesDir, if set. kubeadm mounts it instead of the default directory.
     """
+    own = dict(profile.api_server)
+    if certificates_dir and KUBELET_CA in own:
+        own[KUBELET_CA] = f"{certificates_dir.rstrip('/')}/ca.crt"
     limited = str(flags.get("admission-control-config-file", LIMITED_ADMISSION)).startswith(LIMITED_ADMISSION)
     off = [*_names(flags.get(DISABLED)), *([] if limited else [EVENT_LIMIT])]
     return replace(
         profile,
-        api_server={name: value for name, value in profile.api_server.items() if signed or name != KUBELET_CA},
+        api_server={name: value for name, value in own.items() if signed or name != KUBELET_CA},
         plugins=tuple(name for name in profile.plugins if name not in off),
     )
 

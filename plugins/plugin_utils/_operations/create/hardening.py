@@ -69,13 +69,17 @@ def serving_certificates(host: Host, variable: str = SERVING) -> bool:
 def api_server_flags(host: Host) -> dict[str, Any]:
     """The inventory's API server flags, plus the profile's flags that do not conflict with them."""
     signed = serving_certificates(host, "control_plane_kubelet_serving_certificates")
-    chosen = profiles.beside(profile(host), _own_flags(host), signed=signed)
+    directory = _overlay(host).get("certificatesDir")
+    chosen = profiles.beside(profile(host), _own_flags(host), signed=signed, certificates_dir=directory)
     return profiles.with_plugins({**chosen.api_server, **host["control_plane_api_server_extra_args"]}, chosen.plugins)
 
 
+def _overlay(host: Host) -> dict[str, Any]:
+    return (host.get("control_plane_kubeadm_extra") or {}).get("ClusterConfiguration") or {}
+
+
 def _own_flags(host: Host) -> dict[str, Any]:
-    overlay = (host.get("control_plane_kubeadm_extra") or {}).get("ClusterConfiguration") or {}
-    return {**(host.get("control_plane_api_server_extra_args") or {}), **arguments(overlay.get("apiServer"))}
+    return {**(host.get("control_plane_api_server_extra_args") or {}), **arguments(_overlay(host).get("apiServer"))}
 
 
 def node(host: Host) -> dict[str, Any]:

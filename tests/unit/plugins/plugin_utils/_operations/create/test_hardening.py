@@ -160,3 +160,12 @@ def test_the_pod_network_is_the_one_that_the_role_cni_installs(variable: str) ->
         plugin: hardening.node(host("worker", **{variable: plugin}))["network"] for plugin in ("bridge", "none")
     }
     assert networks == {"bridge": hardening.bridge.NETWORK, "none": ""}
+
+
+def test_kubelets_are_verified_with_the_ca_in_the_directory_that_kubeadm_mounts() -> None:
+    flag = "kubelet-certificate-authority"
+    kubespray = {"kubeops_kubeadm_extra": {"ClusterConfiguration": {"certificatesDir": "/etc/kubernetes/ssl"}}}
+    hardened = next_run({"kubeops_hardening": "none", **kubespray}, CIS)
+    assert api_flags(hardened)[flag] == "/etc/kubernetes/ssl/ca.crt"
+    assert next_run({**CIS, **kubespray}, {}) == documents(**CIS, **kubespray)
+    assert flag not in api_flags(next_run({**CIS, **kubespray}, {"kubeops_hardening": "none"}))
