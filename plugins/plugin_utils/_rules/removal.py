@@ -55,7 +55,8 @@ class Turn:
 
     balanced: its API server may have clients. drained: it must be drained. stopped: its API server must be stopped.
     member: its etcd member ID, or empty. registered: it has a Node object. cleaned: it must be reset. works: its etcd
-    member is healthy, or its kubelet if it has no member.
+    member is healthy, or its kubelet if it has no member. restartable: its API server is started after a failure,
+    even if an earlier run stopped it.
     """
 
     host: str
@@ -67,6 +68,7 @@ class Turn:
     registered: bool = False
     cleaned: bool = False
     works: bool = False
+    restartable: bool = False
 
 
 def plan(leaving: Sequence[Leaving], cluster: Cluster, single: bool = False) -> list[Turn]:
@@ -125,6 +127,7 @@ def _turn(one: Leaving, cluster: Cluster) -> Turn:
         registered=one.node in cluster.nodes,
         cleaned=one.answers and one.dirty,
         works=own.works if own else alive,
+        restartable=one.answers and one.node in cluster.control_planes and bool(own or not cluster.members),
     )
 
 

@@ -33,7 +33,15 @@
             state: absent
             name: "{{ __remove_node_turn.member }}"
           delegate_to: "{{ __remove_node.asked }}"
+          register: __remove_node_member
+          # Ansible runs no rescue section for an unreachable host.
+          ignore_unreachable: true
           when: __remove_node_turn.member | length > 0
+
+        - name: Fail if the remaining control plane node is unreachable
+          ansible.builtin.fail:
+            msg: "{{ __remove_node.asked }} is unreachable: {{ __remove_node_member.msg }}"
+          when: __remove_node_member is unreachable
       rescue:
         - name: Put the node back into service
           ansible.builtin.include_tasks: undo.yml

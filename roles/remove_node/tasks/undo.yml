@@ -8,7 +8,7 @@
   block:
     - name: Start the API server
       kubeops.cluster.static_pods: {state: started, names: [kube-apiserver]}
-      when: __remove_node_turn.stopped
+      when: __remove_node_turn.restartable
 
     - name: Return the API server to the load balancers
       kubeops.cluster.node_step: {name: removal_abort}

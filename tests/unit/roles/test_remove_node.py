@@ -128,3 +128,25 @@ def test_a_node_that_cannot_leave_serves_again(tmp_path: Path, failing: str, cal
     assert "cp1 is still part of the cluster." in said.partition("Report the failure")[2], said
     assert "Nothing more was done, because cp1 failed" in said, said
     assert course(scene) == calls
+
+
+UNREACHABLE = {"unreachable": True, "msg": "no route to host"}
+
+
+def undone(scene: Rehearsal) -> list[str]:
+    """The course of a removal of cp1 that fails, and says so."""
+    run = removed(scene, "cp1")
+    assert run.returncode != 0
+    assert "cp1 is still part of the cluster." in " ".join(run.stdout.split()), run.stdout
+    return course(scene)
+
+
+def test_an_unreachable_etcd_delegate_is_a_failure(tmp_path: Path) -> None:
+    assert undone(stage(tmp_path, etcd_member=UNREACHABLE))[-len(BACK) :] == BACK
+
+
+def test_a_node_that_a_killed_run_left_not_ready_serves_again(tmp_path: Path) -> None:
+    facts = {"ansible_facts": {"kubeops_cluster": cluster(["cp1"])}, "control_plane": "cp3"}
+    scene = stage(tmp_path, cluster_facts=facts, etcd_member={"failed": True})
+    assert undone(scene) == ["etcd_member cp3 absent", "static_pods cp1 started", "node_drain cp1 schedulable"]
+    assert scene.calls[-1].asked["batches"] == [["cp1"]]

@@ -111,3 +111,11 @@ def test_the_address_that_all_nodes_use() -> None:
         plan(leaving("1"), seen)
     assert plan(leaving("2"), seen)
     assert plan(leaving("1", "1"), replace(cluster(3, "1"), endpoint="10.0.0.1:6443"))
+
+
+def test_an_api_server_is_started_again_only_where_it_can_work() -> None:
+    stacked = cluster(4, "1")
+    assert [turn.restartable for turn in plan(leaving("w1"), stacked)] == [False, True]
+    assert plan(leaving("1"), cluster(4, "1", external=True))[0].restartable
+    assert not plan(leaving("1", "1"), stacked)[0].restartable
+    assert not plan(leaving("1"), replace(stacked, members=stacked.members[1:]))[0].restartable
