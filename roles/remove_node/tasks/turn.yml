@@ -26,6 +26,8 @@
         # (RemoveEndpoints in pkg/controlplane/reconcilers/lease.go of Kubernetes).
         - name: Stop the API server
           kubeops.cluster.static_pods: {state: stopped, names: [kube-apiserver]}
+          # A node that has died since the plan can still be removed.
+          ignore_unreachable: true
           when: __remove_node_turn.stopped
 
         - name: Remove the etcd member while it is still running

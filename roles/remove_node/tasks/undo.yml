@@ -8,6 +8,10 @@
   block:
     - name: Start the API server
       kubeops.cluster.static_pods: {state: started, names: [kube-apiserver]}
+      register: __remove_node_start
+      # The node may have died. The load balancers and the other nodes must be restored all the same.
+      ignore_errors: true
+      ignore_unreachable: true
       when: __remove_node_turn.restartable
 
     - name: Return the API server to the load balancers

@@ -150,3 +150,11 @@ def test_a_node_that_a_killed_run_left_not_ready_serves_again(tmp_path: Path) ->
     scene = stage(tmp_path, cluster_facts=facts, etcd_member={"failed": True})
     assert undone(scene) == ["etcd_member cp3 absent", "static_pods cp1 started", "node_drain cp1 schedulable"]
     assert scene.calls[-1].asked["batches"] == [["cp1"]]
+
+
+@pytest.mark.parametrize(("fault", "failing"), [(UNREACHABLE, "etcd_member"), ({"failed": True}, "static_pods")])
+def test_a_broken_node_does_not_stop_the_undo(tmp_path: Path, fault: dict[str, Any], failing: str) -> None:
+    answers = {failing: {"failed": True}, "static_pods": fault}
+    calls = undone(stage(tmp_path, (), **answers))
+    assert calls[-len(BACK) :] == BACK
+    assert ("etcd_member cp3 absent" in calls) == (failing == "etcd_member")
