@@ -42,7 +42,9 @@ class ActionModule(ActionBase):
         answers = json.loads(pathlib.Path("answers").read_text().replace("THIS RUN", this_run()))
         if host in answers["away"] and call[0] not in answers["elsewhere"]:
             raise AnsibleConnectionFailure(f"no route to {host}")
-        return {"changed": False, **answers.get(call[0], {}), **answers.get(f"{call[0]} {host}", {})}
+        answer = {"changed": False, **answers.get(call[0], {}), **answers.get(f"{call[0]} {host}", {})}
+        for_real = answer.pop("for_real", {})
+        return answer if self._task.check_mode else {**answer, **for_real}
 """
 
 # Ansible's own action and module, without the half second that it takes to pack the module and start a Python for it.
@@ -142,7 +144,8 @@ class Rehearsal:
     """In a directory of its own. groups: of the inventory; away: hosts out of reach.
 
     answers: by module, or by "module host"; THIS RUN in them stands for the name of the run. elsewhere: modules that a
-    control plane runs for other hosts, which need not be there.
+    control plane runs for other hosts, which need not be there. An answer's key for_real holds what is added to it
+    outside of check mode.
 
     roles: those that run their real tasks. The others write down the variables that watched names.
     decisions: which of node_step and role_plan are real. Their stand-ins go by the name of the step or plan.

@@ -44,14 +44,22 @@
           ansible.builtin.fail:
             msg: "{{ __remove_node.asked }} is unreachable: {{ __remove_node_member.msg }}"
           when: __remove_node_member is unreachable
+
+        - name: Delete the Node object of a node without an etcd member
+          kubeops.cluster.node_registration:
+            name: "{{ __remove_node_turn.node }}"
+            names: "{{ __remove_node_turn.names }}"
+          when: __remove_node_turn.member | length == 0
       rescue:
         - name: Put the node back into service
           ansible.builtin.include_tasks: undo.yml
 
+    # A node cannot be put back into service once its etcd member is removed.
     - name: Delete the Node object
       kubeops.cluster.node_registration:
         name: "{{ __remove_node_turn.node }}"
         names: "{{ __remove_node_turn.names }}"
+      when: __remove_node_turn.member | length > 0
 
     - name: Clean the machine
       ansible.builtin.include_tasks: clean.yml

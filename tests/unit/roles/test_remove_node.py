@@ -158,3 +158,15 @@ def test_a_broken_node_does_not_stop_the_undo(tmp_path: Path, fault: dict[str, A
     calls = undone(stage(tmp_path, (), **answers))
     assert calls[-len(BACK) :] == BACK
     assert ("etcd_member cp3 absent" in calls) == (failing == "etcd_member")
+
+
+@pytest.mark.parametrize("external", [True, False])
+def test_a_failed_node_deletion_is_undone_unless_a_member_was_removed(tmp_path: Path, external: bool) -> None:
+    seen = {**cluster(()), **({"etcd_members": []} if external else {})}
+    facts = {"ansible_facts": {"kubeops_cluster": seen}, "control_plane": "cp3"}
+    scene = stage(tmp_path, cluster_facts=facts, node_registration={"for_real": {"failed": True}})
+    assert removed(scene, "cp1").returncode != 0
+    calls = course(scene)
+    assert calls[calls.index("static_pods cp1 stopped") + 1 :] == (
+        ["node_registration cp1", *BACK] if external else ["etcd_member cp3 absent", "node_registration cp1"]
+    )
