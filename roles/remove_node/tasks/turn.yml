@@ -22,6 +22,20 @@
             wait_timeout: "{{ remove_node_wait_timeout }}"
           when: __remove_node_turn.drained
 
+        # The kubelet may report its unmounts through this API server. In check mode, the module only lists the volumes.
+        - name: Wait until the node's volumes are detached
+          kubeops.cluster.node_registration:
+            name: "{{ __remove_node_turn.node }}"
+          check_mode: true
+          changed_when: false
+          register: __remove_node_attached
+          until: __remove_node_attached.volumes | default([]) | length == 0
+          retries: 24
+          delay: 5
+          # A volume that stays attached does not prevent a removal.
+          ignore_errors: true
+          when: __remove_node_turn.stopped
+
         # It needs etcd to take its address out of the Service. Otherwise pods use it until its lease expires
         # (RemoveEndpoints in pkg/controlplane/reconcilers/lease.go of Kubernetes).
         - name: Stop the API server

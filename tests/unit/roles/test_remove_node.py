@@ -72,6 +72,7 @@ WORKS = [
     "node_drain cp1 cordoned",
     *OUT,
     "node_drain cp1",
+    "node_registration cp1",  # in check mode, to wait for volumes
     "static_pods cp1 stopped",
     "etcd_member cp3 absent",
     "node_registration cp1",
@@ -118,7 +119,7 @@ BACK = [
 
 
 @pytest.mark.parametrize(
-    ("failing", "calls"), [("load_balancer_server", [*WORKS[:2], *BACK]), ("etcd_member", [*WORKS[:7], *BACK])]
+    ("failing", "calls"), [("load_balancer_server", [*WORKS[:2], *BACK]), ("etcd_member", [*WORKS[:8], *BACK])]
 )
 def test_a_node_that_cannot_leave_serves_again(tmp_path: Path, failing: str, calls: list[str]) -> None:
     scene = stage(tmp_path, **{failing: {"failed": True, "msg": "there is no way."}})
