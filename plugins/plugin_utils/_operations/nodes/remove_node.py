@@ -171,7 +171,9 @@ def plan(host: Host) -> dict[str, Any]:
                 **asdict(turn),
                 "names": [turn.host, *going[turn.host]["addresses"]],
                 "balancers": _told(host, staying, turns[place:]) if turn.balanced and not _local(host) else [],
-                "cordoned": [later.node for later in turns[place:] if later.registered],
+                "cordoned": [
+                    later.node for later in turns[place:] if later.registered and (later.drained or later.cleaned)
+                ],
             }
             for place, turn in enumerate(turns)
         ],
