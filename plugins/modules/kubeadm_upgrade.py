@@ -107,7 +107,7 @@ from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.plan import Plan, Step
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import api
-from ..module_utils._kubeadm import command, journal, kubelet_server, probe, safety, upgrade, upgrade_act
+from ..module_utils._kubeadm import command, journal, kubelet_server, own_etcd, probe, safety, upgrade, upgrade_act
 
 
 def main() -> None:
@@ -152,6 +152,7 @@ def _act(
         elif step.action == upgrade.SERVER:
             kubelet_server.settle(runner)
         else:
+            own_etcd.prepare_for(seen.etcd)
             leader = upgrade_act.prepare()
             with _kubelet_elsewhere(runner, seen):
                 phases = _upgrade(runner, settings, step, name, last=upgrade.is_last(step.target, seen))

@@ -13,6 +13,7 @@ import re
 from binascii import a2b_base64, b2a_base64
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -34,6 +35,7 @@ PAGE = 100
 SNAPSHOT, SNAPSHOT_BLOB = "/etcdserverpb.Maintenance/Snapshot", 3
 ALL_KEYS = {"key": "AA==", "range_end": "AA=="}  # from the byte zero on, in base64
 HASH_KV = "/etcdserverpb.Maintenance/HashKV"
+ALARM = "/v3/maintenance/alarm"
 NOT_FOUND = 404
 UNAVAILABLE = 503
 # https://grpc.io/docs/guides/status-codes/: retrying does not help with these.
@@ -109,12 +111,21 @@ class Gateway:
 
     def alarms(self) -> list[tuple[str, str]]:
         """Return every alarm as a member's id and the alarm's name."""
-        answer = self._post("/v3/maintenance/alarm", {"action": "GET"})
+        answer = self._post(ALARM, {"action": "GET"})
         return [(str(entry.get("memberID", "0")), str(entry.get("alarm", ""))) for entry in answer.get("alarms", [])]
+
+    def append_entries(self, count: int) -> None:
+        """Add entries without effect to the Raft log. Listing alarms adds one (Alarm in etcdserver/v3_server.go)."""
+        context = http.tls_context(self.ca_file, self.cert_file, self.key_file, insecure=False)
+        with closing(http.KeptConnection(self.url, context, TIMEOUT_SECONDS)) as connection:
+            for __ in range(count):
+                answer = connection.request("POST", ALARM, {}, json.dumps({"action": "GET"}))
+                if answer.status != 200:
+                    raise KubeopsError(f"{self.url}{ALARM} returned HTTP {answer.status}", seen=answer.text[:500])
 
     def disarm(self, member_id: str, alarm: str) -> None:
         """Disarm one alarm of a member."""
-        self._post("/v3/maintenance/alarm", {"action": "DEACTIVATE", "memberID": member_id, "alarm": alarm})
+        self._post(ALARM, {"action": "DEACTIVATE", "memberID": member_id, "alarm": alarm})
 
     def status(self) -> Mapping[str, Any]:
         """Return this member's status: version, dbSize, leader, errors."""

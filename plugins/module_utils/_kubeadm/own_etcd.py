@@ -11,10 +11,11 @@ from dataclasses import replace
 
 from .._core import clock, files, paths
 from .._core.errors import KubeopsError, Refusal
-from .._etcd import quorum
+from .._etcd import quorum, raft_snapshot
 from .._etcd.gateway import Gateway, first_answer
 from .._etcd.model import Member
 from .._kube import static_pod
+from .._version.version import numbers
 
 SPARE_SECONDS = 30.0
 VOTE_SECONDS = 15.0
@@ -33,6 +34,13 @@ def local_etcd() -> Gateway | None:
         return None
     url = static_pod.parse(manifest).argument("advertise-client-urls")
     return Gateway(url, paths.ETCD_CA, *_etcd_client())
+
+
+def prepare_for(tag: str) -> None:
+    """Do what this node's member needs before it gets this image tag. The tag may be empty."""
+    if etcd := local_etcd():
+        pod = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or "")
+        raft_snapshot.before_upgrade(etcd, pod.argument("data-dir", paths.ETCD_DATA), numbers(tag))
 
 
 def _etcd_client() -> tuple[str, str]:

@@ -13,7 +13,7 @@ from .._core.edge import Call
 from .._core.errors import KubeopsError
 from .._core.plan import Plan
 from .._core.runner import Runner
-from .._etcd import ondisk
+from .._etcd import ondisk, raft_snapshot
 from .._etcd.access import CLIENT_PORT, PEER_PORT, url
 from .._etcd.argspec import CONNECTION
 from .._etcd.content import AGREES
@@ -87,6 +87,9 @@ def run(module: Call) -> dict[str, Any]:
         raise error
     diff = [*host.files.result(changes)["diff"], decided.as_result()["diff"]]
     if whole.changed and not module.check_mode:
+        if params["deployment"] == "systemd" and observed.has_data:
+            installed = probe.installed_version(runner, params["binary"]) or ()
+            raft_snapshot.before_upgrade(host.cluster.at(host.url), host.data_dir, installed)
         host.carry_out(decided, changes)
         _verify(host, wanted)
     if compared and observed.content.verdict == AGREES:
