@@ -16,6 +16,7 @@ minor_changes:
     without those that cannot be changed later. Existing clusters get only warnings.
   - adopt_cluster - ``adopt_cluster_source=inventory`` translates a Kubespray inventory without contacting any host.
 bugfixes:
+  - hardening profiles - the API server's CA for kubelets is in the cluster's ``certificatesDir``, such as Kubespray's.
   - renew_certificates, rotate_ca - accept Kubespray's certificate directory ``/etc/kubernetes/ssl``.
   - The read-only playbooks and ``backup_etcd`` find the etcd client certificate, etcd metrics, DNS Service and kubelet
     configuration of a Kubespray cluster. They no longer report its file owners and etcd client paths as problems.

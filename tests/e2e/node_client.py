@@ -13,16 +13,17 @@ from .pod_client import Counted
 
 # The endpoint client goes where the node's kubelet goes, so it follows a new endpoint. The other one is like a pod.
 ENDPOINT, SERVICE = "endpoint", "service"
-# Runs on the node, with the kubelet's identity. Each request has a new connection, and fails after five seconds.
+# Runs on the node, with the kubelet's current identity and CA.
+# Each request has a new connection, and fails after five seconds.
 PROGRAM = """
 import http.client, itertools, json, pathlib, re, ssl, sys, time
 node, stop, *fixed = sys.argv[1:]
-context = ssl.create_default_context(cafile="/etc/kubernetes/pki/ca.crt")
-context.load_cert_chain("/var/lib/kubelet/pki/kubelet-client-current.pem")
 for number in itertools.takewhile(lambda _number: not pathlib.Path(stop).exists(), itertools.count()):
     started, conf = time.monotonic(), pathlib.Path("/etc/kubernetes/kubelet.conf").read_text()
     server = fixed[0] if fixed else re.search(r"https://([\\w.:]+)", conf)[1]
     body = None if number % 5 else json.dumps({"metadata": {"annotations": {"e2e/client": str(number)}}})
+    context = ssl.create_default_context(cafile="/etc/kubernetes/pki/ca.crt")
+    context.load_cert_chain("/var/lib/kubelet/pki/kubelet-client-current.pem")
     connection = http.client.HTTPSConnection(server, timeout=5, context=context)
     try:
         headers = {"Content-Type": "application/merge-patch+json"}
