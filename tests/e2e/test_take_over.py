@@ -232,7 +232,7 @@ def test_the_cluster_and_etcd_are_upgraded_by_one_minor_version(adopted: PlainCl
     before, values = etcd_images(adopted), variables(adopted)
     pin = values[KUBEADM_EXTRA]["ClusterConfiguration"].get("etcd", {}).get("local", {}).pop("imageTag", "")
     (adopted.own_inventory / "group_vars/all.yml").write_text(
-        yaml.safe_dump({**values, "kubeops_version": targets[-1]})
+        yaml.safe_dump({**values, "kubeops_version": targets[-1]}, sort_keys=False)
     )
     with without_loss(adopted, "upgrade_cluster"):
         passed(adopted, "upgrade_cluster", upgrade_cluster_unpin_etcd=bool(pin))
@@ -264,4 +264,7 @@ def test_the_cas_are_rotated(adopted: PlainCluster) -> None:
 
 
 def test_create_cluster_changes_nothing(adopted: PlainCluster) -> None:
+    # The replacement took cp1 out of the SANs in kubeadm-config, and the adopted inventory lists it.
+    upload = ("kubeops.cluster.control_plane : Apply changed settings", "cp1")
+    assert passed(adopted, "create_cluster").changed_tasks <= {upload}
     assert passed(adopted, "create_cluster").changed_tasks == set()
