@@ -139,7 +139,8 @@ def launch(name: str, answers: Mapping[str, str], options: str, kept: Path, priv
 def test_every_template_has_a_job_that_answers_its_survey() -> None:
     assert set(JOBS) == set(TEMPLATES)
     for name, job in JOBS.items():
-        assert set(job.answers) <= {question["variable"] for question in TEMPLATES[name]["survey"]["spec"]}
+        questions = TEMPLATES[name].get("survey", {}).get("spec", ())
+        assert set(job.answers) <= {question["variable"] for question in questions}
 
 
 @FULL_ONLY

@@ -27,7 +27,10 @@ PLUGINS = ROOT / "plugins"
             r'\[\s*"kubectl",', {"module_utils/_kube/apply/kubectl.py", "modules/pod_cidr_info.py"}, id="API client"
         ),
         pytest.param(r'\[\s*"crictl",', set(), id="CRI client"),
-        pytest.param(r"KeptConnection\(", {"module_utils/_kube/api.py"}, id="kept connection"),
+        # One client each for the API server and for etcd.
+        pytest.param(
+            r"KeptConnection\(", {"module_utils/_kube/api.py", "module_utils/_etcd/gateway.py"}, id="kept connection"
+        ),
         pytest.param(r"(?<!def )\bretried\(", {"module_utils/_kube/api.py"}, id="retry after throttling"),
         # The others pad a netlink attribute and a stopwatch.
         pytest.param(
