@@ -147,6 +147,8 @@ def ssh(labs: Labs, args: argparse.Namespace) -> None:
     machine = _one(labs, args)
     options = ["UserKnownHostsFile=" + str(labs.paths.known_hosts(args.id)), "IdentitiesOnly=yes"]
     options += ["GlobalKnownHostsFile=/dev/null", "StrictHostKeyChecking=yes", "LogLevel=ERROR"]
+    # Without probes, a connection that was open when its machine rebooted waits for hours.
+    options += ["ServerAliveInterval=15", "ServerAliveCountMax=20"]
     flags = [part for option in options for part in ("-o", option)]
     key = ["-i", str(labs.paths.key(args.id))]
     _become(["ssh", *flags, *key, f"root@{machine.address}", *args.command])
