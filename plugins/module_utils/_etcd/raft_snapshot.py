@@ -25,7 +25,7 @@ FROM, TO = (3, 5), (3, 6)
 # A restore leaves a snapshot whose index is the number of members. The cluster version is set after that.
 RESTORED_INDEX = 50
 CLIENTS, ENTRIES_PER_CLIENT = 8, 100
-SECONDS = 600.0
+SECONDS, STATUS_SECONDS = 600.0, 30.0
 
 
 def exists(data_dir: str) -> bool:
@@ -34,23 +34,31 @@ def exists(data_dir: str) -> bool:
     return any(int(path.stem.partition("-")[2], 16) > RESTORED_INDEX for path in names)
 
 
-def before_upgrade(etcd: Gateway, data_dir: str, wanted: tuple[int, ...]) -> None:
-    """Lengthen the log up to the member's snapshot-count, if it is about to go from 3.5 to 3.6. No key changes."""
+def before_upgrade(etcd: Gateway, data_dir: str, wanted: tuple[int, ...], voter: Gateway | None = None) -> bool:
+    """Lengthen the log up to the member's snapshot-count, if it is about to go from 3.5 to 3.6. No key changes.
+
+    Returns whether it did. That can take minutes, so the caller must then check the other members again.
+    voter: takes the entries for a learner, which rejects them (isRPCSupportedForLearner in api/v3rpc/util.go).
+    """
     if wanted[:2] != TO or exists(data_dir):
-        return
+        return False
     try:
-        running = numbers(etcd.status()["version"])
+        status = clock.watch(etcd.status, lambda seen: bool(seen.get("leader")), STATUS_SECONDS)
     except KubeopsError:
-        return  # a member that is down must remain repairable with the new version
+        return False  # a member that is down must remain repairable with the new version
+    if numbers(status["version"])[:2] != FROM or not status.get("leader"):
+        return False
+    writer = voter if voter and status.get("isLearner") else etcd
 
     def lengthened() -> bool:
         with ThreadPoolExecutor(CLIENTS) as pool:
-            list(pool.map(etcd.append_entries, [ENTRIES_PER_CLIENT] * CLIENTS))
+            list(pool.map(writer.append_entries, [ENTRIES_PER_CLIENT] * CLIENTS))
         return exists(data_dir)
 
-    if running[:2] == FROM and not clock.watch(lengthened, bool, SECONDS, 0.05):
+    if not clock.watch(lengthened, bool, SECONDS, 0.05):
         raise KubeopsError(
             "this etcd member has not written a Raft snapshot, and etcd 3.6 could lose members without one",
             seen=f"there is none in {data_dir}/member/snap after {SECONDS:g} s; the member still runs 3.5",
-            fix="run again, or first set etcd's snapshot-count to 10000",
+            fix="run again; or keep etcd at 3.5, apply a snapshot-count of 10000, and then upgrade",
         )
+    return True

@@ -36,11 +36,14 @@ def local_etcd() -> Gateway | None:
     return Gateway(url, paths.ETCD_CA, *_etcd_client())
 
 
-def prepare_for(tag: str) -> None:
-    """Do what this node's member needs before it gets this image tag. The tag may be empty."""
-    if etcd := local_etcd():
-        pod = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or "")
-        raft_snapshot.before_upgrade(etcd, pod.argument("data-dir", paths.ETCD_DATA), numbers(tag))
+def prepare_for(tag: str) -> bool:
+    """Do what this node's member needs before it gets this image tag, and return whether it needed anything.
+
+    The tag may be empty.
+    """
+    etcd, pod = local_etcd(), static_pod.parse(files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or "")
+    data_dir = pod.argument("data-dir", paths.ETCD_DATA)
+    return etcd is not None and raft_snapshot.before_upgrade(etcd, data_dir, numbers(tag))
 
 
 def _etcd_client() -> tuple[str, str]:

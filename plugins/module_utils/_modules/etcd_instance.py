@@ -87,9 +87,8 @@ def run(module: Call) -> dict[str, Any]:
         raise error
     diff = [*host.files.result(changes)["diff"], decided.as_result()["diff"]]
     if whole.changed and not module.check_mode:
-        if params["deployment"] == "systemd" and observed.has_data:
-            installed = probe.installed_version(runner, params["binary"]) or ()
-            raft_snapshot.before_upgrade(host.cluster.at(host.url), host.data_dir, installed)
+        if params["deployment"] == "systemd" and _prepared(runner, params["binary"], host, decided):
+            return run(module)  # another member may have failed meanwhile
         host.carry_out(decided, changes)
         _verify(host, wanted)
     if compared and observed.content.verdict == AGREES:
@@ -99,6 +98,16 @@ def run(module: Call) -> dict[str, Any]:
             f"Seen: {observed.content.seen}"
         )
     return {**whole.as_result(), **found, "diff": diff}
+
+
+def _prepared(runner: Runner, binary: str, host: Host, decided: Plan) -> bool:
+    """Do what the running member needs before it restarts with this binary, and return whether it needed anything."""
+    if not any(step.action == plan.RESTART for step in decided.steps):
+        return False
+    installed, (voter, _silence) = probe.installed_version(runner, binary) or (), host.cluster.answering()
+    return voter is not None and raft_snapshot.before_upgrade(
+        host.cluster.at(host.url), host.data_dir, installed, voter
+    )
 
 
 def _whole(changes: Plan, decided: Plan) -> Plan:

@@ -136,8 +136,8 @@ def _settings(module: Call, client: api.ApiClient, cluster: config.Cluster, node
     if "etcd" in restarted:
         require_safe_etcd_version(live.manifests.get("etcd", ""), wanted.manifests["etcd"])
     if planned.changed and not module.check_mode:
-        if "etcd" in restarted:
-            own_etcd.prepare_for(static_pod.parse(wanted.manifests["etcd"]).version)
+        if "etcd" in restarted and own_etcd.prepare_for(static_pod.parse(wanted.manifests["etcd"]).version):
+            guard.require_spare(restarted)
         reconfigure.act(runner, planned, documents, client.url)
         _verify(drift.plan(wanted, reconfigure.observe_control_plane(client), names))
     return planned
