@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.lab.network import PUBLIC
 from tests.virtual_machine import eventually
 
 from . import pod_client, traffic
@@ -33,6 +34,7 @@ spec: {podSelector: {matchLabels: {app: traffic}}, policyTypes: [Ingress]}
 DROP_MARKED = "POSTROUTING -t mangle -m mark --mark 8/8 -j DROP"
 # Requests that may time out on a busy machine during a step that does not interrupt pod traffic.
 SLOW_REQUESTS = 2
+SECOND = str(PUBLIC[11])
 
 
 def calico_versions() -> list[str]:
@@ -106,6 +108,11 @@ def service(cluster: Cluster) -> str:
     return cluster.kubectl("cp1", "get service traffic -o jsonpath={.spec.clusterIP}")
 
 
+def tunnel_address(cluster: Cluster, node: str) -> str:
+    annotations = get(cluster, f"node {node}")["metadata"]["annotations"]
+    return str(annotations["projectcalico.org/IPv4Address"].partition("/")[0])
+
+
 def between_pods(cluster: Cluster, step: str) -> AbstractContextManager[pod_client.Counted]:
     return pod_client.requests(cluster, "w1", pod_client.address(cluster, "w2"), f"{step}, pod to pod")
 
@@ -125,6 +132,25 @@ def test_a_network_policy_blocks(calico: Cluster) -> None:
     eventually(lambda: not calico.sh("w1", command, check=False), 30)
     calico.kubectl("cp1", "delete networkpolicy deny")
     eventually(lambda: bool(calico.sh("w1", command, check=False)), 30)
+
+
+def test_a_live_cluster_gets_the_node_ip_as_a_planned_change(calico: Cluster) -> None:
+    """Starts from the DaemonSet that release 1.0 applied, on a node whose newest interface has another address."""
+    calico.sh("w1", f"ip link add second0 up type bridge && ip address add {SECOND}/24 dev second0")
+    live = get(calico, "daemonset calico-node")
+    container = live["spec"]["template"]["spec"]["containers"][0]
+    container["env"] = [entry for entry in container["env"] if entry["name"] != "IP_AUTODETECTION_METHOD"]
+    metadata = {key: live["metadata"][key] for key in ("name", "namespace", "labels")}
+    old = json.dumps({"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": metadata, "spec": live["spec"]})
+    calico.kubectl("cp1", f"apply --server-side --field-manager=kubeops -f - <<'EOF'\n{old}\nEOF")
+    calico.kubectl("cp1", "--namespace kube-system rollout status daemonset calico-node --timeout=600s")
+    assert tunnel_address(calico, "w1") == SECOND
+
+    assert "calico-node" in succeeds(calico, "--check").output.rpartition("Plan for")[2]
+    succeeds(calico)
+    assert [tunnel_address(calico, node) for node in NODES] == [calico.address(node) for node in NODES]
+    traffic.verify(calico, NODES)
+    calico.sh("w1", "ip link delete second0")
 
 
 @pytest.mark.skipif(len(calico_versions()) < 2, reason="the bundle has only one version of Calico")

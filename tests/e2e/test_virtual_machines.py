@@ -13,6 +13,7 @@ from functools import partial
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.kernel import swap
 
 from tests.lab import cgroups, naming
 from tests.lab.host import missing_packages
@@ -109,7 +110,7 @@ def serves(cluster: Cluster) -> bool:
 def assert_in_service(cluster: Cluster) -> None:
     eventually(partial(serves, cluster), BOOT_SECONDS)
     assert cluster.sh("v1", "swapon --show --noheadings") == ""
-    assert cluster.sh("v1", "systemctl is-active firewalld").strip() == "active"
+    assert cluster.sh("v1", "firewall-cmd --state || ufw status | head -1").strip() in ("running", "Status: active")
 
 
 def reboot_vm(cluster: Cluster) -> None:
@@ -202,6 +203,16 @@ class TestWorker(HolderOfTheVirtualAddress):
         again = cluster.run()
         assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
 
+    def test_swap_that_release_1_0_left_is_reported_and_repaired(self, cluster: Cluster) -> None:
+        """That release only commented out the line in fstab."""
+        cluster.sh("v1", f"systemctl unmask {swap.TARGET}; rm {swap.DROP_IN}; systemctl daemon-reload")
+        assert swap.AT_BOOT in " ".join(cluster.run(playbook="check_cluster").output.split())
+        succeeds(cluster, "create_cluster")
+        reboot_vm(cluster)
+        assert_in_service(cluster)
+        assert "ExecStartPre" in cluster.sh("v1", f"cat {swap.DROP_IN}")
+        assert cluster.sh("v1", f"systemctl is-enabled {swap.TARGET}", check=False).strip() == "masked"
+
     def test_removal_restores_the_firewall(self, cluster: Cluster) -> None:
         assert cluster.sh("v1", ZONES) != cluster.sh("v1", "cat /root/zones")
         cluster.kubectl("cp1", "delete pod web")
@@ -215,6 +226,21 @@ class TestWorker(HolderOfTheVirtualAddress):
         assert "cannot connect to the kubelet" in run.refusals, run.tail()
         assert "cannot reach the test pod" in run.refusals, run.tail()
         assert "kubeops.io/unverified" in cluster.kubectl("cp1", "get node v1 -o jsonpath={.spec.taints}")
+
+
+class TestUfwAndNetworkManager(HolderOfTheVirtualAddress):
+    OTHERS = ("cp1",)
+
+    @pytest.fixture(scope="class")
+    @classmethod
+    def cluster(cls, version: str) -> Iterator[Cluster]:
+        containers, features = "cp1:control_plane+load_balancers", "ufw+network-manager+two-cards+two-cpus"
+        with with_new_machine("vm-ufw", version, containers, "workers+load_balancers", features) as made:
+            yield made
+
+    def assert_whole(self, cluster: Cluster) -> None:
+        super().assert_whole(cluster)
+        assert "unmanaged" in cluster.sh("v1", "nmcli -g GENERAL.STATE device show cni0")
 
 
 class TestSelinux:
