@@ -17,7 +17,8 @@ bugfixes:
   - The order of hosts in the inventory no longer changes keepalived's priorities, haproxy's configuration, the etcd
     endpoints of API servers, the host of the external etcd CA, or whether a signed plan is valid. The next
     ``backup_etcd`` may rewrite the timer's settings once.
-  - container_runtime - containerd imports ``/etc/containerd/conf.d/*.toml``.
+  - container_runtime - containerd imports ``/etc/containerd/conf.d/*.toml``. With containerd 1.x, preflight warns
+    instead if a file there would replace the CRI settings.
   - patch_nodes, upgrade_cluster - OS updates keep containerd and CRI-O on their minor version.
   - upgrade_cluster - upgrades ``cri-tools`` and ``kubernetes-cni`` along with the kubelet.
   - Images of a bundle can be imported into CRI-O, and container logs are read correctly with Docker Engine.

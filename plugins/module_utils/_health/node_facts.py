@@ -262,6 +262,7 @@ def _runtime(runner: Runner) -> dict[str, Any]:
                 "live": live,
                 "managed": managed,
                 "drop_ins": ownership.drop_ins(),
+                "cri_drop_ins": ownership.cri_drop_ins(),
                 **ownership.base_spec(),
             }
     return {"name": None, "version": None, "socket": told, "live": bool(told) and _answers(str(told))}

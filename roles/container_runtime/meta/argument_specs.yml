@@ -15,8 +15,9 @@ argument_specs:
         removed from the node. With Docker Engine they stay in C(/var/lib/kubelet/config.json), which other tools may
         have changed.
       - containerd imports the drop-in files C(/etc/containerd/conf.d/*.toml), which this role never changes. A node that
-        joined without this import gets it when the directory has files, from containerd 2.0 on. In containerd 1.x, a
-        drop-in replaces the whole section of each plugin that it names. containerd 2.3 rejects a drop-in with a higher
+        joined without this import gets it when the directory has files. In containerd 1.x, a drop-in replaces the whole
+        section of each plugin that it names. So the role does not add the import while a file names the CRI plugin, and
+        preflight warns. containerd 2.3 rejects a drop-in with a higher
         C(version) than C(config.toml), which has 3; set C(version) in O(container_runtime_config_overrides) to raise it.
       - CRI-O and Docker Engine are tested only on workers that already had their packages.
     author: kubeops.cluster contributors

@@ -96,3 +96,13 @@ def merge(base: Mapping[str, Any], overlay: Mapping[str, Any]) -> dict[str, Any]
 
 def _numbers(minor: str) -> tuple[int, ...]:
     return tuple(int(part) for part in minor.split("."))
+
+
+def conflicting_drop_ins(runtime: Mapping[str, Any], version: str, *, joined: bool) -> list[str]:
+    """The drop-in files that keep this version of containerd from importing DROP_INS. runtime: the node's fact.
+
+    In containerd 1.x a drop-in replaces a plugin's whole section, including the cgroup driver, the sandbox image and
+    the mirrors (mergeConfig in services/server/config/config.go). A joined node that runs with them keeps them.
+    """
+    in_use = joined and runtime.get("drop_ins") == "imported"
+    return list(runtime.get("cri_drop_ins") or ()) if parse_version(version).startswith("1.") and not in_use else []

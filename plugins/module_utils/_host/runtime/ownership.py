@@ -20,6 +20,7 @@ WRITTEN = {
 }
 # Kubespray limits the open files of containers with this OCI specification, which it generates on each node.
 _BASE_SPEC = re.compile(r'runtimes\.runc\][^\[]*base_runtime_spec = "(/etc/containerd/cri-base\.json)"')
+_CRI_PLUGIN = re.compile(r"^[^#\n]*io\.containerd\.grpc\.v1\.cri", re.MULTILINE)
 
 
 def managed(name: str) -> bool:
@@ -31,7 +32,16 @@ def drop_ins(pattern: str = DROP_INS) -> str:
     """The state of containerd's drop-in files: imported, ignored, or none if there are neither files nor an import."""
     if pattern in (files.read_text(WRITTEN["containerd"]) or ""):
         return "imported"
-    return "ignored" if any(Path(pattern).parent.glob(Path(pattern).name)) else "none"
+    return "ignored" if _matching(pattern) else "none"
+
+
+def cri_drop_ins(pattern: str = DROP_INS) -> list[str]:
+    """The drop-in files that configure the CRI plugin of containerd 1.x."""
+    return [path for path in _matching(pattern) if _CRI_PLUGIN.search(files.read_text(path) or "")]
+
+
+def _matching(pattern: str) -> list[str]:
+    return sorted(str(path) for path in Path(pattern).parent.glob(Path(pattern).name) if path.is_file())
 
 
 def base_spec() -> dict[str, str]:

@@ -9,7 +9,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from ....module_utils._host.runtime.model import RUNTIMES, parse_version
+from ....module_utils._host.runtime.model import RUNTIMES, conflicting_drop_ins
 from ..._inventory import bundled_runtime
 from ..._run import observed
 from ..._run.host import ROLES, Host
@@ -131,14 +131,11 @@ def version(host: Host) -> str:
 
 
 def imports_drop_ins(host: Host) -> bool:
-    """Whether containerd's configuration imports conf.d. A joined node is not restarted for an empty directory.
-
-    In containerd 1.x a drop-in replaces a plugin's whole section, including the cgroup driver (mergeConfig in
-    services/server/config/config.go). So files that a joined 1.x node has ignored so far stay ignored.
-    """
-    state = (host.node.get("runtime") or {}).get("drop_ins")
-    merges = not parse_version(version(host)).startswith("1.")
-    return not host.member or state == "imported" or (state == "ignored" and merges)
+    """Whether containerd's configuration imports conf.d. A joined node is not restarted for an empty directory."""
+    runtime = host.node.get("runtime") or {}
+    if conflicting_drop_ins(runtime, version(host), joined=host.member):
+        return False
+    return not host.member or runtime.get("drop_ins") in ("imported", "ignored")
 
 
 def configuration(host: Host) -> dict[str, Any]:

@@ -16,6 +16,7 @@ from ....module_utils._core import paths
 from ....module_utils._core.finding import ERROR, WARNING, Finding, shown
 from ....module_utils._etcd import access
 from ....module_utils._host.hardening import profiles
+from ....module_utils._host.runtime.model import conflicting_drop_ins
 from ....module_utils._kubeadm import made_with
 from ....module_utils._kubeadm.state import ABSENT, COMPLETE, PARTIAL, WAY_OUT, goes_on, was_member, works
 from ....module_utils._version.releases import (
@@ -313,6 +314,25 @@ def runtime(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         )
 
 
+def runtime_drop_ins(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Announces the drop-in files that containerd will not read."""
+    for host, facts in observed.nodes():
+        found, joined = section(facts, "runtime"), observed.state(host) != ABSENT
+        installed = str(found.get("version") or "")
+        if found.get("name") != "containerd" or (joined and not found.get("managed")):
+            continue
+        version = _coming_runtime(observed, host, installed) or installed
+        if names := conflicting_drop_ins(found, version, joined=joined):
+            yield Finding(
+                "node.containerd_drop_ins",
+                WARNING,
+                f"containerd {version} does not import its drop-in files, because {', '.join(names)} would replace "
+                "all CRI settings, including the cgroup driver",
+                "move those settings to container_runtime_config_overrides and remove the file, or use containerd 2.x",
+                hosts=(host,),
+            )
+
+
 def _coming_runtime(observed: Observed, host: str, found: str) -> str:
     """The containerd version that this run installs on a new node; empty if there is none or it is not known yet."""
     given, bundle = observed.inventory.variables.get(host, {}), observed.around.bundle
@@ -569,6 +589,7 @@ RULES = (
     preinstalled,
     operating_system,
     runtime,
+    runtime_drop_ins,
     runtime_packages,
     unfinished,
     duplicate_manifests,

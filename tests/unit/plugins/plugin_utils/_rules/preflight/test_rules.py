@@ -203,6 +203,13 @@ def test_containerd_1_is_refused_once_the_kubelet_does() -> None:
     assert found(given) == {("node.containerd", "error", "w1")}
 
 
+@pytest.mark.parametrize(("version", "warned"), [("1.7.28", True), ("2.1.4", False)])
+def test_drop_ins_that_containerd_will_not_read(version: str, warned: bool) -> None:
+    given = play()
+    given["facts"]["w1"]["runtime"].update(version=version, drop_ins="ignored", cri_drop_ins=["/conf.d/nvidia.toml"])
+    assert (("node.containerd_drop_ins", "warning", "w1") in found(given)) is warned
+
+
 RUNTIMES = [
     {"kind": "runtime", "name": name, "version": version, "arch": "amd64"}
     for name, version in (("containerd", "v2.3.4"), ("runc", "v1.4.3"))
