@@ -5,8 +5,18 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+from unittest.mock import Mock
+
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._network.load_balancer.selinux import needed
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import selinux
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan, Step
+from ansible_collections.kubeops.cluster.plugins.module_utils._network.load_balancer import probe
+from ansible_collections.kubeops.cluster.plugins.module_utils._network.load_balancer.selinux import (
+    apply,
+    needed,
+    with_boolean,
+)
 
 
 @pytest.mark.parametrize(
@@ -22,3 +32,19 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._network.load_bala
 )
 def test_needed(boolean: bool | None, enforcing: bool | None, running: bool, expected: bool) -> None:
     assert needed(boolean, enforcing, running) is expected
+
+
+@pytest.mark.parametrize(("value", "actions"), [("0 0", ["setsebool", "start"]), ("1 1", ["start"])])
+def test_it_is_set_permanently_before_haproxy_starts(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, value: str, actions: list[str]
+) -> None:
+    (tmp_path / "booleans").mkdir()
+    (tmp_path / "booleans" / "haproxy_connect_any").write_text(value)
+    (tmp_path / "enforce").write_text("1")
+    monkeypatch.setattr(selinux, "FILE_SYSTEM", tmp_path)
+    monkeypatch.setattr(probe, "running_fingerprint", lambda: None)
+    plan, runner = with_boolean(Plan(steps=(Step("start", "haproxy", "it is stopped"),))), Mock()
+    apply(runner, plan)
+    assert [step.action for step in plan.steps] == actions
+    commands = [call.args[0] for call in runner.run.call_args_list]
+    assert commands == [["setsebool", "-P", "haproxy_connect_any", "on"]] * ("setsebool" in actions)
