@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""etcd 3.6 to 3.7 on hosts of its own, under a writing client. It needs no Kubernetes.
+"""etcd goes to its next minor version on hosts of its own, under a writing client. It needs no Kubernetes.
 
 test_encryption_and_renewal.py has the same upgrade on control planes.
 """
@@ -26,7 +26,6 @@ from .etcd_gateway import EXTERNAL, ask
 pytestmark = FULL_ONLY
 
 MEMBERS = ("e1", "e2", "e3")
-OLD, NEW = "3.6.11", "3.7.1"
 PLAY = [{"hosts": "etcd", "gather_facts": False, "roles": ["kubeops.cluster.etcd"]}]
 
 
@@ -82,13 +81,16 @@ def writer(cluster: Cluster, directory: Path) -> Writer:
     return Writer([cluster.address(name) for name in MEMBERS], context)
 
 
+@pytest.mark.parametrize(("old", "new"), [("3.5.32", "3.6.5"), ("3.6.11", "3.7.1")])
 def test_no_write_fails_and_no_removed_member_returns(
-    make_cluster: Callable[[str, str, str], Cluster], tmp_path: Path
+    make_cluster: Callable[[str, str, str], Cluster], tmp_path: Path, old: str, new: str
 ) -> None:
-    if not all((BUNDLE / f"tools/etcd/v{version}").exists() for version in (OLD, NEW)):
-        pytest.skip(f"the bundle needs the binaries of etcd {OLD} and {NEW}")
-    hosts = make_cluster(own_lab("etcd37"), bundle_versions()[-1], ",".join(f"{name}:etcd" for name in MEMBERS))
-    run = install(hosts, OLD, tmp_path)
+    if not all((BUNDLE / f"tools/etcd/v{version}").exists() for version in (old, new)):
+        pytest.skip(f"the bundle needs the binaries of etcd {old} and {new}")
+    hosts = make_cluster(
+        own_lab("etcd" + new[:3].replace(".", "")), bundle_versions()[-1], ",".join(f"{name}:etcd" for name in MEMBERS)
+    )
+    run = install(hosts, old, tmp_path)
     assert run.rc == 0, run.tail()
     time.sleep(5)  # etcd accepts a member only after the others have been connected for HealthInterval
     learner = json.dumps({"peerURLs": [f"https://{hosts.address('e1')}:12380"], "isLearner": True})
@@ -98,13 +100,13 @@ def test_no_write_fails_and_no_removed_member_returns(
 
     client = writer(hosts, tmp_path)
     with in_background(client.loop):
-        run = install(hosts, NEW, tmp_path)
-    print(f"etcd {OLD} to {NEW} in {run.seconds:.0f} s: {client.written} writes, {len(client.failures)} failed")
+        run = install(hosts, new, tmp_path)
+    print(f"etcd {old} to {new} in {run.seconds:.0f} s: {client.written} writes, {len(client.failures)} failed")
     assert run.rc == 0, run.tail()
     assert client.written > 10 and client.failures == []
     keys = json.dumps({"key": encoded("probe/"), "range_end": encoded("probe0"), "count_only": True})
     for name in MEMBERS:
-        assert ask(hosts, name, EXTERNAL, "/v3/maintenance/status")["version"] == NEW
+        assert ask(hosts, name, EXTERNAL, "/v3/maintenance/status")["version"] == new
         assert ask(hosts, name, EXTERNAL, "/v3/kv/range", keys)["count"] == str(client.written)
         members = ask(hosts, name, EXTERNAL, "/v3/cluster/member/list")["members"]
         assert isinstance(members, list) and sorted(member.get("name", "") for member in members) == list(MEMBERS)

@@ -243,6 +243,23 @@ class TestUfwAndNetworkManager(HolderOfTheVirtualAddress):
         assert "unmanaged" in cluster.sh("v1", "nmcli -g GENERAL.STATE device show cni0")
 
 
+class TestExternalEtcd:
+    @pytest.fixture(scope="class")
+    @classmethod
+    def cluster(cls, version: str) -> Iterator[Cluster]:
+        containers = "e1:etcd,e2:etcd,cp1:control_plane"
+        with with_new_machine("vm-etcd", version, containers, "etcd", "firewalld+two-cards") as made:
+            yield made
+
+    def test_a_member_behind_firewalld_votes_and_serves_after_a_reboot(self, cluster: Cluster) -> None:
+        succeeds(cluster, "create_cluster")
+        reboot_vm(cluster)
+        assert cluster.sh("v1", "firewall-cmd --state").strip() == "running"
+        cluster.lab("stop", "--id", cluster.lab_id, "e1")
+        cluster.sh("cp1", f"ip route add prohibit {cluster.address('e2')}")
+        eventually(lambda: "created" in cluster.kubectl("cp1", "create configmap through-v1"), 300)
+
+
 class TestSelinux:
     """A machine of its own, because Debian 12's policy stops firewalld."""
 
