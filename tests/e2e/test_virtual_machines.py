@@ -248,7 +248,9 @@ class TestExternalEtcd:
     @classmethod
     def cluster(cls, version: str) -> Iterator[Cluster]:
         containers = "e1:etcd,e2:etcd,cp1:control_plane"
-        with with_new_machine("vm-etcd", version, containers, "etcd", "firewalld+two-cards") as made:
+        settings = {"ETCD_HEARTBEAT_INTERVAL": "500", "ETCD_ELECTION_TIMEOUT": "5000"}
+        variables = {"kubeops_etcd_extra_args": {}, "etcd_settings": settings}
+        with with_new_machine("vm-etcd", version, containers, "etcd", "firewalld+two-cards", **variables) as made:
             yield made
 
     def test_a_member_behind_firewalld_votes_and_serves_after_a_reboot(self, cluster: Cluster) -> None:
