@@ -13,6 +13,8 @@ minor_changes:
     has the patch releases up to 2026-11-25, and the feature gates that 1.37 and the alpha releases of 1.38 remove or
     lock.
 bugfixes:
+  - preflight - refuses ``etcd.local`` in ``kubeops_kubeadm_extra`` if etcd is external. kubeadm rejected it only after the
+    nodes were prepared.
   - upgrade_cluster, create_cluster, etcd role - an etcd member without a Raft snapshot writes one before it goes from 3.5
     to 3.6. In a new or recently restored cluster, etcd 3.6 could otherwise lose an added member at a later restart.
   - upgrade_cluster - no longer hangs on a cluster whose etcd has many extra arguments or names.

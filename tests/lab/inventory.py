@@ -78,12 +78,12 @@ def host_variables(lab: Lab, node: Node) -> dict[str, Any]:
     return variables
 
 
-def bundle_variables(paths: Paths, on_node: str | None) -> dict[str, Any]:
+def bundle_variables(paths: Paths, lab: Lab, on_node: str | None) -> dict[str, Any]:
     if on_node is None:
         return {}
-    needed = paths.bundle / "lab-variables.json"  # see tools/lab_bundle
+    needed = paths.bundle / "lab-variables.json"  # pins the image of stacked etcd; see tools/lab_bundle
     return {
-        **(json.loads(needed.read_text()) if needed.is_file() else {}),
+        **(json.loads(needed.read_text()) if needed.is_file() and not lab.members("etcd") else {}),
         "kubeops_package_source": "bundle",
         "kubeops_bundle": str(paths.bundle),
         "kubeops_bundle_on_node": on_node,
@@ -100,7 +100,7 @@ def render(paths: Paths, lab: Lab, host: Host, bundle_on_node: str | None) -> st
         **node_kind_variables(host),
         **endpoint_variables(lab),
         **subnet_variables(lab),
-        **bundle_variables(paths, bundle_on_node),
+        **bundle_variables(paths, lab, bundle_on_node),
     }
     addresses = {node.name: host_variables(lab, node) for node in lab.nodes}
     document = {"all": {"hosts": addresses, "children": groups, "vars": variables}}

@@ -56,4 +56,15 @@ def _is_newer(version: Any) -> bool:
         return False
 
 
-RULES = (overlays,)
+def local_etcd(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
+    """ValidateEtcd in kubeadm's validation.go rejects both. A new node has no kubeadm yet that could say so."""
+    path, given = ("ClusterConfiguration", "etcd", "local"), inventory.value(EXTRA)
+    for key in path:
+        given = given.get(key) if isinstance(given, Mapping) else None
+    if given and inventory.external_etcd:
+        message = "applies only to stacked etcd, but the cluster uses an external etcd"
+        fix = "remove it; etcd_version and etcd_settings configure the hosts of the group etcd"
+        yield Finding(RULE, ERROR, message, fix, variable=EXTRA, value=".".join(path))
+
+
+RULES = (overlays, local_etcd)

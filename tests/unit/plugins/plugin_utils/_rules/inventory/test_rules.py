@@ -219,6 +219,13 @@ def test_flags_of_an_etcd_that_is_not_there() -> None:
     assert refused in found(Inventory({**given.groups, "etcd": ["e1"]}, given.variables))
 
 
+def test_an_image_tag_of_an_etcd_that_is_not_there() -> None:
+    pin = {"ClusterConfiguration": {"etcd": {"local": {"imageTag": "3.6.5-0"}}}}
+    given, refused = inventory(3, 1, kubeops_kubeadm_extra=pin), ("variables.overlay", "error")
+    assert refused not in found(given)
+    assert refused in found(Inventory({**given.groups, "etcd": ["e1"]}, given.variables))
+
+
 def test_external_etcd_written_as_text_is_named_by_its_type() -> None:
     given = inventory(3, 1, kubeops_external_etcd="https://e1:2379")
     rules = found(Inventory({**given.groups, "etcd": ["e1"]}, given.variables))
