@@ -76,7 +76,8 @@ def test_what_the_cluster_was_made_with_is_refused_as_a_setting(cluster: Cluster
             **dict.fromkeys(("ca_file", "cert_file", "key_file"), str(file)),
         },
     }
-    run = cluster.run(extra=other)
+    unpinned = {"ClusterConfiguration": {"etcd": None}}  # the lab may pin stacked etcd, which is refused earlier
+    run = cluster.run(extra={**other, "kubeops_kubeadm_extra": unpinned})
     assert run.rc != 0
     assert run.changed_hosts == {}, run.changed_tasks
     for variable in other:

@@ -36,7 +36,8 @@ def inventory(tmp_path_factory: pytest.TempPathFactory, version: str) -> Iterato
 
 
 def run(inventory: Path, playbook: str) -> PlaybookRun:
-    command = [str(Path(sys.executable).with_name("ansible-playbook")), "-i", inventory, f"playbooks/{playbook}.yml"]
+    ansible = str(Path(sys.executable).with_name("ansible-playbook"))
+    command = [ansible, "-i", str(inventory), f"playbooks/{playbook}.yml"]
     done = subprocess.run(
         command, cwd=REPO, env=Cluster("", "").environment, stdin=subprocess.DEVNULL, capture_output=True, text=True,
         check=False,

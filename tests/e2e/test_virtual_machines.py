@@ -249,7 +249,7 @@ class TestExternalEtcd:
     def cluster(cls, version: str) -> Iterator[Cluster]:
         containers = "e1:etcd,e2:etcd,cp1:control_plane"
         settings = {"ETCD_HEARTBEAT_INTERVAL": "500", "ETCD_ELECTION_TIMEOUT": "5000"}
-        variables = {"kubeops_etcd_extra_args": {}, "etcd_settings": settings}
+        variables: dict[str, object] = {"kubeops_etcd_extra_args": {}, "etcd_settings": settings}
         # The package bundle's etcd is older than kubeadm accepts for an external one.
         variables["kubeops_ignore_preflight"] = ["SystemVerification", "ExternalEtcdVersion"]
         with with_new_machine("vm-etcd", version, containers, "etcd", "firewalld+two-cards", **variables) as made:
