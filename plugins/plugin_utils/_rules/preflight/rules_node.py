@@ -16,18 +16,13 @@ from ....module_utils._core import paths
 from ....module_utils._core.finding import ERROR, WARNING, Finding, shown
 from ....module_utils._etcd import access
 from ....module_utils._host.hardening import profiles
-from ....module_utils._host.runtime.model import conflicting_drop_ins
 from ....module_utils._kubeadm import made_with
 from ....module_utils._kubeadm.state import ABSENT, COMPLETE, PARTIAL, WAY_OUT, goes_on, was_member, works
-from ....module_utils._version.releases import (
-    CONTAINERD_2_REQUIRED_SINCE,
-    CONTAINERD_2_WANTED_SINCE,
-)
-from ....module_utils._version.version import KubeVersion, numbers
-from ..._inventory import bundled_runtime, suggestions
+from ....module_utils._version.version import KubeVersion
+from ..._inventory import suggestions
 from ..._inventory.model import Inventory, Network, as_address, as_int, networks_or_none, overlap, parse_endpoint
-from ..inventory.rules_version import bundle_architectures, line, wanted
-from . import rules_kernel, rules_local_balancer
+from ..inventory.rules_version import bundle_architectures, wanted
+from . import rules_kernel, rules_local_balancer, rules_runtime
 from .model import Facts, Observed, Thresholds, section
 
 # The kubelet's defaults: https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/
@@ -295,81 +290,6 @@ def operating_system(observed: Observed, limits: Thresholds) -> Iterator[Finding
             )
 
 
-def runtime(observed: Observed, __: Thresholds) -> Iterator[Finding]:
-    """KEP-4033: from 1.38 the kubelet asks the runtime for its cgroup driver, which containerd 1.x cannot tell."""
-    minor = line(observed.inventory)
-    for host, facts in observed.nodes():
-        found = section(facts, "runtime")
-        version = numbers(str(found.get("version") or ""))
-        if found.get("name") != "containerd" or not version or version[0] >= 2 or minor < CONTAINERD_2_WANTED_SINCE:
-            continue
-        if numbers(_coming_runtime(observed, host, found["version"])) >= (2,):
-            continue
-        yield Finding(
-            "node.containerd",
-            ERROR if minor >= CONTAINERD_2_REQUIRED_SINCE else WARNING,
-            f"containerd {found['version']}: Kubernetes {CONTAINERD_2_REQUIRED_SINCE} and later need containerd 2.0",
-            "upgrade containerd to 2.x",
-            hosts=(host,),
-        )
-
-
-def runtime_drop_ins(observed: Observed, __: Thresholds) -> Iterator[Finding]:
-    """Announces the drop-in files that containerd will not read."""
-    for host, facts in observed.nodes():
-        found, joined = section(facts, "runtime"), observed.state(host) != ABSENT
-        installed = str(found.get("version") or "")
-        if found.get("name") != "containerd" or (joined and not found.get("managed")):
-            continue
-        version = _coming_runtime(observed, host, installed) or installed
-        if names := conflicting_drop_ins(found, version, joined=joined):
-            yield Finding(
-                "node.containerd_drop_ins",
-                WARNING,
-                f"containerd {version} does not import its drop-in files, because {', '.join(names)} would replace "
-                "all CRI settings, including the cgroup driver",
-                "move those settings to container_runtime_config_overrides and remove the file, or use containerd 2.x",
-                hosts=(host,),
-            )
-
-
-def _coming_runtime(observed: Observed, host: str, found: str) -> str:
-    """The containerd version that this run installs on a new node; empty if there is none or it is not known yet."""
-    given, bundle = observed.inventory.variables.get(host, {}), observed.around.bundle
-    asked = str(observed.inventory.value("kubeops_container_runtime_version", host) or "").removeprefix("v")
-    if observed.state(host) != ABSENT or str(given.get("container_runtime_source")) == "preinstalled":
-        return ""
-    if asked or any(name in given for name in bundled_runtime.SOURCES) or not isinstance(bundle, Mapping):
-        return asked
-    versions = bundled_runtime.offered(bundle, str(observed.facts[host].get("arch")))
-    return bundled_runtime.choose(versions, found, live=observed.live_runtime)
-
-
-def runtime_packages(observed: Observed, __: Thresholds) -> Iterator[Finding]:
-    """No repository of a system with dnf has cri-dockerd, unless somebody added one; the role asks it in time."""
-    for host, facts in observed.nodes():
-        given = observed.inventory.variables.get(host, {})
-        binaries = section(facts, "binaries")
-        elsewhere = given.get("container_runtime_packages") or given.get("container_runtime_repository")
-        if (
-            observed.inventory.value("kubeops_container_runtime", host) == "docker"
-            and section(facts, "os").get("id") in rules_kernel.DNF_SYSTEMS
-            and str(given.get("container_runtime_source") or "package") == "package"
-            and not elsewhere
-            and not {"dockerd", "cri-dockerd"} <= set(binaries)
-        ):
-            yield Finding(
-                "node.runtime_packages",
-                WARNING,
-                "this system has no packages of Docker Engine and cri-dockerd, unless you added a repository",
-                "name your repository in container_runtime_repository, install both and set "
-                "container_runtime_source=preinstalled, or use containerd",
-                hosts=(host,),
-                variable="kubeops_container_runtime",
-                value="docker",
-            )
-
-
 def unfinished(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """A partly installed node is never reset without notice, nor while kubeadm is still running on it."""
     policy = str(observed.inventory.value("kubeops_on_partial"))
@@ -588,9 +508,9 @@ RULES = (
     architecture,
     preinstalled,
     operating_system,
-    runtime,
-    runtime_drop_ins,
-    runtime_packages,
+    rules_runtime.runtime,
+    rules_runtime.runtime_drop_ins,
+    rules_runtime.runtime_packages,
     unfinished,
     duplicate_manifests,
     other_role,

@@ -1,0 +1,96 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Preflight rules about the container runtime of a node (pure)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from ....module_utils._core.finding import ERROR, WARNING, Finding
+from ....module_utils._host.runtime.model import conflicting_drop_ins
+from ....module_utils._kubeadm.state import ABSENT
+from ....module_utils._version.releases import (
+    CONTAINERD_2_REQUIRED_SINCE,
+    CONTAINERD_2_WANTED_SINCE,
+)
+from ....module_utils._version.version import numbers
+from ..._inventory import bundled_runtime
+from ..inventory.rules_version import line
+from . import rules_kernel
+from .model import Observed, Thresholds, section
+
+
+def runtime(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """KEP-4033: from 1.38 the kubelet asks the runtime for its cgroup driver, which containerd 1.x cannot tell."""
+    minor = line(observed.inventory)
+    for host, facts in observed.nodes():
+        found = section(facts, "runtime")
+        version = numbers(str(found.get("version") or ""))
+        if found.get("name") != "containerd" or not version or version[0] >= 2 or minor < CONTAINERD_2_WANTED_SINCE:
+            continue
+        if numbers(_coming_runtime(observed, host, found["version"])) >= (2,):
+            continue
+        yield Finding(
+            "node.containerd",
+            ERROR if minor >= CONTAINERD_2_REQUIRED_SINCE else WARNING,
+            f"containerd {found['version']}: Kubernetes {CONTAINERD_2_REQUIRED_SINCE} and later need containerd 2.0",
+            "upgrade containerd to 2.x",
+            hosts=(host,),
+        )
+
+
+def runtime_drop_ins(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Announces the drop-in files that containerd will not read."""
+    for host, facts in observed.nodes():
+        found, joined = section(facts, "runtime"), observed.state(host) != ABSENT
+        installed = str(found.get("version") or "")
+        if found.get("name") != "containerd" or (joined and not found.get("managed")):
+            continue
+        version = _coming_runtime(observed, host, installed) or installed
+        if names := conflicting_drop_ins(found, version, joined=joined):
+            yield Finding(
+                "node.containerd_drop_ins",
+                WARNING,
+                f"containerd {version} does not import its drop-in files, because {', '.join(names)} would replace "
+                "all CRI settings, including the cgroup driver",
+                "move those settings to container_runtime_config_overrides and remove the file, or use containerd 2.x",
+                hosts=(host,),
+            )
+
+
+def _coming_runtime(observed: Observed, host: str, found: str) -> str:
+    """The containerd version that this run installs on a new node; empty if there is none or it is not known yet."""
+    given, bundle = observed.inventory.variables.get(host, {}), observed.around.bundle
+    asked = str(observed.inventory.value("kubeops_container_runtime_version", host) or "").removeprefix("v")
+    if observed.state(host) != ABSENT or str(given.get("container_runtime_source")) == "preinstalled":
+        return ""
+    if asked or any(name in given for name in bundled_runtime.SOURCES) or not isinstance(bundle, Mapping):
+        return asked
+    versions = bundled_runtime.offered(bundle, str(observed.facts[host].get("arch")))
+    return bundled_runtime.choose(versions, found, live=observed.live_runtime)
+
+
+def runtime_packages(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """No repository of a system with dnf has cri-dockerd, unless somebody added one; the role asks it in time."""
+    for host, facts in observed.nodes():
+        given = observed.inventory.variables.get(host, {})
+        binaries = section(facts, "binaries")
+        elsewhere = given.get("container_runtime_packages") or given.get("container_runtime_repository")
+        if (
+            observed.inventory.value("kubeops_container_runtime", host) == "docker"
+            and section(facts, "os").get("id") in rules_kernel.DNF_SYSTEMS
+            and str(given.get("container_runtime_source") or "package") == "package"
+            and not elsewhere
+            and not {"dockerd", "cri-dockerd"} <= set(binaries)
+        ):
+            yield Finding(
+                "node.runtime_packages",
+                WARNING,
+                "this system has no packages of Docker Engine and cri-dockerd, unless you added a repository",
+                "name your repository in container_runtime_repository, install both and set "
+                "container_runtime_source=preinstalled, or use containerd",
+                hosts=(host,),
+                variable="kubeops_container_runtime",
+                value="docker",
+            )
