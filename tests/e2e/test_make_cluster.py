@@ -54,13 +54,13 @@ def test_a_playbook_finds_nothing_to_do(inventory: Path, playbook: str) -> None:
 @pytest.mark.parametrize("playbook", ["check_cluster", "check_certificates", "diagnose_cluster"])
 def test_a_playbook_that_only_reads_needs_no_version(inventory: Path, playbook: str) -> None:
     file = inventory.with_name("group_vars") / "all.yml"
-    whole = file.read_text()
-    variables = yaml.safe_load(whole)
+    original = file.read_text()
+    variables = yaml.safe_load(original)
     del variables["kubeops_version"]
     # The findings depend on this host's load, and on the age of the bundle's Kubernetes.
     file.write_text(yaml.safe_dump({**variables, "check_cluster_fail_on": "never"}))
     try:
         done = run(inventory, playbook)
     finally:
-        file.write_text(whole)
+        file.write_text(original)
     assert done.rc == 0 and "is undefined" not in done.output, done.tail()

@@ -156,14 +156,14 @@ class HolderOfTheVirtualAddress:
     def holders(self, cluster: Cluster) -> list[str]:
         return [node for node in self.OTHERS if holds_address(cluster, node)]
 
-    def assert_whole(self, cluster: Cluster) -> None:
+    def assert_node_works(self, cluster: Cluster) -> None:
         assert_in_service(cluster)
         assert len(self.holders(cluster)) + holds_address(cluster, "v1") == 1
         assert_tunnel_at_node_ip(cluster)
 
     def test_it_joins_and_serves_pods(self, cluster: Cluster) -> None:
         add(cluster)
-        self.assert_whole(cluster)
+        self.assert_node_works(cluster)
 
     def test_reboot_with_the_virtual_address(self, cluster: Cluster, api: Probe) -> None:
         if pod_network() == "flannel":  # it chooses its address when it starts
@@ -174,7 +174,7 @@ class HolderOfTheVirtualAddress:
             assert holds_address(cluster, "v1")
             assert_tunnel_at_node_ip(cluster)
         reboot_vm(cluster)
-        self.assert_whole(cluster)
+        self.assert_node_works(cluster)
         assert api.once() is None
 
     def test_power_cut_moves_the_virtual_address(self, cluster: Cluster, api: Probe) -> None:
@@ -183,7 +183,7 @@ class HolderOfTheVirtualAddress:
         eventually(lambda: api.once() is None, 60)
         assert len(self.holders(cluster)) == 1
         cluster.lab("start", "--id", cluster.lab_id, "v1")
-        self.assert_whole(cluster)
+        self.assert_node_works(cluster)
 
 
 class TestWorker(HolderOfTheVirtualAddress):
@@ -238,8 +238,8 @@ class TestUfwAndNetworkManager(HolderOfTheVirtualAddress):
         with with_new_machine("vm-ufw", version, containers, "workers+load_balancers", features) as made:
             yield made
 
-    def assert_whole(self, cluster: Cluster) -> None:
-        super().assert_whole(cluster)
+    def assert_node_works(self, cluster: Cluster) -> None:
+        super().assert_node_works(cluster)
         assert "unmanaged" in cluster.sh("v1", "nmcli -g GENERAL.STATE device show cni0")
 
 
@@ -296,7 +296,7 @@ class TestControlPlane(HolderOfTheVirtualAddress):
         with with_new_machine("vm-cp", version, containers, "control_plane", FEATURES, **variables) as made:
             yield made
 
-    def assert_whole(self, cluster: Cluster) -> None:
-        super().assert_whole(cluster)
+    def assert_node_works(self, cluster: Cluster) -> None:
+        super().assert_node_works(cluster)
         ready = f"get --raw /readyz --server https://{cluster.address('v1')}:6443"
         eventually(lambda: cluster.kubectl("cp1", ready) == "ok", BOOT_SECONDS)
