@@ -12,8 +12,8 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-from ..module_utils._core.edge import failure
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import failure
 from ..module_utils._host.bundle.manifest import BundleFile
 from ..plugin_utils._operations.create.bundle_files import selected
 from ..plugin_utils._operations.create.signatures import SIGNERS, require_signed

@@ -13,8 +13,8 @@ from typing import Any
 from ansible import context
 from ansible.plugins.action import ActionBase
 
-from ..module_utils._core.edge import failure
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import failure
 from ..module_utils._core.plan import named_diff
 from ..plugin_utils._inventory import adoption, playbook_inputs
 from ..plugin_utils._inventory.kubespray import names as kubespray

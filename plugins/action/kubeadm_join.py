@@ -12,8 +12,8 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._core import clock
-from ..module_utils._core.edge import failure
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import failure
 from ..module_utils._kubeadm.plan import NOTHING
 from ..plugin_utils._run.control_plane import PATIENCE_SECONDS, ControlPlanes
 from ..plugin_utils._run.turns import Turns

@@ -9,8 +9,8 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
-from ..module_utils._core.edge import failure
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import failure
 from ..module_utils._core.plan import Step
 from ..module_utils._network.cni.vxlan import HNS_NETWORK
 from ..plugin_utils._operations.windows import windows_reset, windows_steps

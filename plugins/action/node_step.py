@@ -12,13 +12,13 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible.plugins.loader import action_loader
 
-from ..module_utils._core.edge import failure
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import failure
 from ..plugin_utils._operations.registry import STEPS, fits
 from ..plugin_utils._run import host, several_lines
 from ..plugin_utils._run.control_plane import ControlPlanes
 from ..plugin_utils._run.maintenance import Maintenance, error_of
-from ..plugin_utils._run.step import COLLECTION, Step
+from ..plugin_utils._run.step import COLLECTION, RoleStep
 
 
 class ActionModule(ActionBase):
@@ -58,7 +58,7 @@ class ActionModule(ActionBase):
         return several_lines.shown(answer)
 
     def _carry_out(
-        self, step: Step, here: host.Host, options: Mapping[str, Any], task_vars: dict[str, Any]
+        self, step: RoleStep, here: host.Host, options: Mapping[str, Any], task_vars: dict[str, Any]
     ) -> dict[str, Any]:
         if step.procedure:
             return {"changed": False, **step.procedure(ControlPlanes(self, task_vars), here, options)}
@@ -82,7 +82,7 @@ class ActionModule(ActionBase):
             raise error_of(answer)
         return answer
 
-    def _call(self, step: Step, options: Mapping[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
+    def _call(self, step: RoleStep, options: Mapping[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
         name = step.module if "." in step.module else COLLECTION + step.module
         if step.whole_cluster and not action_loader.has_plugin(name):
             control_planes = ControlPlanes(self, task_vars or {})

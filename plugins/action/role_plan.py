@@ -10,8 +10,8 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ..module_utils._core.edge import failure
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import failure
 from ..plugin_utils._operations.registry import PLANS
 from ..plugin_utils._run import host, output_path, several_lines
 from ..plugin_utils._run.step import SHOWN, WRITTEN

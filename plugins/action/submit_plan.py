@@ -13,8 +13,8 @@ from typing import Any
 from ansible.utils.display import Display
 
 from ..module_utils._core import clock, files
-from ..module_utils._core.edge import failure
 from ..module_utils._core.errors import KubeopsError, Refusal
+from ..module_utils._core.module_call import failure
 from ..plugin_utils._plan import document, sources, typical
 from ..plugin_utils._plan.decide import Change
 from ..plugin_utils._run import approval, host, observed, secret_file, settings_fingerprint, several_lines

@@ -20,7 +20,7 @@ from ..module_utils._kube.drain.predict import Accepted
 from ..module_utils._version import etcd
 from ..module_utils._version.model import component_version
 from ..module_utils._version.releases import KNOWN
-from ..module_utils._version.road import Bundled, UpgradeRequest
+from ..module_utils._version.upgrade_path import Bundled, UpgradeRequest
 from ..module_utils._version.version import KubeVersion
 from ..plugin_utils._operations.upgrade.upgrade_order import paced, upgrade_order
 from ..plugin_utils._rules.upgrade import patch
@@ -55,7 +55,7 @@ class ActionModule(OnceForAllHosts):
         __, given = self.validate_argument_spec(argument_spec=SPEC)
         try:
             made = planned(task_vars or {}, given) if given["work"] is None else patched(task_vars or {}, given)
-            result["order"] = ordering(task_vars or {}, given)(made.road.hops[0]) if made.road.hops else {}
+            result["order"] = ordering(task_vars or {}, given)(made.path.hops[0]) if made.path.hops else {}
         except (ValueError, KeyError) as error:
             raise AnsibleActionFail(
                 f"The upgrade cannot be planned. Seen: {error}. Fix: correct that value."

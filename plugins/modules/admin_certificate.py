@@ -62,8 +62,8 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock, files, paths
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import run_module
 from ..module_utils._kube import api
 from ..module_utils._pki import certificate_files, issue
 from ..module_utils._pki.access import cluster

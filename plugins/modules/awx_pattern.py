@@ -125,8 +125,8 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import run_module
 from ..module_utils._operations.awx import verify
 from ..module_utils._operations.awx.api import Api, Login
 from ..module_utils._operations.awx.reconcile import Reconciler

@@ -178,8 +178,8 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._host.bundle import signing
 from ..module_utils._host.bundle.build import Builder, wanted_images

@@ -138,8 +138,8 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock, duration, files
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError, Refusal
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan, Step
 from ..module_utils._core.runner import Runner
 from ..module_utils._kubeadm import argspec, journal, safety

@@ -160,8 +160,8 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import run_module
 from ..module_utils._pki import check, load, observe, policy
 
 

@@ -134,7 +134,7 @@ api:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._kubeadm import argspec
 from ..module_utils._operations.renewal import procedure

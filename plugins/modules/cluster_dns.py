@@ -68,7 +68,7 @@ plan:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._modules import cluster_dns
 
 

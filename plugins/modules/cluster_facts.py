@@ -85,7 +85,7 @@ control_plane:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._kubeadm import cluster_probe
 
 

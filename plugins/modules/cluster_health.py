@@ -54,8 +54,8 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import Refusal
+from ..module_utils._core.module_call import run_module
 from ..module_utils._health.check import cluster
 from ..module_utils._modules import cluster_verify
 

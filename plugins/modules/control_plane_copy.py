@@ -130,11 +130,11 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._etcd import stored_snapshot
 from ..module_utils._etcd.packing import Packer
-from ..module_utils._operations.rehearsal import copy, parcel, place, trial
+from ..module_utils._operations.rehearsal import binaries_archive, copy, place, trial
 
 MIB = 1024 * 1024
 OPTIONS: dict[str, Any] = {
@@ -163,7 +163,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     if module.check_mode:
         return {"changed": False}
     if options["state"] == "packed":
-        return {"changed": True, "version": parcel.pack(runner, options["archive"])}
+        return {"changed": True, "version": binaries_archive.pack(runner, options["archive"])}
     return present(module, runner) if options["state"] == "present" else started(module, runner)
 
 
@@ -171,7 +171,7 @@ def present(module: AnsibleModule, runner: Runner) -> dict[str, Any]:
     """Create the copy."""
     options = module.params
     if options["archive"]:
-        made = parcel.unpack(runner, options["archive"], options["path"])
+        made = binaries_archive.unpack(runner, options["archive"], options["path"])
         return {"changed": True, "version": made.version, "etcd_version": made.etcd_version}
     version = f"v{options['version'].removeprefix('v')}" if options["version"] else ""
     made = copy.make(

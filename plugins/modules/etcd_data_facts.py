@@ -123,7 +123,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import files, paths
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._etcd import identity, ondisk, snapshot_store
 from ..module_utils._host import static_pods
 from ..module_utils._kube.static_pod import StaticPod, parse

@@ -250,9 +250,9 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError, Refusal
 from ..module_utils._core.forms import CLUSTER_NAME
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._etcd import argspec, identity, retention, snapshot, snapshot_store, stored_snapshot
 from ..module_utils._etcd.choice import Choice

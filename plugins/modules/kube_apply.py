@@ -79,7 +79,7 @@ objects:
   sample: 6
 """
 
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._modules import kube_apply
 

@@ -102,7 +102,7 @@ kubelet_config_changed:
   type: bool
 """
 
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._modules import kubeadm_reconfigure
 

@@ -54,8 +54,8 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._kubeadm import argspec, config, journal, repair, safety

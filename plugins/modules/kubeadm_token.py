@@ -136,7 +136,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock, files
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import api
 from ..module_utils._kubeadm import (

@@ -93,8 +93,8 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError, Refusal
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.one_line import one_word
 from ..module_utils._network.load_balancer import admin_socket, server
 from ..module_utils._network.load_balancer.model import ADMIN_SOCKET

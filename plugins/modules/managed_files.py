@@ -170,7 +170,7 @@ backups:
   elements: str
 """
 
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._modules import managed_files
 

@@ -196,9 +196,9 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import Refusal
 from ..module_utils._core.finding import some
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan
 from ..module_utils._kube import api, conditions
 from ..module_utils._kube.drain import act, plan, predict, storage

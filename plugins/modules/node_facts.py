@@ -299,7 +299,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._health.node_facts import SECTIONS, probe_node
 from ..module_utils._kubeadm import argspec, journal

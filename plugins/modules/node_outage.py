@@ -62,7 +62,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._kubeadm import guard, probe, upgrade_act
 from ..module_utils._operations.drill import outage

@@ -82,7 +82,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._health.verify import paths
 
 POD: dict[str, Any] = {name: {"type": "str", "required": True} for name in ("name", "node", "address")}

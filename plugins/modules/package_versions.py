@@ -53,8 +53,8 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import Refusal
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._host.packages import listed
 from ..module_utils._version.version import KubeVersion

@@ -54,7 +54,7 @@ from urllib.parse import quote
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._host.runtime import cri
 from ..module_utils._kube.api import ApiClient, object_path
 from ..module_utils._kube.kubelet_api import as_kubelet

@@ -76,7 +76,7 @@ rollout:
   type: dict
 """
 
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._modules import pod_network
 

@@ -97,8 +97,8 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import run_module
 from ..module_utils._kube.api import admin
 from ..module_utils._operations.drill import recovery
 

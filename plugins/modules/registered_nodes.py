@@ -47,7 +47,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._health.verify import probe
 from ..module_utils._health.verify.model import unfinished
 from ..module_utils._health.windows import network as windows

@@ -71,7 +71,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.edge import run_module
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan, Step
 from ..module_utils._core.runner import Runner
 from ..module_utils._host.runtime.restart import Target, restart, stops_containers, url_answers

@@ -88,8 +88,8 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock, files, paths
-from ..module_utils._core.edge import run_module
 from ..module_utils._core.errors import Refusal
+from ..module_utils._core.module_call import run_module
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube.api import ApiClient, admin

@@ -18,9 +18,9 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import programs, snapshot
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehearsal import (
+    binaries_archive,
     copy,
     network,
-    parcel,
     stored,
     trial,
 )
@@ -60,7 +60,7 @@ def made(directory: Path, version: str) -> copy.Copy:
         (directory / name / "bin").mkdir(parents=True)
         programs.unpack(str(BUNDLE / file["path"]), wanted, str(directory / name / "bin"))
     kubeadm = str(BUNDLE / "kubernetes" / version / "amd64" / "kubeadm")
-    return parcel.create(Runner(Programs()), directory, kubeadm, images)
+    return binaries_archive.create(Runner(Programs()), directory, kubeadm, images)
 
 
 def apart(function: Callable[..., Any], *arguments: object) -> Any:

@@ -9,8 +9,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from .._core import paths
-from .._core.edge import Call
 from .._core.errors import KubeopsError
+from .._core.module_call import Call
 from .._core.plan import Plan
 from .._core.runner import Runner
 from .._host.bundle.act import Installer

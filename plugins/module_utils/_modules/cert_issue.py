@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from .._core import clock, duration, files
-from .._core.edge import Call
+from .._core.module_call import Call
 from .._core.plan import Plan
 from .._pki import argspec, certificate_files, issuance, issue
 

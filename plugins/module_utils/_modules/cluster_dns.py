@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any
 
 from .._core import clock, paths
-from .._core.edge import Call
 from .._core.errors import KubeopsError, Refusal
+from .._core.module_call import Call
 from .._core.plan import Plan, Step, named_diff
 from .._core.runner import Runner
 from .._health.verify import dns

@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Any
 
 from .._core import clock, paths
-from .._core.edge import Call
 from .._core.errors import KubeopsError
 from .._core.finding import Finding, table
+from .._core.module_call import Call
 from .._health.verify import argspec, judge, probe
 from .._health.verify.model import Expected, Node, Observed
 from .._kube.api import ApiClient, admin

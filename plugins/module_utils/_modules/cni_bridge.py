@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._core.edge import Call
 from .._core.errors import KubeopsError
+from .._core.module_call import Call
 from .._core.plan import Plan
 from .._core.runner import Runner
 from .._network.cni import bridge, node, plan

@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 from .._core import clock, paths
-from .._core.edge import Call
 from .._core.errors import KubeopsError
+from .._core.module_call import Call
 from .._core.plan import Plan
 from .._kube import api_object
 from .._kube.api import ApiClient, admin, object_path

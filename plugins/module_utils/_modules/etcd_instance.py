@@ -9,8 +9,8 @@ from dataclasses import replace
 from typing import Any
 
 from .._core import paths
-from .._core.edge import Call
 from .._core.errors import KubeopsError
+from .._core.module_call import Call
 from .._core.plan import Plan
 from .._core.runner import Runner
 from .._etcd import ondisk, raft_snapshot

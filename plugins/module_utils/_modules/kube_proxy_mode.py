@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._core.edge import Call
+from .._core.module_call import Call
 from .._kube import daemon_set
 from .._kube.api import ApiClient, admin, object_path
 from .._kube.daemon_set import DaemonSet

@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 
 from .._core import files, paths
-from .._core.edge import Call
 from .._core.errors import KubeopsError, Refusal
+from .._core.module_call import Call
 from .._core.plan import Plan
 from .._core.runner import Runner
 from .._host.parse import runtime_endpoint

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._core.edge import Call
+from .._core.module_call import Call
 from .._kube.api import admin
 from .._kubeadm import kubelet_approve, kubelet_serving
 

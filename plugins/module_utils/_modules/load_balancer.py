@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from .._core import files, paths
-from .._core.edge import Call
+from .._core.module_call import Call
 from .._core.one_line import one_word
 from .._core.plan import Plan, Step
 from .._core.runner import Runner

@@ -13,8 +13,8 @@ from typing import Any
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from .._core import os_errors
-from .._core.edge import Call, failure
 from .._core.errors import KubeopsError
+from .._core.module_call import Call, failure
 
 MODULES = (
     "bundle_install",

@@ -8,8 +8,8 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from .._core.edge import Call
 from .._core.errors import KubeopsError
+from .._core.module_call import Call
 from .._core.plan import Plan
 from .._core.runner import Runner
 from .._host.firewall import manage, model

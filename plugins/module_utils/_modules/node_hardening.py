@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from .._core import files
-from .._core.edge import Call
+from .._core.module_call import Call
 from .._core.runner import Runner
 from .._host.hardening import plan, probe
 from .._host.hardening.profiles import PROFILES

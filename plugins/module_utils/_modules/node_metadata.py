@@ -9,8 +9,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._core import clock
-from .._core.edge import Call
 from .._core.errors import KubeopsError
+from .._core.module_call import Call
 from .._kube import api, metadata, startup_taint
 
 # kubeadm join exits shortly before the kubelet registers its Node.

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._core.edge import Call
 from .._core.errors import KubeopsError, Refusal
+from .._core.module_call import Call
 from .._core.one_line import one_line, one_word
 from .._core.runner import Runner
 from .._host.kernel.act import apply

@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any
 
 from .._core import clock, paths
-from .._core.edge import Call
 from .._core.finding import Finding
+from .._core.module_call import Call
 from .._health.verify import judge, local
 from .._health.verify import paths as pod_paths
 from .._health.verify.model import Node

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from .._core import clock, files, paths
-from .._core.edge import Call
+from .._core.module_call import Call
 from .._operations.old_copies import plan, probe
 
 OPTIONS: dict[str, Any] = {

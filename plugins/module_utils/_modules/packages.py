@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from .._core.edge import Call
 from .._core.errors import KubeopsError
+from .._core.module_call import Call
 from .._core.runner import Runner
 from .._host.packages import refresh
 from .._host.packages.configure import Configuration

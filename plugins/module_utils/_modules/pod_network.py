@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from .._core import paths
-from .._core.edge import Call
+from .._core.module_call import Call
 from .._core.plan import Plan
 from .._core.runner import Runner
 from .._kube import daemon_set

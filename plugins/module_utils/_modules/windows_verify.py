@@ -11,9 +11,9 @@ from pathlib import Path
 from typing import Any
 
 from .._core import clock, paths
-from .._core.edge import Call
 from .._core.errors import KubeopsError
 from .._core.finding import ERROR, Finding, table
+from .._core.module_call import Call
 from .._health.verify import model, pods
 from .._health.windows import network, workload
 from .._health.windows.network import Check, Expected, Observed

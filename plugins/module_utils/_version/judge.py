@@ -12,14 +12,14 @@ from typing import Any
 
 from .._core import columns
 from .._core.finding import ERROR, WARNING, WIDTHS, Finding, some, table
-from . import floors, given, road, skew
+from . import floors, given, skew, upgrade_path
 from .model import APISERVER, Observation, observation_from_mapping
 from .releases import KNOWN, Catalogue
 from .verdict import Verdict, status_of, verdict
 from .version import KubeVersion
 
 STAGE_WIDTH = 14
-WORKERS = (road.EVERY_HOP, road.LAST_HOP)
+WORKERS = (upgrade_path.EVERY_HOP, upgrade_path.LAST_HOP)
 # Of judge_mapping.
 OPTIONS = ("target", "available", "workers", "release_data", "end_of_life")
 ORDER = f"{skew.POLICY}#supported-component-upgrade-order"
@@ -33,7 +33,7 @@ class Judgement:
     """
 
     verdicts: tuple[Verdict, ...]
-    road: road.UpgradePath | None = None
+    path: upgrade_path.UpgradePath | None = None
     support: Mapping[str, str] = field(default_factory=dict)
 
     @property
@@ -51,7 +51,7 @@ class Judgement:
         return {
             "status": status_of(self.findings),
             "verdicts": [entry.as_dict() for entry in self.verdicts],
-            "road": self.road.as_dict() if self.road else {},
+            "road": self.path.as_dict() if self.path else {},
             "support": dict(self.support),
             "table": as_table(self),
         }
@@ -60,7 +60,7 @@ class Judgement:
 def judge(
     observed: Observation,
     today: date,
-    wishes: road.UpgradeRequest | None = None,
+    wishes: upgrade_path.UpgradeRequest | None = None,
     catalogue: Catalogue = KNOWN,
     end_of_life: str = WARNING,
 ) -> Judgement:
@@ -78,12 +78,12 @@ def judge(
     if wishes is None:
         return Judgement(tuple(rules), support=support)
     refused = verdict(
-        "road", "there is a supported upgrade path to the target version", ORDER, road.why_not(observed, wishes)
+        "road", "there is a supported upgrade path to the target version", ORDER, upgrade_path.why_not(observed, wishes)
     )
-    return Judgement((*rules, refused), road.build(observed, wishes), support)
+    return Judgement((*rules, refused), upgrade_path.build(observed, wishes), support)
 
 
-def _etcd_brought(wishes: road.UpgradeRequest) -> floors.Brings:
+def _etcd_brought(wishes: upgrade_path.UpgradeRequest) -> floors.Brings:
     """The bundled etcd version by minor; the newest patch release wins."""
     known = [(version, bundled.etcd) for version, bundled in sorted(wishes.bundled.items()) if bundled.etcd]
     return {version.line: (etcd.major, etcd.minor, etcd.patch) for version, etcd in known}
@@ -101,7 +101,7 @@ def judge_mapping(data: Mapping[str, Any], options: Mapping[str, Any], today: da
     target, workers = options.get("target"), given.choice("workers", options.get("workers"), WORKERS)
     wishes = None
     if target:
-        wishes = road.UpgradeRequest(
+        wishes = upgrade_path.UpgradeRequest(
             target=KubeVersion.parse(target),
             available=tuple(map(KubeVersion.parse, given.items("available", options.get("available")))),
             workers=workers,
@@ -116,8 +116,8 @@ def as_table(judgement: Judgement) -> str:
     lines = [line for entry in judgement.verdicts for line in _rule(entry)]
     if judgement.support:
         lines += ["", _support_line(judgement.support)]
-    if judgement.road is not None:
-        lines += ["", *road_lines(judgement.road)]
+    if judgement.path is not None:
+        lines += ["", *path_lines(judgement.path)]
     return "\n".join(lines)
 
 
@@ -140,7 +140,7 @@ def _support_line(days: Mapping[str, str]) -> str:
     )
 
 
-def road_lines(found: road.UpgradePath) -> list[str]:
+def path_lines(found: upgrade_path.UpgradePath) -> list[str]:
     """The upgrade path, with a line for each stage and set of equal steps."""
     if not found.hops:
         return [f"Upgrade path to {found.target}: no steps"]
@@ -151,7 +151,7 @@ def road_lines(found: road.UpgradePath) -> list[str]:
     return lines
 
 
-def _stages(steps: Sequence[road.Step]) -> list[str]:
+def _stages(steps: Sequence[upgrade_path.ComponentUpgrade]) -> list[str]:
     """Nodes with the same version changes share a line."""
     moves: dict[tuple[str, str], list[str]] = {}
     for step in steps:

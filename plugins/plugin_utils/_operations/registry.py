@@ -12,7 +12,7 @@ from types import ModuleType
 from typing import Any
 
 from .._run.host import Host
-from .._run.step import WINDOWS_ROLE, Plans, Step, Steps
+from .._run.step import WINDOWS_ROLE, Plans, RoleStep, Steps
 
 # Modules that run on a control plane, or that support Windows.
 ANY_SYSTEM = ("node_drain", "nodes_ready", "upgrade_node_facts", "upgrade_plan")
@@ -29,7 +29,7 @@ def collect(files: Iterable[ModuleType], table: str) -> dict[str, Any]:
     return found
 
 
-def fits(step: Step, host: Host) -> bool:
+def fits(step: RoleStep, host: Host) -> bool:
     """Whether the step can run for the host's operating system."""
     return not host.windows or step.whole_cluster or step.role == WINDOWS_ROLE or step.module in ANY_SYSTEM
 

@@ -108,7 +108,7 @@ class Host:
         found = self.get("kubeops_joining")
         return None if found is None else list(found)
 
-    def says(self, name: str) -> bool:
+    def in_inventory(self, name: str) -> bool:
         """Whether the variable is set in the inventory, and not only by a role default."""
         return name in self.hostvars[self.name]
 

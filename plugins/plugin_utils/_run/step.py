@@ -25,7 +25,7 @@ Procedure = Callable[[ControlPlanes, Host, Mapping[str, Any]], Mapping[str, Any]
 
 
 @dataclass(frozen=True)
-class Step:
+class RoleStep:
     """One module call.
 
     role: the role that the step belongs to.
@@ -49,15 +49,15 @@ class Step:
     procedure: Procedure | None = None
 
 
-def procedure(role: str, run: Procedure) -> Step:
+def procedure(role: str, run: Procedure) -> RoleStep:
     """A step that gets only the options of its task."""
-    return Step(role, "", lambda _host: {}, compared=False, whole_cluster=True, procedure=run)
+    return RoleStep(role, "", lambda _host: {}, compared=False, whole_cluster=True, procedure=run)
 
 
-on_demand = partial(Step, compared=False)
-cluster_step = partial(Step, whole_cluster=True)
-cluster_step_on_demand = partial(Step, compared=False, whole_cluster=True)
+on_demand = partial(RoleStep, compared=False)
+cluster_step = partial(RoleStep, whole_cluster=True)
+cluster_step_on_demand = partial(RoleStep, compared=False, whole_cluster=True)
 
-Steps = Mapping[str, Step]
+Steps = Mapping[str, RoleStep]
 # A decision raises a Refusal if the role must not continue, and returns None if it has no values for the role.
 Plans = Mapping[str, Callable[[Host], Optional[Mapping[str, Any]]]]

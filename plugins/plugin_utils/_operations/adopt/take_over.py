@@ -24,7 +24,7 @@ from ..._run import approval, local_balancers, observed
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.maintenance import API_SERVER, Disruption, Disrupts, DryRun, of_plan
-from ..._run.step import SHOWN, Plans, Step, Steps, on_demand, procedure
+from ..._run.step import SHOWN, Plans, RoleStep, Steps, on_demand, procedure
 from ..create import control_plane, kubelet_unit, pod_network_manifest
 from ..create.cluster import manifest_source
 from . import carried, inventory_update
@@ -257,7 +257,7 @@ def summary(host: Host) -> dict[str, Any]:
     return {SHOWN: lines}
 
 
-def _part(name: str, disrupts: Disrupts | None = None) -> Step:
+def _part(name: str, disrupts: Disrupts | None = None) -> RoleStep:
     return on_demand(ROLE, "take_over", lambda host: _options(host, [name]), disrupts=disrupts)
 
 

@@ -14,14 +14,14 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from ....module_utils._core.edge import failure
 from ....module_utils._core.errors import KubeopsError
+from ....module_utils._core.module_call import failure
 from ....module_utils._core.plan import Plan
 from ....module_utils._kube.daemon_set import ON_DELETE, replacement
 from ....module_utils._kubeadm.config import merge
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
-from ..._run.step import Step, Steps
+from ..._run.step import RoleStep, Steps
 from ..create import network_rollout
 from . import cilium, deploy
 
@@ -87,5 +87,5 @@ def compared(planes: ControlPlanes, host: Host) -> dict[str, Any]:
 
 
 STEPS: Steps = {
-    cilium.NAME: Step("cni", "", cilium.wanted, compared=False, whole_cluster=True, procedure=apply),
+    cilium.NAME: RoleStep("cni", "", cilium.wanted, compared=False, whole_cluster=True, procedure=apply),
 }

@@ -16,7 +16,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.node_metadata import node_metadata
 from ..._rules.preflight.rules_cni import other_family_first
 from ..._run.host import WINDOWS, Host, unique
-from ..._run.step import Plans, Step, Steps, cluster_step, cluster_step_on_demand, on_demand
+from ..._run.step import Plans, RoleStep, Steps, cluster_step, cluster_step_on_demand, on_demand
 from ..charts import cilium
 from ..windows import windows_worker
 from . import hardening, new_nodes
@@ -76,7 +76,7 @@ def _approves(host: Host) -> bool:
     own = "kubelet_serving_enabled"
     if own not in host.variables:  # outside of the role
         return hardening.serving_certificates(host)
-    return host.yes(own) if host.says(own) else hardening.serving_certificates(host, own)
+    return host.yes(own) if host.in_inventory(own) else hardening.serving_certificates(host, own)
 
 
 def refuse_self_signed(host: Host) -> None:
@@ -294,8 +294,8 @@ def verification_plan(host: Host) -> dict[str, Any]:
 
 
 STEPS: Steps = {
-    "bridge": Step("cni", "cni_bridge", bridge),
-    "components": Step("cluster_verify", "node_verify", components),
+    "bridge": RoleStep("cni", "cni_bridge", bridge),
+    "components": RoleStep("cluster_verify", "node_verify", components),
     "recreated_pods": on_demand("cni", "pod_addresses", recreated_pods),
     "view_from_node": on_demand("cluster_verify", "node_verify", view_from_node),
     "metadata": cluster_step("control_plane", "node_metadata", metadata),

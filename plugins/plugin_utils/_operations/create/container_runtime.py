@@ -14,7 +14,7 @@ from ..._inventory import bundled_runtime
 from ..._run import observed
 from ..._run.host import ROLES, Host
 from ..._run.maintenance import Disruption, DryRun
-from ..._run.step import Plans, Step, Steps, on_demand
+from ..._run.step import Plans, RoleStep, Steps, on_demand
 from .bundle_files import manifest
 from .container_runtime_files import container_runtime_files
 from .runtime_restart_batches import runtime_restart_batches
@@ -66,7 +66,11 @@ def _bundled(host: Host) -> str:
     if host.member and not (replaceable and asked not in ("", found_version(host))):
         return ""
     ours = host["container_runtime_name"] == "containerd" and host.get("kubeops_package_source") == "bundle"
-    if not ours or any(map(host.says, bundled_runtime.SOURCES)) or host["container_runtime_source"] != "package":
+    if (
+        not ours
+        or any(map(host.in_inventory, bundled_runtime.SOURCES))
+        or host["container_runtime_source"] != "package"
+    ):
         return ""
     versions = bundled_runtime.offered(manifest(host["container_runtime_bundle"]), str(host.node.get("arch")))
     return bundled_runtime.choose(versions, found_version(host), asked, live(host, "runtime_version"))
@@ -212,7 +216,7 @@ def _restarts(variables: Mapping[str, Any], check_mode: bool) -> bool:
 
 
 STEPS: Steps = {
-    "container_runtime_files": Step("container_runtime", "managed_files", files),
+    "container_runtime_files": RoleStep("container_runtime", "managed_files", files),
     "container_runtime_restart": on_demand("container_runtime", "runtime_restart", restart, disrupts=disrupts),
 }
 PLANS: Plans = {

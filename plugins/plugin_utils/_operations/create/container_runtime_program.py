@@ -15,7 +15,7 @@ from ....module_utils._host.runtime.model import RUNTIMES
 from ..._inventory.bundled_runtime import SOURCES
 from ..._rules import runtime_upstream
 from ..._run.host import Host
-from ..._run.step import Plans, Step, Steps
+from ..._run.step import Plans, RoleStep, Steps
 from .container_runtime import (
     another_version,
     externally_managed,
@@ -197,7 +197,7 @@ def _docker(host: Host) -> dict[str, str]:
         host["container_runtime_name"] != "containerd"
         or found_version(host)
         or mirrored
-        or any(map(host.says, SOURCES))
+        or any(map(host.in_inventory, SOURCES))
     ):
         return {}
     found = runtime_upstream.containerd(host.node["os"])
@@ -246,8 +246,8 @@ def _fallback(host: Host) -> dict[str, Any] | None:
 
 
 STEPS: Steps = {
-    "container_runtime_package": Step("container_runtime", "packages", packages),
-    "container_runtime_bundle": Step("container_runtime", "bundle_install", bundle),
+    "container_runtime_package": RoleStep("container_runtime", "packages", packages),
+    "container_runtime_bundle": RoleStep("container_runtime", "bundle_install", bundle),
 }
 PLANS: Plans = {
     "container_runtime": plan,

@@ -21,7 +21,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.etcd_members import etcd_members
 from ..._run.host import ROLES, Host, unique
 from ..._run.maintenance import ETCD, Disruption, DryRun, of_plan
-from ..._run.step import Plans, Step, Steps, on_demand
+from ..._run.step import Plans, RoleStep, Steps, on_demand
 from ..nodes import endpoint
 from . import api_server_files, as_stored, dns, hardening, new_nodes
 from .api_server_defaults import api_server_defaults
@@ -353,7 +353,7 @@ def settings(host: Host) -> dict[str, Any]:
     return {
         **documents(host),
         "role": "control_plane",
-        "keep_kubelet_flags": not host.says("control_plane_kubelet_extra_args"),
+        "keep_kubelet_flags": not host.in_inventory("control_plane_kubelet_extra_args"),
         "manual": (host.get("__preflight_live") or {}).get("manual") or {},
     }
 
@@ -370,9 +370,9 @@ def etcd_disruption(host: Host, dry_run: DryRun) -> Disruption | None:
 
 
 STEPS: Steps = {
-    "control_plane_files": Step("control_plane", "managed_files", files),
-    "control_plane_settings": Step("control_plane", "kubeadm_reconfigure", settings, disrupts=settings_disruption),
-    "etcd_client": Step("control_plane", "cert_issue", etcd_client),
+    "control_plane_files": RoleStep("control_plane", "managed_files", files),
+    "control_plane_settings": RoleStep("control_plane", "kubeadm_reconfigure", settings, disrupts=settings_disruption),
+    "etcd_client": RoleStep("control_plane", "cert_issue", etcd_client),
     "kubeadm_validate": on_demand("control_plane", "kubeadm_validate", documents),
     "kubeadm_repair": on_demand("control_plane", "kubeadm_repair", documents),
     "kubeadm_init": on_demand("control_plane", "kubeadm_init", initialise),

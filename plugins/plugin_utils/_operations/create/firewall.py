@@ -22,7 +22,7 @@ from ..._inventory.model import MONITOR_PORT, parse_endpoint
 from ..._plan.decide import Change
 from ..._rules.preflight.targets import KUBELET, POD_NETWORK
 from ..._run.host import WINDOWS, Host, unique
-from ..._run.step import Step, Steps, on_demand
+from ..._run.step import RoleStep, Steps, on_demand
 
 NODES = ("control_plane", "workers")
 GROUPS = (*NODES, WINDOWS, "etcd", "load_balancers")
@@ -148,8 +148,8 @@ def _of_endpoint(host: Host) -> dict[str, Any] | None:
 
 
 STEPS: Steps = {
-    "firewall": Step("node_prep", "node_firewall", rules),
-    "etcd_firewall": Step("etcd", "node_firewall", _of_etcd_host),
-    "load_balancer_firewall": Step("load_balancer", "node_firewall", _of_load_balancer),
+    "firewall": RoleStep("node_prep", "node_firewall", rules),
+    "etcd_firewall": RoleStep("etcd", "node_firewall", _of_etcd_host),
+    "load_balancer_firewall": RoleStep("load_balancer", "node_firewall", _of_load_balancer),
     "endpoint_firewall": on_demand("move_endpoint", "node_firewall", _of_endpoint),
 }

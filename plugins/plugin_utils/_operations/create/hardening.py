@@ -14,7 +14,7 @@ from ....module_utils._kubeadm.state import ABSENT, COMPLETE
 from ....module_utils._network.cni import bridge
 from ..._inventory.live_settings import FLAG_OWNERS, arguments
 from ..._run.host import Host
-from ..._run.step import Step, Steps
+from ..._run.step import RoleStep, Steps
 
 SERVING = "kubeops_kubelet_serving_certificates"
 # Names of the pod networks that use the host-local IPAM plugin, by kubeops_cni.
@@ -51,7 +51,7 @@ def profile(host: Host) -> profiles.Profile:
 def implied(host: Host, variable: str) -> Any:
     """The value that the inventory's profile implies for a variable; None if the user set it or supplies the file."""
     value = profiles.named(host.get(profiles.VARIABLE)).variables.get(variable)
-    if value is None or variable in host.variables or host.says(variable.replace("kubeops_", "control_plane_")):
+    if value is None or variable in host.variables or host.in_inventory(variable.replace("kubeops_", "control_plane_")):
         return None
     files = [
         str(path)
@@ -104,7 +104,7 @@ def _weakens(host: Host) -> bool:
 
 
 STEPS: Steps = {
-    "control_plane_profile": Step("control_plane", "node_hardening", before_settings),
-    "control_plane_hardening": Step("control_plane", "node_hardening", after_settings),
-    "worker_hardening": Step("worker", "node_hardening", node),
+    "control_plane_profile": RoleStep("control_plane", "node_hardening", before_settings),
+    "control_plane_hardening": RoleStep("control_plane", "node_hardening", after_settings),
+    "worker_hardening": RoleStep("worker", "node_hardening", node),
 }

@@ -10,7 +10,7 @@ from typing import Any
 from ....module_utils._host.hardening.profiles import NONE
 from ....module_utils._host.runtime.model import RUNTIMES
 from ..._run.host import Host
-from ..._run.step import Step, Steps, on_demand
+from ..._run.step import RoleStep, Steps, on_demand
 from . import hardening
 from . import kubelet_unit as unit
 from .repositories import HELD, KUBERNETES, access, keyring
@@ -117,9 +117,9 @@ def kubelet_unit(host: Host) -> dict[str, Any] | None:
 
 
 STEPS: Steps = {
-    "bundle": Step("kubernetes_packages", "bundle_install", bundle),
-    "kubernetes_packages": Step("kubernetes_packages", "packages", packages),
+    "bundle": RoleStep("kubernetes_packages", "bundle_install", bundle),
+    "kubernetes_packages": RoleStep("kubernetes_packages", "packages", packages),
     "image_importer": on_demand("kubernetes_packages", "packages", image_importer),
     "image_importer_network": on_demand("kubernetes_packages", "managed_files", image_importer_network),
-    "kubelet_unit": Step("kubernetes_packages", "managed_files", kubelet_unit),
+    "kubelet_unit": RoleStep("kubernetes_packages", "managed_files", kubelet_unit),
 }

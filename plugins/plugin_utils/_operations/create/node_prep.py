@@ -11,7 +11,7 @@ from ....module_utils._core import paths
 from ....module_utils._network.cni import bridge
 from ..._rules.preflight.rules_kernel import pod_network_modules
 from ..._run.host import Host, unique
-from ..._run.step import Step, Steps, on_demand
+from ..._run.step import RoleStep, Steps, on_demand
 from .repositories import access
 
 TIME_SERVICES = ("chrony", "chronyd", "systemd-timesyncd")
@@ -83,10 +83,10 @@ def time_service(host: Host) -> dict[str, Any] | None:
 
 
 STEPS: Steps = {
-    "kernel": Step("node_prep", "node_settings", kernel),
-    "network_manager": Step("node_prep", "managed_files", network_manager),
-    "distribution_packages": Step("node_prep", "packages", packages),
-    "hosts_entries": Step("node_prep", "managed_files", hosts_entries),
-    "time_service": Step("node_prep", "managed_files", time_service),
+    "kernel": RoleStep("node_prep", "node_settings", kernel),
+    "network_manager": RoleStep("node_prep", "managed_files", network_manager),
+    "distribution_packages": RoleStep("node_prep", "packages", packages),
+    "hosts_entries": RoleStep("node_prep", "managed_files", hosts_entries),
+    "time_service": RoleStep("node_prep", "managed_files", time_service),
     "asked_packages": on_demand("node_prep", "packages", requested_packages),
 }

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..._run.host import Host
-from ..._run.step import Step, Steps
+from ..._run.step import RoleStep, Steps
 
 
 def copies(host: Host) -> dict[str, Any]:
@@ -21,5 +21,5 @@ def copies(host: Host) -> dict[str, Any]:
 
 
 STEPS: Steps = {
-    "old_copies": Step("old_copies", "old_copies", copies),
+    "old_copies": RoleStep("old_copies", "old_copies", copies),
 }

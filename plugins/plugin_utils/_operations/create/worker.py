@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..._run.host import Host
-from ..._run.step import Step, Steps, on_demand
+from ..._run.step import RoleStep, Steps, on_demand
 from . import new_nodes
 from .control_plane import confirmed, node_of, patches
 
@@ -41,13 +41,13 @@ def settings(host: Host) -> dict[str, Any]:
         "role": "worker",
         "node": node_of(host, "worker"),
         "extra": host["worker_kubeadm_extra"],
-        "keep_kubelet_flags": not host.says("worker_kubelet_extra_args"),
+        "keep_kubelet_flags": not host.in_inventory("worker_kubelet_extra_args"),
         "kubelet_config_pending": config_pending(host),
     }
 
 
 STEPS: Steps = {
-    "worker_files": Step("worker", "managed_files", files),
-    "worker_settings": Step("worker", "kubeadm_reconfigure", settings),
+    "worker_files": RoleStep("worker", "managed_files", files),
+    "worker_settings": RoleStep("worker", "kubeadm_reconfigure", settings),
     "worker_join": on_demand("worker", "kubeadm_join", join),
 }

@@ -30,7 +30,7 @@ from ..._run.output_path import output_path
 from ..._run.step import COLLECTION, Steps, procedure
 from ..etcd import etcd
 from . import keys
-from .keys import Cluster, Node, Snapshot, Step
+from .keys import Cluster, KeyChange, Node, Snapshot
 
 PLAYBOOK = "encrypt_secrets"
 CREATED_BEFORE, REMOVE_OLD_KEYS = f"{PLAYBOOK}_key_created_before", f"{PLAYBOOK}_remove_old_keys"
@@ -110,7 +110,7 @@ class Run:
         return [snapshot.place for snapshot in self.snapshots if snapshot.needs(key)]
 
     @cached_property
-    def steps(self) -> list[Step]:
+    def steps(self) -> list[KeyChange]:
         """What remains to be done."""
         before = created_before(self.host.get("encrypt_secrets_key_created_before"), clock.now())
         kept = [key for key in self.cluster.keys if self.needing(key)] if self.removes else None
@@ -128,7 +128,7 @@ class Run:
         result.pop("invocation", None)
         return result
 
-    def restart(self, step: Step) -> dict[str, Any]:
+    def restart(self, step: KeyChange) -> dict[str, Any]:
         """Give one API server its keys, in maintenance."""
         node = next(node for node in self.cluster.nodes if node.host == step.host)
         names, secrets = self._with_secrets(step.keys, node)
@@ -225,7 +225,7 @@ def summary(cluster: Cluster, old: Mapping[str, Sequence[str]]) -> list[str]:
     return lines
 
 
-def _unfinished(step: Step) -> KubeopsError:
+def _unfinished(step: KeyChange) -> KubeopsError:
     return KubeopsError(
         "the cluster changed during this run, so it stops",
         seen=f"still to do on {step.host}: {step.change} ({step.reason})",

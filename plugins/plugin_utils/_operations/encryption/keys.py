@@ -88,7 +88,7 @@ class Snapshot:
 
 
 @dataclass(frozen=True)
-class Step:
+class KeyChange:
     """host: CLUSTER unless an API server restarts. keys: those that it has afterwards, or else only the new key."""
 
     stage: str
@@ -119,7 +119,7 @@ def _appended(keys: Sequence[str]) -> Sequence[str]:
     return keys[keys.index(IDENTITY) + 1 :] if IDENTITY in keys else keys[-1:]
 
 
-def plan(cluster: Cluster, created_before: datetime = UNDATED, kept: Collection[str] | None = None) -> list[Step]:
+def plan(cluster: Cluster, created_before: datetime = UNDATED, kept: Collection[str] | None = None) -> list[KeyChange]:
     """All remaining steps, in order; raises Refusal. kept: old keys that must stay; None keeps all."""
     require_consistent(cluster)
     key = target(cluster, created_before)
@@ -131,8 +131,12 @@ def plan(cluster: Cluster, created_before: datetime = UNDATED, kept: Collection[
     switched = [_with(node, (key, *node.keys)) for node in added]
     removed = [_with(node, [one for one in node.keys if one not in old]) for node in switched]
     stale = sum(count for one, count in cluster.secrets.items() if one != key)
-    record = Step(RECORD, CLUSTER, (key,), "add the flag to the kubeadm-config ConfigMap", "joins and upgrades need it")
-    rewrite = Step(REWRITE, CLUSTER, (key,), f"rewrite all Secrets with {key}", "etcd has other keys or plain text")
+    record = KeyChange(
+        RECORD, CLUSTER, (key,), "add the flag to the kubeadm-config ConfigMap", "joins and upgrades need it"
+    )
+    rewrite = KeyChange(
+        REWRITE, CLUSTER, (key,), f"rewrite all Secrets with {key}", "etcd has other keys or plain text"
+    )
     return [
         *_restarts(ADD, cluster.nodes, added),
         *([] if cluster.recorded else [record]),
@@ -146,7 +150,7 @@ def _with(node: Node, keys: Sequence[str]) -> Node:
     return replace(node, enabled=True, loaded=True, keys=tuple(dict.fromkeys(keys)))
 
 
-def _restarts(stage: str, before: Sequence[Node], after: Sequence[Node]) -> Iterator[Step]:
+def _restarts(stage: str, before: Sequence[Node], after: Sequence[Node]) -> Iterator[KeyChange]:
     for old, new in zip(before, after):
         difference = ", ".join(sorted({*old.active} ^ {*new.keys}))
         change, reason = {
@@ -157,7 +161,7 @@ def _restarts(stage: str, before: Sequence[Node], after: Sequence[Node]) -> Iter
         if stage == ADD and not difference:
             change, reason = "with its current keys", "it started before they were written"
         if not (old.enabled and old.loaded) or tuple(old.keys) != new.keys:
-            yield Step(stage, new.host, tuple(new.keys), f"restart kube-apiserver {change}", reason)
+            yield KeyChange(stage, new.host, tuple(new.keys), f"restart kube-apiserver {change}", reason)
 
 
 def require_consistent(cluster: Cluster) -> None:

@@ -15,7 +15,7 @@ from ....module_utils._operations.etcd_instance import unit
 from ..._inventory.etcd_group import etcd_group
 from ..._inventory.etcd_members import etcd_members
 from ..._run.host import Host, unique
-from ..._run.step import Plans, Step, Steps, on_demand
+from ..._run.step import Plans, RoleStep, Steps, on_demand
 from ..create.control_plane import etcd_of_others, external_etcd
 from .environment_file import environment_file
 
@@ -333,10 +333,10 @@ def refuse_unhealthy(host: Host, told: Mapping[str, Any]) -> None:
 
 
 STEPS: Steps = {
-    "etcd_bundle": Step("etcd", "bundle_install", lambda host: bundle(host, "etcd")),
-    "etcd_certificates": Step("etcd", "cert_issue", certificates),
-    "etcd_member": Step("etcd", "etcd_instance", member),
-    "etcd_agreed": Step("etcd", "etcd_verify", agreed),
+    "etcd_bundle": RoleStep("etcd", "bundle_install", lambda host: bundle(host, "etcd")),
+    "etcd_certificates": RoleStep("etcd", "cert_issue", certificates),
+    "etcd_member": RoleStep("etcd", "etcd_instance", member),
+    "etcd_agreed": RoleStep("etcd", "etcd_verify", agreed),
     "etcd_authority": on_demand("etcd", "cert_authority", authority),
     "etcd_served": on_demand("etcd", "cert_check", lambda _: {"groups": ["etcd"]}, refuse=refuse_unserved),
     "etcd_health": on_demand("etcd", "etcd_member", health, refuse=refuse_unhealthy),

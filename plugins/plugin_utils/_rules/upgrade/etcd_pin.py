@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding
-from ....module_utils._version import road
+from ....module_utils._version import upgrade_path
 from ....module_utils._version.model import ETCD, Observation
 from ....module_utils._version.verdict import Verdict, verdict
 from ....module_utils._version.version import Minor
@@ -20,13 +20,13 @@ SOURCE = "https://kubernetes.io/docs/reference/config-api/kubeadm-config.v1beta4
 ETCD_3_6_REQUIRED_SINCE = Minor(1, 36)
 
 
-def gate(observed: Observation, wishes: road.UpgradeRequest, *, unpin: bool) -> Verdict:
+def gate(observed: Observation, wishes: upgrade_path.UpgradeRequest, *, unpin: bool) -> Verdict:
     """unpin: the upgrade removes the pin."""
     return verdict(RULE, "etcd is not pinned to an old version", SOURCE, _findings(observed, wishes, unpin))
 
 
-def _findings(observed: Observation, wishes: road.UpgradeRequest, unpin: bool) -> Iterator[Finding]:
-    running, default = observed.versions(ETCD), road.default_etcd(wishes.target, wishes)
+def _findings(observed: Observation, wishes: upgrade_path.UpgradeRequest, unpin: bool) -> Iterator[Finding]:
+    running, default = observed.versions(ETCD), upgrade_path.default_etcd(wishes.target, wishes)
     if not (observed.etcd_pinned and running and default and wishes.etcd):
         return
     versions = f"etcd is pinned to {running[-1]}, and kubeadm {wishes.target} installs {default}"

@@ -83,7 +83,7 @@ class PatchPlan:
         return [entry for entry in self.verdicts if entry.status == ERROR]
 
     @property
-    def road(self) -> UpgradePath:
+    def path(self) -> UpgradePath:
         """The nodes to patch, as an upgrade path."""
         return UpgradePath((Hop(tuple(self.work)),) if self.work else ())
 
@@ -92,7 +92,7 @@ class PatchPlan:
         return {
             "allowed": not self.errors,
             "verdicts": [entry.as_dict() for entry in self.verdicts],
-            "road": self.road.as_dict(),
+            "road": self.path.as_dict(),
             "support": {},
             "disruption": dict(self.disruption),
             "diffs": {},

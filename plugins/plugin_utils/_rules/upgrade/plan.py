@@ -14,7 +14,7 @@ from ....module_utils._core import duration
 from ....module_utils._core.finding import ERROR
 from ....module_utils._health.upgrade.assemble import Seen, observation
 from ....module_utils._kube.drain.predict import Accepted
-from ....module_utils._version import judge, road
+from ....module_utils._version import judge, upgrade_path
 from ....module_utils._version.model import ETCD, KUBELET
 from ....module_utils._version.verdict import Verdict
 from . import breaking_changes, etcd_pin
@@ -34,9 +34,9 @@ class Pace:
     etcd_patch: float = 45.0
 
 
-def one_by_one(hop: road.Hop) -> Batches:
+def one_by_one(hop: upgrade_path.Hop) -> Batches:
     """Every node is a batch of its own."""
-    return [[name] for name in hop.nodes(road.KUBELETS)]
+    return [[name] for name in hop.nodes(upgrade_path.KUBELETS)]
 
 
 @dataclass(frozen=True)
@@ -50,11 +50,11 @@ class Options:
         unpin_etcd: the upgrade removes etcd's image tag from the cluster's configuration.
     """
 
-    wishes: road.UpgradeRequest
+    wishes: upgrade_path.UpgradeRequest
     limits: Limits
     skip: Mapping[str, str]
     pace: Pace
-    batches: Callable[[road.Hop], Batches] = one_by_one
+    batches: Callable[[upgrade_path.Hop], Batches] = one_by_one
     accepted: Accepted | None = None
     end_of_life: str = "warning"
     unpin_etcd: bool = False
@@ -65,7 +65,7 @@ class UpgradePlan:
     """verdicts: in order. disruption: see disruption(). diffs: by node and component. support: support dates."""
 
     verdicts: tuple[Verdict, ...]
-    road: road.UpgradePath
+    path: upgrade_path.UpgradePath
     disruption: Mapping[str, Any]
     diffs: Mapping[str, Mapping[str, str]]
     support: Mapping[str, str]
@@ -80,7 +80,7 @@ class UpgradePlan:
         return {
             "allowed": not self.errors,
             "verdicts": [entry.as_dict() for entry in self.verdicts],
-            "road": self.road.as_dict(),
+            "road": self.path.as_dict(),
             "support": dict(self.support),
             "disruption": dict(self.disruption),
             "diffs": {node: dict(diffs) for node, diffs in self.diffs.items()},
@@ -95,7 +95,7 @@ def plan(seen: Seen, clients: Mapping[str, str], options: Options, today: date) 
     pin = etcd_pin.gate(observed, wishes, unpin=options.unpin_etcd)
     observed = replace(observed, etcd_pinned=False) if options.unpin_etcd else observed
     judged = judge.judge(observed, today, wishes, wishes.catalogue, options.end_of_life)
-    found = judged.road or road.UpgradePath(wishes.target)
+    found = judged.path or upgrade_path.UpgradePath(wishes.target)
     disturbs = disruption(found, seen, options)
     verdicts = [
         *judged.verdicts,
@@ -112,7 +112,7 @@ def plan(seen: Seen, clients: Mapping[str, str], options: Options, today: date) 
     ]
     return UpgradePlan(
         verdicts=tuple(without_skipped(verdicts, options.skip)),
-        road=found,
+        path=found,
         disruption=disturbs,
         diffs=_diffs(seen),
         support=judged.support,
@@ -128,9 +128,9 @@ def _diffs(seen: Seen) -> dict[str, Mapping[str, str]]:
     return {name: diffs for name, diffs in found.items() if diffs}
 
 
-def _etcd_copies(found: road.UpgradePath) -> int:
+def _etcd_copies(found: upgrade_path.UpgradePath) -> int:
     """After a step's control plane is verified, only the newest of kubeadm's etcd backups is kept."""
-    return min(2, sum(bool(hop.nodes(road.CONTROL_PLANE)) for hop in found.hops))
+    return min(2, sum(bool(hop.nodes(upgrade_path.CONTROL_PLANE)) for hop in found.hops))
 
 
 def _without_etcd_drift(seen: Seen) -> Seen:
@@ -146,11 +146,11 @@ def plan_without_cluster(seen: Seen, why: str, options: Options) -> UpgradePlan:
     """A refusal with the findings that need only node facts, such as expired certificates. why: the API error."""
     verdicts = without_skipped(gates_without_cluster(seen, options.limits), options.skip)
     wishes = options.wishes
-    nowhere, support = road.UpgradePath(wishes.target), wishes.catalogue.support(wishes.target.line)
+    nowhere, support = upgrade_path.UpgradePath(wishes.target), wishes.catalogue.support(wishes.target.line)
     return UpgradePlan((*verdicts, no_cluster(why)), nowhere, disruption(nowhere, seen, options), {}, support)
 
 
-def _drains(found: road.UpgradePath, seen: Seen, options: Options) -> list[Verdict]:
+def _drains(found: upgrade_path.UpgradePath, seen: Seen, options: Options) -> list[Verdict]:
     """Check all steps together, so a node that is drained in several is reported once."""
     if options.accepted is None:
         return []
@@ -158,15 +158,15 @@ def _drains(found: road.UpgradePath, seen: Seen, options: Options) -> list[Verdi
     return [drain_gate(seen, list(batches), options.accepted)]
 
 
-def disruption(found: road.UpgradePath, seen: Seen, options: Options) -> dict[str, Any]:
+def disruption(found: upgrade_path.UpgradePath, seen: Seen, options: Options) -> dict[str, Any]:
     """Estimate API server restarts, drains, evictions, interrupted workloads, duration, and removed APIs.
 
     Pods are counted where they run now, although an evicted pod may be evicted again by a later drain.
     """
-    servers = sum(len(hop.nodes(road.CONTROL_PLANE)) for hop in found.hops)
-    drains = [node for hop in found.hops for node in hop.nodes(road.KUBELETS)]
+    servers = sum(len(hop.nodes(upgrade_path.CONTROL_PLANE)) for hop in found.hops)
+    drains = [node for hop in found.hops for node in hop.nodes(upgrade_path.KUBELETS)]
     kubelets = sum(len(options.batches(hop)) for hop in found.hops) * options.pace.kubelet
-    patches = sum(len(hop.nodes(road.ETCD_PATCH)) for hop in found.hops) * options.pace.etcd_patch
+    patches = sum(len(hop.nodes(upgrade_path.ETCD_PATCH)) for hop in found.hops) * options.pace.etcd_patch
     return {
         "api_server_restarts": servers,
         "nodes_drained": drains,
@@ -189,7 +189,7 @@ def _interrupted(seen: Seen, drains: Sequence[str]) -> list[str]:
 
 def table(upgrade: UpgradePlan) -> str:
     """The plan as text: every rule and gate, the upgrade path, the diffs, the disruption, and the conclusion."""
-    lines = [judge.as_table(judge.Judgement(upgrade.verdicts, upgrade.road, upgrade.support))]
+    lines = [judge.as_table(judge.Judgement(upgrade.verdicts, upgrade.path, upgrade.support))]
     for node, diffs in upgrade.diffs.items():
         lines += [f"\n{diff}" for diff in (f"On {node}:\n{text}" for text in diffs.values())]
     return "\n".join([*lines, "", *disruption_lines(upgrade.disruption), "", _conclusion(upgrade)])
@@ -216,6 +216,6 @@ def disruption_lines(found: Mapping[str, Any]) -> Sequence[str]:
 def _conclusion(upgrade: UpgradePlan) -> str:
     if upgrade.errors:
         return f"Refused by {', '.join(entry.rule for entry in upgrade.errors)}. Nothing has been changed."
-    if not upgrade.road.hops:
+    if not upgrade.path.hops:
         return "Nothing to do."
     return "The upgrade may go ahead. Nothing has been changed."

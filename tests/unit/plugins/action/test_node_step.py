@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from ansible.playbook.task import Task
 from ansible_collections.kubeops.cluster.plugins.action import node_step
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.step import Step
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.step import RoleStep
 
 
 class Action:
@@ -41,9 +41,9 @@ def test_what_it_copied_to_the_node_is_removed(error: Exception | None, monkeypa
     step = node_step.ActionModule(task, SimpleNamespace(_shell=None), None, None, None, None)
     if error:
         with pytest.raises(ValueError, match="lost"):
-            step._call(Step("role", "bundle_install", dict), {"bundle": "/b"}, {})
+            step._call(RoleStep("role", "bundle_install", dict), {"bundle": "/b"}, {})
     else:
-        assert step._call(Step("role", "bundle_install", dict), {"bundle": "/b"}, {}) == {"changed": True}
+        assert step._call(RoleStep("role", "bundle_install", dict), {"bundle": "/b"}, {}) == {"changed": True}
     assert inner.cleaned
     assert inner.options == {"bundle": "/b"}
     assert task.args == {"name": "bundle"}

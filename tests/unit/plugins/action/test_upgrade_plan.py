@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.action import upgrade_plan
-from ansible_collections.kubeops.cluster.plugins.module_utils._version.road import Hop, Step
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.upgrade_path import ComponentUpgrade, Hop
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion
 
 HOSTS = ["cp1", "w1", "w2"]
@@ -51,7 +51,7 @@ def test_windows_workers_come_last_in_batches_of_their_own() -> None:
         "groups": {"control_plane": ["cp1"], "workers": ["w1", "w2"], "windows_workers": ["win1", "win2"]},
     }
     version = KubeVersion.parse("1.36.3")
-    steps = tuple(Step("kubelets", name, "kubelet", None, version, "") for name in here[1:])
+    steps = tuple(ComponentUpgrade("kubelets", name, "kubelet", None, version, "") for name in here[1:])
     given = {"workers_at_once": 3, "max_unavailable": 0, "canary": 0, "groups": []}
     order = upgrade_plan.ordering(variables, given)(Hop("minor", version, version, steps))
     assert order["groups"] == [
@@ -72,7 +72,9 @@ def test_the_order_is_that_of_the_nodes_that_are_there() -> None:
         "groups": {"control_plane": ["cp1"]},
     }
     version = KubeVersion.parse("1.36.3")
-    steps = tuple(Step("kubelets", f"node-{name}", "kubelet", None, version, "") for name in [*workers, "w8"])
+    steps = tuple(
+        ComponentUpgrade("kubelets", f"node-{name}", "kubelet", None, version, "") for name in [*workers, "w8"]
+    )
     given = {"workers_at_once": 1, "max_unavailable": "40%", "canary": 0, "groups": []}
     order = upgrade_plan.ordering(variables, given)(Hop("minor", version, version, steps))
     assert (order["most"], order["left_out"]) == (2, ["node-w8"])

@@ -4,8 +4,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.edge import failure
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.module_call import failure
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan, Refused, Step
 
 

@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._version import judge
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.model import observation_from_mapping
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.releases import KNOWN
-from ansible_collections.kubeops.cluster.plugins.module_utils._version.road import Bundled, UpgradeRequest
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.upgrade_path import Bundled, UpgradeRequest
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion, Minor
 
 TODAY = date(2026, 11, 30)
@@ -286,7 +286,7 @@ def test_kubelets_too_far_behind_refuse_every_way_but_their_own_catch_up(target:
     observed = {"nodes": [{"name": "cp1", "control_plane": True, "components": SERVER}, late]}
     found = judge.judge_mapping(observed, {"target": target}, TODAY)
     assert {entry.rule: entry.status for entry in found.verdicts}["skew.kubelet"] == status
-    assert found.road and found.road.hops[0].kind == "catch_up"
+    assert found.path and found.path.hops[0].kind == "catch_up"
 
 
 def test_newer_data_of_removals() -> None:

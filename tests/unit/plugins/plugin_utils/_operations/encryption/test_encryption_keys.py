@@ -27,7 +27,7 @@ def cluster(*files: Sequence[str], secrets: Sequence[str] = (), **more: Any) -> 
     return Cluster(nodes, [node.name for node in nodes], **given)
 
 
-def after(before: Cluster, step: keys.Step) -> Cluster:
+def after(before: Cluster, step: keys.KeyChange) -> Cluster:
     """Clients write through every API server between two steps."""
     if step.stage == keys.RECORD:
         return replace(before, recorded=True)

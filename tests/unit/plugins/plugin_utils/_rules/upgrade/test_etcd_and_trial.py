@@ -46,7 +46,7 @@ def planned(seen: Data, target: str, **options: Any) -> UpgradePlan:
 
 
 def etcd_steps(found: UpgradePlan) -> list[str]:
-    steps = [step for hop in found.road.hops for step in hop.steps if step.component == "etcd"]
+    steps = [step for hop in found.path.hops for step in hop.steps if step.component == "etcd"]
     return [f"{step.node} {step.origin} {step.to}" for step in steps]
 
 
@@ -64,14 +64,14 @@ def test_every_member_gets_the_patch_before_any_gets_the_next_minor(source: Data
     found = planned(cluster("3.5.21"), "1.36.3", bundle=source)
     assert not found.errors
     assert etcd_steps(found) == everywhere("3.5.21 3.5.32", "3.5.32 3.6.8")
-    assert found.road.hops[0].as_dict()["etcd_patch"] == "3.5.32-0"
+    assert found.path.hops[0].as_dict()["etcd_patch"] == "3.5.32-0"
 
 
 def test_the_patch_belongs_to_the_step_that_needs_it() -> None:
     found = planned(cluster(), "1.37.0")
     assert not found.errors
     assert etcd_steps(found) == everywhere("3.6.6 3.6.8", "3.6.8 3.6.11", "3.6.11 3.7.0")
-    assert [hop.as_dict().get("etcd_patch") for hop in found.road.hops] == [None, "3.6.11-0"]
+    assert [hop.as_dict().get("etcd_patch") for hop in found.path.hops] == [None, "3.6.11-0"]
 
 
 def test_a_bundle_without_the_patch_is_refused() -> None:
@@ -107,14 +107,14 @@ def test_a_pin(running: str, target: str, options: Data, said: str, steps: list[
 def test_a_trial_changes_only_the_static_pods_that_are_left(done: tuple[str, ...]) -> None:
     found = planned(in_trial(*done), "1.36.3", trial=True)
     assert not found.errors
-    steps = {(step.node, step.component) for hop in found.road.hops for step in hop.steps}
+    steps = {(step.node, step.component) for hop in found.path.hops for step in hop.steps}
     assert steps == {(node, part) for node in CONTROL_PLANES if node not in done for part in STATIC}
 
 
 def test_the_commit_is_the_whole_upgrade() -> None:
     found = planned(in_trial(*CONTROL_PLANES), "1.36.3")
     assert not found.errors
-    assert found.road == planned(cluster(), "1.36.3").road
+    assert found.path == planned(cluster(), "1.36.3").path
 
 
 @pytest.mark.parametrize(
@@ -128,11 +128,11 @@ def test_the_commit_is_the_whole_upgrade() -> None:
 )
 def test_refusals_of_a_trial(seen: Data, target: str, trial: bool, said: str) -> None:
     found = planned(seen, target, trial=trial)
-    assert said in messages(found, "road") and not found.road.hops
+    assert said in messages(found, "road") and not found.path.hops
 
 
 @pytest.mark.parametrize(("target", "kinds"), [("1.35.6", ["catch_up"]), ("1.36.3", ["catch_up", "minor"])])
 def test_the_configuration_of_an_older_snapshot_is_upgraded(target: str, kinds: list[str]) -> None:
-    hops = planned(cluster(configured="v1.34.3"), target).road.hops
+    hops = planned(cluster(configured="v1.34.3"), target).path.hops
     assert [hop.kind for hop in hops] == kinds
     assert [step.component for step in hops[0].steps] == ["kubeadm-config"]

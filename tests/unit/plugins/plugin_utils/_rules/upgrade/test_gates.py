@@ -21,7 +21,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.we
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.drain.predict import Accepted
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.installation import environment_files
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.output import pinned
-from ansible_collections.kubeops.cluster.plugins.module_utils._version.road import UpgradeRequest
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.upgrade_path import UpgradeRequest
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.windows.windows_facts import as_upgrade_facts
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.upgrade.gates import Limits
@@ -537,7 +537,7 @@ def test_a_gate_is_switched_off_with_a_reason_alone_or_with_its_family() -> None
 
 
 def test_an_invalid_upgrade_path_cannot_be_skipped() -> None:
-    made = planned(*everything(), target="1.35.5", road="we know")
+    made = planned(*everything(), target="1.35.5", upgrade_path="we know")
     assert verdicts(made)["road"] == "error"
     assert not made.as_dict()["allowed"]
 
@@ -553,7 +553,7 @@ def test_the_way_past_a_kubelet_that_is_newer_than_the_api_servers() -> None:
     )
     made = planned(cluster, nodes, skew__kubelet="the API servers follow")
     assert made.as_dict()["allowed"]
-    (hop,) = made.road.hops
+    (hop,) = made.path.hops
     assert (set(hop.nodes("control_plane")), str(hop.to)) == ({"cp1", "cp2", "cp3"}, "1.36.3")
 
 

@@ -51,7 +51,7 @@ IN_TRIAL = (APISERVER, CONTROLLER_MANAGER, SCHEDULER)
 
 
 @dataclass(frozen=True)
-class Step:
+class ComponentUpgrade:
     """One component of one node from one version to another, and why now.
 
     node is empty for addons, which the whole cluster has once. origin is None where
@@ -92,7 +92,7 @@ class Hop:
     kind: str
     origin: KubeVersion
     to: KubeVersion
-    steps: tuple[Step, ...] = ()
+    steps: tuple[ComponentUpgrade, ...] = ()
     trial: bool = False
 
     def nodes(self, stage: str) -> tuple[str, ...]:
@@ -361,7 +361,7 @@ def _hop(observed: Observation, version: KubeVersion, wishes: UpgradeRequest) ->
     return Hop(kind, origin, version, steps)
 
 
-def _again(step: Step, has_kubeadm: Set[str]) -> bool:
+def _again(step: ComponentUpgrade, has_kubeadm: Set[str]) -> bool:
     """kubeadm was already upgraded in the control plane stage."""
     return step.component == KUBEADM and step.node in has_kubeadm
 
@@ -394,20 +394,20 @@ def _with_etcd_minor(bundled: Bundled, observed: Observation, version: KubeVersi
 
 def _etcd_patches(
     observed: Observation, version: KubeVersion, bundled: Bundled, wishes: UpgradeRequest
-) -> Iterator[Step]:
+) -> Iterator[ComponentUpgrade]:
     """Every member needs the patch before the first one gets the next minor version."""
     for node in order(observed.control_planes, version):
         running = node.components.get(ETCD)
         needed = etcd.needed_before(numbers(str(running)), numbers(str(bundled.etcd))) if running else ()
         if needed in wishes.etcd_patches:
             why = f"etcd requires it before an upgrade to {bundled.etcd}"
-            yield Step(ETCD_PATCH, node.name, ETCD, running, KubeVersion.parse(etcd.shown(needed)), why)
+            yield ComponentUpgrade(ETCD_PATCH, node.name, ETCD, running, KubeVersion.parse(etcd.shown(needed)), why)
 
 
-def _configuration(observed: Observation, version: KubeVersion) -> Iterator[Step]:
+def _configuration(observed: Observation, version: KubeVersion) -> Iterator[ComponentUpgrade]:
     if observed.configured is not None and observed.configured < version:
         why = "it is older than the control plane, as after the restore of an older snapshot"
-        yield Step(ADDONS, "", KUBEADM_CONFIG, observed.configured, version, why)
+        yield ComponentUpgrade(ADDONS, "", KUBEADM_CONFIG, observed.configured, version, why)
 
 
 def _touched(bundled: Bundled, observed: Observation, wishes: UpgradeRequest) -> Bundled:
@@ -421,7 +421,7 @@ def order(control_planes: Sequence[Node], version: KubeVersion) -> list[Node]:
     return sorted(control_planes, key=lambda node: (node.components.get(APISERVER) != version, node.etcd_leader))
 
 
-def _control_plane(observed: Observation, version: KubeVersion, bundled: Bundled) -> Iterator[Step]:
+def _control_plane(observed: Observation, version: KubeVersion, bundled: Bundled) -> Iterator[ComponentUpgrade]:
     for node in order(observed.control_planes, version):
         parts = list(_static_pods(node, version, bundled))
         if parts:
@@ -429,7 +429,7 @@ def _control_plane(observed: Observation, version: KubeVersion, bundled: Bundled
             yield from parts
 
 
-def _static_pods(node: Node, version: KubeVersion, bundled: Bundled) -> Iterator[Step]:
+def _static_pods(node: Node, version: KubeVersion, bundled: Bundled) -> Iterator[ComponentUpgrade]:
     if bundled.etcd is not None:
         yield from _upgraded(CONTROL_PLANE, node, ETCD, bundled.etcd, f"bundled with kubeadm {version}")
     yield from _upgraded(CONTROL_PLANE, node, APISERVER, version, "before its clients")
@@ -437,15 +437,17 @@ def _static_pods(node: Node, version: KubeVersion, bundled: Bundled) -> Iterator
         yield from _upgraded(CONTROL_PLANE, node, component, version, "after the API server that it connects to")
 
 
-def _addons(observed: Observation, version: KubeVersion, bundled: Bundled) -> Iterator[Step]:
+def _addons(observed: Observation, version: KubeVersion, bundled: Bundled) -> Iterator[ComponentUpgrade]:
     proxies = observed.versions(KUBE_PROXY)
     if proxies and proxies[0] < version:
-        yield Step(ADDONS, "", KUBE_PROXY, proxies[0], version, "after the last API server, on every node")
+        yield ComponentUpgrade(ADDONS, "", KUBE_PROXY, proxies[0], version, "after the last API server, on every node")
     if bundled.coredns is not None and observed.coredns is not None and observed.coredns < bundled.coredns:
-        yield Step(ADDONS, "", COREDNS, observed.coredns, bundled.coredns, f"bundled with kubeadm {version}")
+        yield ComponentUpgrade(
+            ADDONS, "", COREDNS, observed.coredns, bundled.coredns, f"bundled with kubeadm {version}"
+        )
 
 
-def _kubelets(observed: Observation, version: KubeVersion, wishes: UpgradeRequest) -> Iterator[Step]:
+def _kubelets(observed: Observation, version: KubeVersion, wishes: UpgradeRequest) -> Iterator[ComponentUpgrade]:
     """After the last API server: a kubelet may not be newer than any that it can connect to."""
     last = version == wishes.target
     for node in (*order(observed.control_planes, version), *observed.workers):
@@ -465,8 +467,8 @@ def _must_follow(kubelet: KubeVersion | None, version: KubeVersion) -> bool:
     return kubelet is not None and minors_behind(kubelet, version) + 1 > behind_allowed(kubelet)
 
 
-def _upgraded(stage: str, node: Node, component: str, version: KubeVersion, why: str) -> Iterator[Step]:
+def _upgraded(stage: str, node: Node, component: str, version: KubeVersion, why: str) -> Iterator[ComponentUpgrade]:
     """A step where the node has an older one."""
     present = node.components.get(component)
     if present is not None and present < version:
-        yield Step(stage, node.name, component, present, version, why)
+        yield ComponentUpgrade(stage, node.name, component, present, version, why)

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._version import road, skew
+from ansible_collections.kubeops.cluster.plugins.module_utils._version import skew, upgrade_path
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.model import (
     Observation,
     observation_from_mapping,
@@ -19,7 +19,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._version.version i
 V = KubeVersion.parse
 LATEST = {release.minor: release.latest for release in KNOWN.releases}
 BUNDLE = tuple(map(V, ("1.34.9", "1.35.6", "1.36.3")))
-BESIDE = {V("1.35.6"): road.Bundled(etcd=V("3.6.6"), coredns=V("1.13.1"))}
+BESIDE = {V("1.35.6"): upgrade_path.Bundled(etcd=V("3.6.6"), coredns=V("1.13.1"))}
 STATIC = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 LOCAL = ["kube-controller-manager", "kube-scheduler"]
 
@@ -46,19 +46,19 @@ FIVE = cluster(
 )
 
 
-def built(observed: Observation, target: str, **wishes: Any) -> road.UpgradePath:
-    return road.build(observed, road.UpgradeRequest(V(target), **{"available": BUNDLE, **wishes}))
+def built(observed: Observation, target: str, **wishes: Any) -> upgrade_path.UpgradePath:
+    return upgrade_path.build(observed, upgrade_path.UpgradeRequest(V(target), **{"available": BUNDLE, **wishes}))
 
 
-def shape(found: road.UpgradePath) -> list[tuple[str, str, str]]:
+def shape(found: upgrade_path.UpgradePath) -> list[tuple[str, str, str]]:
     return [(hop.kind, str(hop.origin), str(hop.to)) for hop in found.hops]
 
 
-def moments(observed: Observation, found: road.UpgradePath) -> Iterator[Observation]:
+def moments(observed: Observation, found: upgrade_path.UpgradePath) -> Iterator[Observation]:
     """The cluster after every single step."""
     for hop in found.hops:
         for step in hop.steps:
-            observed = road.after(observed, replace(hop, steps=(step,)))
+            observed = upgrade_path.after(observed, replace(hop, steps=(step,)))
             yield observed
 
 
@@ -66,8 +66,8 @@ def test_two_minors_are_two_steps() -> None:
     found = built(FIVE, "1.36.3")
     assert shape(found) == [("minor", "1.34.9", "1.35.6"), ("minor", "1.35.6", "1.36.3")]
     first = found.hops[0]
-    assert first.nodes(road.CONTROL_PLANE) == ("cp2", "cp3", "cp1"), "etcd's leader is the last"
-    assert first.nodes(road.KUBELETS) == ("cp2", "cp3", "cp1", "w1", "w2")
+    assert first.nodes(upgrade_path.CONTROL_PLANE) == ("cp2", "cp3", "cp1"), "etcd's leader is the last"
+    assert first.nodes(upgrade_path.KUBELETS) == ("cp2", "cp3", "cp1", "w1", "w2")
 
 
 def test_api_server_before_its_clients_and_kubelets_after_the_last_api_server() -> None:
@@ -80,7 +80,7 @@ def test_api_server_before_its_clients_and_kubelets_after_the_last_api_server() 
     assert place["", "kube-proxy"] < place["w1", "kubelet"]
 
 
-@pytest.mark.parametrize("workers", [road.EVERY_HOP, road.LAST_HOP])
+@pytest.mark.parametrize("workers", [upgrade_path.EVERY_HOP, upgrade_path.LAST_HOP])
 @pytest.mark.parametrize("lag", ["1.34.9", "1.33.1", "1.32.1", "1.31.1"])
 def test_no_step_breaks_the_policy(workers: str, lag: str) -> None:
     observed = cluster(
@@ -97,8 +97,8 @@ def test_no_step_breaks_the_policy(workers: str, lag: str) -> None:
 
 
 def test_workers_may_wait_for_the_last_step() -> None:
-    found = built(FIVE, "1.36.3", workers=road.LAST_HOP)
-    assert [hop.nodes(road.KUBELETS) for hop in found.hops] == [
+    found = built(FIVE, "1.36.3", workers=upgrade_path.LAST_HOP)
+    assert [hop.nodes(upgrade_path.KUBELETS) for hop in found.hops] == [
         ("cp2", "cp3", "cp1"),
         ("cp2", "cp3", "cp1", "w1", "w2"),
     ]
@@ -154,16 +154,16 @@ BEGUN = cluster(control_plane("cp1", "1.35.4"), worker("w1", "1.34.9"))
 def test_an_unfinished_step_ends_at_an_installable_version(
     available: tuple[str, ...], hops: list[tuple[str, str, str]]
 ) -> None:
-    wishes = road.UpgradeRequest(V("1.36.3"), available=tuple(map(V, available)))
-    assert shape(road.build(BEGUN, wishes)) == hops
-    assert [finding.rule for finding in road.why_not(BEGUN, wishes)] == ([] if hops else ["road.begun_hop"])
+    wishes = upgrade_path.UpgradeRequest(V("1.36.3"), available=tuple(map(V, available)))
+    assert shape(upgrade_path.build(BEGUN, wishes)) == hops
+    assert [finding.rule for finding in upgrade_path.why_not(BEGUN, wishes)] == ([] if hops else ["road.begun_hop"])
 
 
 def test_kubelets_that_would_fall_too_far_behind_go_first() -> None:
     observed = cluster(control_plane("cp1", "1.35.6"), worker("w1", "1.32.1", "1.35.6"))
-    found = built(observed, "1.36.3", workers=road.LAST_HOP)
+    found = built(observed, "1.36.3", workers=upgrade_path.LAST_HOP)
     assert shape(found) == [("catch_up", "1.35.6", "1.35.6"), ("minor", "1.35.6", "1.36.3")]
-    assert found.hops[0].nodes(road.KUBELETS) == ("w1",)
+    assert found.hops[0].nodes(upgrade_path.KUBELETS) == ("w1",)
 
 
 @pytest.mark.parametrize(
@@ -176,17 +176,17 @@ def test_kubelets_that_would_fall_too_far_behind_go_first() -> None:
     ],
 )
 def test_refused(target: str, rule: str, seen: str) -> None:
-    wishes = road.UpgradeRequest(V(target), available=BUNDLE[:2])
-    found = [finding for finding in road.why_not(FIVE, wishes) if finding.rule == rule]
+    wishes = upgrade_path.UpgradeRequest(V(target), available=BUNDLE[:2])
+    found = [finding for finding in upgrade_path.why_not(FIVE, wishes) if finding.rule == rule]
     assert seen in found[0].message
     assert found[0].fix
-    assert road.build(FIVE, wishes).hops == ()
+    assert upgrade_path.build(FIVE, wishes).hops == ()
 
 
 def test_a_version_that_runs_everywhere_may_be_gone_from_the_repository() -> None:
-    wishes = road.UpgradeRequest(V("1.34.9"), available=BUNDLE[1:])
-    assert road.why_not(FIVE, wishes) == []
-    assert [found.rule for found in road.why_not(cluster(control_plane("cp1", "1.34.8")), wishes)] == [
+    wishes = upgrade_path.UpgradeRequest(V("1.34.9"), available=BUNDLE[1:])
+    assert upgrade_path.why_not(FIVE, wishes) == []
+    assert [found.rule for found in upgrade_path.why_not(cluster(control_plane("cp1", "1.34.8")), wishes)] == [
         "road.unavailable"
     ]
 
@@ -199,8 +199,8 @@ def test_the_fix_for_a_missing_minor(available: tuple[KubeVersion, ...], way_out
     """Release data know no stop at the minor after the newest."""
     missing, newest = KNOWN.newest.plus(1), f"{KNOWN.newest}.0"
     target = V(f"{KNOWN.newest.plus(2)}.0")
-    wishes = road.UpgradeRequest(target, available=(*available, target) if available else ())
-    (found,) = road.why_not(cluster(control_plane("cp1", newest)), wishes)
+    wishes = upgrade_path.UpgradeRequest(target, available=(*available, target) if available else ())
+    (found,) = upgrade_path.why_not(cluster(control_plane("cp1", newest)), wishes)
     way_out = way_out.format(missing)
     assert way_out in found.fix
 
@@ -240,7 +240,7 @@ def test_release_data_tell_of_the_newest_patch_only(
 
 
 def test_what_is_beside_kubernetes_as_the_bundle_has_it() -> None:
-    bundled = {V("1.35.6"): road.Bundled(etcd=V("3.6.7"), coredns=None)}
+    bundled = {V("1.35.6"): upgrade_path.Bundled(etcd=V("3.6.7"), coredns=None)}
     steps = built(FIVE, "1.35.6", bundled=bundled).hops[0].steps
     assert {str(step.to) for step in steps if step.component == "etcd"} == {"3.6.7"}
     assert not [step for step in steps if step.component == "coredns"]
