@@ -1,0 +1,46 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Command lines for the controller that an operator can paste (pure)."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from . import paths
+
+
+@dataclass(frozen=True)
+class Commands:
+    """options: those that reach the hosts, such as -i and -u. Both ansible and ansible-playbook accept them."""
+
+    options: tuple[str, ...] = ()
+
+    def playbook(self, name: str, *arguments: str, **variables: Any) -> str:
+        """Run a playbook of this collection with extra variables."""
+        extra = [word for key, value in variables.items() for word in ("-e", _extra_variable(key, value))]
+        return shlex.join(["ansible-playbook", *self.options, f"kubeops.cluster.{name}", *arguments, *extra])
+
+    def shell(self, hosts: Iterable[str], script: str) -> str:
+        """Run a shell command on hosts. Ansible templates it, so it must not contain user text with braces."""
+        return shlex.join(["ansible", ",".join(hosts), *self.options, "-m", "shell", "-a", script])
+
+    def kubectl(self, host: str, *calls: str) -> str:
+        """Run kubectl on a control plane node, once for each call. The controller may have no kubeconfig."""
+        return self.shell([host], " && ".join(kubectl(call) for call in calls))
+
+
+def kubectl(arguments: str) -> str:
+    """kubectl as the administrator, for a shell on a control plane node."""
+    return f"kubectl --kubeconfig {paths.ADMIN_CONF} {arguments}"
+
+
+def _extra_variable(name: str, value: Any) -> str:
+    """NAME=VALUE where Ansible reads that as the same string, else JSON."""
+    if isinstance(value, str) and shlex.quote(value) == value:
+        return f"{name}={value}"
+    return json.dumps({name: dict(value) if isinstance(value, Mapping) else value})
