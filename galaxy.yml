@@ -2,7 +2,7 @@
 ---
 namespace: kubeops
 name: cluster
-version: 1.1.0
+version: 1.2.0
 readme: README.md
 authors:
   - kubeops.cluster contributors

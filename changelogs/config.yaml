@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+changelog_nice_yaml: true
 changes_file: changelog.yaml
 changes_format: combined
 ignore_other_fragment_extensions: true
