@@ -31,6 +31,7 @@ BUNDLE = Path(os.environ.get("KUBEOPS_BUNDLE") or "/var/lib/kubeops/bundle")
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), platform.machine())
 DAY = timedelta(days=1)
 START_SECONDS = 60
+COMMIT_SECONDS = 0.1  # the size of the database changes only with a commit
 OPERATIONS = 100  # etcd takes 128 in one transaction
 
 
@@ -250,11 +251,13 @@ class EtcdCluster:
         revision = self.ask("/v3/maintenance/status", {})["header"]["revision"]
         self.ask("/v3/kv/compaction", {"revision": revision, "physical": True})
 
-    def fill_until_refused(self) -> KubeopsError:
-        """Write until etcd takes no more; returns why."""
+    def fill_until_refused(self, *, live: bool = False) -> KubeopsError:
+        """Write until etcd takes no more; returns why. live: write new keys, instead of the same ones again and again."""
         try:
-            for __ in range(100):
-                self.put(b"/filled", os.urandom(100_000))
+            for number in range(200):
+                name = b"/registry/configmaps/shop/filled-%d" % (number if live else 0)
+                self.write({b"%s-%d" % (name, part): os.urandom(20_000) for part in range(5)})
+                time.sleep(COMMIT_SECONDS / 4)
         except KubeopsError as error:
             return error
         raise AssertionError("etcd took everything")

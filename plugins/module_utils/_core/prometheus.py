@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
 
 _ESCAPES = str.maketrans({"\\": "\\\\", '"': '\\"', "\n": "\\n"})
@@ -27,3 +28,9 @@ def textfile(*metrics: tuple[str, str, Iterable[tuple[Mapping[str, object], floa
         lines += [f"# HELP {name} {meaning}", f"# TYPE {name} gauge"]
         lines += [f"{name}{at} {value:.16g}" for at, value in values.items()]
     return "\n".join(lines) + "\n"
+
+
+def gauge(text: str, name: str) -> float:
+    """Return the value of a metric without labels; 0 if the text does not have it."""
+    found = re.search(rf"^{name} (\S+)", text, re.MULTILINE)
+    return float(found[1]) if found else 0.0

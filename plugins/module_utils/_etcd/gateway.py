@@ -17,7 +17,7 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from typing import Any
 
-from .._core import files, grpc, http, paths
+from .._core import files, grpc, http, paths, prometheus
 from .._core.errors import KubeopsError, LastingError
 from .._kube import static_pod
 from . import quorum, tls
@@ -35,6 +35,8 @@ PAGE = 100
 SNAPSHOT, SNAPSHOT_BLOB = "/etcdserverpb.Maintenance/Snapshot", 3
 ALL_KEYS = {"key": "AA==", "range_end": "AA=="}  # from the byte zero on, in base64
 HASH_KV = "/etcdserverpb.Maintenance/HashKV"
+# RangeRequest and RangeResponse in the same file, KeyValue in api/mvccpb/kv.proto
+RANGE = "/etcdserverpb.KV/Range"
 ALARM = "/v3/maintenance/alarm"
 NOT_FOUND = 404
 UNAVAILABLE = 503
@@ -130,6 +132,21 @@ class Gateway:
     def status(self) -> Mapping[str, Any]:
         """Return this member's status: version, dbSize, leader, errors."""
         return self._post("/v3/maintenance/status")
+
+    def quota(self) -> int:
+        """Return this member's storage quota in bytes; 0 if it is disabled. Before 3.6, only its metrics have it."""
+        answer = http.request(f"{self.url}/metrics", **self._credentials, timeout=TIMEOUT_SECONDS)
+        if answer.status != 200:
+            raise KubeopsError(f"{self.url}/metrics returned HTTP {answer.status}", seen=answer.text[:500])
+        return max(0, int(prometheus.gauge(answer.text, "etcd_server_quota_backend_bytes")))
+
+    def sizes(self, start: bytes, end: bytes, limit: int) -> tuple[list[tuple[bytes, int]], int]:
+        """Return the first keys of a range, each with its value's size, and how many keys it has. Needs no quorum."""
+        asked = grpc.with_field(1, start) + grpc.with_field(2, end) + grpc.with_number(3, limit)
+        serializable = grpc.with_number(7, 1)
+        answer = next(grpc.stream(self.url, RANGE, asked + serializable, **self._credentials, timeout=TIMEOUT_SECONDS))
+        found = [(grpc.field(pair, 1), len(grpc.field(pair, 5))) for pair in grpc.repeated(answer, 2)]
+        return found, grpc.number(answer, 4)
 
     def cluster_version(self) -> str:
         """Return the cluster version: that of the oldest member, or ``not_decided``."""
@@ -239,7 +256,7 @@ class Gateway:
             raise _broken_off(url, f"the connection closed with {remaining} bytes remaining")
 
     @property
-    def _credentials(self) -> dict[str, str]:
+    def _credentials(self) -> dict[str, Any]:
         return {"ca_file": self.ca_file, "cert_file": self.cert_file, "key_file": self.key_file}
 
     def _status_of(self, member: Member) -> Status | None:

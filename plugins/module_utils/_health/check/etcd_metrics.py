@@ -11,6 +11,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from ..._core import prometheus
+
 MIB = 1024 * 1024
 SLOW = 0.99
 _FSYNC = re.compile(r'^etcd_disk_wal_fsync_duration_seconds_bucket\{le="([^"]+)"\} (\S+)', re.MULTILINE)
@@ -19,7 +21,7 @@ _FSYNC = re.compile(r'^etcd_disk_wal_fsync_duration_seconds_bucket\{le="([^"]+)"
 def read(text: str) -> dict[str, float]:
     """Return the p99 WAL fsync latency in ms, the database size, its fragmentation, and the quota usage."""
     size, used, quota = (
-        _gauge(text, name)
+        prometheus.gauge(text, name)
         for name in (
             "etcd_mvcc_db_total_size_in_bytes",
             "etcd_mvcc_db_total_size_in_use_in_bytes",
@@ -46,8 +48,3 @@ def quantile(buckets: Sequence[tuple[float, float]], share: float) -> float:
             )
         below, before = most, count
     return 0.0
-
-
-def _gauge(text: str, name: str) -> float:
-    found = re.search(rf"^{name} (\S+)", text, re.MULTILINE)
-    return float(found[1]) if found else 0.0
