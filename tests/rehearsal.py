@@ -36,7 +36,8 @@ class ActionModule(ActionBase):
         module, environment = pathlib.Path(__file__).stem, {}
         self._compute_environment_string(environment)
         options.update({"proxy": environment["https_proxy"]} if environment.get("https_proxy") else {})
-        call = [options.pop("name" if module == "node_step" else "role", module), host, options]
+        named_by = {"node_step": "name", "role_plan": "role", "stand_in": "role"}.get(module)
+        call = [options.pop(named_by, module), host, options]
         with open("calls", "a") as calls:
             calls.write(json.dumps(call) + "\\n")
         answers = json.loads(pathlib.Path("answers").read_text().replace("THIS RUN", this_run()))

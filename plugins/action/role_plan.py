@@ -13,7 +13,7 @@ from ansible.utils.display import Display
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..plugin_utils._operations.registry import PLANS
-from ..plugin_utils._run import host, output_path, several_lines
+from ..plugin_utils._run import host, inputs, output_path, several_lines
 from ..plugin_utils._run.step import SHOWN, WRITTEN
 
 display = Display()
@@ -28,9 +28,13 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the values, or fail with the refusal."""
         result: dict[str, Any] = super().run(tmp, task_vars)
-        __, options = self.validate_argument_spec({"role": {"type": "str", "required": True, "choices": list(PLANS)}})
+        __, options = self.validate_argument_spec(
+            {"role": {"type": "str", "required": True, "choices": list(PLANS)}, **inputs.OPTIONS}
+        )
+        here = host.of_task(self, task_vars or {})
+        given = inputs.of_task(here, options["inputs"], options["per_host"])
         try:
-            decided = dict(PLANS[options["role"]](host.of_task(self, task_vars or {})) or {})
+            decided = dict(PLANS[options["role"]](here, **given) or {})
             for path, text in decided.pop(WRITTEN, {}).items():
                 if path and not self._task.check_mode:
                     output_path.write(path, text)

@@ -21,6 +21,16 @@ options:
     description: Name of the decision, as in a table C(PLANS) under C(plugins/plugin_utils/_operations).
     type: str
     required: true
+  inputs:
+    description: Keyword arguments for the decision's function, such as results of earlier tasks.
+    type: dict
+    default: {}
+    version_added: 1.2.0
+  per_host:
+    description: Like O(inputs), but each value is the name of a registered variable, which is read for all hosts.
+    type: dict
+    default: {}
+    version_added: 1.2.0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.reads
 """

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from importlib import import_module
 from pathlib import Path
 from types import ModuleType
@@ -32,6 +32,13 @@ def collect(files: Iterable[ModuleType], table: str) -> dict[str, Any]:
 def fits(step: RoleStep, host: Host) -> bool:
     """Whether the step can run for the host's operating system."""
     return not host.windows or step.whole_cluster or step.role == WINDOWS_ROLE or step.module in ANY_SYSTEM
+
+
+def function(reference: str) -> Callable[..., Any]:
+    """The function that a task names, such as create/worker.py:join."""
+    file, __, name = reference.partition(".py:")
+    found: Callable[..., Any] = getattr(import_module(f".{file.replace('/', '.')}", __package__), name)
+    return found
 
 
 _FILES = [

@@ -6,13 +6,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Optional
 
-from .control_plane import PATIENCE_SECONDS, ControlPlanes
-from .host import Host
-from .maintenance import Disrupts
+from .control_plane import PATIENCE_SECONDS
+from .inputs import bound
+from .maintenance import Disruption
 
 COLLECTION = "kubeops.cluster."
 COMMAND = "ansible.builtin.command"
@@ -21,32 +21,43 @@ WINDOWS_ROLE = "windows_worker"
 # Keys in the result of a decision: lines that are printed as they are, and files for the controller by path.
 SHOWN, WRITTEN = "shown", "written"
 
-Procedure = Callable[[ControlPlanes, Host, Mapping[str, Any]], Mapping[str, Any]]
+Procedure = Callable[..., Mapping[str, Any]]
 
 
 @dataclass(frozen=True)
 class RoleStep:
-    """One module call.
+    """One module call. Each function may also have keyword-only parameters, for the inputs of the task.
 
     role: the role that the step belongs to.
-    options: the module's options; None if the step does not apply to the host.
+    options(host): the module's options; None if the step does not apply to the host.
     compared: whether create_cluster checks the step for drift on a node that has joined.
     whole_cluster: whether the step runs once, on any control plane that responds.
     patience: seconds to wait for such a control plane.
-    refuse: raises an error if the module's result is not acceptable.
-    disrupts: what the step stops on a control plane; it then runs in maintenance.
-    procedure: runs on the controller instead of a module, and may call several hosts.
+    refuse(host, result): raises an error if the module's result is not acceptable.
+    disrupts(host, dry_run): what the step stops on a control plane; it then runs in maintenance.
+    procedure(control_planes, host, options): runs on the controller instead of a module, and may call several hosts.
     """
 
     role: str
     module: str
-    options: Callable[[Host], Mapping[str, Any] | None]
+    options: Callable[..., Mapping[str, Any] | None]
     compared: bool = True
     whole_cluster: bool = False
     patience: float = PATIENCE_SECONDS
-    refuse: Callable[[Host, Mapping[str, Any]], None] | None = None
-    disrupts: Disrupts | None = None
+    refuse: Callable[..., None] | None = None
+    disrupts: Callable[..., Disruption | None] | None = None
     procedure: Procedure | None = None
+
+    @property
+    def functions(self) -> dict[str, Callable[..., Any]]:
+        """Those that the step has, by field."""
+        names = ("options", "refuse", "disrupts", "procedure")
+        return {name: getattr(self, name) for name in names if getattr(self, name)}
+
+    def given(self, inputs: Mapping[str, Any]) -> RoleStep:
+        """The step with the inputs of its task."""
+        functions: dict[str, Any] = {name: bound(function, inputs) for name, function in self.functions.items()}
+        return replace(self, **functions)
 
 
 def procedure(role: str, run: Procedure) -> RoleStep:
@@ -60,4 +71,4 @@ cluster_step_on_demand = partial(RoleStep, compared=False, whole_cluster=True)
 
 Steps = Mapping[str, RoleStep]
 # A decision raises a Refusal if the role must not continue, and returns None if it has no values for the role.
-Plans = Mapping[str, Callable[[Host], Optional[Mapping[str, Any]]]]
+Plans = Mapping[str, Callable[..., Optional[Mapping[str, Any]]]]

@@ -5,22 +5,43 @@
   when: not ansible_facts | kubeops.cluster.observed_node
 
 - name: Write patches for the kubelet's configuration
-  kubeops.cluster.node_step:
-    name: worker_files
+  kubeops.cluster.managed_files:
+    files: "{{ __worker_options.files }}"
+  vars:
+    __worker_options: "{{ lookup('kubeops.cluster.module_options', 'create/worker.py:files') }}"
+  when: __worker_options | length > 0
 
 - name: Join as a worker
-  kubeops.cluster.node_step:
-    name: worker_join
+  kubeops.cluster.kubeadm_join:
+    role: worker
+    node: "{{ __worker_options.node }}"
+    extra: "{{ worker_kubeadm_extra }}"
+    on_partial: "{{ worker_on_partial }}"
+    confirm: "{{ __worker_options.confirm }}"
+    cluster_name: "{{ __worker_options.cluster_name }}"
+  vars:
+    __worker_options: "{{ lookup('kubeops.cluster.module_options', 'create/worker.py:join') }}"
   when: ansible_facts.kubeops_node.kubernetes.state != 'complete'
 
 - name: Apply changed settings of the kubelet
-  kubeops.cluster.node_step:
-    name: worker_settings
+  kubeops.cluster.kubeadm_reconfigure:
+    role: "{{ __worker_options.role }}"
+    node: "{{ __worker_options.node }}"
+    extra: "{{ __worker_options.extra }}"
+    keep_kubelet_flags: "{{ __worker_options.keep_kubelet_flags }}"
+    kubelet_config_pending: "{{ __worker_options.kubelet_config_pending }}"
+  vars:
+    __worker_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'create/worker.py:settings',
+                per_host={'reconfigured': '__control_plane_settings'}) }}
   when: ansible_facts.kubeops_node.kubernetes.state == 'complete'
 
 - name: Harden the files of the node
-  kubeops.cluster.node_step:
-    name: worker_hardening
+  kubeops.cluster.node_hardening:
+    profile: "{{ __worker_options.profile }}"
+    network: "{{ __worker_options.network }}"
+  vars:
+    __worker_options: "{{ lookup('kubeops.cluster.module_options', 'create/hardening.py:node') }}"
 
 - name: Labels and taints
   kubeops.cluster.node_step:

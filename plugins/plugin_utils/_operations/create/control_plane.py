@@ -255,13 +255,14 @@ def documents(host: Host) -> dict[str, Any]:
     return {"cluster": cluster(host), "node": node(host)}
 
 
+def confirmation(host: Host) -> dict[str, Any]:
+    """What on_partial needs to reset a former cluster member."""
+    return {"confirm": host.get("kubeops_confirm") or "", "cluster_name": host.setting("kubeops_cluster_name")}
+
+
 def confirmed(host: Host, role: str) -> dict[str, Any]:
-    """What becomes of a node that kubeadm left half way, for the role control_plane or worker."""
-    return {
-        "on_partial": host[f"{role}_on_partial"],
-        "confirm": host.get("kubeops_confirm") or "",
-        "cluster_name": host.setting("kubeops_cluster_name"),
-    }
+    """What becomes of a node that kubeadm left half way."""
+    return {"on_partial": host[f"{role}_on_partial"], **confirmation(host)}
 
 
 def initialise(host: Host) -> dict[str, Any]:

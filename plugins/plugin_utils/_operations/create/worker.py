@@ -8,9 +8,10 @@ from __future__ import annotations
 from typing import Any
 
 from ..._run.host import Host
-from ..._run.step import RoleStep, Steps, on_demand
+from ..._run.inputs import NO_RESULTS, PerHost
+from ..._run.step import RoleStep, Steps
 from . import new_nodes
-from .control_plane import confirmed, node_of, patches
+from .control_plane import confirmation, node_of, patches
 
 
 def files(host: Host) -> dict[str, Any] | None:
@@ -20,34 +21,33 @@ def files(host: Host) -> dict[str, Any] | None:
 
 
 def join(host: Host) -> dict[str, Any]:
-    """Options of kubeadm_join."""
+    """The computed options of kubeadm_join."""
     return {
-        **confirmed(host, "worker"),
-        "role": "worker",
+        **confirmation(host),
         "node": new_nodes.registration(host, "worker", node_of(host, "worker"), patches(host, "worker")),
-        "extra": host["worker_kubeadm_extra"],
     }
 
 
-def config_pending(host: Host) -> bool:
-    """Whether a kubelet configuration change is not uploaded yet. This is only true in check mode."""
-    answers = [host.hostvars[name].get("__control_plane_settings") or {} for name in host.group("control_plane")]
-    return any(answer.get("kubelet_config_changed") for answer in answers)
+def config_pending(host: Host, reconfigured: PerHost) -> bool:
+    """Whether a kubelet configuration change is not uploaded yet. This is only true in check mode.
+
+    reconfigured: the results of kubeadm_reconfigure on the control planes.
+    """
+    return any(reconfigured[name].get("kubelet_config_changed") for name in host.group("control_plane"))
 
 
-def settings(host: Host) -> dict[str, Any]:
+def settings(host: Host, *, reconfigured: PerHost = NO_RESULTS) -> dict[str, Any]:
     """Options for reconfiguring a running worker. Its kubelet flags are kept unless the inventory sets them."""
     return {
         "role": "worker",
         "node": node_of(host, "worker"),
         "extra": host["worker_kubeadm_extra"],
         "keep_kubelet_flags": not host.in_inventory("worker_kubelet_extra_args"),
-        "kubelet_config_pending": config_pending(host),
+        "kubelet_config_pending": config_pending(host, reconfigured),
     }
 
 
 STEPS: Steps = {
     "worker_files": RoleStep("worker", "managed_files", files),
     "worker_settings": RoleStep("worker", "kubeadm_reconfigure", settings),
-    "worker_join": on_demand("worker", "kubeadm_join", join),
 }

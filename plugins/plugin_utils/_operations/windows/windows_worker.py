@@ -13,6 +13,7 @@ from ....module_utils._network.cni.windows_manifest import TAINT
 from ....module_utils._version.version import numbers
 from ..._inventory.node_metadata import node_metadata
 from ..._run.host import Host
+from ..._run.inputs import Registered
 from ..._run.step import Plans
 from ..._windows import layout, plan, state, support
 from ..._windows.model import Worker
@@ -56,7 +57,8 @@ def worker(host: Host) -> Worker:
         kubelet_flags={**cloud_provider(host), **host["windows_worker_kubelet_extra_args"]},
         kubelet_config=host["windows_worker_kubelet_config"],
         # An interrupted upgrade may have left the new kubelet with the old configuration.
-        config_changes=config_pending(host) or host["windows_worker_step"] == "install",
+        config_changes=config_pending(host, Registered(host.hostvars, "__control_plane_settings"))
+        or host["windows_worker_step"] == "install",
         firewall=host.yes("windows_worker_firewall"),
     )
 

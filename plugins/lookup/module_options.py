@@ -1,0 +1,105 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Lookup of the options that a function of an operation computes for a task."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+name: module_options
+short_description: Compute the options of a module for a host (internal)
+version_added: 1.2.0
+author: kubeops.cluster contributors (@kubeops)
+description:
+  - For the roles of this collection. Calls a Python function on the controller with the host's variables and facts.
+    M(kubeops.cluster.node_compare) calls the same function for the plan.
+  - Other keyword arguments, such as results of earlier tasks, are passed to the function.
+  - Use it in the C(vars) of the task. The options may contain secrets, so do not store them in a fact.
+options:
+  _terms:
+    description: The function, as C(FILE:NAME). The file is relative to C(plugins/plugin_utils/_operations).
+    type: list
+    elements: str
+    required: true
+  per_host:
+    description: Names of registered variables, by parameter. The function gets the results of all hosts.
+    type: dict
+    default: {}
+"""
+
+EXAMPLES = r"""
+- name: Harden the files of the node
+  kubeops.cluster.node_hardening:
+    profile: "{{ __worker_options.profile }}"
+    network: "{{ __worker_options.network }}"
+  vars:
+    __worker_options: "{{ lookup('kubeops.cluster.module_options', 'create/hardening.py:node') }}"
+"""
+
+RETURN = r"""
+_raw:
+  description: The options that have a value. Empty if the task does not apply to the host.
+  type: list
+  elements: dict
+"""
+
+import json
+from collections.abc import Mapping
+from datetime import date
+from pathlib import Path
+from typing import Any
+
+from ansible.errors import AnsibleError, AnsibleLookupError
+from ansible.plugins.lookup import LookupBase
+
+from ..module_utils._core import saved_text
+from ..module_utils._core.errors import KubeopsError
+from ..plugin_utils._operations.registry import function
+from ..plugin_utils._run import inputs
+from ..plugin_utils._run.host import Host, Templated
+
+
+class LookupModule(LookupBase):
+    """Ansible never templates what a lookup returns, so text from nodes and users stays text."""
+
+    def run(self, terms: list[str], variables: Any = None, **kwargs: Any) -> list[dict[str, Any]]:
+        """Return the options of each function."""
+        host = self._host(variables)
+        per_host = kwargs.pop("per_host", {})
+        given = inputs.of_task(host, kwargs, per_host)
+        try:
+            return [_plain(function(term)(host, **given) or {}) for term in terms]
+        except KubeopsError as error:
+            raise AnsibleLookupError(str(error)) from None
+
+    def _host(self, variables: Mapping[str, Any]) -> Host:
+        def find(path: str) -> str:
+            try:
+                return str(self._loader.path_dwim_relative_stack(variables["ansible_search_path"], "files", path))
+            except AnsibleError:
+                typed = Path(path).expanduser().absolute()
+                if typed.exists():
+                    return str(typed)
+                raise
+
+        def read(path: str) -> str:
+            plain = self._loader.get_real_file(find(path))
+            try:
+                return saved_text.read(Path(plain).read_bytes())
+            finally:
+                self._loader.cleanup_tmp_file(plain)
+
+        return Host(Templated(self, variables), find, read)
+
+
+def _plain(options: Mapping[str, Any]) -> dict[str, Any]:
+    """The options as a module receives them. Before ansible-core 2.19, only literals survive a template."""
+    found: dict[str, Any] = json.loads(json.dumps(options, default=_literal))
+    return {name: value for name, value in found.items() if value is not None}
+
+
+def _literal(value: Any) -> Any:
+    """What is neither a mapping nor a date is a string encrypted with ansible-vault."""
+    if isinstance(value, Mapping):
+        return dict(value)
+    return value.isoformat() if isinstance(value, date) else str(value)
