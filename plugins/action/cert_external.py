@@ -12,6 +12,7 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._core import saved_text
+from ..plugin_utils._run import controller_file
 from ..plugin_utils._run.output_path import warn_if_lost
 
 MODULE = "kubeops.cluster.cert_external"
@@ -56,9 +57,9 @@ def _write(directory: Path, requests: dict[str, str], *, dry: bool) -> tuple[lis
     warn_if_lost(directory)
     for name, csr in requests.items():
         path = directory / f"{name}.csr"
-        if not path.is_file() or path.read_text(encoding="utf-8") != csr:
+        if not path.is_file() or path.read_bytes() != csr.encode():
             changed = True
             if not dry:
                 directory.mkdir(mode=0o755, parents=True, exist_ok=True)
-                path.write_text(csr, encoding="utf-8")
+                controller_file.write_output(path, csr)
     return [str(directory / f"{name}.csr") for name in requests], changed

@@ -10,7 +10,9 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
-from ..plugin_utils._run import secret_file
+from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import failure
+from ..plugin_utils._run import admin_kubeconfig
 from ..plugin_utils._run.control_plane import run_anywhere
 
 
@@ -25,10 +27,10 @@ class ActionModule(ActionBase):
         dest = Path(str(self._task.args.get("dest", ""))).expanduser()
         if content is None:
             return self._without_cluster(result, dest)
-        changed = not secret_file.same(dest, content)
-        if changed and not self._task.check_mode:
-            secret_file.write(dest, content)
-        return {**result, "changed": changed, "dest": str(dest)}
+        try:
+            return {**result, **admin_kubeconfig.save(dest, str(content), dry=self._task.check_mode), "dest": str(dest)}
+        except KubeopsError as error:
+            return {"failed": True, **failure(error)}
 
     def _without_cluster(self, result: dict[str, Any], dest: Path) -> dict[str, Any]:
         """In check mode, before the cluster exists, report that the file would be written."""

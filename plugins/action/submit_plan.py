@@ -12,14 +12,14 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ..module_utils._core import clock, files
+from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError, Refusal
 from ..module_utils._core.module_call import failure
 from ..plugin_utils._plan import document, sources, typical
 from ..plugin_utils._plan.decide import Change
-from ..plugin_utils._run import approval, host, observed, secret_file, settings_fingerprint, several_lines
+from ..plugin_utils._run import approval, controller_file, host, observed, settings_fingerprint, several_lines
 from ..plugin_utils._run.host import OnceForAllHosts
-from ..plugin_utils._run.output_path import output_path
+from ..plugin_utils._run.output_path import output_path, warn_if_lost
 from ..plugin_utils._run.run_result import reported
 
 OPTIONS = {
@@ -119,9 +119,11 @@ def write(here: host.Host, plan: document.Document) -> None:
         if path and protected and path.exists() and checks_drift(here):
             display.warning(f"The drift check does not replace {path}, which is a plan for approval.")
         elif path and (here["ansible_check_mode"] or not protected):
-            secret_file.write(path, plan.as_json())
+            warn_if_lost(path)
+            path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+            controller_file.write_output(path, plan.as_json(), controller_file.PRIVATE)
         if metrics and plan.playbook == DRIFT_CHECK and here["ansible_check_mode"]:
-            files.write_atomic(str(metrics), document.metrics(plan, clock.now().timestamp()))
+            controller_file.write_output(metrics, document.metrics(plan, clock.now().timestamp()))
     except OSError as error:
         raise KubeopsError(
             "the plan cannot be written on the controller",

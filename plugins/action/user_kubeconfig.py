@@ -13,17 +13,20 @@ from typing import Any
 import yaml
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
 
 from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._pki import issue
 from ..module_utils._pki.access import argspec, model
-from ..plugin_utils._run import secret_file
+from ..plugin_utils._run import controller_file, kubeconfig_merge, secret_file
 from ..plugin_utils._run.control_plane import ControlPlanes
 
 MODULE = "kubeops.cluster.user_kubeconfig"
 # Warn if the certificate's lifetime is shorter than requested by more than this.
 TOLERANCE = timedelta(minutes=10)
+
+display = Display()
 
 
 class ActionModule(ActionBase):
@@ -73,7 +76,7 @@ class ActionModule(ActionBase):
             raise KubeopsError("the certificate that the cluster returned does not match the generated private key")
         credentials = model.certificate_user(signed["certificate"], key.decode("ascii"))
         text = self._text(cluster, person, credentials)
-        secret_file.write(dest, text)
+        _write(dest, text, cluster)
         return self._result(seen, steps, text, self._shortened(text, span))
 
     def _with_provider(self, dest: Path, seen: dict[str, Any], person: model.Person) -> dict[str, Any]:
@@ -83,14 +86,17 @@ class ActionModule(ActionBase):
         if secret_file.same(dest, text):
             return self._result(seen, [], "")
         if not self._task.check_mode:
-            secret_file.write(dest, text)
+            _write(dest, text, self._cluster(seen))
         return self._result(
             seen, [{"action": "write", "target": str(dest), "reason": "the file is missing or differs"}], ""
         )
 
     def _remove(self, dest: Path, seen: dict[str, Any]) -> dict[str, Any]:
+        if _of_another_cluster(_text_of(dest), self._cluster(seen)):
+            return self._result(seen, [], "", f"{dest} was not removed, because it does not have this cluster's CA.")
         steps = [{"action": "remove", "target": str(dest), "reason": "state is absent"}] if dest.exists() else []
         if not self._task.check_mode:
+            dest.resolve().unlink(missing_ok=True)
             dest.unlink(missing_ok=True)
         return self._result(seen, steps, "")
 
@@ -131,6 +137,19 @@ class ActionModule(ActionBase):
             "control_plane": seen["control_plane"],
             **({"warnings": [warning]} if warning else {}),
         }
+
+
+def _write(dest: Path, text: str, cluster: model.Cluster) -> None:
+    """The default path has only the user's name, so the file may be that user's access to another cluster."""
+    if _of_another_cluster(_text_of(dest), cluster):
+        backup = controller_file.back_up(dest)
+        display.warning(f"{dest} did not have this cluster's CA, and was replaced. The old file is {backup}.")
+    secret_file.write(dest, text)
+
+
+def _of_another_cluster(text: str, cluster: model.Cluster) -> bool:
+    entries = kubeconfig_merge.read(text.encode()).get("clusters") or []
+    return not all(kubeconfig_merge.trusts(entry.get("cluster") or {}, cluster.ca.encode()) for entry in entries)
 
 
 def _text_of(dest: Path) -> str:

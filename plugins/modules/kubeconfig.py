@@ -15,6 +15,10 @@ author: kubeops.cluster contributors (@kubeops)
 description:
   - An action plugin that reads C(/etc/kubernetes/admin.conf) on the first healthy host in the C(control_plane) group.
   - Writes it on the controller with mode 0600. The content appears in no log and no result.
+  - If the file exists, only this cluster's entries are added or updated. Entries of other clusters stay, even if they
+    have the same names; this cluster's names then get a suffix. C(current-context) is set only if the file has none.
+  - Before an existing file changes, it is copied to C(.kubeops-backups) in the same directory. Comments are kept only
+    in that copy. A symbolic link is followed. A file that is not a kubeconfig is refused.
 extends_documentation_fragment: kubeops.cluster.attributes.reads
 options:
   dest:
@@ -23,7 +27,7 @@ options:
     required: true
 attributes:
   diff_mode:
-    details: The content is a secret.
+    details: Names the entries that change, without their content.
 """
 
 EXAMPLES = r"""
@@ -38,6 +42,17 @@ dest:
   description: Path on the controller.
   returned: success
   type: str
+context:
+  description: Name of this cluster's context in the file.
+  returned: success, unless the cluster does not exist yet in check mode
+  type: str
+  sample: kubernetes-admin@kubernetes
+  version_added: 1.2.0
+backup:
+  description: Path of the copy of the previous file. Empty if no content was replaced.
+  returned: success, unless the cluster does not exist yet in check mode
+  type: str
+  version_added: 1.2.0
 control_plane:
   description: The control plane node that the file was read from.
   returned: success

@@ -5,13 +5,12 @@
 
 from __future__ import annotations
 
-import os
-import tempfile
 from pathlib import Path
 
+from . import controller_file
 from .output_path import warn_if_lost
 
-MODE = 0o600
+MODE = controller_file.PRIVATE
 
 
 def same(dest: Path, content: str) -> bool:
@@ -23,9 +22,4 @@ def write(dest: Path, content: str) -> None:
     """Write the file atomically, with mode 0600 from the start."""
     warn_if_lost(dest)
     dest.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    handle, temporary = tempfile.mkstemp(dir=dest.parent, prefix=f".{dest.name}.")
-    with os.fdopen(handle, "w", encoding="utf-8") as stream:
-        stream.write(content)
-        stream.flush()
-        os.fsync(stream.fileno())
-    Path(temporary).rename(dest)
+    controller_file.replace(dest, content, MODE)
