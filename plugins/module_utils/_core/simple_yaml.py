@@ -14,6 +14,7 @@ the line and the kind of problem, but never quote the text, which may be secret.
 
 from __future__ import annotations
 
+import contextlib
 import json
 import math
 import re
@@ -28,6 +29,7 @@ _KEY = re.compile(
     r"|(?:[^\s\"'#&*!|>%@`{}\[\],-]|-(?=[^\s:#]))(?:[^:#]|:(?=\S)|(?<=\S)#)*):(?=\s|$)"
 )
 _COMMENT = re.compile(r"\s#.*$")
+_TOP_LEVEL = re.compile(r"^(?=\w|---)", re.MULTILINE)
 _BEGIN = re.compile(r"---(?=\s|$)")
 _END = re.compile(r"\.\.\.[ \t]*(?:(?<=\s)#.*)?")
 # For flow collections and quoted scalars, where a line break counts as a space.
@@ -80,6 +82,20 @@ def parse(text: str, resolve: Resolver = as_string) -> Value:
     if reader.line() is not None:
         raise reader.not_read("unexpected indentation")
     return value
+
+
+def top_level(text: str, key: str, resolve: Resolver = as_string) -> Any:
+    """Return the value of one top-level key; None if it is missing or cannot be read.
+
+    Unsupported syntax under other keys does not matter, because Kubernetes may still accept the document.
+    """
+    text = text.removeprefix("\ufeff")
+    own = (entry for entry in _TOP_LEVEL.split(text) if entry.startswith(f"{key}:"))
+    for part in (text, *own):
+        with contextlib.suppress(NotRead):
+            found = parse(part, resolve)
+            return found.get(key) if isinstance(found, dict) else None
+    return None
 
 
 def _document(lines: list[str]) -> list[str]:

@@ -1,24 +1,17 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads component settings from flags and from the kubelet configuration (pure).
-
-kubeadm writes the configuration with sigs.k8s.io/yaml: block style, two spaces, no anchors. Users add comments, and
-write drop-ins and the kube-proxy configuration in any style.
-"""
+"""Reads component settings from flags and from the kubelet configuration (pure)."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable
 
+from ..._core import simple_yaml
 from ..._kubeadm import kubelet_flags
 
 _FLAG = re.compile(r"--([a-z0-9-]+)")
-_GATE = re.compile(r"[\"']?\b([A-Za-z0-9]+)[\"']?:[ \t]+(true|false)\b")
-_GATES = re.compile(r"^featureGates:[ \t]*(\{[^}]*\}|(?:\n[ \t]+.*)*)", re.MULTILINE)
-_COMMENT = re.compile(r"^#.*\n?|[ \t]+#.*", re.MULTILINE)
-_BLANK = re.compile(r"\n(?:[ \t]*\n)+")
 
 
 def kubelet_options(own: str, others: Iterable[str]) -> str:
@@ -49,14 +42,14 @@ def feature_gates(value: str) -> dict[str, bool]:
 
 def yaml_scalar(document: str, key: str) -> str:
     """A top-level scalar of a YAML document; empty if it is missing."""
-    match = re.search(rf"^{key}:[ \t]*[\"']?([^\s\"'#]+)", document, re.MULTILINE)
-    return match[1] if match else ""
+    value = simple_yaml.top_level(document, key)
+    return value if isinstance(value, str) else ""
 
 
 def yaml_gates(document: str) -> dict[str, bool]:
     """The mapping featureGates at the top of a YAML document."""
-    match = _GATES.search(_BLANK.sub("\n", _COMMENT.sub("", document)))
-    return {name: value == "true" for name, value in _GATE.findall(match[1])} if match else {}
+    gates = simple_yaml.top_level(document, "featureGates", simple_yaml.as_typed)
+    return {name: on for name, on in gates.items() if isinstance(on, bool)} if isinstance(gates, dict) else {}
 
 
 def kubelet_gates(documents: Iterable[str], options: str) -> dict[str, bool]:

@@ -645,6 +645,9 @@ def test_settings() -> None:
         ('featureGates: {A: true, "B": false}\nC: true\n', {"A": True, "B": False}),
         ("featureGates: {A: true, # why\n  B: false}\n", {"A": True, "B": False}),
         ("# featureGates:\n#   A: true\nx:\n  featureGates:\n    A: true\n", {}),
+        ('{"kind": "x", "featureGates": {"A":true}}', {"A": True}),
+        ("featureGates:\n  A: True\n  B: no\n  C: 1\n", {"A": True, "B": False}),
+        ("x: &one 1\nfeatureGates:\n  A: true\ny: *one\n", {"A": True}),
         ("featureGates: {}\nA: true\n", {}),
         ("featureGates: null\nA: true\n", {}),
         ("kind: x\nfeatureGates:\nA: true\n", {}),
@@ -653,6 +656,24 @@ def test_settings() -> None:
 )
 def test_feature_gates_of_a_document(document: str, gates: dict[str, bool]) -> None:
     assert settings.yaml_gates(document) == gates
+
+
+@pytest.mark.parametrize(
+    ("document", "address"),
+    [
+        ("address: '10.0.0.1' # why\n", "10.0.0.1"),
+        ('{"address": "::"}', "::"),
+        ("\ufeffaddress: 10.0.0.1\r\nport: 1\r\n", "10.0.0.1"),
+        ("maxPods: 1\naddress: 10.0.0.1\nmaxPods: 2\n", "10.0.0.1"),
+        ("address: 10.0.0.1\n---\nkind: x\n", "10.0.0.1"),
+        ("x:\n  address: 10.0.0.1\n", ""),
+        ("address:\n  a: b\n", ""),
+        ("address: [\n", ""),
+        ("", ""),
+    ],
+)
+def test_scalar_of_a_document(document: str, address: str) -> None:
+    assert settings.yaml_scalar(document, "address") == address
 
 
 def test_later_configurations_and_flags_win() -> None:
