@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: api_server_defaults
-short_description: Default API server flags for a new cluster (internal)
+short_description: Default API server flags for a new cluster (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -25,6 +25,7 @@ options:
     description: Ansible's C(hostvars), with the facts of M(kubeops.cluster.node_facts) where they were read.
     type: dict
     required: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

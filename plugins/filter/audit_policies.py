@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: audit_policies
-short_description: Audit policy of a cluster, and its files (internal)
+short_description: Audit policy of a cluster, and its files (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -35,6 +35,7 @@ options:
     description: Ansible's C(hostvars), with the facts of M(kubeops.cluster.node_facts) where they were read.
     type: dict
     required: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

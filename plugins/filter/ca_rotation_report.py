@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: ca_rotation_report
-short_description: Report the stage of each host in a CA rotation, and what prevents the next one (internal)
+short_description: Report the stage of each host in a CA rotation, and what prevents the next one (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -41,6 +41,7 @@ options:
     type: list
     elements: dict
     required: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

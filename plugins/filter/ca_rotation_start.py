@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: ca_rotation_start
-short_description: Choose the CAs to rotate, and the control plane node that holds the new ones (internal)
+short_description: Choose the CAs to rotate, and the control plane node that holds the new ones (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -15,7 +15,9 @@ description:
     is finished first. Otherwise the CAs that are due are rotated. As long as no node trusts the new CAs, further CAs
     that are due are added.
 positional: hostvars, variable
-extends_documentation_fragment: kubeops.cluster.inventory.hosts
+extends_documentation_fragment:
+  - kubeops.cluster.inventory.hosts
+  - kubeops.cluster.compatibility
 options:
   variable:
     description: Variable that holds the result of M(kubeops.cluster.ca_rotation) on each control plane.

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: choose_init_host
-short_description: Choose the host for kubeadm init, if any (internal)
+short_description: Choose the host for kubeadm init, if any (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -15,7 +15,9 @@ description:
   - A cluster is bootstrapped only if every control plane host was checked and none belongs to a cluster, or if
     C(kubeadm init) was interrupted.
 positional: hostvars
-extends_documentation_fragment: kubeops.cluster.inventory.hosts
+extends_documentation_fragment:
+  - kubeops.cluster.inventory.hosts
+  - kubeops.cluster.compatibility
 options:
   _input:
     description: The control planes, in inventory order.

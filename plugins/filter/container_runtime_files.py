@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: container_runtime_files
-short_description: Configuration files of a container runtime (internal)
+short_description: Configuration files of a container runtime (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -25,6 +25,7 @@ options:
         earlier run are removed only if their variable is set and empty.
     type: dict
     required: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: container_runtime_upstream
-short_description: Package sources for CRI-O and cri-dockerd (internal)
+short_description: Package sources for CRI-O and cri-dockerd (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -40,6 +40,7 @@ options:
     description: Architecture of the node, as Go and Debian name it.
     type: str
     required: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

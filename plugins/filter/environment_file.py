@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: environment_file
-short_description: Variables as a file for systemd's EnvironmentFile (internal)
+short_description: Variables as a file for systemd's EnvironmentFile (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -17,6 +17,7 @@ options:
     description: The variables by name.
     type: dict
     required: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: etcd_backup_line
-short_description: Summarize an etcd backup in one line (internal)
+short_description: Summarize an etcd backup in one line (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -27,6 +27,7 @@ options:
     description: Number of backup targets that the snapshot was uploaded to.
     type: int
     default: 0
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

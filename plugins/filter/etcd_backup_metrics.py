@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: etcd_backup_metrics
-short_description: Format the metrics of an etcd backup for Prometheus (internal)
+short_description: Format the metrics of an etcd backup for Prometheus (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -25,6 +25,7 @@ options:
     description: Whether to return the metrics for a successful backup, or those for any snapshot.
     type: bool
     default: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: etcd_backup_settings
-short_description: Validate and convert the settings of the etcd backup timer (internal)
+short_description: Validate and convert the settings of the etcd backup timer (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -19,6 +19,7 @@ options:
     description: The settings. Other keys stay as they are.
     type: dict
     required: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

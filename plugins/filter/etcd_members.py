@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: etcd_members
-short_description: etcd member names and URLs of inventory hosts (internal)
+short_description: etcd member names and URLs of inventory hosts (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -15,7 +15,9 @@ description:
     with the defaults of the C(etcd) role. For control planes (stacked etcd), applies kubeadm's defaults.
   - Needs no facts, so it also works for hosts outside C(--limit).
 positional: hostvars
-extends_documentation_fragment: kubeops.cluster.inventory.hosts
+extends_documentation_fragment:
+  - kubeops.cluster.inventory.hosts
+  - kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

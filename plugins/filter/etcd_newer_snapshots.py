@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: etcd_newer_snapshots
-short_description: Select the etcd snapshots that are newer than a given one (internal)
+short_description: Select the etcd snapshots that are newer than a given one (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -33,6 +33,7 @@ options:
     description: Whether the reference snapshot is dated in the future.
     type: bool
     default: false
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: etcd_rescue_choice
-short_description: Select the newest data of an etcd cluster that lost quorum (internal)
+short_description: Select the newest data of an etcd cluster that lost quorum (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -29,6 +29,7 @@ options:
     type: list
     elements: dict
     required: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

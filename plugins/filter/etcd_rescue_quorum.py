@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: etcd_rescue_quorum
-short_description: Decide whether etcd has quorum from the reports of all its hosts (internal)
+short_description: Decide whether etcd has quorum from the reports of all its hosts (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -25,6 +25,7 @@ options:
     type: list
     elements: dict
     required: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

@@ -7,12 +7,14 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: node_metadata
-short_description: Desired labels and taints by Node name (internal)
+short_description: Desired labels and taints by Node name (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description: Collects C(kubeops_node_labels) and C(kubeops_node_taints) for M(kubeops.cluster.node_metadata).
 positional: hostvars
-extends_documentation_fragment: kubeops.cluster.inventory.hosts
+extends_documentation_fragment:
+  - kubeops.cluster.inventory.hosts
+  - kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: patch_files
-short_description: kubeadm patches as entries for managed_files (internal)
+short_description: kubeadm patches as entries for managed_files (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -25,6 +25,7 @@ options:
     description: Parent directory on the node.
     type: str
     required: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: pod_security_admission
-short_description: AdmissionConfiguration with Pod Security defaults (internal)
+short_description: AdmissionConfiguration with Pod Security defaults (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -21,6 +21,7 @@ options:
       C(exemptions) with C(namespaces), C(usernames), C(runtimeClasses).
     type: dict
     required: true
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: runtime_restart_batches
-short_description: Batches in which hosts restart their container runtime (internal)
+short_description: Batches in which hosts restart their container runtime (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -34,6 +34,7 @@ options:
     description: Number of workers in a batch.
     type: int
     default: 10
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

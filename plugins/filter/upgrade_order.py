@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 name: upgrade_order
-short_description: Order and batches of the nodes in one upgrade step (internal)
+short_description: Order and batches of the nodes in one upgrade step (compatibility)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -48,6 +48,7 @@ options:
     type: list
     elements: dict
     default: []
+extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""

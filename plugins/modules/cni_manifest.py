@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: cni_manifest
-short_description: Apply the manifest of a pod network (internal)
+short_description: Apply the manifest of a pod network (compatibility)
 version_added: 1.0.0
 description:
   - The controller gets the manifest, verifies its checksum and writes the cluster's pod subnet where the plugin reads
@@ -47,6 +47,7 @@ options:
     default: false
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
+  - kubeops.cluster.compatibility
 """
 
 EXAMPLES = r"""
