@@ -40,6 +40,11 @@ def release_data() -> Mapping[str, Any]:
     return data
 
 
+def numbers(version: str) -> tuple[int, ...]:
+    """``v1.36.3`` as numbers, for ordering."""
+    return tuple(_table("module_utils._version.version").numbers(version))
+
+
 def newest_minor() -> str:
     """The newest minor release of Kubernetes that the collection knows: ``1.36``."""
     return str(_table("module_utils._version.releases").NEWEST)

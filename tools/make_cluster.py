@@ -25,6 +25,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from tools import collection_data, paths
+from tools.collection_data import numbers
 from tools.lab_bundle import cache
 from tools.packages import PackageError
 
@@ -47,8 +48,6 @@ No node was created. Fix that, or:
   - make a bundle on a machine that can reach them (ansible-playbook playbooks/build_bundle.yml),
     copy it here, and name its directory: KUBEOPS_BUNDLE=/path/to/bundle make cluster"""
 
-Version = tuple[int, ...]
-
 
 class HostError(Exception):
     """Why a cluster cannot be created here, with the fix."""
@@ -64,19 +63,14 @@ class Source:
     lab_options: tuple[str, ...] = ()
 
 
-def parse(version: str) -> Version:
-    """``v1.36.3`` as numbers."""
-    return tuple(int(part) for part in version.lstrip("v").split("."))
-
-
 def choose(versions: set[str], where: str) -> str:
     """KUBEOPS_VERSION where it is there, else the newest."""
     wanted = os.environ.get("KUBEOPS_VERSION", "").lstrip("v")
     if wanted and wanted not in versions:
         raise HostError(
-            f"KUBEOPS_VERSION={wanted} is not in {where}, which has {', '.join(sorted(versions, key=parse))}."
+            f"KUBEOPS_VERSION={wanted} is not in {where}, which has {', '.join(sorted(versions, key=numbers))}."
         )
-    return wanted or max(versions, key=parse)
+    return wanted or max(versions, key=numbers)
 
 
 def bundle_versions(bundle: Path) -> set[str]:
@@ -105,7 +99,7 @@ def repository_versions(minor: str) -> set[str]:
 def wanted_minor() -> str:
     """Minor of KUBEOPS_VERSION, else the newest that the collection knows."""
     wanted = os.environ.get("KUBEOPS_VERSION", "")
-    return ".".join(str(part) for part in parse(wanted)[:2]) if wanted else collection_data.newest_minor()
+    return ".".join(str(part) for part in numbers(wanted)[:2]) if wanted else collection_data.newest_minor()
 
 
 def from_bundle(bundle: Path, description: str) -> Source:

@@ -28,6 +28,7 @@ from typing import Any
 import yaml
 
 from tools import collection_data, paths
+from tools.collection_data import numbers
 
 TARGET = paths.ROOT / "plugins" / "module_utils" / "_version" / "release_data.py"
 RAW = "https://raw.githubusercontent.com"
@@ -80,11 +81,6 @@ def from_directory(root: Path) -> Read:
 def minor_of(version: str) -> str:
     """1.36 of 1.36.3."""
     return ".".join(version.split(".")[:2])
-
-
-def numbers(version: str) -> tuple[int, ...]:
-    """To compare versions by."""
-    return tuple(int(part) for part in version.split("."))
 
 
 def schedule(text: str) -> dict[str, dict[str, str]]:

@@ -10,17 +10,15 @@ https://etcd.io/docs/v3.6/faq/#what-is-failure-tolerance
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 
+from .._version.version import numbers
 from .model import Member
 
 # The smallest cluster that tolerates the loss of one voter.
 SPARE = 3
 # First patch release of each minor version that can add a member while a voter is down. Later minors all can.
 ASK_FOR_A_QUORUM = {(3, 5): (3, 5, 30), (3, 6): (3, 6, 11)}
-
-_RELEASE = re.compile(r"\d+")
 
 
 def quorum(voters: int) -> int:
@@ -63,7 +61,7 @@ def why_not_add(members: Sequence[Member]) -> str:
 
 def _ask_for_a_quorum(voters: Sequence[Member]) -> bool:
     """Return whether every working voter runs a release that needs only a quorum, not all voters, to add a member."""
-    releases = [tuple(int(part) for part in _RELEASE.findall(member.version)[:3]) for member in voters if member.works]
+    releases = [numbers(member.version)[:3] for member in voters if member.works]
     return bool(releases) and all(
         len(release) == 3 and release >= ASK_FOR_A_QUORUM.get(release[:2], ASK_FOR_A_QUORUM[(3, 6)])
         for release in releases

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from .._core import files
 from .._core.runner import Runner
+from .._version.version import sort_key
 
 # On Debian and Ubuntu, packages request a reboot with the first file, and add their name to the second.
 FLAG, FLAG_PACKAGES = "/run/reboot-required", "/run/reboot-required.pkgs"
@@ -57,12 +58,8 @@ def newer_kernel(running: str, installed: Mapping[str, float], started: float) -
 
     installed: installation time by version. A new build may have the same version as the running kernel.
     """
-    came = [version for version, at in installed.items() if at > started and _numbers(version) >= _numbers(running)]
-    return max(came, key=_numbers, default="")
-
-
-def _numbers(version: str) -> tuple[int, ...]:
-    return tuple(map(int, re.findall(r"\d+", version)))
+    came = [version for version, at in installed.items() if at > started and sort_key(version) >= sort_key(running)]
+    return max(came, key=sort_key, default="")
 
 
 def _needrestart(runner: Runner) -> list[str]:

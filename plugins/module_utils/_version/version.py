@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Kubernetes versions: parsed and compared here and nowhere else."""
+"""Versions of Kubernetes and of other software: parsed here and nowhere else."""
 
 from __future__ import annotations
 
@@ -83,3 +83,14 @@ def numbers(text: str) -> tuple[int, ...]:
     """The leading numbers of any version text ("5.15.0-91-generic", "v1.7.2~ds1"): (5, 15, 0); () without any."""
     match = re.match(r"[vV]?(\d+(?:\.\d+)*)", text.strip())
     return tuple(int(part) for part in match[1].split(".")) if match else ()
+
+
+def sort_key(text: str) -> tuple[int, ...]:
+    """All numbers of a version, which also order the builds of a release: "6.1.0-18-amd64" is (6, 1, 0, 18, 64)."""
+    return tuple(map(int, re.findall(r"\d+", text)))
+
+
+def find_release(text: str) -> tuple[int, int, int] | None:
+    """The first major.minor.patch in a text such as ``etcd Version: 3.6.8``; None if there is none."""
+    match = _RELEASE.search(text)
+    return (int(match[1]), int(match[2]), int(match[3])) if match else None

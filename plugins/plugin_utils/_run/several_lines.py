@@ -11,11 +11,12 @@ from ansible import constants
 from ansible.release import __version__
 from ansible.utils.display import Display
 
+from ...module_utils._version.version import numbers
 from . import output
 
 display = Display()
 # Newer versions print a failure message themselves, before the result.
-PRINTED = tuple(int(part) for part in __version__.split(".")[:2]) >= (2, 19)
+PRINTED = numbers(__version__) >= (2, 19)
 
 
 def shown(result: dict[str, Any]) -> dict[str, Any]:

@@ -5,10 +5,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from ..._version.version import sort_key
 from .manifest import WINDOWS, BundleFile, binaries
 
 # Installed for operators where the bundle has them; no module runs them.
@@ -72,17 +72,13 @@ def _fits(file: BundleFile, need: Need) -> bool:
 
 def _versions(files: Iterable[BundleFile]) -> list[str]:
     found = {file.version for file in files if file.kind == "binary" and file.name == "kubeadm"}
-    return sorted(found, key=_numbers)
+    return sorted(found, key=sort_key)
 
 
 def _newest(files: Iterable[BundleFile]) -> list[BundleFile]:
     chosen: dict[tuple[str, str, str], BundleFile] = {}
     for file in files:
         key = (file.kind, file.name, file.arch)
-        if key not in chosen or _numbers(chosen[key].version) < _numbers(file.version):
+        if key not in chosen or sort_key(chosen[key].version) < sort_key(file.version):
             chosen[key] = file
     return list(chosen.values())
-
-
-def _numbers(version: str) -> tuple[int, ...]:
-    return tuple(int(part) for part in re.findall(r"\d+", version))

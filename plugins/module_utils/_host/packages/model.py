@@ -10,6 +10,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 
+from ..._version.version import sort_key
+
 # Which installed versions may be replaced by another version.
 NOTHING, OLDER, ANY = "nothing", "older", "any"
 # "2.3.4-1~debian.12~bookworm", but not the candidate "2.3.4~rc.1-1".
@@ -48,7 +50,7 @@ class Package:
 
     def is_newer_than(self, installed: str) -> bool:
         """Whether the requested version is newer than the installed one; false if no version is requested."""
-        return _numbers(self.version) > _numbers(installed)
+        return _upstream(self.version) > _upstream(installed)
 
     def preferred(self, offered: Iterable[str]) -> Package:
         """The package with the newest release that matches the first available preference; unchanged if none does."""
@@ -56,17 +58,18 @@ class Package:
         for start in () if self.version else self.prefer:
             fitting = [version for version in releases if f"{version}.".startswith(f"{start}.")]
             if fitting:
-                return replace(self, version=max(fitting, key=_numbers))
+                return replace(self, version=max(fitting, key=_upstream))
         return self
 
     def upgraded(self, offered: Iterable[str], installed: str) -> Package:
         """The package with the newest offered release as its version; unchanged unless that is newer than installed."""
-        newest = max((found[1] for found in map(_RELEASE.match, offered) if found), key=_numbers, default="")
-        return replace(self, version=newest) if _numbers(newest) > _numbers(installed) else self
+        newest = max((found[1] for found in map(_RELEASE.match, offered) if found), key=_upstream, default="")
+        return replace(self, version=newest) if _upstream(newest) > _upstream(installed) else self
 
 
-def _numbers(version: str) -> list[int]:
-    return [int(number) for number in re.findall(r"\d+", re.split(r"[-~+]", version)[0])]
+def _upstream(version: str) -> tuple[int, ...]:
+    """Without the distribution's revision."""
+    return sort_key(re.split(r"[-~+]", version)[0])
 
 
 @dataclass(frozen=True)

@@ -12,6 +12,7 @@ from fnmatch import fnmatchcase
 
 from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
+from ..._version.version import numbers
 from .apt import APT, QUERY, rows
 from .manager import of_node
 from .model import Package, Wanted
@@ -23,8 +24,6 @@ NONINTERACTIVE = {"DEBIAN_FRONTEND": "noninteractive"}
 SIMULATED = re.compile(r"^(Inst|Remv) (\S+)(?: \[(\S+)\])?(?: \((\S+))?", re.MULTILINE)
 # "libc.x86_64    2.34-100.el9    baseos"; obsolete packages follow after a headline.
 LISTED = re.compile(r"^(\S+)\.\w+\s+(\S+)\s+\S+\s*$", re.MULTILINE)
-# Major and minor version, after an optional epoch.
-MINOR = re.compile(r"(?:\d+:)?(\d+)\.(\d+)")
 
 
 @dataclass(frozen=True)
@@ -56,8 +55,9 @@ class Line:
 
 
 def _minor(version: str) -> tuple[int, ...]:
-    found = MINOR.match(version)
-    return tuple(map(int, found.groups())) if found else ()
+    """Major and minor version, after an optional epoch; empty if the version has another form."""
+    found = numbers(version.split(":", 1)[-1])[:2]
+    return found if len(found) == 2 else ()
 
 
 def _lines(runner: Runner, names: Sequence[str]) -> list[Line]:

@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from ..._core import paths
+from ..._version.version import numbers
 from ..files.model import MARKER
 from ..systemd.quoting import argument
 from . import mirrors
@@ -87,7 +88,7 @@ def _containerd(settings: Settings) -> list[dict[str, Any]]:
 
 def containerd_config(settings: Settings) -> dict[str, Any]:
     """config.toml of containerd: version 3 from 2.0 on, version 2 before (and before its version is known)."""
-    base = _containerd_v3(settings) if _major(settings.version) >= 2 else _containerd_v2(settings)
+    base = _containerd_v3(settings) if numbers(settings.version) >= (2,) else _containerd_v2(settings)
     return merge({**base, "imports": [DROP_INS]} if settings.drop_ins else base, settings.overrides)
 
 
@@ -105,7 +106,9 @@ def _containerd_v3(settings: Settings) -> dict[str, Any]:
     images = {"pinned_images": {"sandbox": settings.sandbox_image}, "registry": registry(settings.auth)}
     # bin_dir became bin_dirs in 2.1.
     bin_dir = (
-        {"bin_dir": settings.cni_bin_dir} if _minor(settings.version) < 1 else {"bin_dirs": [settings.cni_bin_dir]}
+        {"bin_dir": settings.cni_bin_dir}
+        if numbers(settings.version) < (2, 1)
+        else {"bin_dirs": [settings.cni_bin_dir]}
     )
     runtime = {"cni": {**bin_dir, "conf_dir": settings.cni_conf_dir}, "containerd": _runc(settings)}
     return {"version": 3, "plugins": {"io.containerd.cri.v1.images": images, "io.containerd.cri.v1.runtime": runtime}}
@@ -233,11 +236,3 @@ def _crictl(settings: Settings) -> dict[str, Any]:
     endpoint = "unix://" + RUNTIMES[settings.name].socket
     content = f"{HEADER}runtime-endpoint: {endpoint}\nimage-endpoint: {endpoint}\ntimeout: 10\n"
     return _file("/etc/crictl.yaml", content, restart=False)
-
-
-def _major(version: str) -> int:
-    return int(version.split(".", maxsplit=1)[0]) if version else 1
-
-
-def _minor(version: str) -> int:
-    return int(version.split(".")[1]) if version else 0

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..._core import paths
+from ..._version.version import numbers
 
 # PauseVersion in cmd/kubeadm/app/constants/constants.go of each release branch, as of 2026-08.
 # What `kubeadm config images list` prints; later minors take the newest known one.
@@ -67,9 +68,9 @@ class Settings:
 def sandbox_image(repository: str, kubernetes_version: str) -> str:
     """The pause image that this Kubernetes version's kubeadm lists."""
     minor = ".".join(kubernetes_version.lstrip("v").split(".")[:2])
-    newest = max(PAUSE, key=_numbers)
-    oldest = min(PAUSE, key=_numbers)
-    fallback = PAUSE[oldest] if _numbers(minor) < _numbers(oldest) else PAUSE[newest]
+    newest = max(PAUSE, key=numbers)
+    oldest = min(PAUSE, key=numbers)
+    fallback = PAUSE[oldest] if numbers(minor) < numbers(oldest) else PAUSE[newest]
     return f"{repository}/pause:{PAUSE.get(minor, fallback)}"
 
 
@@ -92,10 +93,6 @@ def merge(base: Mapping[str, Any], overlay: Mapping[str, Any]) -> dict[str, Any]
         both = isinstance(old, Mapping) and isinstance(value, Mapping)
         merged[key] = merge(old, value) if both and old is not None else value
     return merged
-
-
-def _numbers(minor: str) -> tuple[int, ...]:
-    return tuple(int(part) for part in minor.split("."))
 
 
 def conflicting_drop_ins(runtime: Mapping[str, Any], version: str, *, joined: bool) -> list[str]:

@@ -9,23 +9,16 @@ https://etcd.io/docs/v3.6/downgrades/downgrading-etcd/ (a downgrade has to be an
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Mapping
 
 from ..._core.plan import Refused
 from ..._version import etcd
+from ..._version.version import find_release
 
 Version = tuple[int, int, int]
+parse = find_release
 
 WITHOUT_EXPERIMENTAL = (3, 7)
-
-_VERSION = re.compile(r"(\d+)\.(\d+)\.(\d+)")
-
-
-def parse(text: str) -> Version | None:
-    """The first version in a text such as ``etcd Version: 3.6.8``; None where there is none."""
-    match = _VERSION.search(text)
-    return (int(match[1]), int(match[2]), int(match[3])) if match else None
 
 
 def refusals(

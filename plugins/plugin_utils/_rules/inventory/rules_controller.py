@@ -8,13 +8,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....module_utils._core.finding import ERROR, Finding
+from ....module_utils._version.version import numbers
 
 OLDEST_CORE = (2, 16)  # as requires_ansible in meta/runtime.yml, about which Ansible only warns
 
 
 def check(ansible_core: str) -> Iterator[Finding]:
     """AWX's default execution environment may have an older ansible-core than the collection needs."""
-    if ansible_core and tuple(map(int, ansible_core.split(".")[:2])) < OLDEST_CORE:
+    if ansible_core and numbers(ansible_core) < OLDEST_CORE:
         yield Finding(
             "controller.ansible_core",
             ERROR,

@@ -7,7 +7,13 @@ from datetime import date
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._version import releases
-from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion, Minor, numbers
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import (
+    KubeVersion,
+    Minor,
+    find_release,
+    numbers,
+    sort_key,
+)
 
 
 @pytest.mark.parametrize(
@@ -57,6 +63,19 @@ def test_minor() -> None:
 )
 def test_numbers(text: str, expected: tuple[int, ...]) -> None:
     assert numbers(text) == expected
+
+
+def test_builds_of_one_release_are_ordered() -> None:
+    ordered = ["6.1.0-9-amd64", "6.1.0-18-amd64", "v6.1.1", "6.10.0-1-amd64"]
+    assert sorted(ordered, key=sort_key, reverse=True) == ordered[::-1]
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [("etcd Version: 3.6.8\nGo Version: go1.24.1", (3, 6, 8)), ("3.5.16-0", (3, 5, 16)), ("3.5", None), ("", None)],
+)
+def test_find_release(text: str, expected: tuple[int, int, int] | None) -> None:
+    assert find_release(text) == expected
 
 
 def test_release_table_is_whole() -> None:
