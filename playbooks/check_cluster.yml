@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Checks the cluster's health, for a weekly schedule: nodes, etcd, certificates, backups, versions, drift, DNS, pods,
-# load balancer and resources. check_cluster_fail_on sets the level that fails the run. Changes nothing.
+# load balancer, resources and webhooks. check_cluster_fail_on sets the level that fails the run. Changes nothing.
 #
 #   ansible-playbook -i inventory/ha kubeops.cluster.check_cluster
 #   ansible-playbook -i inventory/ha kubeops.cluster.check_cluster -e check_cluster_dest=check.json

@@ -47,6 +47,15 @@ targets:
   description: C(dns_address), C(api_address), C(dns_pods), and in C(sources) a pod for each node.
   returned: always
   type: dict
+aggregated_apis:
+  description: C(name), C(service), C(available) and C(reason) of each APIService that a Service serves.
+  returned: always
+  type: list
+  elements: dict
+uid:
+  description: UID of the namespace C(kube-system), which identifies the cluster.
+  returned: always
+  type: str
 """
 
 from typing import Any

@@ -4,8 +4,8 @@ argument_specs:
   main:
     short_description: Check a cluster regularly
     description:
-      - Checks nodes and components, etcd, certificates, backups, versions, drift, DNS, pods, the load balancer, and
-        resource usage. Prints one line for each, followed by the findings.
+      - Checks nodes and components, etcd, certificates, backups, versions, drift, DNS, pods, the load balancer,
+        resource usage, admission webhooks and aggregated APIs. Prints one line for each, followed by the findings.
       - Changes nothing. Intended for a weekly schedule.
     author: kubeops.cluster contributors
     options:

@@ -8,15 +8,19 @@ from __future__ import annotations
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from .. import state
+from ..._kube.api import ApiClient
+from .. import extensions, state
 from ..diagnosis.cluster import targets
 from ..upgrade import cluster as upgrades
 from ..verify import judge, probe
 from ..verify.model import Expected
 
+# Kubernetes has no cluster ID. The UID of this namespace is the usual substitute.
+KUBE_SYSTEM = "/api/v1/namespaces/kube-system"
+
 
 def look(expected: Expected) -> dict[str, Any]:
-    """Return the verification findings, the versions, and the targets for the network tests."""
+    """Return the verification findings, the versions, the aggregated APIs, and the network tests' targets."""
     with state.observe() as api, ThreadPoolExecutor() as pool:
         api.require_healthy()
         versions = pool.submit(upgrades.summary, api)
@@ -26,4 +30,11 @@ def look(expected: Expected) -> dict[str, Any]:
             "findings": [finding.as_dict() for finding in findings],
             "versions": versions.result(),
             "targets": tried.result(),
+            "aggregated_apis": extensions.aggregated(api.items(extensions.API_SERVICES)),
+            "uid": uid(api),
         }
+
+
+def uid(api: ApiClient) -> str:
+    """What identifies the cluster, whatever its name and address."""
+    return str((api.get(KUBE_SYSTEM) or {}).get("metadata", {}).get("uid", ""))

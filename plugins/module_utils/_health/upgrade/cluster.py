@@ -23,14 +23,12 @@ from ..._kubeadm.cluster_probe import component_summary, node_summary
 from ..._network import proxy_mode
 from ..._network.cni import compatibility
 from ..._version.model import component_version
-from .. import state
+from .. import extensions, state
 from ..api_probe import unit
 from . import breaking
 from .settings import yaml_gates
-from .webhooks import webhook_summary
 
 ENDPOINT = "kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint"
-WEBHOOKS = ("validatingwebhookconfigurations", "mutatingwebhookconfigurations")
 ADDONS = (
     ("deployments", "coredns", "apps/v1"),
     ("daemonsets", "kube-proxy", "apps/v1"),
@@ -80,7 +78,7 @@ def summary(api: state.ClusterState) -> dict[str, Any]:
             "pod_networks": compatibility.installed(pods.result()),
             "coredns": _coredns(api),
             "customisations": [entry for addon in addons for entry in _customised(api, *addon)],
-            "webhooks": _webhooks(api),
+            "webhooks": extensions.webhooks(api),
             "etcd": _etcd(),
             "etcd_pinned": output.pinned(config, "etcd"),
             "coredns_pinned": output.pinned(config, "dns"),
@@ -200,25 +198,6 @@ def cloud_controllers(pods: Iterable[Mapping[str, Any]]) -> list[dict[str, str]]
         if "cloud-controller-manager" in container["image"].rpartition("/")[2]
     }
     return [{"node": node, "image": image} for node, image in sorted(found)]
-
-
-def _webhooks(api: ApiClient) -> list[dict[str, Any]]:
-    return [
-        webhook_summary(configuration, webhook, _serving(api, webhook))
-        for resource in WEBHOOKS
-        for configuration in api.items(f"/apis/admissionregistration.k8s.io/v1/{resource}")
-        for webhook in configuration.get("webhooks", [])
-    ]
-
-
-def _serving(api: ApiClient, webhook: Mapping[str, Any]) -> bool | None:
-    """Whether the webhook's Service has a ready endpoint; None for a webhook with a URL."""
-    service = webhook.get("clientConfig", {}).get("service")
-    if not service:
-        return None
-    path = f"/apis/discovery.k8s.io/v1/namespaces/{service['namespace']}/endpointslices"
-    slices = api.items(f"{path}?labelSelector=kubernetes.io%2Fservice-name%3D{service['name']}")
-    return any(end.get("conditions", {}).get("ready", True) for part in slices for end in part.get("endpoints") or [])
 
 
 def _etcd() -> dict[str, Any]:

@@ -133,6 +133,7 @@ def report(host: Host) -> dict[str, Any]:
         hosts=tuple(seen.nodes),
         not_reached=tuple(seen.not_reached),
         checks=tuple(judge.check(seen, limits(host))),
+        uid=str(seen.cluster.get("uid", "")),
     )
     due = document.due(made, host["check_cluster_fail_on"])
     return {

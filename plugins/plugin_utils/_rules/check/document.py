@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 from dataclasses import asdict, dataclass
+from typing import Any
 
 from ....module_utils._core import columns, prometheus
 from ....module_utils._core.finding import ERROR, WARNING, table
@@ -21,7 +22,7 @@ STATUS_WIDTH = max(map(len, LEVELS))
 
 @dataclass(frozen=True)
 class Document:
-    """One check of one cluster. checked_at: UTC, as 2026-11-21T12:00:00Z."""
+    """One check of one cluster. checked_at: UTC, as 2026-11-21T12:00:00Z. uid: of kube-system, if it was read."""
 
     cluster: str
     checked_at: str
@@ -29,6 +30,7 @@ class Document:
     hosts: tuple[str, ...]
     not_reached: tuple[str, ...]
     checks: tuple[Check, ...]
+    uid: str = ""
 
     @property
     def status(self) -> str:
@@ -44,23 +46,26 @@ class Document:
         return {
             "format": FORMAT,
             "cluster": self.cluster,
+            "uid": self.uid,
             "checked_at": self.checked_at,
             "seconds": self.seconds,
             "status": self.status,
             "hosts": list(self.hosts),
             "not_reached": list(self.not_reached),
-            "checks": [
-                {
-                    "name": one.name,
-                    "title": one.title,
-                    "status": one.status,
-                    "summary": _summary(one),
-                    "findings": [finding.as_dict() for finding in one.findings],
-                }
-                for one in self.checks
-            ],
+            "checks": [as_dict(one) for one in self.checks],
             "measures": [{"check": one.name, **asdict(measure)} for one in self.checks for measure in one.measures],
         }
+
+
+def as_dict(check: Check) -> dict[str, Any]:
+    """One check as plain data."""
+    return {
+        "name": check.name,
+        "title": check.title,
+        "status": check.status,
+        "summary": _summary(check),
+        "findings": [finding.as_dict() for finding in check.findings],
+    }
 
 
 def due(document: Document, fail_on: str) -> list[str]:

@@ -17,6 +17,7 @@ from ....module_utils._pki.policy import WARNING as SOON
 from ....module_utils._version.judge import judge as judge_versions
 from ..._plan.decide import NOT_CHECKED
 from ..._plan.wording import readable
+from . import extensions
 from .model import Check, Limits, Measure, Seen
 
 DAY, HOUR = 86400, 3600
@@ -221,6 +222,13 @@ def _path(host: str, path: Mapping[str, Any]) -> Finding:
     return Finding(f"network.{path['kind']}", ERROR, f"{what}{where}: {path['target']}, {path['seen']}", fix, (host,))
 
 
+def webhooks(seen: Seen, __: Limits) -> Check:
+    """Admission webhooks and aggregated APIs."""
+    if not seen.cluster:
+        return extensions.check((), (), "the API is unreachable")
+    return extensions.check(seen.cluster["versions"]["webhooks"], seen.cluster["aggregated_apis"])
+
+
 def resources(seen: Seen, limits: Limits) -> Check:
     """CPU, memory and disks."""
     measures = list(_used(seen, limits))
@@ -260,4 +268,5 @@ CHECKS: Iterable[Callable[[Seen, Limits], Check]] = (
     drift,
     network,
     resources,
+    webhooks,
 )

@@ -24,6 +24,8 @@ DEFAULTS = Limits()
 
 ROW = {"name": "apiserver", "path": "/pki/apiserver.crt", "verdict": "ok", "reasons": [], "seconds_left": 300 * 86400}
 BACKUP = {"path": "/b/1.db", "age_seconds": 3600, "proven": True, "complete": True, "counts": True}
+HOOK = {"name": "policy/pods", "fails_closed": True, "touches": ["pods"], "serving": True, "service": "policy/hook"}
+API = {"name": "v1beta1.metrics.k8s.io", "service": "kube-system/metrics", "available": True, "reason": "passed"}
 
 
 def static(name: str, image: str) -> Data:
@@ -36,6 +38,8 @@ def healthy_cluster() -> Data:
     return {
         "findings": [],
         "targets": {},
+        "aggregated_apis": [API],
+        "uid": "5f1c",
         "versions": {
             "nodes": [{"name": name, "ready": True, "version": VERSION} for name in ("cp1", "w1")],
             "components": [
@@ -45,6 +49,7 @@ def healthy_cluster() -> Data:
             "api_servers": {"cp1": VERSION},
             "kube_proxies": {"cp1": "1.36.3", "w1": "1.36.3"},
             "proxy_gates": {},
+            "webhooks": [HOOK],
             "coredns": "1.14.2",
             "etcd": {"members": [member], "error": ""},
             "etcd_pinned": False,
@@ -94,7 +99,7 @@ def statuses(seen: Seen, limits: Limits = DEFAULTS) -> dict[str, str]:
 def test_a_healthy_cluster_is_ok_in_every_line() -> None:
     checks = judge.check(healthy(), Limits())
     assert {one.name: one.status for one in checks} == dict.fromkeys(
-        ["nodes", "etcd", "certificates", "backups", "versions", "drift", "network", "resources"], "ok"
+        ["nodes", "etcd", "certificates", "backups", "versions", "drift", "network", "resources", "extensions"], "ok"
     )
 
 
@@ -114,6 +119,12 @@ def of_node(**parts: Any) -> Callable[[Seen], Seen]:
         return replace(seen, nodes={**seen.nodes, "cp1": found})
 
     return changed
+
+
+def of_webhook(**values: Any) -> Callable[[Seen], Seen]:
+    cluster = healthy_cluster()
+    cluster["versions"]["webhooks"] = [{**HOOK, **values}]
+    return lambda seen: replace(seen, cluster=cluster)
 
 
 REASON = {"id": "expires", "level": "warning", "message": "ends in 12 days", "fix": "renew it"}
@@ -142,7 +153,18 @@ FOUND = {"rule": "node_not_ready", "level": "error", "message": "x", "fix": "y",
         (lambda seen: replace(of_node(etcd=None, backups=[])(seen), etcd_hosts=[]), {}),
         (lambda seen: replace(seen, not_reached=["w2"]), {"nodes": "error"}),
         (lambda seen: replace(seen, cluster={**seen.cluster, "findings": [FOUND]}), {"nodes": "error"}),
-        (lambda seen: replace(seen, cluster={}, why="refused"), {"nodes": "error", "versions": "unknown"}),
+        (
+            lambda seen: replace(seen, cluster={}, why="refused"),
+            {"nodes": "error", "versions": "unknown", "extensions": "unknown"},
+        ),
+        (of_webhook(serving=False), {"extensions": "error"}),
+        (of_webhook(serving=False, touches=[]), {"extensions": "warning"}),
+        (of_webhook(serving=False, fails_closed=False), {"extensions": "warning"}),
+        (of_webhook(serving=None), {}),
+        (
+            lambda seen: replace(seen, cluster={**seen.cluster, "aggregated_apis": [{**API, "available": False}]}),
+            {"extensions": "error"},
+        ),
         (lambda seen: replace(seen, changes=None), {"drift": "unknown"}),
         (lambda seen: replace(seen, changes=[Change("worker", "w1", "write it", "it differs")]), {"drift": "warning"}),
         # 1.36 gets fixes until 2027-06-28.

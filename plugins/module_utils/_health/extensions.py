@@ -1,0 +1,64 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads the admission webhooks and aggregated APIs of a cluster, and whether they are served. Changes nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from functools import cache
+from typing import Any
+from urllib.parse import quote
+
+from .._kube.api import ApiClient
+from .upgrade.webhooks import webhook_summary
+
+WEBHOOKS = ("validatingwebhookconfigurations", "mutatingwebhookconfigurations")
+API_SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
+
+
+def webhooks(api: ApiClient) -> list[dict[str, Any]]:
+    """The result of webhook_summary for every webhook, and its service as namespace/name (empty for a URL)."""
+    serving = cache(lambda service: _serving(api, service) if service else None)
+    found = [
+        (configuration, webhook, _service(webhook.get("clientConfig", {})))
+        for resource in WEBHOOKS
+        for configuration in api.items(f"/apis/admissionregistration.k8s.io/v1/{resource}")
+        for webhook in configuration.get("webhooks", [])
+    ]
+    return [{**webhook_summary(whole, hook, serving(service)), "service": service} for whole, hook, service in found]
+
+
+def _service(config: Mapping[str, Any]) -> str:
+    service = config.get("service")
+    return f"{service['namespace']}/{service['name']}" if service else ""
+
+
+def _serving(api: ApiClient, service: str) -> bool | None:
+    """Whether the Service has a ready endpoint; None for an ExternalName, which is called like a URL.
+
+    See ResolveCluster in staging/src/k8s.io/apiserver/pkg/util/proxy/proxy.go.
+    """
+    namespace, name = (quote(part, safe="") for part in service.split("/", 1))
+    path = f"/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices"
+    slices = api.items(f"{path}?labelSelector=kubernetes.io%2Fservice-name%3D{name}")
+    if any(end.get("conditions", {}).get("ready", True) for part in slices for end in part.get("endpoints") or []):
+        return True
+    found = api.get(f"/api/v1/namespaces/{namespace}/services/{name}") or {}
+    return None if found.get("spec", {}).get("type") == "ExternalName" else False
+
+
+def aggregated(api_services: Iterable[Mapping[str, Any]]) -> list[dict[str, Any]]:
+    """Name, service, available and reason of the APIServices that a Service serves (pure)."""
+    return [_aggregated(item) for item in api_services if item.get("spec", {}).get("service")]
+
+
+def _aggregated(item: Mapping[str, Any]) -> dict[str, Any]:
+    conditions = {one["type"]: one for one in item.get("status", {}).get("conditions", [])}
+    available = conditions.get("Available", {})
+    return {
+        "name": item["metadata"]["name"],
+        "service": _service(item["spec"]),
+        "available": available.get("status") == "True",
+        "reason": available.get("message") or available.get("reason") or "it has no status yet",
+    }
