@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import gc
 import os
 from pathlib import Path
@@ -26,15 +25,6 @@ def _link_collection() -> None:
         link.symlink_to("../../../..")
 
 
-def _cache_callback() -> Path:
-    """A directory with the callback that caches code between runs, for plays that are not next to the playbooks."""
-    link = REPOSITORY / ".build" / "callback_plugins" / "kubeops_cache.py"
-    link.parent.mkdir(exist_ok=True)
-    with contextlib.suppress(FileExistsError):
-        link.symlink_to("../../playbooks/callback_plugins/kubeops_cache.py")
-    return link.parent
-
-
 def pytest_collection_finish() -> None:
     """What was collected lives to the end, so the garbage collector need not look at it again."""
     gc.freeze()
@@ -47,7 +37,6 @@ def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> 
 
 
 _link_collection()
-os.environ.setdefault("ANSIBLE_CALLBACK_PLUGINS", str(_cache_callback()))
 os.environ["ANSIBLE_COLLECTIONS_PATH"] = str(COLLECTIONS)
 os.environ.setdefault("ANSIBLE_CONFIG", str(REPOSITORY / "ansible.cfg"))
 os.environ["PATH"] = f"{os.environ.get('PATH', os.defpath)}{os.pathsep}{prerequisites.TOOLS / 'bin'}"

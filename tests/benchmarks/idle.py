@@ -33,7 +33,7 @@ def idle_run(cluster: Cluster) -> runs.Run:
 
 
 def compare(cluster: Cluster, conditions: str) -> None:
-    """A first ping opens the SSH connections. The run that created the cluster has filled the cache."""
+    """A first ping opens the SSH connections."""
     ping(cluster)
     pings, done = zip(*[(ping(cluster), idle_run(cluster)) for __ in range(ROUNDS)])
     rows = [
@@ -60,8 +60,6 @@ def main(lab: Lab) -> None:
     cluster = lab.running()
     nodes = f"{len(cluster.nodes())} nodes"
     compare(cluster, nodes)
-    cold = idle_run(replace(cluster, extra_environment={"KUBEOPS_NO_CACHE": "1"}))
-    print(f"  without the cache: {cold.seconds:.1f} s, with {cold.cpu:.1f} s of controller CPU")
     with tempfile.TemporaryDirectory() as directory:
         far = far_away(cluster, Path(directory))
         compare(far, f"{nodes}, Ansible's defaults, {ROUND_TRIP_SECONDS * 1000:.0f} ms round trip")

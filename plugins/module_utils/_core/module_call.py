@@ -10,11 +10,8 @@ from typing import Any, Callable, Protocol
 
 from ansible.module_utils.basic import AnsibleModule
 
-from . import os_errors, zip_import
+from . import os_errors
 from .errors import KubeopsError, Refusal
-
-# Every module imports this file before most others.
-zip_import.compile_once(__file__)
 
 
 class Call(Protocol):
