@@ -15,6 +15,7 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..module_utils._host.bundle.manifest import BundleFile
+from ..plugin_utils._ansible import actions
 from ..plugin_utils._operations.create.bundle_files import selected
 from ..plugin_utils._operations.create.signatures import SIGNERS, require_signed
 from ..plugin_utils._run import host
@@ -61,12 +62,8 @@ class ActionModule(ActionBase):
         """Copy files into a directory on the node that only its owner may enter; yields where each one went."""
         for file in files:
             _require_size(bundle, file)
-        # If a second temporary directory were created, Ansible would not clean up the first.
-        directory = self._connection._shell.tmpdir or self._make_tmp_path()
         for number, file in enumerate(files):
-            target = self._connection._shell.join_path(directory, f"{number}-{Path(file.path).name}")
-            self._transfer_file(str(bundle / file.path), target)
-            yield file.path, target
+            yield file.path, actions.upload(self, bundle / file.path, f"{number}-{Path(file.path).name}")
 
 
 def _require_size(bundle: Path, file: BundleFile) -> None:

@@ -10,11 +10,10 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._kubeadm.identity import Identity
+from ..plugin_utils._ansible.results import ALWAYS_SHOWN
 from ..plugin_utils._run.control_plane import TRY_NEXT, ControlPlanes
 
 MODULE = "kubeops.cluster.cluster_identity"
-# Always print the result, like debug: users read it before they confirm.
-SHOWN = {"_ansible_verbose_always": True}
 # Includes errors without a rule: an API server whose etcd was bootstrapped empty is ready, but denies admin.conf.
 ANY_ERROR = (*TRY_NEXT, "")
 
@@ -23,14 +22,14 @@ class ActionModule(ActionBase):
     """Identifies the cluster. It runs before a recovery, so it must not fail if the cluster is down."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Return the module's result and which control plane gave it."""
+        """Return the module's result and which control plane gave it. It is printed: users read it to confirm."""
         super().run(tmp, task_vars)
         control_planes, arguments = ControlPlanes(self, task_vars or {}), self._task.args
         for offline in (False, True):
             host, result = control_planes.run(MODULE, {**arguments, "offline": offline}, ANY_ERROR)
             if not result.get("failed"):
                 result.pop("invocation", None)
-                return {**result, **SHOWN, "control_plane": host}
+                return {**result, **ALWAYS_SHOWN, "control_plane": host}
         unknown = Identity(str(arguments["name"]))
         text = f"the cluster {unknown.name} (no control plane node could be queried)"
-        return {**unknown.as_dict(), **SHOWN, "text": text, "warnings": unknown.warnings(), "control_plane": ""}
+        return {**unknown.as_dict(), **ALWAYS_SHOWN, "text": text, "warnings": unknown.warnings(), "control_plane": ""}

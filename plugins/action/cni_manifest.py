@@ -11,6 +11,7 @@ from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._core.errors import KubeopsError
+from ..plugin_utils._ansible import actions
 from ..plugin_utils._operations.create.pod_network_manifest import fitted
 
 
@@ -38,15 +39,10 @@ class ActionModule(ActionBase):
         except KubeopsError as error:
             raise AnsibleActionFail(str(error)) from error
         result.update(self._apply(manifest, options["force_conflicts"], task_vars or {}))
-        self._remove_tmp_path(self._connection._shell.tmpdir)
+        self.cleanup(force=True)
         return result
 
     def _apply(self, manifest: str, force: bool, task_vars: dict[str, Any]) -> dict[str, Any]:
-        if not self._connection._shell.tmpdir:
-            self._make_tmp_path()
-        target = self._connection._shell.join_path(self._connection._shell.tmpdir, "manifest.json")
-        self._transfer_data(target, manifest)
-        self._fixup_perms2((self._connection._shell.tmpdir, target))
-        arguments = {"src": target, "force_conflicts": force}
+        arguments = {"src": actions.upload_text(self, manifest, "manifest.json"), "force_conflicts": force}
         applied: dict[str, Any] = self._execute_module("kubeops.cluster.kube_apply", arguments, task_vars=task_vars)
         return applied

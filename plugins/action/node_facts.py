@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._core import clock
+from ..plugin_utils._ansible import actions
 from ..plugin_utils._operations.windows import windows_facts
 from ..plugin_utils._plan.decide import COMPLETE
 from ..plugin_utils._run import host, observed
@@ -46,21 +46,7 @@ class ActionModule(ActionBase):
             time["offset"] = [round(time["unix"] - received, 3), round(time["unix"] - sent, 3)]
         state = (facts.get(observed.FACT, {}).get("kubernetes") or {}).get("state")
         if probe and not result.get("failed") and state != COMPLETE and here[probe]:
-            reached = self._reachability(here[probe], task_vars)
+            # A task of its own would also cost time on the nodes that skip it.
+            reached = actions.run_other(self, "kubeops.cluster.reachability", here[probe], task_vars)
             return reached if reached.get("failed") else {**reached, **result}
         return result
-
-    def _reachability(self, options: Mapping[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
-        """Run that action within this task. A task of its own would also cost time on the nodes that skip it."""
-        task = self._task.copy()
-        task.args = dict(options)
-        action = self._shared_loader_obj.action_loader.get(
-            "kubeops.cluster.reachability",
-            task=task,
-            connection=self._connection,
-            play_context=self._play_context,
-            loader=self._loader,
-            templar=self._templar,
-            shared_loader_obj=self._shared_loader_obj,
-        )
-        return dict(action.run(task_vars=task_vars))

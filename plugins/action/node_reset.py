@@ -13,6 +13,7 @@ from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..module_utils._core.plan import Step
 from ..module_utils._network.cni.vxlan import HNS_NETWORK
+from ..plugin_utils._ansible import actions
 from ..plugin_utils._operations.windows import windows_reset, windows_steps
 from ..plugin_utils._operations.windows.either_system import EitherSystem
 from ..plugin_utils._windows import reset
@@ -41,7 +42,7 @@ class ActionModule(EitherSystem):
         options = windows_steps.script("remove_network", {"Name": HNS_NETWORK})
         remove = partial(self._execute_module, "ansible.windows.win_powershell", options, task_vars=task_vars)
         try:
-            windows_reset.remove_network(self._connection, remove, partial(self.gather, task_vars))
+            windows_reset.remove_network(actions.connection(self), remove, partial(self.gather, task_vars))
         except KubeopsError as error:
             return {"failed": True, **failure(error)}
         return {}

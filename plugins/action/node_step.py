@@ -14,6 +14,7 @@ from ansible.plugins.loader import action_loader
 
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
+from ..plugin_utils._ansible import actions
 from ..plugin_utils._operations.registry import STEPS, fits
 from ..plugin_utils._run import host, several_lines
 from ..plugin_utils._run.control_plane import ControlPlanes
@@ -93,14 +94,4 @@ class ActionModule(ActionBase):
                 module_name=name, module_args=dict(options), task_vars=task_vars
             )
             return found
-        task = self._task.copy()
-        task.args = dict(options)
-        action = action_loader.get(
-            name, task=task, connection=self._connection, play_context=self._play_context,
-            loader=self._loader, templar=self._templar, shared_loader_obj=self._shared_loader_obj,
-        )  # fmt: skip
-        try:
-            made: dict[str, Any] = action.run(task_vars=task_vars)
-            return made
-        finally:
-            action.cleanup()  # of what it has copied to the node
+        return actions.run_other(self, name, options, task_vars)

@@ -9,6 +9,7 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
+from ..plugin_utils._ansible import actions
 from ..plugin_utils._operations.create import signing_keys
 
 MODULE = "kubeops.cluster.package_lists"
@@ -22,7 +23,7 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
-        keys = signing_keys.options(self._task.args.get("keys") or {}, lambda file: self._find_needle("files", file))
+        keys = signing_keys.options(self._task.args.get("keys") or {}, lambda file: str(actions.find_file(self, file)))
         contents = {**(self._task.args.get("contents") or {}), **keys["contents"]}
         arguments = {**self._task.args, **keys, "contents": contents}
         result: dict[str, Any] = self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars)

@@ -37,14 +37,12 @@ from typing import Any
 
 from ansible import constants, context
 from ansible.plugins.callback.default import CallbackModule as DefaultCallback
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._ansible import events
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._ansible.events import is_handled, part, task_id
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._ansible.results import is_message
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress import result as results
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress import run, text
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress.event import (
-    is_handled,
-    label,
-    name_of,
-    part,
-)
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress.event import label, name_of
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress.run import Entry, Line
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.progress.screen import Screen
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import output
@@ -86,13 +84,6 @@ def unless_verbose(event: Callable[..., None]) -> Callable[..., None]:
     return handle
 
 
-def is_message(found: Mapping[str, Any]) -> bool:
-    """Whether the default callback shows the result without -v."""
-    return bool(found.get("_ansible_verbose_always")) and not (
-        found.get("_ansible_verbose_override") or found.get("skipped")
-    )
-
-
 class CallbackModule(DefaultCallback):
     """Passes Ansible's events to Run, and Run's lines to Screen."""
 
@@ -127,12 +118,12 @@ class CallbackModule(DefaultCallback):
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         self._flush()
         # The name is a template before and after this event.
-        self._tasks[task._uuid] = name_of(task)
+        self._tasks[task_id(task)] = name_of(task)
 
     @unless_verbose
     def v2_playbook_on_handler_task_start(self, task: Any) -> None:
         self._flush()
-        self._tasks[task._uuid] = name_of(task)
+        self._tasks[task_id(task)] = name_of(task)
 
     @unless_verbose
     def v2_runner_on_start(self, host: Any, task: Any) -> None:
@@ -148,7 +139,7 @@ class CallbackModule(DefaultCallback):
         host, found = part(result, "host").get_name(), part(result, "result")
         if found.get("changed") and found.get("diff"):
             # A loop has one for each item.
-            self._diffs[host] = self._diffs.get(host, "") + self._get_diff(deepcopy(found["diff"]))
+            self._diffs[host] = self._diffs.get(host, "") + events.diff_text(self, deepcopy(found["diff"]))
 
     @unless_verbose
     def v2_runner_item_on_ok(self, result: Any) -> None:
@@ -197,14 +188,14 @@ class CallbackModule(DefaultCallback):
 
     def _keep(self, items: dict[str, list[Mapping[str, Any]]], result: Any) -> None:
         host, found = part(result, "host").get_name(), part(result, "result")
-        self._handle_warnings(dict(found))
+        events.show_warnings(self, dict(found))
         self._run.next_item(host)
         items.setdefault(host, []).append(found)
 
     def _end(self, result: Any, failure: str = "") -> None:
         """A host has finished a task. failure: the kind of failure, if any."""
         host, task, found = part(result, "host").get_name(), part(result, "task"), part(result, "result")
-        self._handle_warnings(dict(found))
+        events.show_warnings(self, dict(found))
         done, failed = self._done.pop(host, None), self._failed.pop(host, None)
         entries = [*self._successes(host, task, done or ([] if failure else [found]))]
         if failure:
@@ -236,7 +227,7 @@ class CallbackModule(DefaultCallback):
                 self.screen.line(line.text, getattr(constants, COLORS.get(line.kind, ""), None))
 
     def _name(self, task: Any) -> str:
-        return self._tasks.get(task._uuid) or name_of(task)
+        return self._tasks.get(task_id(task)) or name_of(task)
 
 
 def silent(name: str) -> Callable[..., None]:

@@ -5,7 +5,7 @@
 
 Ansible writes a module's options into the journal of the node. It turns a list or a mapping into text first and then
 looks for the secrets in that text, where a newline is ``\\n`` and a quote may be ``\\'``: it finds none that has one.
-Checked in ``lib/ansible/module_utils/basic.py`` of ansible-core 2.16 and 2.21 (``_log_invocation``, ``log``).
+So the module starts with ``no_log``, under which Ansible logs nothing, and then writes that entry itself.
 """
 
 from __future__ import annotations
@@ -45,12 +45,21 @@ def _shown(name: str, value: Any, option: Mapping[str, Any]) -> Any:
 class PrivateModule(AnsibleModule):
     """Masks secret options in the journal and in results."""
 
-    def log(self, msg: str, log_args: Mapping[str, Any] | None = None) -> None:
-        """Write to the journal. Options are passed in log_args, and also in msg."""
-        if log_args:
-            log_args = shown(self.params, self.argument_spec)
-            msg = "Invoked with " + " ".join(f"{name}={value}" for name, value in log_args.items())
-        super().log(msg, log_args)
+    def __init__(self, *given: Any, **named: Any) -> None:
+        self._starting, self._task_has_no_log = True, False
+        super().__init__(*given, **named)
+        self._starting = False
+        options = shown(self.params, self.argument_spec)
+        self.log("Invoked with " + " ".join(f"{name}={value}" for name, value in options.items()), options)
+
+    @property
+    def no_log(self) -> bool:
+        """True while the module starts. The constructor's argument would not do: the task's keyword replaces it."""
+        return self._starting or self._task_has_no_log
+
+    @no_log.setter
+    def no_log(self, value: bool) -> None:
+        self._task_has_no_log = value
 
     def exit_json(self, **kwargs: Any) -> None:
         """Exit with a result."""

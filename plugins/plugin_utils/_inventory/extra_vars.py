@@ -16,10 +16,10 @@ from ansible import context
 from ansible.module_utils.common.validation import check_type_dict
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.splitter import parse_kv
-from ansible.utils.vars import load_extra_vars
 
 from ...module_utils._core import forms
 from ...module_utils._core.finding import ERROR, WARNING, Finding, shown
+from .._ansible.variables import extra_vars
 from . import playbook_inputs, playbook_variables, reading
 from .schema import BY_NAME
 
@@ -40,8 +40,8 @@ class Kind:
 
 
 def current() -> MutableMapping[str, Any]:
-    """The mapping in which Ansible keeps the extra variables. Calling its function would reload an empty one."""
-    return getattr(load_extra_vars, "extra_vars", None) or {}
+    """The extra variables of this run."""
+    return extra_vars()
 
 
 def convert_extra_vars() -> None:

@@ -10,6 +10,7 @@ from typing import Any
 from ansible import context
 from ansible.plugins.callback import CallbackBase
 
+from .._ansible.events import part
 from .._plan import document
 from .._plan.decide import Change
 
@@ -40,9 +41,9 @@ class PlanCallback(CallbackBase):
                 self._display.display(line)
 
     def _keep(self, result: Any) -> None:
-        task = getattr(result, "task", None) or result._task
+        task = part(result, "task")
         if task.action == "kubeops.cluster.submit_plan":
-            found = (getattr(result, "result", None) or result._result).get("plan")
+            found = part(result, "result").get("plan")
             if found:
                 changes = tuple(Change(**change) for change in found["changes"])
                 self._plans.append(document.Document(**{**found, "changes": changes}))

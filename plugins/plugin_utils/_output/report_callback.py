@@ -17,8 +17,8 @@ from ansible.plugins.callback import CallbackBase
 from ...module_utils._core import clock
 from ...module_utils._core.errors import KubeopsError
 from ...module_utils._core.finding import ERROR
+from .._ansible.events import is_handled, part, playbook_file
 from .progress import result as results
-from .progress.event import is_handled, part
 from .progress.text import harmless, in_order
 from .report.gathered import CONTROLLER, Gathered, Told
 from .report.state import Failure, Run
@@ -47,7 +47,7 @@ class ReportCallback(CallbackBase):
         self._playbook, self._started = "", clock.now()
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
-        self._playbook = Path(playbook._file_name).stem
+        self._playbook = Path(playbook_file(playbook)).stem
 
     def v2_runner_on_ok(self, result: Any) -> None:
         self._take(result)

@@ -9,19 +9,15 @@ is needed, and no control plane is special.
 
 from __future__ import annotations
 
-import os
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible import constants as C  # noqa: N812 - the name everybody uses
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
-from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
-from ansible.plugins.loader import become_loader, connection_loader
 
 from ...module_utils._core import clock
 from ...module_utils._core.errors import KubeopsError
+from .._ansible import actions, delegation, required
 from . import several_lines
 from .host import LEAVING, named
 
@@ -44,9 +40,10 @@ class ControlPlanes:
 
         First comes one that has responded in this run, then those of the play.
         """
+        required.require()
         self._action = action
         self._vars = task_vars
-        leaving = named(action._templar.template(task_vars[LEAVING])) if LEAVING in task_vars else []
+        leaving = named(actions.template(action)(task_vars[LEAVING])) if LEAVING in task_vars else []
         hosts = [name for name in task_vars["groups"].get(GROUP, []) if name not in (without, *leaving)]
         reached = task_vars.get("ansible_play_hosts") or ()
         answered = [(task_vars.get(name) or {}).get("control_plane") for name in ANSWERED]
@@ -102,21 +99,18 @@ class ControlPlanes:
 
     def run_on(self, host: str, module: str, arguments: Mapping[str, Any]) -> dict[str, Any]:
         """Run a module on one host; what is exchanged is kept out of every log."""
-        variables = self._vars["hostvars"][host]
+        variables = self._module_vars(self._vars["hostvars"][host])
         try:
-            with self._connected(host, variables):
-                answer: dict[str, Any] = self._action._execute_module(
-                    module_name=module, module_args=dict(arguments), task_vars=self._module_vars(variables)
-                )
-                return answer
+            with delegation.connected(self._action, self._vars, host) as other:
+                return other.module(module, arguments, variables)
         except AnsibleConnectionFailure as error:
             return {"failed": True, "rule": "unreachable", "msg": f"unreachable ({error.message})"}
 
     def shell(self, host: str, command: str) -> str:
         """Run a command on one host, and return its output. Raises KubeopsError if that fails."""
         try:
-            with self._connected(host, self._vars["hostvars"][host]):
-                done = self._action._low_level_execute_command(command)
+            with delegation.connected(self._action, self._vars, host) as other:
+                done = other.shell(command)
         except AnsibleError as error:
             raise KubeopsError(f"{host} is unreachable", seen=error.message) from error
         if done["rc"]:
@@ -126,87 +120,12 @@ class ControlPlanes:
     @property
     def check_mode(self) -> bool:
         """Whether the task runs in check mode."""
-        return bool(self._action._task.check_mode)
+        return bool(actions.task(self._action).check_mode)
 
     def ssh_command(self, host: str, command: str) -> list[str]:
         """Arguments that run a command on a host with Ansible's ssh options; empty for other connection plugins."""
-        with self._connected(host, self._vars["hostvars"][host]):
-            ssh = self._action._connection
-            if ssh.transport != "ssh" or not hasattr(ssh, "_build_command"):
-                return []
-            ssh.host = ssh.get_option("host") or self._action._play_context.remote_addr
-            program = ssh.get_option("ssh_executable")
-            words = [os.fsdecode(word) for word in ssh._build_command(program, "ssh", "-T", ssh.host, command)]
-        # Without sshpass: a login with a password uses the master connection that earlier tasks have opened.
-        return [program, "-o", "BatchMode=yes", *words[words.index(program) + 1 :]]
-
-    @contextmanager
-    def _connected(self, host: str, variables: Mapping[str, Any]) -> Iterator[None]:
-        action = self._action
-        kept = (
-            action._connection,
-            action._play_context,
-            action._discovered_interpreter,
-            action._discovered_interpreter_key,
-        )
-        action._play_context = action._play_context.copy()
-        action._play_context.no_log = True
-        action._play_context.remote_addr = variables.get("ansible_host", host)
-        # The task may be one of a Windows host.
-        action._play_context.shell = variables.get("ansible_shell_type")
-        action._connection = self._connection(host, variables)
-        try:
-            yield
-        finally:
-            action.cleanup(force=True)
-            action._connection.close()
-            (
-                action._connection,
-                action._play_context,
-                action._discovered_interpreter,
-                action._discovered_interpreter_key,
-            ) = kept
-
-    def _connection(self, host: str, variables: Mapping[str, Any]) -> Any:
-        action = self._action
-        name = variables.get("ansible_connection") or self._of_all("connection") or C.DEFAULT_TRANSPORT
-        connection = connection_loader.get(name, action._play_context, None)
-        if connection is None:
-            raise AnsibleError(f"the connection plugin {name!r} of host {host} was not found")
-        become = self._become(variables)
-        connection.set_become_plugin(become)
-        for kind, plugin in (("connection", connection), ("shell", connection._shell), ("become", become)):
-            if plugin is not None:
-                self._configure(kind, plugin, variables)
-        return connection
-
-    def _become(self, variables: Mapping[str, Any]) -> Any:
-        task = self._action._task
-        wanted = variables.get("ansible_become")
-        if not (task.become if wanted is None else boolean(wanted)):
-            return None
-        return become_loader.get(
-            variables.get("ansible_become_method") or task.become_method or C.DEFAULT_BECOME_METHOD
-        )
-
-    def _of_all(self, name: str) -> Any:
-        """What the run says of connections; None where the host of the task, maybe a Windows server, has its own."""
-        own = self._vars.get("hostvars", {}).get(self._vars.get("inventory_hostname"), {})
-        by_variable = any(variable in own for variable in C.MAGIC_VARIABLE_MAPPING.get(name, ()))
-        return None if by_variable else getattr(self._action._play_context, name)
-
-    def _configure(self, kind: str, plugin: Any, variables: Mapping[str, Any]) -> None:
-        """Give a plugin its options from the other host's variables, as the task executor would."""
-        names = C.config.get_plugin_vars(kind, plugin._load_name)
-        options = {name: variables[name] for name in names if name in variables}
-        context = self._action._play_context
-        # The task's timeout and retries do not apply to the connection.
-        keys = {**self._action._task.dump_attrs(), "timeout": context.timeout}
-        keys.pop("retries", None)
-        # No variable has the passwords that were typed, came from a file, or from AWX.
-        given = {name: self._of_all(name) for name in ("password", "become_pass")}
-        keys.update({name: value for name, value in given.items() if value})
-        plugin.set_options(task_keys=keys, var_options=options)
+        with delegation.connected(self._action, self._vars, host) as other:
+            return other.ssh_command(command)
 
     def _module_vars(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """The task's variables with the other host's Python."""
@@ -223,7 +142,7 @@ class ControlPlanes:
 
 def run_anywhere(action: ActionBase, module: str, task_vars: Mapping[str, Any]) -> dict[str, Any]:
     """Run the task's module on the first healthy control plane; the result names it."""
-    host, result = ControlPlanes(action, task_vars).run(module, action._task.args, patience=PATIENCE_SECONDS)
+    host, result = ControlPlanes(action, task_vars).run(module, actions.task(action).args, patience=PATIENCE_SECONDS)
     result.pop("invocation", None)
     return {**result, "control_plane": host}
 

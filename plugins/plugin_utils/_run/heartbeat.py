@@ -13,7 +13,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
-from ansible.utils.display import Display
+from .._ansible import display
 
 POLL_SECONDS = 0.5
 # For the last call. A connection to a dead host must not keep the process alive.
@@ -44,7 +44,7 @@ def _detach() -> None:
     for entry in list(Path("/dev/fd").iterdir()):
         with suppress(OSError):  # the descriptor of the listing is closed already
             os.dup2(null, int(entry.name))
-    Display()._final_q = None
+    display.detach()
 
 
 def _watch(wanted: Callable[[], bool], stopped: threading.Event) -> None:

@@ -15,6 +15,7 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.action import ActionBase
 
 from ...module_utils._core import saved_text
+from .._ansible import actions, required
 from .._inventory import reading
 from .._inventory.schema import BY_NAME, LEFT_ALONE
 from . import observed
@@ -120,12 +121,17 @@ class OnceForAllHosts(ActionBase):
     _requires_connection = False
     _supports_check_mode = True
 
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        """Refuse an ansible-core that is not safe. Every playbook starts with such an action, preflight."""
+        required.require()
+        return dict(super().run(tmp, task_vars))
+
 
 class Templated(Mapping[str, Any]):
     """A task's variables, each templated on first access. This matters with a thousand hosts."""
 
     def __init__(self, action: ActionBase, variables: Mapping[str, Any]) -> None:
-        self._template, self._variables = action._templar.template, variables
+        self._template, self._variables = actions.template(action), variables
         self._known: dict[str, Any] = {}
 
     def __getitem__(self, name: str) -> Any:
@@ -146,7 +152,7 @@ def of_task(action: ActionBase, variables: Mapping[str, Any]) -> Host:
 
     def find(path: str) -> str:
         try:
-            return str(action._find_needle("files", path))
+            return str(actions.find_file(action, path))
         except AnsibleError:
             typed = Path(path).expanduser().absolute()
             if typed.exists():
@@ -154,20 +160,21 @@ def of_task(action: ActionBase, variables: Mapping[str, Any]) -> Host:
             raise
 
     def read(path: str) -> str:
-        plain = action._loader.get_real_file(find(path))
+        loader = actions.data_loader(action)
+        plain = loader.get_real_file(find(path))
         try:
             return _text(plain)
         finally:
-            action._loader.cleanup_tmp_file(plain)
+            loader.cleanup_tmp_file(plain)
 
     return Host(Templated(action, variables), find, read)
 
 
 def without_sudo(action: ActionBase) -> None:
     """Windows has no sudo, so a become setting for all hosts applies only to Linux."""
-    become = action._connection.become
-    if become is not None and become.name != "runas":
-        action._connection.set_become_plugin(None)
+    connection = actions.connection(action)
+    if connection.become is not None and connection.become.name != "runas":
+        connection.set_become_plugin(None)
 
 
 def named(hosts: Any) -> list[str]:

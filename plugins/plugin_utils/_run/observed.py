@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from .._ansible import variables
 from .runs import this_run
 
 FACT = "kubeops_node"
@@ -21,8 +22,7 @@ def stamped(facts: Mapping[str, Any]) -> dict[str, Any]:
 
 def raw(hostvars: Mapping[str, Any], host: str) -> Mapping[str, Any]:
     """A host's untemplated variables, for facts and results. These contain no templates, and templating is slow."""
-    found: Mapping[str, Any] = getattr(hostvars, "raw_get", hostvars.__getitem__)(host)
-    return found
+    return variables.untemplated(hostvars, host)
 
 
 def node(facts: Mapping[str, Any] | None) -> Mapping[str, Any]:

@@ -7,10 +7,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 from urllib.parse import quote
 
 from ansible import constants
-from ansible.playbook.task import Task
+
+from .._ansible import events
 
 
 @dataclass(frozen=True)
@@ -20,9 +22,9 @@ class Turns:
     directory: Path
 
     @classmethod
-    def of(cls, task: Task) -> Turns:
+    def of(cls, task: Any) -> Turns:
         """In the run's temporary directory, which Ansible removes."""
-        return cls(Path(constants.DEFAULT_LOCAL_TMP, f"kubeops-turns-{task._uuid}"))
+        return cls(Path(constants.DEFAULT_LOCAL_TMP, f"kubeops-turns-{events.task_id(task)}"))
 
     def begin(self, name: str) -> None:
         """Record that this host has started the task."""

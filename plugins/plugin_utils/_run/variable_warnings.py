@@ -11,6 +11,7 @@ from ansible import constants
 from ansible.plugins.callback import CallbackBase
 
 from ...module_utils._core.finding import WARNING, Finding, table
+from .._ansible.events import part
 from .._rules.inventory.rules_names import UNKNOWN, UNUSED
 from . import output
 
@@ -28,9 +29,9 @@ class VariableWarnings(CallbackBase):
         self._findings: list[Finding] = []
 
     def v2_runner_on_ok(self, result: Any) -> None:
-        task = getattr(result, "task", None) or result._task
+        task = part(result, "task")
         if task.action == "kubeops.cluster.preflight":
-            for row in (getattr(result, "result", None) or result._result).get("findings", ()):
+            for row in part(result, "result").get("findings", ()):
                 if row["level"] == WARNING and row["rule"] in (UNKNOWN, UNUSED):
                     self._findings.append(Finding(**{**row, "hosts": tuple(row["hosts"])}))
 

@@ -13,7 +13,7 @@ import pytest
 PLUGINS = Path(__file__).parents[3] / "plugins"
 ABSOLUTE = "ansible_collections.kubeops.cluster.plugins."
 NODE = "_core _version _kube _host _network _pki _etcd _kubeadm _health _operations _modules"
-CONTROLLER = "_inventory _plan _windows _rules _run _operations _output"
+CONTROLLER = "_ansible _inventory _plan _windows _rules _run _operations _output"
 # A subject may import those before it. Modules, actions, filters, lookups and callbacks may import all subjects.
 SUBJECTS = [f"module_utils.{name}" for name in NODE.split()] + [f"plugin_utils.{name}" for name in CONTROLLER.split()]
 # What systemd timers run on nodes, without Ansible.

@@ -10,6 +10,7 @@ import shlex
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ..._ansible.results import is_hidden, is_internal, item_label
 from ..._plan.wording import readable
 from .text import harmless, indented
 
@@ -28,13 +29,9 @@ _NOT_SHOWN = frozenset(
 _BESIDE_OUR_MESSAGE = ("likely_cause", "evidence")
 
 
-def _hidden(result: Mapping[str, Any]) -> bool:
-    return bool(result.get("_ansible_no_log")) or "censored" in result
-
-
 def _item(result: Mapping[str, Any]) -> str:
     """The name of a loop's item; empty where the task is no loop."""
-    return "" if _hidden(result) else _as_text(result.get("_ansible_item_label", result.get("item")))
+    return "" if is_hidden(result) else _as_text(item_label(result))
 
 
 def changes(changed: Iterable[Mapping[str, Any]], host: str) -> str:
@@ -44,7 +41,7 @@ def changes(changed: Iterable[Mapping[str, Any]], host: str) -> str:
 
 
 def _steps(result: Mapping[str, Any], host: str) -> list[str]:
-    if _hidden(result):
+    if is_hidden(result):
         return []
     plan = result.get("plan")
     if isinstance(plan, list):
@@ -66,12 +63,12 @@ def failures(failed: Iterable[Mapping[str, Any]], ours: bool) -> str:
 
 def failure(result: Mapping[str, Any], ours: bool) -> str:
     """The message, and below it what the module says besides."""
-    if _hidden(result):
+    if is_hidden(result):
         return HIDDEN
     message = harmless(str(result.get("msg") or ""))
     if "evaluated_to" in result and message != ASSERTION_FAILED:
         return message  # the condition of an assert says nothing that its own message does not
-    names = _BESIDE_OUR_MESSAGE if ours else [name for name in result if not name.startswith("_ansible_")]
+    names = _BESIDE_OUR_MESSAGE if ours else [name for name in result if not is_internal(name)]
     besides = {name: _value(name, result) for name in names if name not in _NOT_SHOWN}
     more = [_named(name, text) for name, text in besides.items() if text and text not in message]
     return "\n".join(filter(None, [message, *more]))
@@ -79,7 +76,7 @@ def failure(result: Mapping[str, Any], ours: bool) -> str:
 
 def message(result: Mapping[str, Any]) -> str:
     """What a task was made to show, as debug is."""
-    if _hidden(result):
+    if is_hidden(result):
         return HIDDEN
     for name in ("msg", "text"):
         if name in result:

@@ -15,6 +15,7 @@ from typing import Any
 
 from ansible import constants
 
+from ..._ansible import display as ansible_display
 from ..._run import output
 
 PERIOD_SECONDS = 0.5
@@ -25,7 +26,7 @@ _UP_AND_ERASE = "\x1b[1A\r\x1b[K"
 
 
 class Screen:
-    """Replaces Ansible's Display.display during a run, because warnings and other callbacks print through it.
+    """Gets all that Ansible prints during a run, including warnings and the output of other callbacks.
 
     Ansible holds its display lock whenever it forks, so no worker starts while this prints.
     """
@@ -37,12 +38,12 @@ class Screen:
         self._live = ""
         self._printed_at = time.monotonic()
         self._ended = threading.Event()
-        self.lock = display._lock
+        self.lock = ansible_display.lock(display)
         self.warnings: list[str] = []
 
     def open(self, every_moment: Callable[[], None]) -> None:
         """Redirect all display output through this object."""
-        self._display.display = self._from_others
+        ansible_display.intercept(self._display, self._from_others)
         threading.Thread(target=self._repeat, args=(every_moment,), daemon=True).start()
 
     def close(self) -> None:
@@ -50,7 +51,7 @@ class Screen:
         self._ended.set()
         with self.lock:
             self._erase()
-            self._display.__dict__.pop("display", None)
+            ansible_display.restore(self._display)
 
     def line(self, text: str, color: str | None) -> None:
         """Print a permanent line."""

@@ -37,7 +37,7 @@ def test_what_it_copied_to_the_node_is_removed(error: Exception | None, monkeypa
         inner.options = task.args
         return inner
 
-    monkeypatch.setattr(node_step, "action_loader", SimpleNamespace(has_plugin=lambda _name: True, get=get))
+    monkeypatch.setattr(node_step.action_loader, "get", get)
     step = node_step.ActionModule(task, SimpleNamespace(_shell=None), None, None, None, None)
     if error:
         with pytest.raises(ValueError, match="lost"):

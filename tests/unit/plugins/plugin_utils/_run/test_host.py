@@ -16,6 +16,12 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import observ
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host, Templated, of_task
 
 
+def action_in(directory: Path, loader: DataLoader) -> Any:
+    loader.set_basedir(str(directory))
+    task = SimpleNamespace(get_search_path=lambda: [str(directory)])
+    return SimpleNamespace(_task=task, _loader=loader, _templar=SimpleNamespace(template=str))
+
+
 @pytest.mark.parametrize("encrypted", [False, True])
 def test_files_of_the_controller(tmp_path: Path, encrypted: bool) -> None:
     secrets = [("default", VaultSecret(b"password"))]
@@ -23,22 +29,16 @@ def test_files_of_the_controller(tmp_path: Path, encrypted: bool) -> None:
     (tmp_path / "key").write_bytes(content)
     loader = DataLoader()
     loader.set_vault_secrets(secrets)
-    action = SimpleNamespace(
-        _loader=loader, _templar=SimpleNamespace(template=str), _find_needle=lambda _, name: tmp_path / name
-    )
-    assert of_task(cast(Any, action), {}).read("key") == "a key\n"
+    assert of_task(action_in(tmp_path, loader), {}).read("key") == "a key\n"
 
 
 def test_a_file_is_found_where_the_command_was_typed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    def nowhere(_folder: str, name: str) -> str:
-        raise AnsibleError(f"no {name} beside the playbook")
-
     (tmp_path / "join.log").touch()
     monkeypatch.chdir(tmp_path)
-    action = SimpleNamespace(_templar=SimpleNamespace(template=str), _find_needle=nowhere)
-    assert of_task(cast(Any, action), {}).find("join.log") == str(tmp_path / "join.log")
-    with pytest.raises(AnsibleError, match="beside the playbook"):
-        of_task(cast(Any, action), {}).find("other.log")
+    action = action_in(tmp_path / "playbooks", DataLoader())
+    assert of_task(action, {}).find("join.log") == str(tmp_path / "join.log")
+    with pytest.raises(AnsibleError, match="Could not find or access"):
+        of_task(action, {}).find("other.log")
 
 
 def test_variables_of_other_hosts_are_not_templated_as_a_whole() -> None:

@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+minor_changes:
+  - Playbooks no longer cache compiled code on the controller, because that changed how Python and Ansible load it. Each
+    run takes a few seconds longer. You can delete ``~/.ansible/kubeops_cache``; ``KUBEOPS_NO_CACHE`` is still accepted,
+    and has no effect.
+  - A run stops before any change if its ansible-core lacks something that the cluster lock or the masking of secrets
+    needs, and names what is missing.
