@@ -16,7 +16,7 @@ from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..plugin_utils._ansible import actions
 from ..plugin_utils._operations.registry import STEPS, fits
-from ..plugin_utils._run import host, several_lines
+from ..plugin_utils._run import host, inputs, several_lines
 from ..plugin_utils._run.control_plane import ControlPlanes
 from ..plugin_utils._run.maintenance import Maintenance, error_of
 from ..plugin_utils._run.step import COLLECTION, RoleStep
@@ -35,10 +35,11 @@ class ActionModule(ActionBase):
             {
                 "name": {"type": "str", "required": True, "choices": list(STEPS)},
                 "options": {"type": "dict", "default": {}},
+                **inputs.OPTIONS,
             }
         )
-        step = STEPS[given["name"]]
         here = host.of_task(self, task_vars or {})
+        step = STEPS[given["name"]].given(inputs.of_task(here, given["inputs"], given["per_host"]))
         if here.windows:
             host.without_sudo(self)
         try:

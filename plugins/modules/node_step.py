@@ -25,6 +25,16 @@ options:
     description: Additional options for the module.
     type: dict
     default: {}
+  inputs:
+    description: Keyword arguments for the step's functions, such as results of earlier tasks.
+    type: dict
+    default: {}
+    version_added: 1.2.0
+  per_host:
+    description: Like O(inputs), but each value is the name of a registered variable, which is read for all hosts.
+    type: dict
+    default: {}
+    version_added: 1.2.0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
 """
