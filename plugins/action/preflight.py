@@ -40,7 +40,7 @@ from ..plugin_utils._rules.preflight import rules as node_rules
 from ..plugin_utils._rules.preflight import rules_kubespray
 from ..plugin_utils._rules.preflight.model import Observed, Thresholds
 from ..plugin_utils._rules.preflight.targets import targets
-from ..plugin_utils._run import kubespray_variables, observed, output, role_arguments, several_lines
+from ..plugin_utils._run import admin_kubeconfig, kubespray_variables, observed, output, role_arguments, several_lines
 from ..plugin_utils._run.host import OnceForAllHosts, named
 from ..plugin_utils._run.output_path import output_path, warn_if_lost
 from ..plugin_utils._run.playbook_run import inventories, playbooks, started
@@ -128,6 +128,7 @@ class ActionModule(OnceForAllHosts):
         if options["phase"] == "inventory":
             found = [*broken, *rules_playbook.translated(new), *inventory_rules.check(inventory, around)]
             found += rules_numbers.check(inventory, inventory_texts(inventories(), self._loader))
+            found += admin_kubeconfig.findings(self._templar.template(variables.get(admin_kubeconfig.VARIABLE, "")))
             strays = other_groups.without_role(inventory.groups)
             result["release_data"] = {"as_of": str(AS_OF), "age_days": KNOWN.age(around.today)}
             alone = inventory.group(LEFT_ALONE)

@@ -14,8 +14,8 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ...module_utils._core import files
 from ...module_utils._core.errors import KubeopsError
+from . import controller_file
 from .host import Host
 
 VARIABLE = "kubeops_output_directory"
@@ -57,7 +57,7 @@ def write(path: str, text: str) -> None:
     warn_if_lost(found)
     try:
         found.parent.mkdir(parents=True, exist_ok=True)
-        files.write_atomic(str(found), text, follow=True)
+        controller_file.write_output(found, text)
     except OSError as error:
         fix = "choose a path in a directory that this user can write to"
         raise KubeopsError(f"{found} cannot be written", str(error), fix) from error
