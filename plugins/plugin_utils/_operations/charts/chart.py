@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, fields
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
+from ....module_utils._version.version import find_release
 
 PRESENT, ABSENT = "present", "absent"
 BUNDLE, OCI = "bundle:", "oci://"
@@ -76,8 +77,7 @@ def plain(value: Any) -> Any:
 
 def numbers(version: str) -> tuple[int, ...]:
     """Major, minor and patch of a chart version; empty if it has another form."""
-    found = _VERSION.fullmatch(version)
-    return tuple(int(part) for part in found.groups()[:3]) if found else ()
+    return (find_release(version) or ()) if _VERSION.fullmatch(version) else ()
 
 
 def _type_errors(given: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
