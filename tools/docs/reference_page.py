@@ -44,9 +44,15 @@ that the playbooks make. For your own playbooks, use the roles and plugins in th
 {modules}
 ## Other plugins
 
-{plugins}"""
-# The end of an internal plugin's short_description, so that ansible-doc --list shows it.
-INTERNAL = " (internal)"
+{plugins}
+## Kept for compatibility
+
+The collection does not call these. They keep working for existing playbooks; do not use them in new ones.
+
+{compatibility}"""
+# The end of a plugin's short_description, so that ansible-doc --list shows it.
+PUBLIC, INTERNAL, COMPATIBILITY = "", " (internal)", " (compatibility)"
+PLUGIN_COLUMNS = ["Plugin", "Kind", "What it does"]
 
 
 def playbook_purpose(path: Path) -> str:
@@ -77,33 +83,31 @@ def role_table() -> str:
     return markdown.table(["Role", "What it does"], rows)
 
 
-def plugin_rows(folder: str, *, internal: bool) -> Iterator[list[str]]:
-    """Rows for the public or the internal plugins of a folder."""
-    for name, entry in plugin_pages.documentation(folder).items():
-        text = entry["doc"]["short_description"]
-        if text.endswith(INTERNAL) == internal:
-            yield [f"[`{name}`]({folder}/{name}.md)", markdown.cell(text.removesuffix(INTERNAL))]
+def plugin_rows(mark: str) -> Iterator[list[str]]:
+    """Link, kind and purpose of the plugins with this mark."""
+    for folder, kind in plugin_pages.TYPES.items():
+        for name, entry in plugin_pages.documentation(folder).items():
+            text = entry["doc"]["short_description"]
+            if mark == next((one for one in (INTERNAL, COMPATIBILITY) if text.endswith(one)), PUBLIC):
+                yield [f"[`{name}`]({folder}/{name}.md)", kind, markdown.cell(text.removesuffix(mark))]
 
 
-def plugin_tables(*, internal: bool) -> dict[str, str]:
+def plugin_tables(mark: str) -> dict[str, str]:
     """One table of modules, and one of the other plugins."""
-    others = [
-        [link, kind, text]
-        for folder, kind in plugin_pages.TYPES.items()
-        if kind != "module"
-        for link, text in plugin_rows(folder, internal=internal)
-    ]
+    rows = list(plugin_rows(mark))
+    modules = [[link, text] for link, kind, text in rows if kind == "module"]
     return {
-        "modules": markdown.table(["Module", "What it does"], plugin_rows("modules", internal=internal)),
-        "plugins": markdown.table(["Plugin", "Kind", "What it does"], others),
+        "modules": markdown.table(["Module", "What it does"], modules),
+        "plugins": markdown.table(PLUGIN_COLUMNS, [row for row in rows if row[1] != "module"]),
     }
 
 
 def pages() -> dict[Path, str]:
     """Both pages."""
     generated = markdown.GENERATED.format(source="the playbooks, roles and plugins themselves")
-    public = {"playbooks": playbook_table(), "roles": role_table(), **plugin_tables(internal=False)}
+    public = {"playbooks": playbook_table(), "roles": role_table(), **plugin_tables(PUBLIC)}
+    internal = {"compatibility": markdown.table(PLUGIN_COLUMNS, plugin_rows(COMPATIBILITY)), **plugin_tables(INTERNAL)}
     return {
         Path("docs/reference.md"): PAGE.format(generated=generated, **public),
-        Path("docs/internal.md"): INTERNAL_PAGE.format(generated=generated, **plugin_tables(internal=True)),
+        Path("docs/internal.md"): INTERNAL_PAGE.format(generated=generated, **internal),
     }
