@@ -30,6 +30,7 @@ from ...module_utils._kubeadm.api_storage import RULE as WITHOUT_STORAGE
 from ...module_utils._network.load_balancer import server
 from ...module_utils._network.load_balancer.handover import SERVICE
 from .._inventory.cluster_nodes import cluster_nodes
+from .._ansible.results import is_internal
 from . import cluster_lock
 from .control_plane import GROUP, ControlPlanes
 from .host import Host
@@ -263,6 +264,6 @@ def resume(nodes: ControlPlanes, host: Host) -> list[str]:
 def error_of(result: Mapping[str, Any], host: str = "") -> KubeopsError:
     """A module's failure as an error. host: where it ran, if that is worth saying."""
     what, rule = f"{f'{host}: ' if host else ''}{result.get('what') or result.get('msg')}", result.get("rule")
-    details = {key: value for key, value in result.items() if key not in ("invocation", "exception", "_ansible_parsed")}
+    details = {key: result[key] for key in result if key not in ("invocation", "exception") and not is_internal(key)}
     parts = (what, result.get("seen", ""), result.get("fix", ""), details)
     return Refusal(*parts, rule=rule) if rule else KubeopsError(*parts)
