@@ -39,6 +39,7 @@ REPORTS = paths.BUILD / "reports"
 MINUTES = 60  # for everything: a net under a slow machine, not the time it should take
 INTERRUPT_GRACE = 60  # seconds that a suite gets to remove its machines after its time is over
 FULL = "KUBEOPS_E2E_FULL"  # set for what takes too long for every run
+QUICK_SCENARIOS = ("node_prep",)  # the Molecule scenarios of every run
 SETUP_LIMIT = 300  # seconds for the lab's packages
 # The niceness of each lane. Linters have no time limits of their own, so they get only what the tests leave.
 LANES = {"lint": 19, "unit": 5, "integration": 5}
@@ -152,9 +153,9 @@ def scenarios() -> list[str]:
     return sorted(path.parent.name for path in (paths.ROOT / "molecule").glob("*/molecule.yml"))
 
 
-def no_molecule() -> str:
-    """Why no scenario is run; empty where they are."""
-    if not os.environ.get(FULL):
+def no_molecule(scenario: str) -> str:
+    """Why the scenario is not run; empty if it is."""
+    if scenario not in QUICK_SCENARIOS and not os.environ.get(FULL):
         return f"takes too long for every run; {FULL}=1 runs it, and so does make molecule"
     if os.geteuid() != 0:
         return "the lab's nodes need root"
@@ -165,9 +166,9 @@ def no_molecule() -> str:
 
 def run_molecule(suite: Suite, limit: float) -> Result:
     """Every scenario counts as one test."""
-    reason, deadline, result = no_molecule(), time.monotonic() + limit, Result()
+    deadline, result = time.monotonic() + limit, Result()
     for scenario in scenarios():
-        if reason:
+        if reason := no_molecule(scenario):
             result.skipped[reason] += 1
             continue
         command = [str(suite.venv / "bin" / "molecule"), "test", "-s", scenario]

@@ -52,16 +52,19 @@ def molecule_suite(monkeypatch: pytest.MonkeyPatch, codes: dict[str, int | None]
     return suite.run(suite, 60), ran
 
 
-def test_molecule_is_skipped_scenario_by_scenario(monkeypatch: pytest.MonkeyPatch):
+def test_a_default_run_has_only_the_quick_scenarios(monkeypatch: pytest.MonkeyPatch):
+    assert set(run_tests.QUICK_SCENARIOS) <= set(run_tests.scenarios())
     monkeypatch.delenv("KUBEOPS_E2E_FULL", raising=False)
-    result, ran = molecule_suite(monkeypatch, {"etcd": 0, "cluster": 0})
-    assert ran == []
+    monkeypatch.setattr(run_tests.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(run_tests.shutil, "which", lambda name: name)
+    result, ran = molecule_suite(monkeypatch, {"etcd": 0, "node_prep": 0, "cluster": 0})
+    assert ran == ["node_prep"]
     assert list(result.skipped.values()) == [2]
     assert "KUBEOPS_E2E_FULL=1" in next(iter(result.skipped))
 
 
 def test_molecule_counts_scenarios(monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr(run_tests, "no_molecule", lambda: "")
+    monkeypatch.setattr(run_tests, "no_molecule", lambda _scenario: "")
     result, ran = molecule_suite(monkeypatch, {"etcd": 0, "cluster": 1, "slow": None})
     assert ran == ["etcd", "cluster", "slow"]
     assert (result.passed, result.failed, result.skipped.total()) == (1, ["cluster", "slow"], 0)
