@@ -122,23 +122,146 @@ certificates:
   returned: always
   type: list
   elements: dict
-  sample:
-    - name: apiserver
-      path: /etc/kubernetes/pki/apiserver.crt
-      key_path: /etc/kubernetes/pki/apiserver.key
-      form: certificate
-      managed_by: kubeadm
-      mode: "0644"
-      owner: root
-      group: root
-      verdict: warning
-      reasons:
-        - {id: expires_soon, level: warning, message: the certificate expires in 20 days, fix: renew the certificate}
-      days_left: 20
-      seconds_left: 1728000.0
-      certificate: {subject: CN=kube-apiserver, serial: 4f1a}
-      served:
-        - {endpoint: "192.0.2.11:6443", serial: 4f1a, not_after: "2026-12-11T10:00:00Z", matches: true, failure: ""}
+  contains:
+    name:
+      description: Name of the entry.
+      type: str
+      sample: apiserver
+    path:
+      description: The file, or C(host:port) for a certificate that is only served.
+      type: str
+      sample: /etc/kubernetes/pki/apiserver.crt
+    key_path:
+      description: File of the private key; empty if there is none.
+      type: str
+      sample: /etc/kubernetes/pki/apiserver.key
+    form:
+      description: V(certificate), V(kubeconfig), V(key), V(key_pair) or V(served). V(manifest) and V(clock) stand for a
+        problem with a static pod manifest or with the node's clock.
+      type: str
+    managed_by:
+      description: Who renews it, such as V(kubeadm), V(kubelet), V(etcd), or V(operator) for your own files.
+      type: str
+    mode:
+      description: The file's permissions.
+      type: str
+      sample: "0644"
+    owner:
+      description: The file's owner.
+      type: str
+      sample: root
+    group:
+      description: The file's group.
+      type: str
+      sample: root
+    verdict:
+      description: V(ok), V(warning), V(critical), V(expired) or V(broken).
+      type: str
+      sample: warning
+    reasons:
+      description: The problems that led to the verdict.
+      type: list
+      elements: dict
+      contains:
+        id:
+          description: Stable name of the problem.
+          type: str
+          sample: expires_soon
+        level:
+          description: The verdict that this problem alone would give.
+          type: str
+        message:
+          description: What is wrong.
+          type: str
+        fix:
+          description: What to do.
+          type: str
+    days_left:
+      description: Whole days until expiry, negative afterwards; V(null) without a certificate.
+      type: int
+      sample: 20
+    seconds_left:
+      description: Seconds until expiry; V(null) without a certificate.
+      type: float
+    certificate:
+      description: The certificate, or the first of a chain; V(null) if there is none. A Windows node reports only its
+        subject, issuer and dates.
+      type: dict
+      contains:
+        subject:
+          description: Distinguished name of the subject.
+          type: str
+          sample: CN=kube-apiserver
+        issuer:
+          description: Distinguished name of the issuer.
+          type: str
+          sample: CN=kubernetes
+        common_name:
+          description: The subject's common name, which Kubernetes uses as the user name.
+          type: str
+        organizations:
+          description: The subject's organizations, which Kubernetes uses as groups.
+          type: list
+          elements: str
+        serial:
+          description: Serial number, in hexadecimal.
+          type: str
+        dns_names:
+          description: DNS names among the subject alternative names.
+          type: list
+          elements: str
+        ip_addresses:
+          description: IP addresses among the subject alternative names.
+          type: list
+          elements: str
+        usages:
+          description: Extended key usages.
+          type: list
+          elements: str
+        is_ca:
+          description: Whether it is a CA certificate.
+          type: bool
+        not_before:
+          description: Start of its validity, in UTC.
+          type: str
+        not_after:
+          description: Its expiry, in UTC.
+          type: str
+          sample: "2026-12-11T10:00:00Z"
+        key_type:
+          description: Algorithm of the public key.
+          type: str
+        key_bits:
+          description: Size of the key.
+          type: int
+          sample: 2048
+        signature_hash:
+          description: Hash algorithm of the signature.
+          type: str
+        fingerprint:
+          description: SHA-256 of the certificate.
+          type: str
+    served:
+      description: The ports that should serve this certificate.
+      type: list
+      elements: dict
+      contains:
+        endpoint:
+          description: Host and port.
+          type: str
+          sample: "192.0.2.11:6443"
+        serial:
+          description: Serial number of the served certificate; empty if none was received.
+          type: str
+        not_after:
+          description: Expiry of the served certificate; empty if none was received.
+          type: str
+        matches:
+          description: Whether the served certificate is the one on disk; V(null) if either is unknown.
+          type: bool
+        failure:
+          description: Why no certificate was received; otherwise empty.
+          type: str
 verdict:
   description: The worst verdict, V(ok), V(warning), V(critical), V(expired) or V(broken).
   returned: always
@@ -148,7 +271,23 @@ counts:
   description: Number of entries by verdict.
   returned: always
   type: dict
-  sample: {ok: 22, warning: 0, critical: 0, expired: 0, broken: 0}
+  contains:
+    ok:
+      description: Entries without a problem.
+      type: int
+      sample: 22
+    warning:
+      description: Entries that expire within O(warning) or O(ca_warning), or have a minor problem.
+      type: int
+    critical:
+      description: Entries that expire within O(critical), or have a serious problem.
+      type: int
+    expired:
+      description: Entries that have expired.
+      type: int
+    broken:
+      description: Entries that cannot be read or used.
+      type: int
 clock_offset:
   description: Seconds that the node's clock is ahead of O(reference_time); V(null) without a reference time.
   returned: always

@@ -135,15 +135,20 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Take a snapshot
+- name: Take a snapshot, and verify it with a test restore
   kubeops.cluster.etcd_snapshot:
     cluster_name: prod
     schedule: daily
+    prove: true
   register: taken
 
 - name: Verify the newest snapshot
   kubeops.cluster.etcd_snapshot:
     state: verified
+
+- name: List the snapshots
+  kubeops.cluster.etcd_snapshot:
+    state: listed
 
 - name: Keep seven daily and four weekly snapshots
   kubeops.cluster.etcd_snapshot:
@@ -159,27 +164,118 @@ snapshot:
   description: Path of the snapshot taken or verified.
   returned: state is taken (also if the test restore could not run, but not in check mode), verified or stored
   type: str
+  sample: /var/lib/kubeops/etcd-snapshots/etcd-prod-20261120T010000Z-daily.db
 manifest:
-  description:
-    - Content of the snapshot's manifest; empty if a verified snapshot has none. C(size) is in bytes, IDs are decimal
-      strings, and C(taken_at) is in UTC. With encryption at rest, C(encryption_keys) lists the keys that it needs.
-  returned: state is taken, not in check mode, verified or stored
+  description: Content of the snapshot's manifest; empty if a verified snapshot has none.
+  returned: state is taken (not in check mode), verified or stored
   type: dict
-  sample: {"cluster_id": "6012025715201963436", "cluster_name": "prod", "duration_seconds": 0.8,
-           "etcd_version": "3.6.8", "format": 1,
-           "keys": {"compact_revision": 900, "count": 1270, "hash": 2311240318}, "kubernetes_version": "v1.36.3",
-           "member": {"id": "6662698563040693991", "name": "cp2",
-                      "reason": "the healthy follower with the highest raft index"},
-           "quorum_lost": false, "raft_index": 1304, "revision": 1301, "schedule": "daily",
-           "sha256": "2a7bb5f7bf6bf1b63d233ec929ee2a08374dd002a44b2085f5322602e2b3932c", "size": 1067450400,
-           "stored": {"compression": "zstd", "encryption": "none", "size": 215033112,
-                      "sha256": "9c1185a5c5e9fc54612808977ee8f548b2258d31c0ef28ab7bb0fd1ec8e1ec33"},
-           "taken_at": "2026-11-20T01:00:00+00:00"}
+  contains:
+    format:
+      description: Version of the manifest's format.
+      type: int
+      sample: 1
+    cluster_name:
+      description: The value of O(cluster_name).
+      type: str
+      sample: prod
+    cluster_id:
+      description: etcd's cluster ID, in decimal.
+      type: str
+      sample: "6012025715201963436"
+    schedule:
+      description: The retention class.
+      type: str
+      sample: daily
+    taken_at:
+      description: When the snapshot was taken, in UTC.
+      type: str
+      sample: "2026-11-20T01:00:00+00:00"
+    duration_seconds:
+      description: How long it took to download and check it.
+      type: float
+    etcd_version:
+      description: Version of the source member.
+      type: str
+      sample: 3.6.8
+    kubernetes_version:
+      description: Version of this node's API server, or O(kubernetes_version).
+      type: str
+      sample: v1.36.3
+    member:
+      description: The source member, like RV(member).
+      type: dict
+    quorum_lost:
+      description: Whether etcd had no quorum.
+      type: bool
+    revision:
+      description: etcd's revision in the snapshot.
+      type: int
+      sample: 1301
+    raft_index:
+      description: The last Raft entry that the snapshot includes.
+      type: int
+    size:
+      description: Size in bytes, before compression and encryption.
+      type: int
+    sha256:
+      description: Hash of the database, as in etcd's trailer.
+      type: str
+    stored:
+      description: The file on disk.
+      type: dict
+      contains:
+        compression:
+          description: V(none), V(gzip) or V(zstd).
+          type: str
+        encryption:
+          description: V(none), V(age) or V(openssl).
+          type: str
+        size:
+          description: Its size in bytes.
+          type: int
+        sha256:
+          description: Hash of the whole file.
+          type: str
+    encryption_keys:
+      description: The keys that an API server needs to read the snapshot's Secrets.
+      returned: with encryption at rest
+      type: list
+      elements: str
+    keys:
+      description: The source member's data at this revision, for comparison with a test restore.
+      returned: if it was taken with O(prove)
+      type: dict
+      contains:
+        count:
+          description: Number of keys.
+          type: int
+        hash:
+          description: etcd's hash of the keys.
+          type: int
+        compact_revision:
+          description: The revision up to which the member was compacted.
+          type: int
+    proof:
+      description: Result of the test restore, like RV(proof).
+      returned: if it was taken with O(prove)
+      type: dict
 member:
-  description: The member that was chosen, or would be, with the reason.
+  description: The member that was chosen, or would be.
   returned: state is taken
   type: dict
-  sample: {"id": "6662698563040693991", "name": "cp2", "reason": "the healthy follower with the highest raft index"}
+  contains:
+    id:
+      description: Member ID, in decimal.
+      type: str
+      sample: "6662698563040693991"
+    name:
+      description: Member name.
+      type: str
+      sample: cp2
+    reason:
+      description: Why it was chosen.
+      type: str
+      sample: the healthy follower with the highest raft index
 leader:
   description: Name of the leader; empty without quorum.
   returned: state is taken
@@ -199,48 +295,143 @@ members:
   elements: str
   sample: [cp1, cp2, cp3]
 proof:
-  description:
-    - Result of the test restore. C(restore_seconds) is the time until the restored etcd responded (RTO), and
-      C(data_age_seconds) is the age of its data at that point (RPO).
-    - C(compared) lists the values that were compared with the source; empty if the manifest does not record them.
-    - Null if the test restore of a new snapshot could not run.
+  description: Result of the test restore; V(null) if that of a new snapshot could not run.
   returned: O(prove) is true, not in check mode
   type: dict
-  sample: {"canary": {"key": "/registry/namespaces/kube-system", "mod_revision": 5, "size": 350},
-           "compared": ["revision", "keys", "hash"], "data_age_seconds": 4.1, "hash": 2311240318, "keys": 1270,
-           "restore_seconds": 2.6, "revision": 1301, "version": "3.6.8"}
+  contains:
+    restore_seconds:
+      description: Time until the restored etcd responded (RTO).
+      type: float
+      sample: 2.6
+    data_age_seconds:
+      description: Age of its data at that point (RPO); V(null) without a manifest.
+      type: float
+    seconds:
+      description: Duration of the whole test.
+      type: float
+    version:
+      description: Version of the temporary etcd.
+      type: str
+    revision:
+      description: Its revision.
+      type: int
+    keys:
+      description: Its number of keys.
+      type: int
+    hash:
+      description: Its hash of the keys.
+      type: int
+    compared:
+      description: The values that were compared with the source; empty if the manifest does not record them.
+      type: list
+      elements: str
+      sample: [revision, keys, hash]
+    canary:
+      description: The key that was read; V(null) if the snapshot has no keys.
+      type: dict
+      contains:
+        key:
+          description: Name of the key.
+          type: str
+        mod_revision:
+          description: Revision of its last change.
+          type: int
+        size:
+          description: Size of its value in bytes.
+          type: int
 origin:
-  description:
-    - C(cluster_name) and C(taken_at), from the manifest or the file name; empty if unknown. The time is in UTC and
-      whole seconds, so that it can be compared with RV(snapshots). C(postdated) is true if it is in the future.
+  description: Where the snapshot comes from, according to its manifest or file name.
   returned: state is verified
   type: dict
-  sample: {"cluster_name": "prod", "postdated": false, "taken_at": "2026-11-20T01:00:00+00:00"}
+  contains:
+    cluster_name:
+      description: Name of the cluster; empty if unknown.
+      type: str
+    taken_at:
+      description: In UTC and whole seconds, so that it can be compared with RV(snapshots[].taken_at); empty if unknown.
+      type: str
+    postdated:
+      description: Whether that time is in the future.
+      type: bool
 verification:
-  description:
-    - What was read from the snapshot itself. C(proven_by) is C(trailer), C(manifest) if the trailing hash is missing,
-      or C(pages) if O(without_hash) accepted the file. C(members) maps hexadecimal member IDs to names.
-      C(encryption_keys) lists the keys that its Secrets are encrypted with.
+  description: What was read from the snapshot itself.
   returned: state is verified, or stored and the snapshot is not packed
   type: dict
-  sample: {"kubernetes_cas": ["e3599eebf86b9cab260091a28926f9e14a4e2d2128a961be4c74a406dfa63236"],
-           "kubernetes_uid": "8f14e45f-ceea-467f-a0e6-1c2d3e4f5a6b", "members": {"5c76a90ae78bcee7": "cp2"},
-           "proven_by": "trailer", "raft_index": 1304, "revision": 1301,
-           "sha256": "2a7bb5f7bf6bf1b63d233ec929ee2a08374dd002a44b2085f5322602e2b3932c", "size": 1067450400}
+  contains:
+    proven_by:
+      description: V(trailer), V(manifest) if the trailing hash is missing, or V(pages) if O(without_hash) accepted the
+        file.
+      type: str
+    size:
+      description: Size in bytes, including the trailing hash.
+      type: int
+    sha256:
+      description: Hash of the database.
+      type: str
+    revision:
+      description: etcd's revision.
+      type: int
+    raft_index:
+      description: The last Raft entry that the snapshot includes.
+      type: int
+    members:
+      description: Member names by hexadecimal ID.
+      type: dict
+      sample: {5c76a90ae78bcee7: cp2}
+    kubernetes_uid:
+      description: UID of the kube-system namespace; empty if the data is not from Kubernetes.
+      type: str
+    kubernetes_cas:
+      description: SHA-256 of each of the cluster's CA certificates.
+      type: list
+      elements: str
+    encryption_keys:
+      description: The keys that its Secrets are encrypted with.
+      type: list
+      elements: str
 snapshots:
-  description:
-    - Snapshots in the directory, oldest first. C(condition) is C(complete), C(no manifest) or C(size differs).
-      C(postdated) is true for those dated in the future.
+  description: Snapshots in the directory, oldest first.
   returned: state is listed or pruned
   type: list
   elements: dict
+  contains:
+    path:
+      description: The file.
+      type: str
+    schedule:
+      description: Its retention class.
+      type: str
+    taken_at:
+      description: When it was taken, in UTC.
+      type: str
+    age_seconds:
+      description: Its age.
+      type: int
+    postdated:
+      description: Whether it is dated in the future.
+      type: bool
+    size:
+      description: Size of the file in bytes.
+      type: int
+    condition:
+      description: V(complete), V(no manifest) or V(size differs).
+      type: str
+    manifest:
+      description: Its manifest, like RV(manifest); V(null) if that is missing or unreadable.
+      type: dict
 pruned:
-  description: What was removed, or would be, each with the reason.
+  description: What was removed, or would be.
   returned: state is pruned
   type: list
   elements: dict
-  sample: [{"path": "/var/lib/kubeops/etcd-snapshots/etcd-prod-20261101T010000Z-daily.db",
-            "reason": "more than 7 daily snapshots"}]
+  contains:
+    path:
+      description: The file.
+      type: str
+    reason:
+      description: Why it is not kept.
+      type: str
+      sample: more than 7 daily snapshots
 """
 
 from collections.abc import Mapping

@@ -48,33 +48,141 @@ EXAMPLES = r"""
 
 RETURN = r"""
 plan:
-  description: The steps, each with its reason. Empty on a complete control plane.
+  description: The steps. Empty on a complete control plane node.
   returned: success
   type: list
   elements: dict
-  sample: [{"action": "init", "target": "cp1", "reason": "Kubernetes is not set up on this node"}]
+  contains:
+    action:
+      description: What is done.
+      type: str
+      sample: init
+    target:
+      description: The node's name.
+      type: str
+      sample: cp1
+    reason:
+      description: Why the step is needed.
+      type: str
+      sample: Kubernetes is not set up on this node
+refusals:
+  description: Always empty, because a refusal fails the task.
+  returned: success
+  type: list
+  elements: dict
 phases:
-  description: kubeadm's phases in order, with the seconds each took.
+  description: kubeadm's phases, in order.
   returned: when kubeadm ran
   type: list
   elements: dict
-  sample: [{"name": "certs", "seconds": 1.2}]
+  contains:
+    name:
+      description: Name of the phase.
+      type: str
+      sample: certs
+    seconds:
+      description: How long it took.
+      type: float
+      sample: 1.2
 kubernetes:
-  description: The last observed state of the node; the same as C(kubeops_node.kubernetes).
+  description: The last observed state of the node, as in C(kubeops_node.kubernetes).
   returned: success
   type: dict
+  contains:
+    state:
+      description: V(absent), V(partial) or V(complete).
+      type: str
+      sample: complete
+    role:
+      description: V(control_plane) or V(worker); empty if Kubernetes is absent.
+      type: str
+      sample: control_plane
+    evidence:
+      description: The observations that led to this state.
+      type: list
+      elements: str
+    markers:
+      description: The files and API objects that the state is derived from, and whether each exists.
+      type: dict
+    node_name:
+      description: Name of the Node in the kubelet's credentials.
+      type: str
+      sample: cp1
+    server:
+      description: URL of the API server that the kubelet uses.
+      type: str
+      sample: https://192.0.2.11:6443
+    cluster_ca:
+      description: Hash of the cluster CA's public key, the same on all nodes of a cluster.
+      type: str
+    api_ready:
+      description: Whether this node's API server is ready; V(null) if it has none.
+      type: bool
+    kubelet_healthy:
+      description: Whether the kubelet is healthy; V(null) if it is not configured.
+      type: bool
+    components:
+      description: C(image) and C(version) of each static pod, by name.
+      type: dict
+    made_with:
+      description: Settings that cannot be changed after the cluster is created, such as its subnets.
+      type: dict
+    etcd_member:
+      description: Whether this node is an etcd member; V(null) without stacked etcd, or if no member responds.
+      type: bool
+    etcd_settled:
+      description: Whether etcd would exit on an empty disk instead of bootstrapping a new cluster; V(null) without
+        stacked etcd.
+      type: bool
+    hardening:
+      description: The node's hardening profile.
+      type: str
+    kubespray:
+      description: Whether Kubespray installed the kubelet.
+      type: bool
+    duplicate_manifests:
+      description: Static pods that have more than one manifest.
+      type: list
+      elements: dict
 failed_phase:
   description: The kubeadm phase that failed.
   returned: when kubeadm failed
   type: str
+  sample: preflight
 likely_cause:
   description: The likely cause. Empty if it is unknown.
   returned: when kubeadm failed
   type: str
 evidence:
-  description: The kubelet's health and last errors, and the last log lines of the container that exited.
+  description: The state of the node after the failure.
   returned: when kubeadm failed
   type: dict
+  contains:
+    kubelet_healthy:
+      description: Whether the kubelet is healthy; V(null) if it is not configured yet.
+      type: bool
+    kubelet_log:
+      description: The last errors in the kubelet's journal.
+      type: list
+      elements: str
+    dead_container:
+      description: The system container that exited last. Empty if none did.
+      type: dict
+      contains:
+        name:
+          description: Name of the container.
+          returned: if a container exited
+          type: str
+          sample: kube-apiserver
+        attempt:
+          description: How often it has been restarted.
+          returned: if a container exited
+          type: int
+        log:
+          description: The last errors in its log.
+          returned: if a container exited
+          type: list
+          elements: str
 """
 
 from pathlib import Path

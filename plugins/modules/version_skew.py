@@ -79,30 +79,156 @@ status:
   type: str
   sample: ok
 verdicts:
-  description: For each rule C(rule), C(status), C(title), C(source), C(findings) and C(reason).
+  description: One entry for each rule.
   returned: always
   type: list
   elements: dict
+  contains:
+    rule:
+      description: Stable name of the rule.
+      type: str
+      sample: skew.kubelet
+    status:
+      description: V(ok), V(warning) or V(error); V(skipped) or V(unknown) if the rule was not evaluated.
+      type: str
+    title:
+      description: What the rule requires.
+      type: str
+    source:
+      description: The page or KEP that the rule comes from.
+      type: str
+    reason:
+      description: Why the rule was not evaluated; otherwise empty.
+      type: str
+    findings:
+      description: The violations of the rule.
+      type: list
+      elements: dict
+      contains:
+        rule:
+          description: Name of the rule.
+          type: str
+        level:
+          description: V(warning) or V(error).
+          type: str
+        message:
+          description: What is wrong.
+          type: str
+        fix:
+          description: What to do.
+          type: str
+        hosts:
+          description: The affected nodes.
+          type: list
+          elements: str
+        variable:
+          description: The variable at fault; empty if there is none.
+          type: str
+        value:
+          description: That variable's value.
+          type: str
 road:
-  description:
-    - The upgrade path, as C(target) and C(hops). Each hop has C(kind), C(from), C(to), C(control_planes) and
-      C(kubelets) (nodes in upgrade order), and C(steps) (C(stage), C(node), C(component), C(from), C(to), C(why)).
-      Empty without O(target).
+  description: The upgrade path. Empty without O(target).
   returned: always
   type: dict
+  contains:
+    target:
+      description: The target version.
+      returned: with O(target)
+      type: str
+      sample: 1.36.3
+    hops:
+      description: The upgrades of the whole cluster, in order. Empty if everything runs the target already, or if there
+        is no supported path.
+      returned: with O(target)
+      type: list
+      elements: dict
+      contains:
+        kind:
+          description: V(minor), V(patch), or V(catch_up) if the API servers have this version and other components do
+            not.
+          type: str
+        from:
+          description: Version of the oldest API server before this upgrade.
+          type: str
+          sample: 1.35.6
+        to:
+          description: The version after it.
+          type: str
+          sample: 1.36.3
+        etcd_patch:
+          description: Image tag of the etcd patch release that is installed first.
+          returned: if etcd requires one
+          type: str
+          sample: 3.5.32-0
+        control_planes:
+          description: The control plane nodes, in upgrade order.
+          type: list
+          elements: str
+        kubelets:
+          description: The nodes whose kubelets are upgraded, in order.
+          type: list
+          elements: str
+        steps:
+          description: The upgrade of each component, in order.
+          type: list
+          elements: dict
+          contains:
+            stage:
+              description: V(etcd_patch), V(control_plane), V(addons) or V(kubelets).
+              type: str
+            node:
+              description: The node; empty for add-ons.
+              type: str
+            component:
+              description: The component.
+              type: str
+              sample: kube-apiserver
+            from:
+              description: Its version before; empty if unknown.
+              type: str
+            to:
+              description: Its version afterwards.
+              type: str
+            why:
+              description: Why the step comes at this point.
+              type: str
 support:
-  description:
-    - Support dates of the target C(minor), or of the newest running one without a target. These are C(released),
-      C(maintenance) (security fixes only from then on), C(end_of_life), and C(as_of), the date of the release data.
-      Dates are YYYY-MM-DD, or empty if unknown.
+  description: Support dates of the target's minor version, or of the newest running one without a target. A date is
+    empty if it is unknown.
   returned: always
   type: dict
-  sample:
-    as_of: '2026-09-12'
-    minor: '1.36'
-    released: '2026-04-22'
-    maintenance: '2027-04-28'
-    end_of_life: '2027-06-28'
+  contains:
+    minor:
+      description: The minor version.
+      returned: if a version is known
+      type: str
+      sample: "1.36"
+    released:
+      description: Date of its first release.
+      returned: if a version is known
+      type: str
+      sample: "2026-04-22"
+    maintenance:
+      description: Date from which it gets only security fixes.
+      returned: if a version is known
+      type: str
+      sample: "2027-04-28"
+    end_of_life:
+      description: Date on which its support ends.
+      returned: if a version is known
+      type: str
+      sample: "2027-06-28"
+    as_of:
+      description: Date of the release data.
+      returned: if a version is known
+      type: str
+      sample: "2026-09-12"
+    age_days:
+      description: Age of the release data, in days.
+      returned: if a version is known
+      type: str
+      sample: "30"
 table:
   description: The result as readable text.
   returned: always
