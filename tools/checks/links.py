@@ -19,7 +19,7 @@ HEADING = re.compile(r"^#+ +(?P<title>.+?) *#*$", re.MULTILINE)
 CODE = re.compile(r"^(?P<fence>```+|~~~+).*?^(?P=fence)|`[^`\n]+`", re.MULTILINE | re.DOTALL)
 ELSEWHERE = re.compile(r"[a-z][a-z0-9+.-]*:|//", re.IGNORECASE)
 # A page as the product's own texts name it; a longer path or a URL that ends the same way is something else.
-MENTION = re.compile(r"(?<![\w./-])docs/\w+\.md\b")
+MENTION = re.compile(r"(?<![\w./-])(docs/(?:details/)?\w+\.md)\b(?:#([\w-]+))?")
 SPEAKING_FOLDERS = ("plugins", "roles", "playbooks", "inventory")
 
 
@@ -49,9 +49,13 @@ def broken_links(root: Path, page: Path) -> Iterator[str]:
 
 
 def missing_pages(root: Path, file: Path) -> Iterator[str]:
-    """Pages that a file of the product names and that do not exist."""
+    """Pages and headings that a file of the product names and that do not exist."""
     text = (root / file).read_text(encoding="utf-8", errors="replace")
-    yield from (f"{file}: {name} does not exist" for name in MENTION.findall(text) if not (root / name).is_file())
+    for name, anchor in MENTION.findall(text):
+        if not (root / name).is_file():
+            yield f"{file}: {name} does not exist"
+        elif anchor and anchor not in anchors((root / name).read_text(encoding="utf-8")):
+            yield f"{file}: {name}#{anchor}: there is no such heading"
 
 
 def findings(root: Path, files: Iterable[Path]) -> Iterator[str]:

@@ -19,7 +19,7 @@ from ...module_utils._core.runner import EXTRA_PATHS
 Seen = Mapping[str, Any]
 
 PACKAGES_BIN_DIR = "/usr/bin"
-PAGE = "docs/taking_over_a_cluster.md#kubelets-with-their-own-unit"
+PAGE = "docs/adopting_a_cluster.md#kubelets-with-their-own-unit"
 
 
 def unread(rule: str, host: str, seen: Seen) -> Iterator[Finding]:

@@ -47,3 +47,12 @@ def test_messages_name_pages_that_exist(tmp_path: Path):
     (tmp_path / "plugins" / "rules.py").write_text(message)
     found = list(links.findings(tmp_path, [Path("plugins/rules.py")]))
     assert found == ["plugins/rules.py: docs/gone.md does not exist"]
+
+
+def test_messages_name_headings_that_exist(tmp_path: Path):
+    (tmp_path / "plugins").mkdir()
+    (tmp_path / "docs/details").mkdir(parents=True)
+    (tmp_path / "docs/details/nodes.md").write_text(PAGE)
+    (tmp_path / "plugins/rules.py").write_text("docs/details/nodes.md#same, docs/details/nodes.md#gone")
+    found = list(links.findings(tmp_path, [Path("plugins/rules.py")]))
+    assert found == ["plugins/rules.py: docs/details/nodes.md#gone: there is no such heading"]
