@@ -27,7 +27,7 @@ COLLECTION = "kubeops.cluster."
 PREFLIGHT = "preflight playbook"
 # The option that selects what each of these tasks does.
 ASKED = ("role", "name", "state", "phase")
-ACTIONS = ("role_plan", "node_step", "api_probe", "preflight")
+ACTIONS = ("role_plan", "node_step", "api_probe", "etcd_snapshot", "preflight")
 SILENT = "the host is unreachable"
 
 

@@ -170,8 +170,8 @@ SOURCES: Mapping[str, Callable[[Gathered, Told], None]] = {
     "role_plan check_cluster": _check,
     "node_facts": _kubelet,
     "node_step upgrade_node_facts": _kubelet,
-    "node_step etcd_backup_retention": _kept,
-    "node_step etcd_backup_snapshot": _taken,
+    "etcd_snapshot pruned": _kept,
+    "etcd_snapshot taken": _taken,
     "node_step upgrade_snapshot": _taken,
-    "node_step etcd_backup_places": _shipped,
+    "etcd_ship": _shipped,
 }

@@ -35,7 +35,7 @@ def listed(name: str = NAME, **more: Any) -> dict[str, Any]:
 def test_results_without_anything_to_tell() -> None:
     nothing = Gathered()
     assert gathered(("managed_files", "cp1", {"plan": []}), ("submit_plan", "cp1", {"failed": True})) == nothing
-    assert gathered(("node_step etcd_backup_snapshot", "cp1", {"member": {}})) == nothing
+    assert gathered(("etcd_snapshot taken", "cp1", {"member": {}})) == nothing
     assert gathered(("api_probe stopped", "cp1", {"account": {}, "blind": "it died"})) == nothing
 
 
@@ -65,9 +65,9 @@ def test_kubelets_of_nodes_only() -> None:
 
 def test_snapshots_of_a_place_are_those_that_are_kept() -> None:
     found = gathered(
-        ("node_step etcd_backup_snapshot", "cp2", {"snapshot": f"/snapshots/{NAME}", "manifest": MANIFEST}),
-        ("node_step etcd_backup_retention", "cp2", {"snapshots": [listed()], "pruned": []}),
-        ("node_step etcd_backup_places", "cp2", {"shipped": [{"target": "s3://a", "pruned": [{"path": f"/a/{OLD}"}]}]}),
+        ("etcd_snapshot taken", "cp2", {"snapshot": f"/snapshots/{NAME}", "manifest": MANIFEST}),
+        ("etcd_snapshot pruned", "cp2", {"snapshots": [listed()], "pruned": []}),
+        ("etcd_ship", "cp2", {"shipped": [{"target": "s3://a", "pruned": [{"path": f"/a/{OLD}"}]}]}),
     )
     (row,) = found.places["cp2"]
     assert (row["name"], row["size"], row["unproven"], row["restore_seconds"]) == (NAME, 100, False, 2.6)
@@ -77,7 +77,7 @@ def test_snapshots_of_a_place_are_those_that_are_kept() -> None:
 
 def test_snapshots_that_could_not_be_tested_or_are_broken() -> None:
     rows = [listed(manifest={**MANIFEST, "proof": None}), listed(manifest=None, condition="no manifest")]
-    first, second = gathered(("node_step etcd_backup_retention", "cp2", {"snapshots": rows})).places["cp2"]
+    first, second = gathered(("etcd_snapshot pruned", "cp2", {"snapshots": rows})).places["cp2"]
     assert (first["unproven"], first["fault"]) == (True, "")
     assert (second["unproven"], second["fault"]) == (False, "no manifest")
 
