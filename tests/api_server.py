@@ -31,11 +31,11 @@ def free_port() -> int:
         return int(listener.getsockname()[1])
 
 
-def _binary(name: str, directory: Path) -> str:
+def _binary(name: str, directory: Path, version: str = "") -> str:
     if not (BUNDLE / "manifest.json").is_file():
         pytest.skip(f"no bundle at {BUNDLE}")
     files = json.loads((BUNDLE / "manifest.json").read_text())["files"]
-    image = max((one for one in files if f"/{name}:" in one["name"]), key=lambda one: one["version"])
+    image = max((one for one in files if f"/{name}:{version}" in one["name"]), key=lambda one: one["version"])
     programs.unpack(str(BUNDLE / image["path"]), copy.PROGRAMS[name], str(directory))
     return str(directory / name)
 
@@ -53,8 +53,8 @@ def _certificates(directory: Path) -> None:
 
 
 @contextmanager
-def running(directory: Path, *flags: str) -> Iterator[Session]:
-    """Yield an administrator's session."""
+def running(directory: Path, *flags: str, version: str = "") -> Iterator[Session]:
+    """Yield an administrator's session. version: such as v1.34.3; the bundle's newest by default."""
     _certificates(directory)
     port, etcd, peer = free_port(), f"http://{LOOPBACK}:{free_port()}", f"http://{LOOPBACK}:{free_port()}"
     commands = [
@@ -63,7 +63,7 @@ def running(directory: Path, *flags: str) -> Iterator[Session]:
             f"--advertise-client-urls={etcd}", f"--listen-peer-urls={peer}",
         ],
         [
-            _binary("kube-apiserver", directory), f"--etcd-servers={etcd}", f"--bind-address={LOOPBACK}",
+            _binary("kube-apiserver", directory, version), f"--etcd-servers={etcd}", f"--bind-address={LOOPBACK}",
             f"--advertise-address={LOOPBACK}", "--endpoint-reconciler-type=none", f"--secure-port={port}",
             f"--client-ca-file={CA}", "--tls-cert-file=server.pem", "--tls-private-key-file=server.pem",
             "--service-account-key-file=ca.key", "--service-account-signing-key-file=ca.key",

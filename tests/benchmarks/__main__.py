@@ -8,6 +8,7 @@ certificates  cert_check of a control plane against kubeadm's own check and a lo
 changes       a changed flag and a new etcd image against the sum of the restarts that they cause, and failed requests
 create        create_cluster on bare nodes against a shell script with the same steps (create.sh)
 etcd          etcd_snapshot of 1.2 GiB against etcdctl snapshot save, and its test restore against etcdutl
+fleet         check_fleet with 50 contexts against one, and its memory for a cluster with 5,000 Nodes
 growth        create_cluster, fresh and with nothing to do, by the number of workers
 idle          create_cluster with nothing to do against `ansible all -m ping`; also with Ansible's default settings
               and 100 ms of round-trip time
@@ -43,7 +44,20 @@ import traceback
 
 from tests.e2e.conftest import why_not
 
-from . import certificates, changes, create, etcd, growth, idle, node_facts, preflight, scale, upgrade, version_skew
+from . import (
+    certificates,
+    changes,
+    create,
+    etcd,
+    fleet,
+    growth,
+    idle,
+    node_facts,
+    preflight,
+    scale,
+    upgrade,
+    version_skew,
+)
 from .nodes import Lab
 
 ON_A_CLUSTER = {
@@ -58,6 +72,7 @@ ON_A_CLUSTER = {
 OTHERS = {
     "certificates": certificates.main,
     "etcd": etcd.main,
+    "fleet": fleet.main,
     "node_facts": node_facts.main,
     "preflight": preflight.main,
     "scale": scale.main,

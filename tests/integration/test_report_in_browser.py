@@ -30,26 +30,29 @@ AROUND = """<!doctype html><iframe style="width: {width}px; height: 900px; borde
   const frame = document.querySelector("iframe"), root = frame.contentDocument.documentElement;
   const first = root.querySelector(".concerns li").getBoundingClientRect().bottom;
   const scheme = frame.contentWindow.getComputedStyle(root).colorScheme;
-  const found = {{width: frame.contentWindow.innerWidth, content: root.scrollWidth, first, scheme}};
-  document.documentElement.innerHTML = "<pre>" + JSON.stringify(found) + "</pre>";
+  const headings = [...root.querySelectorAll("h2")].map(one => one.textContent);
+  const images = frame.contentDocument.images.length;
+  const found = {{width: frame.contentWindow.innerWidth, content: root.scrollWidth, first, scheme, headings, images}};
+  document.documentElement.innerHTML = "<pre></pre>";
+  document.querySelector("pre").textContent = JSON.stringify(found);
 }}</script>"""
 
 
-def measured(directory: Path, width: int) -> dict[str, Any]:
+def measured(directory: Path, width: int, text: str) -> dict[str, Any]:
     """How wide everything is, and where the first concern ends."""
-    file, shown = directory / "frame.html", html.escape(page.render("production", ILL, NOW))
+    file, shown = directory / "frame.html", html.escape(text)
     file.write_text(AROUND.format(width=width, page=shown), encoding="utf-8")
     browser = [str(CHROMIUM), *OPTIONS, *AS_ROOT, f"--user-data-dir={directory / 'profile'}"]
     done = subprocess.run(
         [*browser, "--dump-dom", file.as_uri()], capture_output=True, text=True, check=True, timeout=120
     )
-    return json.loads(re.search(r"<pre>(.*?)</pre>", done.stdout)[1])
+    return json.loads(html.unescape(re.search(r"<pre>(.*?)</pre>", done.stdout)[1]))
 
 
 @pytest.mark.skipif(not CHROMIUM, reason="no Chromium on this machine")
 @pytest.mark.parametrize("width", [400, 1400])
 def test_first_screen(tmp_path: Path, width: int) -> None:
-    found = measured(tmp_path, width)
+    found = measured(tmp_path, width, page.render("production", ILL, NOW))
     assert found["content"] <= found["width"] == width
     assert found["first"] < 500
     assert found["scheme"] == "light dark"

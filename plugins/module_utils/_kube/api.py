@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 from urllib.parse import quote
 
 from .._core import files, http, paths
@@ -34,6 +34,8 @@ TOO_MANY_REQUESTS = 429
 # For Accept: the metadata of an object, or of a "List". The response has no data of a Secret.
 METADATA = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
 API_SERVER_MANIFEST = f"{paths.MANIFESTS}/kube-apiserver.yaml"
+
+Client = TypeVar("Client", bound="ApiClient")
 
 
 @dataclass(frozen=True)
@@ -59,12 +61,13 @@ class ApiClient:
         """Return a client with another timeout."""
         return replace(self, timeout=seconds, connection=None)
 
-    def kept(self, server_name: str | None = None, connect_timeout: float | None = None) -> ApiClient:
+    def kept(self: Client, server_name: str | None = None, connect_timeout: float | None = None) -> Client:
         """Return a client for one thread that sends all requests over one connection. The caller must close it.
 
         server_name: the name that the server's certificate must have, instead of the URL's host.
         """
-        context = http.tls_context(self.ca_file, self.identity_file, self.identity_file, insecure=False)
+        without_tls = self.url.startswith(http.SOCKET_SCHEME)
+        context = http.tls_context(self.ca_file, self.identity_file, self.identity_file, insecure=without_tls)
         connection = http.KeptConnection(self.url, context, self.timeout, server_name, connect_timeout)
         return replace(self, connection=connection)
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any, Literal
 
-Kind = Literal["plan", "backup", "certificates", "upgrade", "check", "diagnosis"]
+Kind = Literal["plan", "backup", "certificates", "upgrade", "check", "diagnosis", "fleet"]
 
 
 def reported(kind: Kind, **values: str | float | bool | list[str]) -> dict[str, Any]:

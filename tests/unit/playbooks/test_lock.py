@@ -14,8 +14,8 @@ from tools import paths
 # They read, or must keep working on a schedule while a long run holds the lock.
 UNLOCKED = {
     "adopt_cluster", "approve_kubelet_certificates", "backup_etcd", "build_bundle", "check_certificates",
-    "check_cluster", "configure_awx", "diagnose_cluster", "drill_restore", "issue_kubeconfig", "plan_upgrade",
-    "ship_backup", "verify_windows",
+    "check_cluster", "check_fleet", "configure_awx", "diagnose_cluster", "drill_restore", "issue_kubeconfig",
+    "plan_upgrade", "ship_backup", "verify_windows",
 }  # fmt: skip
 # Through create_cluster, or the role upgrade_cluster.
 INDIRECT = {"add_nodes", "patch_nodes", "upgrade_cluster"}

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import fields
-from math import ceil
 from typing import Any
 
 from ....module_utils._core import clock
@@ -27,8 +26,6 @@ from ..etcd import etcd
 from . import diagnosis
 
 CLUSTER, HEALTH, PLAN = "__check_cluster_whole", "__check_cluster_node", "__cluster_plan"
-
-YEAR = 365
 
 
 def limits(host: Host) -> Limits:
@@ -81,15 +78,14 @@ def node(host: Host) -> dict[str, Any]:
     endpoint = str(host.get("kubeops_endpoint") or "").rpartition(":")[0].strip("[]")
     external = host.name in host.group("etcd")
     groups = [name for name in ("control_plane", "workers", "etcd") if host.name in host.group(name)]
-    told, days = host.get(CLUSTER) or {}, limits(host).certificate_days
+    told = host.get(CLUSTER) or {}
     members = [node["name"] for node in told["versions"]["nodes"]] if "versions" in told else []
     return {
         "facts": {name: host.node[name] for name in SECTIONS if name in host.node},
         "disks": [str(host["etcd_data_dir"])] if external and host.get("etcd_data_dir") else [],
         "etcd_metrics": f"http://127.0.0.1:{host.get('etcd_metrics_port', 2381)}" if external else "",
         "certificates": {
-            # Short-lived certificates are renewed only shortly before they expire.
-            "warning": f"{days:g}d,{min(100, max(10, ceil(100 * days / YEAR)))}%",
+            "warning": limits(host).certificate_warning,
             "groups": groups,
             "api_server_names": [*(host.get("kubeops_api_server_extra_sans") or ()), *([endpoint] if endpoint else ())],
             "node_addresses": cluster_nodes([host.name], host.hostvars)[0]["addresses"],

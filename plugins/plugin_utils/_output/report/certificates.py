@@ -71,8 +71,7 @@ def topic(part: Part, now: datetime) -> Topic:
         Concern(WARNING, f"The certificates of {some(hosts)} were not checked: {why}", topic="certificates")
         for why, hosts in unreachable.grouped(part["not_checked"]).items()
     ]
-    ticks = tuple((place(days), text) for days, text in TICKS)
-    timeline = Timeline(tuple(_ends(dated, now)), ticks, tuple(rows), some(part["left_out"]))
+    timeline = Timeline(tuple(_ends(dated, now)), ticks(), tuple(rows), some(part["left_out"]))
     found = (*_concerns(rows, now), *missed)
     if not dated:
         return Topic(WARNING, "None", "No certificate was found.", found, timeline)
@@ -80,6 +79,11 @@ def topic(part: Part, now: datetime) -> Topic:
     figure = words.span(left) if left > 0 else "Expired"
     text = f"until the first of {len(rows)} expires, {first.name} on {first.host}"
     return Topic(level, figure, text if left > 0 else f"{first.name} on {first.host}", found, timeline)
+
+
+def ticks() -> tuple[tuple[float, str], ...]:
+    """The positions of the timeline's labels."""
+    return tuple((place(days), text) for days, text in TICKS)
 
 
 def place(days: float) -> float:

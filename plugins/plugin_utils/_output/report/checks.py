@@ -76,12 +76,12 @@ def findings(check: Part) -> Iterator[Concern]:
     for one in check["findings"]:
         alike.setdefault((one["rule"], one["level"], one["fix"]), []).append(one)
     for (__, level, fix), same in alike.items():
-        yield Concern(level, _sentence(same), fix, "check")
+        yield Concern(level, sentence(same), fix, "check")
     if check["status"] == UNKNOWN:
         yield Concern(WARNING, f"{check['title']} could not be checked: {check['summary']}", topic="check")
 
 
-def _sentence(same: Sequence[Part]) -> str:
+def sentence(same: Sequence[Part]) -> str:
     """Numbers may differ between hosts, so show those of the first host."""
     text, hosts = same[0]["message"], [host for host in same[0]["hosts"] if host != CLUSTER]
     others = [host for one in same[1:] for host in one["hosts"]]

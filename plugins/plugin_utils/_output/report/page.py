@@ -68,12 +68,17 @@ def verdict(found: Sequence[Concern], unknown: Sequence[str]) -> tuple[str, str]
 
 
 @cache
-def template() -> Template:
-    """The template environment. It escapes all values by default."""
+def template(name: str = "page.html.j2") -> Template:
+    """A template that escapes all values by default."""
     environment = Environment(
         loader=FileSystemLoader(HERE), autoescape=True, undefined=StrictUndefined, trim_blocks=True, lstrip_blocks=True
     )
-    return environment.get_template("page.html.j2")
+    return environment.get_template(name)
+
+
+def style() -> Markup:
+    """The style sheet of all pages."""
+    return Markup((HERE / "style.css").read_text(encoding="utf-8"))
 
 
 def render(cluster: str, parts: Mapping[str, Part], now: datetime) -> str:
@@ -83,6 +88,6 @@ def render(cluster: str, parts: Mapping[str, Part], now: datetime) -> str:
         page=page(cluster, parts, now),
         data=htmlsafe_json_dumps(kept),
         day=words.day,
-        style=Markup((HERE / "style.css").read_text(encoding="utf-8")),
+        style=style(),
     )
     return text.strip() + "\n"

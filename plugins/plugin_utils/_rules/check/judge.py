@@ -23,6 +23,7 @@ from .model import Check, Limits, Measure, Seen
 DAY, HOUR = 86400, 3600
 CLUSTER = ("cluster",)
 UNMANAGED = "externally managed: the inventory has no etcd hosts"
+KUBESPRAY = "not compared: Kubespray manages this cluster"
 RESOURCES = (
     ("cpu_percent", "CPU load (15 minutes)", "see what runs there (top), move pods away, or add CPUs"),
     ("memory_percent", "Memory used", "see what uses it (ps aux --sort=-rss), or add memory"),
@@ -164,23 +165,26 @@ def versions(seen: Seen, limits: Limits) -> Check:
     findings = list(judged.findings)
     support = judged.support
     end = support.get("end_of_life", "")
-    days = (date.fromisoformat(end) - seen.now.date()).days if end else None
-    if days is not None and 0 <= days < limits.support_days:
-        message = f"Kubernetes {support['minor']} reaches end of life in {days} days"
-        fix = "run plan_upgrade, then upgrade_cluster"
-        findings = [finding for finding in findings if finding.rule != "support"]  # it names the same date
-        value = f"{limits.support_days:g}"
-        findings.append(
-            Finding("versions.support", WARNING, message, fix, CLUSTER, "check_cluster_support_days", value)
-        )
+    if soon := ending_soon(support, seen.now.date(), limits):
+        findings = [*(finding for finding in findings if finding.rule != "support"), *soon]  # it names the same date
     summary = f"Kubernetes {support.get('minor', '?')}, supported until {end or 'an unknown date'}"
     return Check("versions", title, summary, tuple(merge(findings)), unread=_unread(seen, "running"))
+
+
+def ending_soon(support: Mapping[str, str], today: date, limits: Limits) -> list[Finding]:
+    """A finding if the end of life is near. support: as version_skew returns it."""
+    days = (date.fromisoformat(support["end_of_life"]) - today).days if support.get("end_of_life") else -1
+    if not 0 <= days < limits.support_days:
+        return []
+    message = f"Kubernetes {support['minor']} reaches end of life in {days} days"
+    fix, value = "run plan_upgrade, then upgrade_cluster", f"{limits.support_days:g}"
+    return [Finding("versions.support", WARNING, message, fix, CLUSTER, "check_cluster_support_days", value)]
 
 
 def drift(seen: Seen, __: Limits) -> Check:
     """What create_cluster would change."""
     if seen.kubespray:
-        return Check("drift", "Drift", "not compared: Kubespray manages this cluster")
+        return Check("drift", "Drift", KUBESPRAY)
     if seen.changes is None:
         return Check("drift", "Drift", "not compared", unread="drift could not be checked")
     changes = [change for change in seen.changes if change.drift]

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from math import ceil
 from typing import Any
 
 from ....module_utils._core.finding import Finding
@@ -15,6 +16,7 @@ from ....module_utils._version.verdict import OK, UNKNOWN, status_of
 from ..._plan.decide import Change
 
 Row = Mapping[str, Any]
+YEAR = 365
 
 
 @dataclass(frozen=True)
@@ -30,6 +32,11 @@ class Limits:
     certificate_days: float = 30.0
     backup_hours: float = 48.0
     support_days: float = 60.0
+
+    @property
+    def certificate_warning(self) -> str:
+        """As cert_check takes it. Short-lived certificates are renewed only shortly before they expire."""
+        return f"{self.certificate_days:g}d,{min(100, max(10, ceil(100 * self.certificate_days / YEAR)))}%"
 
 
 @dataclass(frozen=True)

@@ -313,10 +313,19 @@ def _apis(seen: Seen, target: Minor) -> Iterator[Finding]:
             "apiserver_requested_deprecated_apis in kubectl get --raw /metrics"
         )
         yield Finding("gate.deprecated_apis", WARNING, message, fix, unread)
-    for api in seen.cluster["deprecated_apis"]:
-        if api["removed_release"] and Minor.parse(api["removed_release"]) <= target:
-            name = f"{api['resource']}.{api['version']}.{api['group']}".rstrip(".")
-            message = f"clients still request {name}, which Kubernetes {api['removed_release']} removes"
+    yield from removed_apis(seen.cluster["deprecated_apis"], target)
+
+
+def api_name(api: Mapping[str, str]) -> str:
+    """The name that kubectl accepts: resource.version.group."""
+    return f"{api['resource']}.{api['version']}.{api['group']}".rstrip(".")
+
+
+def removed_apis(used: Sequence[Mapping[str, str]], target: Minor | None = None) -> Iterator[Finding]:
+    """The deprecated APIs in use that the target version does not serve, or without a target any future one."""
+    for api in used:
+        if api["removed_release"] and (target is None or Minor.parse(api["removed_release"]) <= target):
+            message = f"clients still request {api_name(api)}, which Kubernetes {api['removed_release']} removes"
             fix = (
                 "find the clients in the audit log (annotation k8s.io/deprecated) and migrate them to a newer API "
                 "version"

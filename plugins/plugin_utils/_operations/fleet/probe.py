@@ -1,0 +1,207 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads one cluster of the fleet through kubectl. Changes nothing. docs/fleet/cluster_role.yml lists the requests."""
+
+from __future__ import annotations
+
+import os
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from dataclasses import dataclass, replace
+from functools import partial
+from http import HTTPStatus
+from typing import Any
+from urllib.parse import quote
+
+from ....module_utils._core import clock
+from ....module_utils._core.errors import KubeopsError
+from ....module_utils._core.finding import URL_LOGIN
+from ....module_utils._health import extensions
+from ....module_utils._health.check.cluster import uid
+from ....module_utils._health.upgrade.cluster import deprecated
+from ....module_utils._kube.api import ApiClient, decoded
+from ....module_utils._kube.drain import model as drain
+from ....module_utils._kube.drain import predict
+from ....module_utils._kube.drain.act import BUDGETS
+from ....module_utils._kubeadm.cluster_probe import STATIC_PODS, component_summary, node_summary
+from ....module_utils._version.model import KUBE_PROXY
+from ..._rules.fleet.distributions import is_mark
+from ..._rules.fleet.model import KUBECONFIG, LOGIN, UNREACHABLE, UNTRUSTED, Context, Failure, Seen
+from . import served
+from .kubectl import Kubectl, Proxy
+
+# Objects in a response. Only one page is in memory at a time; a Node has up to 50 kB.
+PAGE = 250
+# A cluster that responds, but slowly, gets this many timeouts in all.
+TIMEOUTS = 12
+REASON_LENGTH = 400
+PROXIES = f"/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3D{KUBE_PROXY}"
+Item = Mapping[str, Any]
+
+
+@dataclass(frozen=True)
+class Api(ApiClient):
+    """Reads lists in pages. A list that the cluster does not serve is an error, because it would look empty."""
+
+    def items(self, path: str) -> list[dict[str, Any]]:
+        """Return the objects of a list."""
+        return list(self.each(path))
+
+    def each(self, path: str) -> Iterator[dict[str, Any]]:
+        """Yield the objects of a list."""
+        first = following = f"{path}{'&' if '?' in path else '?'}limit={PAGE}"
+        while following:
+            page = self.get(following)
+            if page is None:
+                raise KubeopsError(f"the cluster does not serve {path}")
+            yield from page["items"] or ()
+            token = page["metadata"].get("continue")
+            following = f"{first}&continue={quote(token, safe='')}" if token else ""
+
+
+def look(kubectl: Kubectl, seen: Seen, timeout: float) -> Seen:
+    """Add what the cluster shows. Errors become part of the result."""
+    context = seen.context
+    if seen.failure or not context:
+        return seen
+    with ThreadPoolExecutor(1) as pool:
+        handshake = pool.submit(_softly, {"served": lambda: served.certificate(context, os.environ, timeout)})
+        seen = _through_kubectl(kubectl, seen, context, timeout)
+        parts, unread = handshake.result()
+    return replace(seen, parts={**seen.parts, **parts}, unread={**seen.unread, **unread})
+
+
+def _through_kubectl(kubectl: Kubectl, seen: Seen, context: Context, timeout: float) -> Seen:
+    deadline = clock.monotonic() + TIMEOUTS * timeout
+    try:
+        with (
+            kubectl.proxy(context, TIMEOUTS * timeout) as proxy,
+            closing(Api(proxy.url, "", "", timeout).kept()) as api,
+        ):
+            if failure := _failure(api, proxy, context):
+                return replace(seen, failure=failure)
+            parts, unread = _softly({name: partial(read, api) for name, read in PARTS.items()}, deadline)
+            return replace(seen, parts=parts, unread=unread)
+    except KubeopsError as error:
+        return replace(seen, failure=Failure(KUBECONFIG, _short(error.seen or error.what)))
+
+
+def _failure(api: Api, proxy: Proxy, context: Context) -> Failure | None:
+    """Why the first request fails. kubectl returns its own errors as HTTP 500 with a text."""
+    try:
+        answer = api.request("/version")
+    except KubeopsError:
+        said = proxy.said()
+        who = "the server or the login plugin" if context.login.kind == "plugin" else "the server"
+        return Failure(LOGIN if said else UNREACHABLE, _short(f"{who} did not respond in {api.timeout:g} s. {said}"))
+    if answer.status == HTTPStatus.FORBIDDEN or (answer.status == HTTPStatus.OK and b'"gitVersion"' in answer.body):
+        return None
+    if answer.status == HTTPStatus.UNAUTHORIZED:
+        return Failure(LOGIN, "the server rejects the credentials, which may have expired (HTTP 401)")
+    if "getting credentials" in answer.text:
+        return Failure(LOGIN, _short(proxy.said() or answer.text))
+    if answer.status == HTTPStatus.INTERNAL_SERVER_ERROR:
+        return Failure(UNTRUSTED if "x509:" in answer.text else UNREACHABLE, _short(answer.text))
+    return Failure(UNREACHABLE, _short(f"/version returned no version, but HTTP {answer.status}: {answer.text}"))
+
+
+def _softly(
+    parts: Mapping[str, Callable[[], Any]], deadline: float = float("inf")
+) -> tuple[dict[str, Any], dict[str, str]]:
+    """Return the results, and the reason for each read that failed."""
+    found, unread = {}, {}
+
+    def attempt(name: str) -> None:
+        try:
+            found[name] = parts[name]()
+        except Exception as error:  # whatever a server returns, the other parts and clusters are still reported
+            late = clock.monotonic() > deadline
+            unread[name] = "the cluster is too slow; raise check_fleet_timeout" if late else _reason(error)
+
+    for name in parts:
+        attempt(name)
+    return found, unread
+
+
+def _reason(error: Exception) -> str:
+    if not isinstance(error, KubeopsError):
+        return _short(f"{type(error).__name__}: {error}")
+    if error.details.get("no_answer"):
+        return "the server did not respond; raise check_fleet_timeout if it is slow"
+    if error.details.get("status") == HTTPStatus.FORBIDDEN:
+        return _short(f"permission missing: {error.seen.rpartition('forbidden: ')[2]}")
+    return _short(": ".join(filter(None, (error.what, error.seen))))
+
+
+def _short(text: str) -> str:
+    return URL_LOGIN.sub("//***@", " ".join(text.split()))[:REASON_LENGTH]
+
+
+def _version(api: Api) -> str:
+    return str((api.get("/version") or {})["gitVersion"])
+
+
+def _marks(item: Item) -> list[str]:
+    metadata = item["metadata"]
+    texts = (*metadata.get("labels", ()), *metadata.get("annotations", ()), item.get("spec", {}).get("providerID", ""))
+    return [text for text in texts if is_mark(text)]
+
+
+def _nodes(api: Api) -> list[Item]:
+    return [
+        {**node_summary(node), "marks": _marks(node), "os_image": node["status"]["nodeInfo"]["osImage"]}
+        for node in api.each("/api/v1/nodes")
+    ]
+
+
+def _components(api: Api) -> list[Item]:
+    """Control plane pods and kube-proxy, where the distribution runs them as pods with kubeadm's labels."""
+    pods = [_component(pod) for pod in api.each(STATIC_PODS)]
+    return [*pods, *({**_component(pod), "component": KUBE_PROXY} for pod in api.each(PROXIES))]
+
+
+def _component(pod: Item) -> Item:
+    found = component_summary(pod)
+    tag = found["image"].partition("@")[0].rpartition("/")[2].partition(":")[2]
+    # The tags of cloud-controller-managers and of etcd are not Kubernetes versions.
+    known = found["component"].startswith("kube-") or not found["component"]
+    return {"node": found["node"], "component": found["component"], "tag": tag if known else "", "marks": _marks(pod)}
+
+
+def _deprecated_apis(api: Api) -> list[dict[str, str]]:
+    answer = api.request("/metrics", headers={"Accept": "text/plain"})
+    if answer.status != HTTPStatus.OK:
+        decoded(answer, "GET", "/metrics")
+    if b"\napiserver_request_total{" not in answer.body:
+        raise KubeopsError("/metrics does not return the metrics of an API server")
+    found = {tuple(one.items()) for one in deprecated(answer.text)}
+    return [dict(one) for one in sorted(found)]
+
+
+def _apis(api: Api) -> Item:
+    services = api.items(extensions.API_SERVICES)
+    return {"names": [one["metadata"]["name"] for one in services], "aggregated": extensions.aggregated(services)}
+
+
+def _budgets(api: Api) -> predict.Seen:
+    """Pods are read only where a budget allows no eviction, or budgets could overlap."""
+    budgets = tuple(drain.budget(item) for item in api.each(BUDGETS))
+    numbers = Counter(one.namespace for one in budgets)
+    namespaces = {one.namespace for one in budgets if one.allowed < 1 or numbers[one.namespace] > 1}
+    pods = (drain.pod(item) for name in sorted(namespaces) for item in api.each(f"/api/v1/namespaces/{name}/pods"))
+    return predict.Seen((), tuple(pod for pod in pods if any(one.covers(pod) for one in budgets)), budgets)
+
+
+PARTS: Mapping[str, Callable[[Api], Any]] = {
+    "version": _version,
+    "uid": uid,
+    "nodes": _nodes,
+    "components": _components,
+    "deprecated_apis": _deprecated_apis,
+    "webhooks": extensions.webhooks,
+    "apis": _apis,
+    "budgets": _budgets,
+}
