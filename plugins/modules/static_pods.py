@@ -25,10 +25,12 @@ options:
       - V(stopped) waits until the processes have exited. V(started) hands the pods to the kubelet.
       - V(prepared) refuses unless the cluster can spare the pods, and transfers etcd leadership if C(etcd) is named.
         It stops nothing. Added in 1.1.0.
-      - V(verified) waits until this node's API server can read every built-in resource from etcd and write a Lease.
-        Then it restarts any named pod that is down, and waits until all are healthy. Added in 1.1.0.
+      - V(observed) only returns the pods that are healthy. It needs no API server. Added in 1.1.0.
+      - V(verified) waits until this node's API server can read every built-in resource from etcd and write a Lease,
+        unless a full etcd or an admission webhook rejects that on all API servers. Then it restarts any named pod that
+        is down, and waits until all are healthy. Added in 1.1.0.
     type: str
-    choices: [stopped, started, prepared, verified]
+    choices: [stopped, started, prepared, observed, verified]
     required: true
   names:
     description: Names of the pods, which are the names of their manifests and of their processes.
@@ -61,7 +63,7 @@ names:
   elements: str
 running:
   description: All static pods of this node that are healthy.
-  returned: state is prepared
+  returned: state is prepared or observed
   type: list
   elements: str
   version_added: 1.1.0
@@ -69,6 +71,11 @@ others:
   description: Number of other control planes.
   returned: state is prepared
   type: int
+  version_added: 1.1.0
+no_writes:
+  description: Why the cluster rejects a Lease, such as a full etcd or an admission webhook. Empty if it accepts one.
+  returned: state is verified, except in check mode
+  type: str
   version_added: 1.1.0
 """
 
@@ -106,8 +113,13 @@ def prepared(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
     others = guard.require_spare(names)
     if local_health.ETCD in names and not module.check_mode:
         component.transfer_leadership()
+    return {**observed(module, names), "others": others}
+
+
+def observed(_module: AnsibleModule, _names: list[str]) -> dict[str, Any]:
+    """List the healthy pods."""
     running = [name for name in guard.WHOLE_NODE if static_pods.manifest(name).exists() and local_health.healthy(name)]
-    return {"changed": False, "names": [], "running": running, "others": others}
+    return {"changed": False, "names": [], "running": running}
 
 
 def verified(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
@@ -116,7 +128,7 @@ def verified(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
         return {"changed": False, "names": []}
     runner = Runner(module)
     with journal.exclusive(LOCK_SECONDS):  # a module of a killed run may still be restarting them
-        api_storage.require_working(module.params["timeout"], module.params["url"])
+        no_writes = api_storage.require_working(module.params["timeout"], module.params["url"])
         kubelet_server.settle(runner)
         pods = [component.StaticPod(runner, name) for name in names]
         down = [pod.name for pod in pods if not containers.running(pod.name)]
@@ -125,10 +137,10 @@ def verified(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
         for pod in pods:
             if not pod.healthy():
                 pod.require_healthy()
-    return {"changed": False, "names": down}
+    return {"changed": False, "names": down, "no_writes": no_writes}
 
 
-STATES = {"stopped": stopped, "started": started, "prepared": prepared, "verified": verified}
+STATES = {"stopped": stopped, "started": started, "prepared": prepared, "observed": observed, "verified": verified}
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:

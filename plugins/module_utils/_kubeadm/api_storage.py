@@ -10,17 +10,17 @@ which grows to two minutes. So every built-in resource is read.
 
 from __future__ import annotations
 
-import operator
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
-from functools import partial
 from typing import Any
 
-from .._core import clock
+from .._core import clock, http
 from .._core.errors import KubeopsError, Refusal
 from .._core.finding import some
-from .._kube.api import TOO_MANY_REQUESTS, ApiClient, admin, object_path
+from .._kube.api import MERGE_PATCH, TOO_MANY_REQUESTS, ApiClient, admin, decoded, object_path
+from .._kube.kubelet_api import as_kubelet
+from . import probe
 
 RULE = "api_server_without_storage"
 NAME = "kubeops-storage-check"
@@ -28,7 +28,10 @@ BUILT_IN = "/apis/apiregistration.k8s.io/v1/apiservices?labelSelector=kube-aggre
 LEASES = object_path("leases", "", "kube-system", "coordination.k8s.io/v1")
 LEASE = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": NAME}}
 # The same on every API server, and the change under way may be the fix.
-CLUSTER_WIDE = ("database space exceeded", "failed calling webhook")
+NO_SPACE = "database space exceeded"
+CLUSTER_WIDE = (NO_SPACE, "failed calling webhook")
+# How an admission webhook and a ValidatingAdmissionPolicy reject a request.
+DENIED = ("denied the request", "denied request")
 REQUEST_SECONDS = 5.0
 # An admission webhook may take 30 s to time out, and only then does the API server name it as the cause.
 WRITE_SECONDS = 35.0
@@ -36,17 +39,18 @@ THREADS = 8
 UNAUTHORIZED, SERVER_ERROR = 401, 500
 
 
-def require_working(seconds: float, url: str = "") -> None:
+def require_working(seconds: float, url: str = "") -> str:
     """Wait until reads and a write succeed. Raises Refusal with RULE if only /readyz does, else KubeopsError.
 
     url: of this node's API server, instead of the one in its manifest.
+    Returns why the write was rejected, if every API server would reject it; such a write is not required.
     """
     with admin() as client:
         # A server that still throttles is not ready for clients, so HTTP 429 must not be hidden by a retry.
         api, passed = replace(client, url=url or client.url, timeout=REQUEST_SECONDS, retries=False), set[str]()
-        failures = clock.watch(lambda: _failures(api, passed), operator.not_, seconds, 0.5)
+        failures, blocked = clock.watch(lambda: _attempt(api, passed), lambda seen: not seen[0], seconds, 0.5)
         if not failures:
-            return
+            return blocked
         if not api.ready():
             raise KubeopsError(
                 f"the API server is not ready after {seconds:g} s",
@@ -60,6 +64,28 @@ def require_working(seconds: float, url: str = "") -> None:
             "of the load balancers, it stays out until then",
             rule=RULE,
         )
+
+
+def why_no_node_lease(server: str) -> str:
+    """Why the whole cluster rejects this node's Lease; empty if it does not. The test write does not renew it."""
+    path = object_path("leases", probe.own_node_name(), "kube-node-lease", "coordination.k8s.io/v1")
+    marks = [{"metadata": {"annotations": {f"kubeops.io/{NAME}": value}}} for value in (clock.now().isoformat(), None)]
+    try:
+        with as_kubelet() as client:
+            api, headers = client.at(server).within(WRITE_SECONDS), {"Content-Type": MERGE_PATCH}
+            responses = (api.request(path, "PATCH", mark, headers) for mark in marks)
+            return next(filter(None, (blocking(one) for one in responses)), "")
+    except KubeopsError:
+        return ""  # unusable credentials or no response are faults of this node or this API server
+
+
+def blocking(response: http.Response) -> str:
+    """The cause in a response to a write, if the cause is the same on every API server; else empty (pure)."""
+    try:
+        decoded(response, "a write", "")
+    except KubeopsError as error:
+        return error.seen if any(cause in error.seen for cause in (*CLUSTER_WIDE, *DENIED)) else ""
+    return ""
 
 
 def object_paths(root: str, discovery: Mapping[str, Any]) -> list[str]:
@@ -80,7 +106,13 @@ def is_failure(status: int, text: str) -> bool:
     return broken and not any(cause in text for cause in CLUSTER_WIDE)
 
 
-def _failures(api: ApiClient, passed: set[str]) -> Sequence[str]:
+def _attempt(api: ApiClient, passed: set[str]) -> tuple[Sequence[str], str]:
+    """The failures, and the cluster-wide cause of a rejected write."""
+    failures = _read(api, passed)
+    return (failures, "") if failures else _write(api.within(WRITE_SECONDS))
+
+
+def _read(api: ApiClient, passed: set[str]) -> Sequence[str]:
     """passed: paths that were read before; they are not read again."""
     if not api.ready():
         return ["/readyz"]
@@ -91,22 +123,25 @@ def _failures(api: ApiClient, passed: set[str]) -> Sequence[str]:
             due = [path for paths in found for path in paths if path not in passed]
         except KubeopsError as error:
             return [f"discovery: {error.seen or error.what}"]
-        reads = dict(zip(due, pool.map(partial(_send, api, "GET"), due)))
+        reads = dict(zip(due, pool.map(lambda path: _send(api, "GET", path)[0], due)))
     passed.update(path for path, failure in reads.items() if not failure)
-    return [failure for failure in reads.values() if failure] or _write(api.within(WRITE_SECONDS))
+    return [failure for failure in reads.values() if failure]
 
 
-def _write(api: ApiClient) -> list[str]:
-    failure = _send(api, "POST", LEASES, LEASE) or _send(api, "DELETE", f"{LEASES}/{NAME}")
-    return [failure] if failure else []
+def _write(api: ApiClient) -> tuple[list[str], str]:
+    failure, blocked = _send(api, "POST", LEASES, LEASE)
+    if not failure and not blocked:
+        failure, blocked = _send(api, "DELETE", f"{LEASES}/{NAME}")
+    return [failure] if failure else [], blocked
 
 
-def _send(api: ApiClient, method: str, path: str, body: Mapping[str, Any] | None = None) -> str:
+def _send(api: ApiClient, method: str, path: str, body: Mapping[str, Any] | None = None) -> tuple[str, str]:
     try:
         response = api.request(path, method, body)
     except KubeopsError as error:
-        return f"{method} {path}: {error.seen or error.what}"
-    return f"{method} {path}: HTTP {response.status}" if is_failure(response.status, response.text) else ""
+        return f"{method} {path}: {error.seen or error.what}", ""
+    failure = f"{method} {path}: HTTP {response.status}" if is_failure(response.status, response.text) else ""
+    return failure, blocking(response)
 
 
 def _root(service: Mapping[str, str]) -> str:

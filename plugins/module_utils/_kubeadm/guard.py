@@ -6,20 +6,24 @@
 API server, etcd, kubelet: every other control plane is Ready and its API server responds.
 etcd: also, the other members have a quorum.
 Controller manager, scheduler: one other instance is ready, unless this one is down already.
+
+While the cluster accepts no Leases, the status of Nodes and pods is outdated or wrong. Then only the API servers' and
+etcd's own responses count.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from datetime import datetime
 from typing import Any
 from urllib.parse import urlsplit
 
 from .._core import clock
 from .._core.errors import Refusal
 from .._kube import api_object, static_pod
-from .._kube.api import ApiClient, admin
+from .._kube.api import ApiClient, admin, object_path
 from . import cluster_probe, local_health, own_etcd, probe
 from .local_health import API_SERVER, ETCD, KUBELET
 
@@ -114,7 +118,31 @@ def observe(api: ApiClient, without: str) -> list[Peer]:
         return Peer(name, why_not_ready(node), serves, {component: pod_state(pod) for component, pod in own.items()})
 
     with ThreadPoolExecutor() as pool:
-        return list(pool.map(peer, nodes))
+        peers = list(pool.map(peer, nodes))
+    doubtful = any(one.serves and obstacles(WHOLE_NODE, [one]) for one in peers)
+    return by_responses(peers) if doubtful and _leases_blocked(api, without, peers) else peers
+
+
+def by_responses(peers: Sequence[Peer]) -> list[Peer]:
+    """The peers, without the status of those whose API server responds (pure)."""
+    return [replace(one, not_ready="", pods=dict.fromkeys(WHOLE_NODE, READY)) if one.serves else one for one in peers]
+
+
+def has_expired(lease: Mapping[str, Any] | None, now: datetime) -> bool:
+    """Whether a node's Lease exists, and was not renewed for its duration (pure)."""
+    spec = (lease or {}).get("spec", {})
+    if "renewTime" not in spec:
+        return False
+    renewed = datetime.fromisoformat(spec["renewTime"].replace("Z", "+00:00"))
+    return bool((now - renewed).total_seconds() > spec.get("leaseDurationSeconds", 0))
+
+
+def _leases_blocked(api: ApiClient, own: str, peers: Sequence[Peer]) -> bool:
+    """No control plane renews its Lease, although this node's kubelet works. Only reads, for check mode."""
+    names = [own, *(one.name for one in peers)]
+    leases = (api.get(object_path("leases", name, "kube-node-lease", "coordination.k8s.io/v1")) for name in names)
+    expired = all(has_expired(lease, clock.now()) for lease in leases)
+    return expired and local_health.healthy(KUBELET) and probe.own_node() is not None
 
 
 def api_server_urls(node: Mapping[str, Any], pod: Mapping[str, Any] | None, port: int | None) -> list[str]:

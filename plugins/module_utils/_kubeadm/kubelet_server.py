@@ -22,7 +22,7 @@ from .._core import clock, files, paths
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._kube import kubeconfig
-from . import kubelet_unit, local_health, probe
+from . import api_storage, kubelet_unit, local_health, probe
 
 # Records the kubelet's own API server, so that the next run can recover from an interrupted one.
 MARK = f"{paths.KUBEOPS}/kubelet-server.json"
@@ -118,12 +118,17 @@ def _move(runner: Runner, servers: Servers) -> bool:
 
 
 def _works(runner: Runner, server: str) -> bool:
-    """Whether the kubelet becomes healthy and renews its node lease with this API server."""
-    before = probe.lease_renewed(server)
+    """Whether the kubelet becomes healthy and renews its node lease with this API server.
+
+    If the cluster rejected that lease beforehand, as a full etcd or a webhook does, a read as the kubelet must do.
+    """
+    blocked, before = api_storage.why_no_node_lease(server), probe.lease_renewed(server)
     _ask(runner, server)
 
     def works() -> bool:
-        return local_health.healthy(local_health.KUBELET) and probe.lease_renewed(server) not in ("", before)
+        if not local_health.healthy(local_health.KUBELET):
+            return False
+        return probe.own_node(server) is not None if blocked else probe.lease_renewed(server) not in ("", before)
 
     return clock.until(works, TIMEOUT_SECONDS, POLL_SECONDS)
 

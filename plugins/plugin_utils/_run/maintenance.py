@@ -10,6 +10,9 @@
 5. Verify reads and writes through this API server.
 6. Return it to the load balancers, also after a failure.
 
+A repair must not need what is broken. Step 5 requires only the components that were healthy before, and no write that
+a full etcd or an admission webhook rejects on every API server.
+
 A step that declares `disrupts` gets all of this from node_step. Work of several tasks stands between the steps
 in _operations/nodes/maintenance.py.
 """
@@ -29,8 +32,8 @@ from ...module_utils._kube.static_pod import KUBERNETES
 from ...module_utils._kubeadm.api_storage import RULE as WITHOUT_STORAGE
 from ...module_utils._network.load_balancer import server
 from ...module_utils._network.load_balancer.handover import SERVICE
-from .._inventory.cluster_nodes import cluster_nodes
 from .._ansible.results import is_internal
+from .._inventory.cluster_nodes import cluster_nodes
 from . import cluster_lock
 from .control_plane import GROUP, ControlPlanes
 from .host import Host
@@ -246,6 +249,15 @@ def is_fatal(rule: str, disruption: Disruption) -> bool:
     if rule == server.LAST_SERVER:
         return required or not disruption.repair
     return required and not (rule == server.UNKNOWN_SERVER and disruption.repair)
+
+
+def during_outage(nodes: ControlPlanes, name: str) -> Disruption | None:
+    """The disruption by a step that restarts nothing, on a cluster that is down. It has its own quorum rules.
+
+    The other control planes need not work, and an API server that is down already is not waited for.
+    """
+    seen = nodes.run_on(name, "kubeops.cluster.static_pods", {"state": "observed", "names": []})
+    return Disruption((), repair=True) if API_SERVER in seen.get("running", ()) else None
 
 
 def resume(nodes: ControlPlanes, host: Host) -> list[str]:

@@ -3,7 +3,10 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.http import Response
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import api_storage
 
 STORED = ["create", "delete", "get", "list", "watch"]
@@ -38,3 +41,20 @@ def test_only_stored_resources_are_read() -> None:
 )
 def test_responses(status: int, text: str, failure: bool) -> None:
     assert api_storage.is_failure(status, text) is failure
+
+
+@pytest.mark.parametrize(
+    ("status", "message", "blocks"),
+    [
+        (200, "an object that quotes: failed calling webhook", False),
+        (500, "etcdserver: mvcc: database space exceeded", True),
+        (500, 'Internal error occurred: failed calling webhook "a.example.com": connection refused', True),
+        (400, 'admission webhook "a.example.com" denied the request', True),
+        (422, "ValidatingAdmissionPolicy 'a' with binding 'a' denied request: failed expression: false", True),
+        (403, 'User "system:anonymous" cannot patch resource "leases"', False),
+        (500, "etcdserver: request timed out", False),
+    ],
+)
+def test_what_blocks_writes_on_every_api_server(status: int, message: str, blocks: bool) -> None:
+    cause = api_storage.blocking(Response(status, {}, json.dumps({"message": message}).encode()))
+    assert cause == (f"HTTP {status}: {message}" if blocks else "")

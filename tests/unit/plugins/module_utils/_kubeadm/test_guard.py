@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+from datetime import datetime, timedelta, timezone
 from itertools import count
 from typing import Any
 
@@ -109,3 +110,18 @@ def test_an_api_server_is_found_without_its_mirror_pod() -> None:
     pod = {"metadata": {"annotations": {guard.ENDPOINT: "10.0.0.2:6444"}}}
     assert guard.api_server_urls(node, None, 6443) == ["https://[fd00::2]:6443"]
     assert guard.api_server_urls(node, pod, 6443) == ["https://10.0.0.2:6444", "https://[fd00::2]:6443"]
+
+
+def test_without_leases_only_responses_count() -> None:
+    silent_kubelet = peer("cp2", "NodeStatusUnknown", scheduler=FAILING)
+    assert guard.obstacles(guard.WHOLE_NODE, guard.by_responses([silent_kubelet])) == []
+    (found,) = guard.obstacles(["etcd"], guard.by_responses([silent_kubelet, OFF]))
+    assert "cp3" in found.text and found.lasting
+
+
+@pytest.mark.parametrize(("age", "expired"), [(39, False), (41, True), (-100, False)])
+def test_expired_leases(age: int, expired: bool) -> None:
+    lease = {"spec": {"renewTime": "2026-12-29T00:26:20.091928Z", "leaseDurationSeconds": 40}}
+    now = datetime(2026, 12, 29, 0, 26, 20, tzinfo=timezone.utc) + timedelta(seconds=age)
+    assert guard.has_expired(lease, now) is expired
+    assert not guard.has_expired(None, now)

@@ -26,6 +26,7 @@ class Node:
     works_with: Sequence[str] = (OWN, ENDPOINT)
     starts: list[str] = field(default_factory=list)
     renewals: int = 0
+    no_leases: str = ""
 
     @property
     def file(self) -> Path:
@@ -44,7 +45,7 @@ class Node:
         self.starts.append(self.asks)
 
     def lease_renewed(self, _server: str) -> str:
-        self.renewals += self.asks in self.works_with
+        self.renewals += self.asks in self.works_with and not self.no_leases
         return f"renewal {self.renewals}"
 
     def own_node(self, server: str) -> dict[str, Any] | None:
@@ -64,6 +65,7 @@ def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
     monkeypatch.setattr(kubelet_server.clock.time, "sleep", lambda _seconds: None)
     monkeypatch.setattr(kubelet_server.probe, "own_node", made.own_node)
     monkeypatch.setattr(kubelet_server.probe, "lease_renewed", made.lease_renewed)
+    monkeypatch.setattr(kubelet_server.api_storage, "why_no_node_lease", lambda _server: made.no_leases)
     monkeypatch.setattr(kubelet_server.local_health, "healthy", lambda _name: True)
     return made
 
@@ -121,6 +123,15 @@ def test_one_that_does_not_come_back_fails_and_the_next_run_knows(node: Node, ru
     ):
         node.works_with = [ENDPOINT]
     assert node.asks == OWN and kubelet_server.left() == ENDPOINT
+
+
+def test_a_lease_that_the_cluster_rejects_is_not_required(node: Node, runner: Runner) -> None:
+    node.no_leases = "etcdserver: mvcc: database space exceeded"
+    with kubelet_server.at_endpoint(runner, OWN) as moved:
+        assert moved
+    assert node.starts == [ENDPOINT, OWN] and not node.mark.exists()
+    with pytest.raises(KubeopsError, match="does not work with the API server"):
+        kubelet_server.move(runner, ANOTHER)
 
 
 def test_what_failed_meanwhile_is_what_is_told(node: Node, runner: Runner) -> None:
