@@ -252,7 +252,7 @@ class EtcdCluster:
         self.ask("/v3/kv/compaction", {"revision": revision, "physical": True})
 
     def fill_until_refused(self, *, live: bool = False) -> KubeopsError:
-        """Write until etcd takes no more; returns why. live: write new keys, instead of the same ones again and again."""
+        """Write until etcd takes no more; returns why. live: write new keys, instead of rewriting the same."""
         try:
             for number in range(200):
                 name = b"/registry/configmaps/shop/filled-%d" % (number if live else 0)

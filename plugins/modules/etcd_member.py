@@ -34,8 +34,11 @@ options:
       - V(leader) transfers leadership to O(name). Do this before you stop the leader, because an election interrupts
         writes.
       - V(defragmented) defragments the members one at a time, the leader last, and only while all voters respond. A
-        member serves no requests while it is defragmented.
-      - V(disarmed) clears the alarms. C(NOSPACE) returns if the database is still over its quota, so defragment first.
+        member serves no requests while it is defragmented, so the leader first hands over its leadership. If a database
+        is near its quota, old revisions are compacted first. If live data fills the quota, the module fails and names
+        the resources and namespaces that take the space.
+      - V(disarmed) clears the alarms, and verifies that etcd accepts a write. It refuses to clear C(NOSPACE) while a
+        database is still full, so defragment first. The playbook C(maintain_etcd) does both.
     type: str
     choices: [listed, learner, voter, absent, leader, defragmented, disarmed]
     default: listed
@@ -55,6 +58,18 @@ options:
       - For O(state=defragmented), the fraction of free space (0 to 1) at which a database is defragmented.
     type: float
     default: 0.2
+  free_mib:
+    description:
+      - For O(state=defragmented), the free space in MiB that a database must also have. A database that is near its
+        quota is defragmented regardless of O(free_share) and O(free_mib), if that makes room.
+    type: int
+    default: 0
+    version_added: 1.1.0
+  alarm:
+    description: For O(state=disarmed), the only alarm to clear. By default, all are cleared.
+    type: str
+    choices: [NOSPACE, CORRUPT]
+    version_added: 1.1.0
   timeout:
     description: Seconds to wait for a change to take effect, such as a learner catching up, a leadership transfer, or a
       member becoming healthy again.
@@ -87,14 +102,14 @@ members:
   description:
     - The members after the change, each with its own status. Sizes are in bytes, and IDs are decimal strings.
       C(healthy) is whether it responded without errors. C(works) is whether it counts towards quorum, which a member
-      with only the C(NOSPACE) alarm does.
+      with only the C(NOSPACE) alarm does. C(quota) is 0 if it is disabled or unknown.
   returned: success
   type: list
   elements: dict
   sample: [{"client_urls": ["https://192.0.2.11:2379"], "db_size": 25165824, "db_size_in_use": 20971520, "errors": [],
             "healthy": true, "id": "6662698563040693991", "is_leader": true, "is_learner": false, "name": "cp1",
-            "peer_urls": ["https://192.0.2.11:2380"], "raft_index": 1304, "revision": 1301, "version": "3.6.8",
-            "works": true}]
+            "peer_urls": ["https://192.0.2.11:2380"], "quota": 2147483648, "raft_index": 1304, "revision": 1301,
+            "version": "3.6.8", "works": true}]
 alarms:
   description: Alarms after the change.
   returned: success
@@ -114,6 +129,18 @@ quorum:
   returned: success
   type: dict
   sample: {"healthy": 3, "may_be_lost": 1, "needed": 2, "voters": 3}
+usage:
+  description:
+    - What took the space in one member's database, in bytes. C(live) is the newest revision of all keys.
+    - C(resources), C(namespaces) and C(places) (a resource in a namespace) list the five largest. If C(complete) is
+      false, the keys could not all be read in time, and the numbers are estimates.
+  returned: O(state=defragmented), if a database is near its quota
+  type: dict
+  version_added: 1.1.0
+  sample: {"complete": true, "in_use": 66060288, "keys": 412, "live": 61865984, "quota": 67108864, "size": 67239936,
+           "namespaces": [{"count": 75, "namespace": "shop", "resource": "", "size": 60000000}],
+           "places": [{"count": 75, "namespace": "shop", "resource": "configmaps", "size": 60000000}],
+           "resources": [{"count": 88, "namespace": "", "resource": "configmaps", "size": 60031000}]}
 """
 
 from typing import Any
@@ -122,13 +149,14 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
-from ..module_utils._etcd import argspec, change, members, snapshot_store
+from ..module_utils._etcd import alarms, argspec, change, members, snapshot_store
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
     """Observe, plan, refuse or act, observe again."""
     params = module.params
-    wanted = members.Wanted(params["state"], params["name"], tuple(params["peer_urls"]), params["free_share"])
+    same = {name: params[name] for name in ("state", "name", "free_share", "free_mib")}
+    wanted = members.Wanted(**same, peer_urls=tuple(params["peer_urls"]), alarm=params["alarm"] or "")
     with snapshot_store.reachable(argspec.gateways(params), argspec.source(params, Runner(module))) as endpoints:
         return change.run(wanted, endpoints, float(params["timeout"]), act=not module.check_mode)
 
@@ -143,6 +171,8 @@ def main() -> None:
             "name": {"type": "str", "default": ""},
             "peer_urls": {"type": "list", "elements": "str", "default": []},
             "free_share": {"type": "float", "default": 0.2},
+            "free_mib": {"type": "int", "default": 0},
+            "alarm": {"type": "str", "choices": [alarms.FULL, alarms.CORRUPT]},
             "timeout": {"type": "int", "default": 120},
         },
         required_if=[("state", "learner", ["peer_urls"]), ("state", "leader", ["name"])],

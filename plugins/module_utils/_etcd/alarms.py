@@ -14,7 +14,7 @@ from collections.abc import Iterable, Sequence
 
 from .model import Member
 
-FULL = "NOSPACE"
+FULL, CORRUPT = "NOSPACE", "CORRUPT"
 # Text form of the AlarmMember protobuf. An alarm without an ID applies to all members: the corrupt one is unknown.
 _ALARM = re.compile(r"(?:memberID:(?P<owner>\d+) +)?alarm:(?P<name>\w+) *")
 
@@ -40,8 +40,8 @@ def warnings(alarms: Iterable[tuple[str, str]], members: Sequence[Member]) -> li
     """Return a warning per (member ID, alarm name). A removed member's alarm persists and blocks writes."""
     names = {member.id: member.name or member.id for member in members}
     return [
-        f"etcd alarm {alarm} is active for member {names.get(owner, f'{owner} (no longer in the cluster)')}; fix its "
-        "cause, then disarm it: etcd_member with state=disarmed"
+        f"etcd alarm {alarm} is active for member {names.get(owner, f'{owner} (no longer in the cluster)')}; "
+        + ("run maintain_etcd" if alarm == FULL else "fix its cause, then disarm it: etcd_member with state=disarmed")
         for owner, alarm in alarms
     ]
 

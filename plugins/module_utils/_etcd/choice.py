@@ -150,6 +150,15 @@ def followers(members: Sequence[Member], statuses: Sequence[Status]) -> list[Sta
     return []
 
 
+def successor(members: Sequence[Member], statuses: Sequence[Status]) -> Member | None:
+    """Return the voter that should lead next: the most up-to-date follower that counts towards quorum.
+
+    The NOSPACE alarm stops the writes of all members alike, so it does not rule one out.
+    """
+    able = [one for one in followers(members, statuses) if one.works and not (one.is_leader or one.member.is_learner)]
+    return max(able, key=lambda status: (status.raft_index, status.member.name)).member if able else None
+
+
 def with_health(members: Sequence[Member], statuses: Sequence[Status]) -> list[Member]:
     """Return the members with their health: following the quorum's leader, and free of errors or only out of quota."""
     following = followers(members, statuses)

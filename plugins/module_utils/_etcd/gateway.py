@@ -37,6 +37,9 @@ ALL_KEYS = {"key": "AA==", "range_end": "AA=="}  # from the byte zero on, in bas
 HASH_KV = "/etcdserverpb.Maintenance/HashKV"
 # RangeRequest and RangeResponse in the same file, KeyValue in api/mvccpb/kv.proto
 RANGE = "/etcdserverpb.KV/Range"
+# LeaseGrantRequest, LeaseGrantResponse and LeaseRevokeRequest in the same file
+GRANT, REVOKE, PROOF_SECONDS = "/etcdserverpb.Lease/LeaseGrant", "/etcdserverpb.Lease/LeaseRevoke", 60
+COMPACTED = "required revision has been compacted"
 ALARM = "/v3/maintenance/alarm"
 NOT_FOUND = 404
 UNAVAILABLE = 503
@@ -111,6 +114,22 @@ class Gateway:
         """Defragment this member. It serves no requests meanwhile."""
         self._post("/v3/maintenance/defragment", timeout=DEFRAGMENT_SECONDS)
 
+    def compact(self, revision: int) -> None:
+        """Drop the revisions before this one on all members, and wait until this member has freed their pages.
+
+        A repeated request fails, but waits all the same (updateCompactRev in server/storage/mvcc/kvstore.go).
+        """
+        try:
+            self._post("/v3/kv/compaction", {"revision": revision, "physical": True}, timeout=DEFRAGMENT_SECONDS)
+        except KubeopsError as error:
+            if COMPACTED not in error.seen:
+                raise
+
+    def prove_write(self) -> None:
+        """Grant and revoke a lease. The quota and the alarms treat that like any write, and it touches no key."""
+        lease = grpc.number(self._call(GRANT, grpc.with_number(1, PROOF_SECONDS)), 2)
+        self._call(REVOKE, grpc.with_number(1, lease))
+
     def alarms(self) -> list[tuple[str, str]]:
         """Return every alarm as a member's id and the alarm's name."""
         answer = self._post(ALARM, {"action": "GET"})
@@ -144,7 +163,7 @@ class Gateway:
         """Return the first keys of a range, each with its value's size, and how many keys it has. Needs no quorum."""
         asked = grpc.with_field(1, start) + grpc.with_field(2, end) + grpc.with_number(3, limit)
         serializable = grpc.with_number(7, 1)
-        answer = next(grpc.stream(self.url, RANGE, asked + serializable, **self._credentials, timeout=TIMEOUT_SECONDS))
+        answer = self._call(RANGE, asked + serializable)
         found = [(grpc.field(pair, 1), len(grpc.field(pair, 5))) for pair in grpc.repeated(answer, 2)]
         return found, grpc.number(answer, 4)
 
@@ -267,6 +286,9 @@ class Gateway:
         except KubeopsError:
             return None
         return status_from_json(member, answer) if is_of(member, answer) else None
+
+    def _call(self, method: str, request: bytes) -> bytes:
+        return next(grpc.stream(self.url, method, request, **self._credentials, timeout=TIMEOUT_SECONDS))
 
     def _post(
         self, path: str, body: Mapping[str, Any] | None = None, timeout: float = TIMEOUT_SECONDS

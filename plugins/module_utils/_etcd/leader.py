@@ -17,7 +17,7 @@ from typing import Any
 
 from .._core import clock, http
 from .._core.errors import KubeopsError
-from .choice import choose
+from .choice import successor
 from .gateway import Gateway
 
 # Time allowed for an election, which takes about a second with kubeadm's and the role's settings.
@@ -37,13 +37,12 @@ def transfer(etcd: Gateway) -> str:
     """If this member is the leader, make another one the leader, and return its name. An election would cost writes."""
     if not leads(etcd.status()):
         return ""
-    statuses = etcd.statuses(etcd.members())
-    able = [status for status in statuses if not (status.is_leader or status.member.is_learner or status.own_errors)]
-    if not able:
+    members = etcd.members()
+    heir = successor(members, etcd.statuses(members))
+    if heir is None:
         return ""
-    successor = choose([status.member for status in statuses], able).status.member
-    etcd.move_leader(successor.id)
-    return successor.name
+    etcd.move_leader(heir.id)
+    return heir.name
 
 
 def has_leader(url: str, seconds: float = ELECTION_SECONDS) -> bool | None:

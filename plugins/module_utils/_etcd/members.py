@@ -5,20 +5,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 from .._core.plan import Plan, Refused, Step
-from .choice import Status, followers, with_health
+from . import usage
+from .alarms import FULL
+from .choice import Status, followers, successor, with_health
 from .model import Member
 from .quorum import quorum, why_not_add, why_not_remove
+from .usage import Usage, in_words
 
 LISTED, LEARNER, VOTER, ABSENT, LEADER = "listed", "learner", "voter", "absent", "leader"
 DEFRAGMENTED, DISARMED = "defragmented", "disarmed"
 STATES = (LISTED, LEARNER, VOTER, ABSENT, LEADER, DEFRAGMENTED, DISARMED)
-ANNOUNCE, PROMOTE, REMOVE, MOVE_LEADER, DEFRAGMENT, DISARM = (
-    "announce", "promote", "remove", "move_leader", "defragment", "disarm",
+ANNOUNCE, PROMOTE, REMOVE, MOVE_LEADER, COMPACT, DEFRAGMENT, DISARM = (
+    "announce", "promote", "remove", "move_leader", "compact", "defragment", "disarm",
 )  # fmt: skip
+# Rules: a member has no room until it is defragmented, and it has none even then.
+STILL_FULL, LIVE_DATA = "etcd_full", "etcd_live_data"
+# A write raises the alarm if it does not fit, and it may have this size (--max-request-bytes).
+LARGEST_WRITE = 3 * usage.MIB // 2
+# Near the quota, it is worth a compaction or a defragmentation to gain this share of it.
+GAIN = 0.1
 
 
 @dataclass(frozen=True)
@@ -29,6 +38,8 @@ class Wanted:
     name: str = ""
     peer_urls: tuple[str, ...] = ()
     free_share: float = 0.2
+    free_mib: int = 0
+    alarm: str = ""
 
 
 @dataclass(frozen=True)
@@ -36,11 +47,32 @@ class Observed:
     """The current state of the cluster.
 
     statuses: from the members that responded. alarms: (member ID, alarm name) pairs; None without quorum.
+    quotas: in bytes, by member ID. space: what takes the space; measured only if a member is near its quota.
     """
 
     members: tuple[Member, ...]
     statuses: tuple[Status, ...] = ()
     alarms: tuple[tuple[str, str], ...] | None = ()
+    quotas: Mapping[str, int] = field(default_factory=dict)
+    space: Usage | None = None
+
+    @property
+    def out_of_space(self) -> bool:
+        """Whether the NOSPACE alarm is active."""
+        return any(alarm == FULL for __, alarm in self.alarms or ())
+
+    def quota(self, status: Status) -> int:
+        """Return a member's quota; 0 if it is disabled or unknown."""
+        return self.quotas.get(status.member.id, 0)
+
+    def is_full(self, status: Status) -> bool:
+        """Whether a member's database leaves no room for writes."""
+        return usage.is_full(status.db_size, self.quota(status))
+
+    def is_near_quota(self, status: Status) -> bool:
+        """Whether a member's database is near its quota, or may have raised the alarm."""
+        size = status.db_size + (LARGEST_WRITE if self.out_of_space else 0)
+        return 0 < usage.HIGH * self.quota(status) <= size
 
     def with_health(self) -> list[Member]:
         """Return the members with their health."""
@@ -152,14 +184,10 @@ def _absent(wanted: Wanted, seen: Observed) -> Plan:
 
 def _leader_transfer(member: Member, seen: Observed) -> list[Step]:
     """Transfer leadership before the leader is removed, because an election would interrupt writes."""
-    statuses = followers(seen.members, seen.statuses)
-    others = [status for status in statuses if not status.is_leader and not status.member.is_learner and status.works]
-    if not others or not any(status.is_leader and status.member.id == member.id for status in statuses):
+    own, heir = seen.status(member), successor(seen.members, seen.statuses)
+    if heir is None or own is None or not own.is_leader:
         return []
-    successor = max(others, key=lambda status: (status.raft_index, status.member.name)).member
-    return [
-        Step(MOVE_LEADER, label(successor), f"{label(member)} is the leader and will be removed", {"id": successor.id})
-    ]
+    return [Step(MOVE_LEADER, label(heir), f"{label(member)} is the leader and will be removed", {"id": heir.id})]
 
 
 def _leader(wanted: Wanted, seen: Observed) -> Plan:
@@ -181,8 +209,14 @@ def _leader(wanted: Wanted, seen: Observed) -> Plan:
 def _defragmented(wanted: Wanted, seen: Observed) -> Plan:
     if wanted.name and seen.find(wanted) is None:
         return _unknown(wanted, seen)
+    meant = [status for status in seen.statuses if _is_meant(wanted, status.member)]
+    if seen.space and any(usage.is_full(seen.space.live, seen.quota(status)) for status in meant):
+        return Plan(refusals=(live_data(seen.space),))
+    compaction = _compaction(meant, seen)
     due = [
-        status for status in seen.statuses if _is_meant(wanted, status.member) and _free(status) >= wanted.free_share
+        status
+        for status in meant
+        if _is_fragmented(wanted, status) or _is_urgent(status, seen) or _gains(status, status.db_size, seen)
     ]
     if not due:
         return Plan()
@@ -195,20 +229,66 @@ def _defragmented(wanted: Wanted, seen: Observed) -> Plan:
         return _refused("quorum", evidence, "state", "start all voting members first")
     # The leader is last: it can stall the cluster, and by then the others are done.
     ordered = sorted(due, key=lambda status: (status.is_leader, label(status.member)))
-    return _steps(*(_defragment(status) for status in ordered))
+    return _steps(*compaction, *(_defragment(status, seen) for status in ordered))
 
 
-def _defragment(status: Status) -> Step:
+def _is_fragmented(wanted: Wanted, status: Status) -> bool:
+    free = status.db_size - status.db_size_in_use
+    return _free(status) >= wanted.free_share and free >= wanted.free_mib * usage.MIB
+
+
+def _is_urgent(status: Status, seen: Observed) -> bool:
+    """The size in use is no guide here: it is updated by writes, and there may be none."""
+    return seen.is_full(status) or (seen.out_of_space and seen.is_near_quota(status))
+
+
+def _gains(status: Status, size: int, seen: Observed) -> bool:
+    """Whether a member near its quota gains enough by shrinking from this size to that of its live data."""
+    return bool(seen.space and seen.is_near_quota(status) and size - seen.space.needed >= GAIN * seen.quota(status))
+
+
+def _compaction(meant: Sequence[Status], seen: Observed) -> list[Step]:
+    """API servers compact every five minutes, but they record that with a write, which a full etcd rejects."""
+    if not any(_is_urgent(status, seen) or _gains(status, status.db_size_in_use, seen) for status in meant):
+        return []
+    reason = "the database is near its quota, and old revisions keep their space until they are compacted"
+    return [Step(COMPACT, "etcd", reason, {"revision": max(status.revision for status in seen.statuses)})]
+
+
+def _defragment(status: Status, seen: Observed) -> Step:
     reason = f"{round(100 * _free(status))} % of {status.db_size} bytes are free"
+    if seen.is_near_quota(status):
+        reason = f"its database has {_of_quota(status, seen)}"
     return Step(DEFRAGMENT, label(status.member), reason, {"id": status.member.id})
+
+
+def _of_quota(status: Status, seen: Observed) -> str:
+    return f"{in_words(status.db_size)}, and its quota is {in_words(seen.quota(status))}"
+
+
+def live_data(space: Usage) -> Refused:
+    """The refusal for a database that is full without any history."""
+    return Refused(
+        LIVE_DATA,
+        f"etcd is full of live data, so a compaction and a defragmentation do not help: {usage.describe(space)}",
+        "",
+        f"delete objects, or raise quota-backend-bytes to {usage.suggested_quota(space)}; then run again",
+    )
 
 
 def _disarmed(wanted: Wanted, seen: Observed) -> Plan:
     member = seen.find(wanted)
     if wanted.name and member is None:
         return _unknown(wanted, seen)
+    if seen.alarms is None:
+        return _refused("quorum", "etcd lists no alarms without quorum", "state", "start enough members first")
     names = {each.id: label(each) for each in seen.members}
-    due = [(owner, alarm) for owner, alarm in seen.alarms or () if member is None or owner == member.id]
+    due = [(owner, alarm) for owner, alarm in seen.alarms if member is None or owner == member.id]
+    due = [(owner, alarm) for owner, alarm in due if wanted.alarm in ("", alarm)]
+    full = [f"{label(status.member)} has {_of_quota(status, seen)}" for status in seen.statuses if seen.is_full(status)]
+    if full and any(alarm == FULL for __, alarm in due):
+        evidence = f"the next write would raise {FULL} again: the database of {'; that of '.join(full)}"
+        return _refused(STILL_FULL, evidence, "", "run maintain_etcd for all members, or state=defragmented first")
     return _steps(
         *(
             Step(DISARM, names.get(owner, owner), f"it has the alarm {alarm}", {"id": owner, "alarm": alarm})

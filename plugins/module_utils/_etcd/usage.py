@@ -23,6 +23,8 @@ MIB, GIB = 2**20, 2**30
 DEFAULT_QUOTA, LARGEST_QUOTA = 2 * GIB, 8 * GIB
 # Above this share of the quota, a database needs attention.
 HIGH = 0.8
+# With less room than this share of the quota, or than this many bytes, the alarm would return at once.
+ROOM_SHARE, ROOM_BYTES = 0.05, 32 * MIB
 HISTORY, LIVE = "history", "live"
 SECONDS = 15.0
 LARGEST = 5
@@ -89,6 +91,16 @@ class Usage:
         """The reverse of as_dict."""
         shares = {name: tuple(Share(**one) for one in data[name]) for name in ("resources", "namespaces", "places")}
         return cls(**{**data, **shares})
+
+
+def quota_of(flag: str) -> int:
+    """The quota for a value of quota-backend-bytes; 0 if that disables it, or is no number (pure)."""
+    return (int(flag or 0) or DEFAULT_QUOTA) if (flag or "0").isdecimal() else 0
+
+
+def is_full(size: int, quota: int) -> bool:
+    """Whether a database of this size leaves no room for writes (pure). quota: 0 if it is disabled or unknown."""
+    return bool(quota) and quota - size < min(ROOM_SHARE * quota, ROOM_BYTES)
 
 
 def cause(usage: Usage) -> str:

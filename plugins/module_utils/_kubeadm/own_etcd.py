@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from .._core import clock, files, paths
 from .._core.errors import KubeopsError, Refusal
-from .._etcd import quorum, raft_snapshot
+from .._etcd import change, quorum, raft_snapshot, usage
 from .._etcd.gateway import Gateway, first_answer
 from .._etcd.model import Member
 from .._kube import static_pod
@@ -44,6 +44,32 @@ def prepare_for(tag: str) -> bool:
     etcd, pod = local_etcd(), static_pod.parse(files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or "")
     data_dir = pod.argument("data-dir", paths.ETCD_DATA)
     return etcd is not None and raft_snapshot.before_upgrade(etcd, data_dir, numbers(tag))
+
+
+def has_room() -> bool:
+    """Whether the NOSPACE alarm is off. It is cleared once every member has room, as after a higher quota."""
+    etcd = local_etcd()
+    return etcd is None or change.clear_if_room(etcd)
+
+
+def require_quota(live: static_pod.StaticPod, wanted: static_pod.StaticPod) -> None:
+    """Raise Refusal if a lower quota would leave this node's member full."""
+    old, new = (usage.quota_of(pod.argument("quota-backend-bytes")) for pod in (live, wanted))
+    etcd = local_etcd()
+    if etcd is None or not new or 0 < old <= new:
+        return
+    try:
+        size = int(etcd.status().get("dbSize", 0))
+    except KubeopsError:
+        return  # the member is down, and the new manifest may be its repair
+    if usage.is_full(size, new):
+        raise Refusal(
+            "etcd would reject all writes with the lower quota",
+            seen=f"its database has {usage.in_words(size)}, and the quota would be {usage.in_words(new)}",
+            fix=f"set quota-backend-bytes in kubeops_etcd_extra_args to {old or -1}, as it is now; to lower it, delete "
+            "objects and run maintain_etcd first",
+            rule="etcd_quota_too_low",
+        )
 
 
 def _etcd_client() -> tuple[str, str]:

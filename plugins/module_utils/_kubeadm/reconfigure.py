@@ -22,7 +22,19 @@ from .._core.plan import Plan, Step
 from .._core.runner import Runner
 from .._kube import api_object, static_pod
 from .._kube.api import AS_KUBEADM, ApiClient, admin, object_path
-from . import command, component, config, containers, drift, generate, kubelet_settings, local_health, probe, safety
+from . import (
+    command,
+    component,
+    config,
+    containers,
+    drift,
+    generate,
+    kubelet_settings,
+    local_health,
+    own_etcd,
+    probe,
+    safety,
+)
 from .local_health import API_SERVER, ETCD, KUBELET
 
 NAMESPACE = "kube-system"
@@ -31,6 +43,10 @@ PHASE_TIMEOUT = 120.0
 RESTART_TIMEOUT = 30.0
 POLL_SECONDS = 1.0
 KUBE_PROXY_ANNOTATION = "kubeops.io/config-applied"
+STILL_FULL = (
+    "etcd is full, so kubeadm's ConfigMaps are not updated yet. That follows when every member has room: after a "
+    "higher quota on all control plane nodes, or after maintain_etcd and another run."
+)
 
 
 def observe_control_plane(api: ApiClient) -> drift.Live:
@@ -122,15 +138,23 @@ def restarted(planned: Plan) -> list[str]:
     return [*pods, KUBELET] if any(step.action == drift.KUBELET for step in planned.steps) else pods
 
 
-def act(runner: Runner, planned: Plan, documents: Sequence[config.Document], url: str) -> None:
-    """Carry out the steps in their order, waiting for each component before the next."""
+def act(runner: Runner, planned: Plan, documents: Sequence[config.Document], url: str) -> Plan:
+    """Carry out the steps in their order, waiting for each component before the next. Returns what was done.
+
+    A full etcd cannot store the ConfigMaps. With a higher quota, the last control plane to get it does that.
+    """
     for step in planned.steps:
         if step.action == drift.CERTIFICATE:
             _renew_certificate(runner, step, documents, url)
         elif step.action == drift.MANIFEST:
             _replace_manifest(runner, step)
     kubelet(runner, planned)
-    _config_maps(runner, [step for step in planned.steps if step.action == drift.CONFIG_MAP], documents)
+    stored = [step for step in planned.steps if step.action == drift.CONFIG_MAP]
+    if (stored or ETCD in restarted(planned)) and not own_etcd.has_room():
+        done = tuple(step for step in planned.steps if step not in stored)
+        return replace(planned, steps=done, warnings=(*planned.warnings, *([STILL_FULL] if stored else ())))
+    _config_maps(runner, stored, documents)
+    return planned
 
 
 def kubelet(runner: Runner, planned: Plan) -> None:

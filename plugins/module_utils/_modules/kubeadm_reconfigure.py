@@ -135,11 +135,15 @@ def _settings(module: Call, client: api.ApiClient, cluster: config.Cluster, node
         guard.require_spare(restarted)
     if "etcd" in restarted:
         require_safe_etcd_version(live.manifests.get("etcd", ""), wanted.manifests["etcd"])
+        own_etcd.require_quota(*(static_pod.parse(one.manifests.get("etcd", "")) for one in (live, wanted)))
     if planned.changed and not module.check_mode:
         if "etcd" in restarted and own_etcd.prepare_for(static_pod.parse(wanted.manifests["etcd"]).version):
             guard.require_spare(restarted)
-        reconfigure.act(runner, planned, documents, client.url)
-        _verify(drift.plan(wanted, reconfigure.observe_control_plane(client), names))
+        done = reconfigure.act(runner, planned, documents, client.url)
+        left = drift.plan(wanted, reconfigure.observe_control_plane(client), names)
+        postponed = {step.target for step in planned.steps if step not in done.steps}
+        _verify(replace(left, steps=tuple(step for step in left.steps if step.target not in postponed)))
+        return done
     return planned
 
 

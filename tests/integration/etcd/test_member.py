@@ -142,6 +142,9 @@ def test_alarms_without_a_gateway(make_cluster: Callable[..., EtcdCluster]) -> N
         if subprocess.run(words, check=False, capture_output=True).returncode:
             break
     assert ask(cluster)["alarms"] == [{"alarm": "NOSPACE", "member": "m1"}]
+    assert ask(cluster, state="disarmed")["rule"] == "etcd_full"
+    for command in (["compact", str(ask(cluster)["members"][0]["revision"]), "--physical"], ["defrag"]):
+        subprocess.run([*words[:-3], *command], check=True, capture_output=True)
     lifted = ask(cluster, state="disarmed")
     assert lifted["changed"] and lifted["alarms"] == [], lifted
     refused = ask(cluster, state="learner", peer_urls=[f"https://127.0.0.1:{free_port()}"])
@@ -153,8 +156,8 @@ def test_an_alarm_is_listed_and_lifted(make_cluster: Callable[..., EtcdCluster])
     cluster = make_cluster(1, more=("--quota-backend-bytes=2000000",))
     cluster.fill_until_refused()
     assert ask(cluster)["alarms"] == [{"alarm": "NOSPACE", "member": "m1"}]
-    cluster.compact()
-    assert ask(cluster, state="defragmented", free_share=0.0)["changed"]
+    assert ask(cluster, state="disarmed")["rule"] == "etcd_full"
+    assert names(ask(cluster, state="defragmented")) == ["compact etcd", "defragment m1"]
     assert ask(cluster, state="disarmed")["alarms"] == []
     cluster.put(b"/again", b"written")
 

@@ -160,7 +160,10 @@ def _member(node: Node | None, member: Member) -> Iterator[Finding]:
         fix = "remove the member (module etcd_member, state=absent), because it counts towards quorum"
         yield finding("etcd_member_unknown", None, f"etcd member {name} is not a control plane in the inventory", fix)
         return
-    if not member.healthy:
+    if member.full:
+        message = "etcd has reached its quota, and rejects all writes"
+        yield finding("etcd_member_unhealthy", node, message, "run maintain_etcd")
+    elif not member.healthy:
         yield finding(
             "etcd_member_unhealthy", node, "the etcd member is unreachable or reports errors", "check etcd's log"
         )

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from ..._core import clock
 from ..._core.errors import KubeopsError
 from ..._core.plan import Plan, Step
-from ..._etcd import alarms, initial_flags, leader, quorum
+from ..._etcd import alarms, change, initial_flags, leader, quorum
 from ..._etcd.gateway import Gateway
 from ..._host.files.transaction import Transaction
 from . import plan
@@ -125,6 +125,7 @@ class Host:
             leader.transfer(self.cluster.at(self.url))
         self.daemon.restart()
         self._wait("become healthy again", self._leads_or_follows)
+        change.clear_if_room(self.cluster.at(self.url))  # this may be the last member to get a higher quota
 
     def promote(self, _step: Step) -> None:
         """A learner becomes a voter as soon as it has the leader's log."""

@@ -10,9 +10,10 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Step
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import members
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.choice import Status
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.choice import Status, successor
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.members import Observed, Wanted
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.model import Member
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.usage import MIB, Usage
 
 
 def cluster(
@@ -145,3 +146,54 @@ def test_arithmetic() -> None:
     assert members.arithmetic(cluster(5, down=(4,), learner=1)) == {
         "voters": 5, "healthy": 4, "needed": 3, "may_be_lost": 1,
     }  # fmt: skip
+
+
+def sized(size: int, in_use: int, live: int, *, alarm: bool, down: tuple[int, ...] = ()) -> Observed:
+    """Three members with a quota of 1000 MiB; sizes in MiB."""
+    seen, quota = cluster(down=down), 1000 * MIB
+    return replace(
+        seen,
+        statuses=tuple(replace(one, db_size=size * MIB, db_size_in_use=in_use * MIB) for one in seen.statuses),
+        alarms=(("2", "NOSPACE"),) if alarm else (),
+        quotas={one.member.id: quota for one in seen.statuses},
+        space=Usage(quota, size * MIB, in_use * MIB, live * MIB),
+    )
+
+
+SHRINK = ["defragment"] * 3
+
+
+@pytest.mark.parametrize(
+    ("state", "seen", "expected"),
+    [
+        pytest.param("defragmented", sized(1000, 1000, 10, alarm=True), ["compact", *SHRINK], id="full of history"),
+        pytest.param("defragmented", sized(1000, 1000, 920, alarm=True), ["compact", *SHRINK], id="little history"),
+        pytest.param("defragmented", sized(1000, 1000, 990, alarm=True), ["etcd_live_data"], id="no history"),
+        pytest.param("defragmented", sized(1000, 1000, 10, alarm=True, down=(3,)), ["quorum"], id="one is down"),
+        pytest.param("defragmented", sized(500, 490, 480, alarm=True), [], id="the quota was raised"),
+        pytest.param("defragmented", sized(850, 850, 10, alarm=False), ["compact", *SHRINK], id="before the alarm"),
+        pytest.param("defragmented", sized(850, 700, 620, alarm=False), SHRINK, id="near the quota, and compacted"),
+        pytest.param("defragmented", sized(850, 840, 750, alarm=False), [], id="near the quota, nothing to gain"),
+        pytest.param("defragmented", sized(500, 500, 10, alarm=False), [], id="history that API servers compact"),
+        pytest.param("defragmented", sized(40, 4, 3, alarm=False), [], id="small"),
+        pytest.param("defragmented", sized(400, 40, 30, alarm=False), SHRINK, id="fragmented"),
+        pytest.param("disarmed", sized(999, 10, 10, alarm=True), ["etcd_full"], id="the alarm would return"),
+        pytest.param("disarmed", sized(900, 900, 800, alarm=True), ["disarm"], id="there is room"),
+        pytest.param("disarmed", replace(cluster(), alarms=None), ["quorum"], id="alarms need quorum"),
+    ],
+)
+def test_space(state: str, seen: Observed, expected: list[str]) -> None:
+    decided = members.plan(Wanted(state, free_share=0.5, free_mib=50), seen)
+    assert [*(step.action for step in decided.steps), *(one.rule for one in decided.refusals)] == expected
+
+
+def test_only_the_named_alarm_is_cleared() -> None:
+    (step,) = members.plan(Wanted("disarmed", alarm="NOSPACE"), cluster()).steps
+    assert step.data["alarm"] == "NOSPACE"
+
+
+@pytest.mark.parametrize(("errors", "heir"), [("memberID:3 alarm:NOSPACE ", "m3"), ("memberID:3 alarm:CORRUPT ", "m2")])
+def test_the_next_leader(errors: str, heir: str) -> None:
+    seen = cluster()
+    found = successor(seen.members, [replace(status, errors=(errors,)) for status in seen.statuses])
+    assert found and found.name == heir

@@ -79,6 +79,12 @@ class Etcd:
     def members(self) -> tuple[None, str]:
         return None, "not asked"
 
+    def at(self, _url: str) -> Etcd:
+        return self
+
+    def alarms(self) -> list[tuple[str, str]]:
+        return []
+
 
 @pytest.fixture
 def restarted(tmp_path: Path) -> Callable[[str, str, str], tuple[Etcd, str]]:
