@@ -100,6 +100,12 @@ kubelet_config_changed:
   description: Whether the cluster-wide kubelet configuration changed, or would change.
   returned: success
   type: bool
+recent_log:
+  description: The errors and warnings that a component logged with the new settings. C(msg) starts with its reason.
+  returned: if a component fails, with C(-v)
+  type: list
+  elements: str
+  version_added: 1.1.0
 """
 
 from ..module_utils._core.module_call import run_module

@@ -68,18 +68,19 @@ plan:
   sample: [{"action": "restart", "target": "kubelet", "reason": "the node runs v1.35.6, v1.36.3 is installed"}]
 """
 
-import json
 from collections.abc import Mapping
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core import clock
+from ..module_utils._core.errors import VERBOSE, KubeopsError
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan, Step
 from ..module_utils._core.runner import Runner
 from ..module_utils._host.runtime import cri
-from ..module_utils._kubeadm import command, component, containers, journal, kubelet, safety, upgrade_act
+from ..module_utils._kubeadm import component, containers, failure, journal, kubelet, safety, upgrade_act
+from ..module_utils._kubeadm.local_health import KUBELET
 
 LOCK_TIMEOUT = 300.0
 
@@ -162,14 +163,15 @@ def _restart(runner: Runner) -> None:
 
 
 def _verify(runner: Runner, target: str, timeout: float, before: Mapping[str, cri.Container]) -> None:
+    began, not_ready = clock.now().timestamp(), f"the node is not Ready with kubelet {target} after {timeout:g} s"
     problem = kubelet.wait(runner, target, timeout)
     if problem:
-        evidence = command.gather_evidence(runner)
+        attempt = failure.observe(runner, KUBELET, began)
         raise KubeopsError(
-            f"the node is not Ready with kubelet {target} after {timeout:g} s",
-            seen=f"{problem}; {json.dumps(evidence['kubelet_log'][-3:])}",
+            f"kubelet: {attempt.reason}" if attempt.reason else not_ready,
+            seen=f"{not_ready}; {problem}" if attempt.reason else problem,
             fix="check journalctl -u kubelet on the node, repair it, then run the same playbook again",
-            details={"evidence": evidence},
+            details={VERBOSE: list(attempt.log)},
         )
     kubelet.wait_for_replacement(runner, before)
     upgrade_act.verify(runner, target)

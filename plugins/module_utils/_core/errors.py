@@ -10,6 +10,8 @@ from typing import Any
 
 # Default fix for a refusal without a specific one.
 DEFAULT_FIX = "correct the problem above, then run again"
+# The key of an error's details that is shown only with -v.
+VERBOSE = "recent_log"
 
 
 class KubeopsError(Exception):

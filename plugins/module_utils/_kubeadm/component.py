@@ -8,7 +8,6 @@ To stop a static pod and leave it stopped, as a restore does, see _host/static_p
 
 from __future__ import annotations
 
-import json
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext, suppress
@@ -21,7 +20,7 @@ from .._core.runner import Runner
 from .._etcd import leader, quorum
 from .._host import static_pods
 from .._kube import api
-from . import api_storage, command, containers, kubelet_server, kubelet_unit, local_health, own_etcd
+from . import api_storage, containers, failure, kubelet_server, kubelet_unit, local_health, own_etcd
 from .local_health import API_SERVER, ETCD, KUBELET
 
 # For deciding whether it worked before the change.
@@ -66,13 +65,13 @@ class Component(ABC):
 
     def restart(self) -> None:
         """Restart it, and wait until the new process is healthy."""
-        before = self.instance()
+        before, began = self.instance(), clock.now().timestamp()
         self.reload()
-        self._require({"", before}, HEALTH_SECONDS)
+        self._require({"", before}, HEALTH_SECONDS, began)
 
     def require_healthy(self) -> None:
         """Wait until it is healthy; raises KubeopsError otherwise."""
-        self._require({""}, ROLLBACK_SECONDS)
+        self._require({""}, ROLLBACK_SECONDS, clock.now().timestamp())
 
     def replace(self, texts: Mapping[str, str], *, roll_back: bool = True) -> None:
         """Replace files, by path, and wait until it is healthy with them.
@@ -81,19 +80,14 @@ class Component(ABC):
         """
         previous = {path: files.read_text(path) for path in texts}
         worked = roll_back and clock.until(self.healthy, WORKED_SECONDS, self.POLL_SECONDS)
-        before = self.instance()
+        before, began = self.instance(), clock.now().timestamp()
         reason = self._run_with(texts, {"", before}, HEALTH_SECONDS)
         if not reason:
             return
-        evidence = command.gather_evidence(self.runner)
+        attempt = failure.observe(self.runner, self.name, began)
         outcome = self._roll_back(previous, before) if worked else "it was not rolled back"
-        log = evidence["kubelet_log"] if self.name == KUBELET else evidence["dead_container"] or evidence["kubelet_log"]
-        raise KubeopsError(
-            f"{self.name} {reason} with the new settings; {outcome}",
-            seen=json.dumps(log),
-            fix=f"correct the setting and run again; the replaced files are in {paths.BACKUPS}",
-            details={"evidence": evidence},
-        )
+        fix = f"correct the setting and run again; the replaced files are in {paths.BACKUPS}, and -v shows the log"
+        raise attempt.error(self.name, f"{reason} with the new settings; {outcome}", fix)
 
     def _roll_back(self, previous: Mapping[str, str | None], before: str) -> str:
         """A process that never read the new files needs no successor."""
@@ -121,12 +115,13 @@ class Component(ABC):
                 mode = self.MODE & Path(path).stat().st_mode if Path(path).exists() else self.MODE
                 files.write_atomic(path, text, mode=mode, backup=True)
 
-    def _require(self, stale: Collection[str], seconds: float) -> None:
+    def _require(self, stale: Collection[str], seconds: float, began: float) -> None:
         """Exits are not counted: during a recovery, components exit until the other control planes are up."""
         reason = self._wait(stale, seconds, float("inf"))
         if reason:
             log = "journalctl -u kubelet" if self.name == KUBELET else "its log in /var/log/pods"
-            raise KubeopsError(f"{self.name} {reason}", fix=f"check {log} on this node, then run the playbook again")
+            fix = f"check {log} on this node, then run the playbook again"
+            raise failure.observe(self.runner, self.name, began).error(self.name, reason, fix)
 
     def _wait(self, stale: Collection[str], seconds: float, exits: float) -> str:
         """Why no new process is healthy; empty once one has passed two checks in a row."""

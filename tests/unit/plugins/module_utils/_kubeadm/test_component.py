@@ -15,7 +15,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import component, local_health
 
 RUNNER = Runner(Programs())
-NOTHING_SEEN = {"kubelet_log": ["unknown flag"], "dead_container": {}}
+LOGGED = component.failure.Attempt("unknown flag")
 
 
 @dataclass
@@ -67,7 +67,7 @@ def process(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Process
     monkeypatch.setattr(component.clock, "monotonic", lambda: float(next(clock)))
     monkeypatch.setattr(component.clock.time, "sleep", lambda _seconds: None)
     monkeypatch.setattr(component.files, "keep_aside", lambda *_arguments: None)
-    monkeypatch.setattr(component.command, "gather_evidence", lambda _runner: NOTHING_SEEN)
+    monkeypatch.setattr(component.failure, "observe", lambda *_arguments: LOGGED)
     return Process(tmp_path / "file")
 
 
@@ -124,7 +124,7 @@ def test_change(process: Process, old: str | None, new: str, options: dict[str, 
         process.replace({str(process.path): new}, **options)
     except KubeopsError as error:
         said = str(error)
-        assert "unknown flag" in said
+        assert said.startswith("it: unknown flag.")
         assert "correct the setting and run again" in said
     assert (words in said) if words else said == ""
     assert process.path.read_text() == left
