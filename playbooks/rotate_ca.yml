@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Replaces the CAs of the cluster, of etcd and of the front proxy, while the API stays up.
+# With sa in rotate_ca_authorities, it replaces the service account key.
 # Every stage reads its progress from the nodes, so an interrupted run can be repeated.
 #
 #   ansible-playbook -i inventory/ha kubeops.cluster.rotate_ca --check -e rotate_ca_made_before=2026-11-21
@@ -36,6 +37,14 @@
   any_errors_fatal: true
   roles:
     - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: trusted}
+
+- name: CAs - sign service account tokens with the new key
+  hosts: control_plane
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  roles:
+    - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: switched}
 
 - name: CAs - publish both for pods and joining nodes
   hosts: control_plane

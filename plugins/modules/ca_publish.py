@@ -24,14 +24,18 @@ description:
     owners of other old pods with a service account token, such as Jobs, bare pods, and workloads with the strategy
     C(OnDelete).
   - Refuses a paused Deployment and a StatefulSet with a partition, because their pods would never be replaced.
+  - Workloads restart in the same way when a new service account key signs, once for both.
 extends_documentation_fragment: kubeops.cluster.attributes.reads
 options:
   stage:
     description:
       - With V(published), the new CA must be published, and others may be. With V(withdrawn), only the CAs in the files
         may be published.
+      - V(observed) and V(dropped) change nothing. They warn about the legacy token Secrets that stop working with the
+        old service account key. V(dropped) refuses while a pod uses one, and gives clients a minute to read their new
+        token files.
     type: str
-    choices: [published, withdrawn]
+    choices: [observed, published, dropped, withdrawn]
     default: withdrawn
   restart_workloads:
     description:
@@ -73,22 +77,30 @@ unready:
   type: list
   elements: str
   sample: [/apis/apps/v1/namespaces/shop/deployments/import]
+legacy_tokens:
+  description: Legacy token Secrets that the old service account key signed.
+  returned: in the stages observed and dropped
+  type: list
+  elements: str
+  sample: [ci/deployer-token]
+  version_added: 1.2.0
 control_plane:
   description: The control plane node that ran the module.
   returned: success
   type: str
 """
 
+import time
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.errors import KubeopsError, Refusal
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan
 from ..module_utils._kube import api
 from ..module_utils._kubeadm import safety
-from ..module_utils._operations.ca_rotation import publish, report
+from ..module_utils._operations.ca_rotation import key_files, model, publish, report, tokens
 
 WAS_UNREADY = (
     "these workloads were not ready before the restart, so the run did not wait for them; their old pods keep the "
@@ -97,13 +109,25 @@ WAS_UNREADY = (
 KEPT = (
     "these pods are not restarted, so they keep the old CAs, and cannot verify the API servers after the stage signed"
 )
+OLD_TOKEN = (
+    "these pods are not restarted and only get a new token file; an application that reads it only at startup is "
+    "rejected after the stage dropped"
+)
+UNREADY_TOKEN = (
+    "these workloads were not ready before the restart, so the run did not wait for them; their old pods only get a "
+    "new token file"
+)
 
 
 def main() -> None:
     """Parse options and run."""
     module = AnsibleModule(
         argument_spec={
-            "stage": {"type": "str", "choices": [report.PUBLISHED, report.WITHDRAWN], "default": report.WITHDRAWN},
+            "stage": {
+                "type": "str",
+                "choices": [model.OBSERVED, report.PUBLISHED, model.DROPPED, report.WITHDRAWN],
+                "default": report.WITHDRAWN,
+            },
             "restart_workloads": {"type": "str", "choices": ["all", "system", "none"], "default": "all"},
             "at_once": {"type": "int", "default": 10},
             "timeout": {"type": "int", "default": 900},
@@ -118,20 +142,56 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     params = module.params
     if params["at_once"] < 1:
         raise KubeopsError(f"at_once is {params['at_once']}", fix="set rotate_ca_restart_at_once to 1 or more")
+    if params["stage"] in (model.OBSERVED, model.DROPPED):
+        return _check_tokens(module)
     rule = publish.Rule(exact=params["stage"] == report.WITHDRAWN)
     with api.admin() as client:
         client.require_healthy()
         steps = publish.plan(client, params["restart_workloads"], rule)
         due = [step for step in steps if step.action == "restart"]
         safety.refuse(publish.refusals(due))
-        left = [] if rule.exact else publish.left_behind(client, params["restart_workloads"])
+        named = [] if rule.exact else _not_restarted(client, params["restart_workloads"])
         if not module.check_mode:
             publish.publish(client, rule)
             publish.restart_workloads(client, due, params["timeout"], params["at_once"])
         unready = publish.unready(client, params["restart_workloads"])
-    named = ((KEPT, left), (WAS_UNREADY, unready))
+    named.append((WAS_UNREADY if publish.new_ca() else UNREADY_TOKEN, unready))
     warnings = tuple(f"{what}: {', '.join(targets)}" for what, targets in named if targets)
     return {**Plan(tuple(steps), warnings=warnings).as_result(), "unready": unready}
+
+
+def _not_restarted(client: api.ApiClient, scope: str) -> list[tuple[str, list[str]]]:
+    """Nothing in the cluster shows since when pods get new tokens, so all that are not restarted are named."""
+    of_cas = publish.left_behind(client, scope, publish.publication_times(client)) if publish.new_ca() else []
+    of_key = publish.left_behind(client, scope, {}) if publish.switched_key() else []
+    return [(KEPT, of_cas), (OLD_TOKEN, of_key)]
+
+
+def _check_tokens(module: AnsibleModule) -> dict[str, Any]:
+    key = key_files.observe()
+    with api.admin() as client:
+        client.require_healthy()
+        secrets = tokens.old_in_secrets(client, key)
+    dropping = module.params["stage"] == model.DROPPED and key.reached == model.SIGNED
+    if dropping and (used := [one for one in secrets if one.pods]):
+        commands = "\n".join(f"  {one.renewal}" for one in used)
+        raise Refusal(
+            "pods use legacy token Secrets that would stop working, so the old service account key stays valid",
+            seen="; ".join(map(str, used)),
+            fix=f"renew their tokens, which invalidates the old ones at once:\n{commands}\n"
+            "Then restart these pods, and run rotate_ca again to resume",
+            rule="sa_legacy_token_in_use",
+        )
+    if dropping and not module.check_mode:
+        time.sleep(tokens.REREAD_SECONDS)
+    warnings = [
+        f"The legacy token Secret {one} stops working in the stage dropped"
+        + (", and the run stops before that while a pod uses it" if one.pods else "")
+        + f". Fix: after the stage switched, get a new token with: {one.renewal}"
+        for one in secrets
+    ]
+    names = [f"{one.namespace}/{one.name}" for one in secrets]
+    return {**Plan(warnings=tuple(warnings)).as_result(), "legacy_tokens": names}
 
 
 if __name__ == "__main__":

@@ -22,6 +22,9 @@ description:
   - Only components that read their files at startup are restarted. V(signed) also restarts the API server, which caches
     its kubelet client certificate for up to five minutes. Before a stage changes a control plane, it checks that the
     cluster can spare these components. Run it on one control plane at a time.
+  - For the service account key, V(trusted) adds the new public key to C(sa.pub), V(switched) replaces C(sa.key),
+    V(moved) restarts the kubelet and waits until it has replaced the tokens of its pods, and V(dropped) removes the old
+    public key. The node's API server must then publish these keys, and sign with the right one.
   - Follows U(https://kubernetes.io/docs/tasks/tls/manual-rotation-of-ca-certificates/).
 requirements:
   - The Python library C(cryptography) on the node, 36 or newer.
@@ -30,13 +33,13 @@ options:
   stage:
     description: The stage to reach. V(observed) changes nothing.
     type: str
-    choices: [observed, made, trusted, signed, moved, dropped, finished]
+    choices: [observed, made, trusted, switched, signed, moved, dropped, finished]
     default: observed
   authorities:
-    description: The CAs to rotate. Workers only have the cluster's CA.
+    description: The CAs to rotate. Workers only have the cluster's CA. V(sa) is the service account key.
     type: list
     elements: str
-    choices: [ca, etcd-ca, front-proxy-ca]
+    choices: [ca, etcd-ca, front-proxy-ca, sa]
     default: [ca, etcd-ca, front-proxy-ca]
   holder:
     description:
@@ -48,6 +51,7 @@ options:
     description:
       - CAs that were created before this time are due, ISO 8601, for instance V(2026-11-21) or V(2026-11-21T12:00:00Z).
         Empty means those that expire within O(ends_within). A moment in the future is refused.
+      - V(sa) is due only if this is set. A key that this module did not create counts as older than any time.
     type: str
     default: ''
   ends_within:
@@ -105,7 +109,7 @@ authorities:
   description:
     - For each CA on the node C(name), C(reached) (V(nothing) where no rotation is under way, else a stage), C(due).
     - Also C(subject), C(not_before), C(not_after) and C(fingerprint) of the CA that signs, and C(incoming), the
-      fingerprint of the new CA.
+      fingerprint of the new CA. V(sa) has only these two, which are key IDs.
   returned: success
   type: list
   elements: dict
@@ -116,6 +120,13 @@ behind:
   type: list
   elements: str
   sample: [kubelet-client]
+old_tokens:
+  description: Pods of the node with a token file that the new service account key did not sign.
+  returned: success
+  type: list
+  elements: str
+  sample: [shop/web-0]
+  version_added: 1.2.0
 node_name:
   description: Name of the Node object, empty where the machine has none.
   returned: success
@@ -144,7 +155,7 @@ from ..module_utils._core.plan import Plan, Step
 from ..module_utils._core.runner import Runner
 from ..module_utils._kubeadm import argspec, journal, safety
 from ..module_utils._kubeadm import probe as kubernetes
-from ..module_utils._operations.ca_rotation import act, model, plan, probe
+from ..module_utils._operations.ca_rotation import act, key_files, key_plan, model, plan, probe, tokens
 from ..module_utils._pki import backup, issue
 
 
@@ -152,11 +163,15 @@ def main() -> None:
     """Parse options and run."""
     module = AnsibleModule(
         argument_spec={
-            "stage": {"type": "str", "choices": [model.OBSERVED, *model.STAGES], "default": model.OBSERVED},
+            "stage": {
+                "type": "str",
+                "choices": [model.OBSERVED, *model.STAGES, model.SWITCHED],
+                "default": model.OBSERVED,
+            },
             "authorities": {
                 "type": "list",
                 "elements": "str",
-                "choices": list(model.NAMES),
+                "choices": list(model.ROTATABLE),
                 "default": list(model.NAMES),
             },
             "holder": {"type": "str", "default": ""},
@@ -187,10 +202,13 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
             planned, saved = _go(module, durations["valid_for"]), ""
         node = _observe(module)
     authorities = [_described(one, due_before, durations["ends_within"]) for one in node.authorities.values()]
+    if _has_key(module):
+        authorities.append(_described_key(node.service_account, due_before))
     return {
         **planned.as_result(),
         "authorities": authorities,
         "behind": node.behind(model.MOVED),
+        "old_tokens": list(node.service_account.old_tokens),
         "node_name": kubernetes.own_node_name(),
         "backup": saved,
         # Warn only once: the reasons are the same in every stage.
@@ -226,15 +244,19 @@ def _carry_out(module: AnsibleModule, planned: Plan, valid_for: Any) -> None:
         # The kubelet may have replaced a static pod meanwhile, for its new manifest or after it lost its leader lease.
         if step.target == act.KUBELET or step.target in {due.target for due in plan.restarts(_observe(module))}:
             act.restart(runner, step.target)
+    if stage == model.MOVED and (incoming := _observe(module).service_account.incoming):
+        tokens.wait_for_pods(incoming)
     _verify(plan.plan(stage, _observe(module)))
 
 
 def _wait(module: AnsibleModule) -> None:
     """Wait until the files are in use. This runs every time, since an earlier run may have been interrupted here."""
     stage = module.params["stage"]
-    if stage not in (model.TRUSTED, model.SIGNED):
+    if stage in (model.MOVED, model.FINISHED):
         return
     node = _observe(module)
+    if node.control_plane and node.service_account.incoming:
+        act.require_key_loaded(node.service_account)
     cluster = node.authorities.get(model.CLUSTER)
     if stage == model.TRUSTED and cluster and cluster.next_key:
         act.wait_until_trusted(cluster.place)
@@ -267,6 +289,11 @@ def _make(module: AnsibleModule, valid_for: Any) -> tuple[Plan, str]:
     pairs = module.params["pairs"]
     chosen = [probe.authority(place) for place in _chosen(module)]
     planned = plan.made(chosen, list(pairs))
+    if _has_key(module):
+        key = key_files.observe()
+        key_plan.require_rotatable(key)
+        of_key = plan.made_key(key, handed_out=model.SERVICE_ACCOUNT in pairs)
+        planned = Plan((*planned.steps, *of_key.steps), (*planned.refusals, *of_key.refusals))
     safety.refuse(planned.refusals)
     if not planned.changed or module.check_mode:
         return planned, ""
@@ -277,12 +304,22 @@ def _make(module: AnsibleModule, valid_for: Any) -> tuple[Plan, str]:
     saved = backup.save()
     for one in missing:
         if one.name in pairs:
-            pair = pairs[one.name]
-            act.put(one.place, pair["certificate"].encode("ascii"), pair["key"].encode("ascii"))
+            act.put(one.place, *_received(pairs[one.name]))
         else:
             kind = module.params["key_type"] or issue.key_type(files.read_bytes(one.place.cert) or b"")
             act.make(one.place, one.bundle, kind, valid_for)
+    if model.KEY_PLACE.next_cert in targets:
+        pair = pairs.get(model.SERVICE_ACCOUNT)
+        act.put(model.KEY_PLACE, *(_received(pair) if pair else key_files.generate()))
     return planned, saved
+
+
+def _received(pair: dict[str, str]) -> tuple[bytes, bytes]:
+    return pair["certificate"].encode("ascii"), pair["key"].encode("ascii")
+
+
+def _has_key(module: AnsibleModule) -> bool:
+    return model.SERVICE_ACCOUNT in module.params["authorities"] and probe.control_plane()
 
 
 def _chosen(module: AnsibleModule) -> list[model.Place]:
@@ -315,6 +352,19 @@ def _described(one: model.Authority, due_before: datetime | None, ends_within: A
         "not_after": signs.not_after.isoformat(),
         "fingerprint": signs.fingerprint,
         "incoming": one.incoming.fingerprint if one.incoming else "",
+    }
+
+
+def _described_key(key: model.SigningKey, due_before: datetime | None) -> dict[str, Any]:
+    due = due_before is not None and key_plan.is_due(key, due_before)
+    if due:
+        key_plan.require_rotatable(key)
+    return {
+        "name": model.SERVICE_ACCOUNT,
+        "reached": key.reached,
+        "due": due,
+        "fingerprint": key.signing,
+        "incoming": key.incoming,
     }
 
 

@@ -4,19 +4,20 @@ argument_specs:
   main:
     short_description: Rotate the CAs of a cluster
     description:
-      - "Takes every node one stage further in the rotation of kubeadm's CAs. The playbook C(rotate_ca) runs it stage after stage."
+      - "Takes every node one stage further in the rotation of kubeadm's CAs and, on request, its service account key."
+      - "The playbook C(rotate_ca) runs it stage after stage."
       - "The stage of each node is read from the node itself, so an interrupted run can simply be run again."
     author: kubeops.cluster contributors
     options:
       rotate_ca_stage:
         type: str
-        choices: [observed, made, trusted, published, signed, moved, dropped, withdrawn, finished]
+        choices: [observed, made, trusted, switched, published, signed, moved, dropped, withdrawn, finished]
         default: observed
         description: >-
           Stage of this play. The playbook sets it.
       rotate_ca_until:
         type: str
-        choices: [made, trusted, published, signed, moved, dropped, withdrawn, finished]
+        choices: [made, trusted, switched, published, signed, moved, dropped, withdrawn, finished]
         default: finished
         description: >-
           Stop after this stage, for instance C(published) to hand kubeconfigs that trust both CAs to people first. A
@@ -24,16 +25,18 @@ argument_specs:
       rotate_ca_authorities:
         type: list
         elements: str
-        choices: [ca, etcd-ca, front-proxy-ca]
+        choices: [ca, etcd-ca, front-proxy-ca, sa]
         default: [ca, etcd-ca, front-proxy-ca]
         description: >-
-          CAs that may be rotated. An external etcd's CA is never rotated.
+          CAs that may be rotated. An external etcd's CA is never rotated. C(sa) is the key that signs service account
+          tokens; it needs C(rotate_ca_made_before).
       rotate_ca_made_before:
         type: str
         default: ""
         description: >-
           Rotate CAs that were created before this time, for example C(2026-11-21). It must be in the past. Empty means
-          those that expire within C(rotate_ca_ends_within).
+          those that expire within C(rotate_ca_ends_within). A service account key that this role did not create counts
+          as older than any time.
       rotate_ca_ends_within:
         type: str
         default: 365d
@@ -61,7 +64,7 @@ argument_specs:
         default: all
         description: >-
           Which Deployments, DaemonSets and StatefulSets are restarted, so that their pods read the new CA before API
-          servers use it.
+          servers use it, and a token of the new service account key.
       rotate_ca_restart_at_once:
         type: int
         default: 10

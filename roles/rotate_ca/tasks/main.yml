@@ -5,8 +5,15 @@
   when: rotate_ca_stage == 'observed'
 
 - name: Find out what this stage does
-  kubeops.cluster.role_plan: {role: rotate_ca_stage}
+  kubeops.cluster.role_plan:
+    role: rotate_ca_stage
+    inputs: {started: "{{ __rotate_ca_started }}"}
   register: __rotate_ca_now
+
+- name: Refuse while pods use legacy tokens, and let clients read their new token files
+  kubeops.cluster.ca_publish:
+    stage: dropped
+  when: __rotate_ca_now.tokens
 
 - name: Carry out this stage
   ansible.builtin.include_tasks: "{{ __rotate_ca_now.tasks }}.yml"

@@ -1,4 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# Runs the module ca_rotation, in maintenance if it restarts etcd or the API server.
 - name: "Stage {{ rotate_ca_stage }}"
-  kubeops.cluster.node_step: {name: ca_rotation_stage}
+  kubeops.cluster.node_step:
+    name: ca_rotation_stage
+    inputs: {started: "{{ __rotate_ca_started }}"}

@@ -10,7 +10,9 @@
   when: inventory_hostname in groups['control_plane']
 
 - name: Choose the CAs and the host with the new ones
-  kubeops.cluster.role_plan: {role: rotate_ca_start}
+  kubeops.cluster.role_plan:
+    role: rotate_ca_start
+    per_host: {found: __rotate_ca_found}
   run_once: true
   register: __rotate_ca_started
 
@@ -28,7 +30,10 @@
   run_once: true
 
 - name: Compare the stages of all nodes
-  kubeops.cluster.role_plan: {role: rotate_ca_progress}
+  kubeops.cluster.role_plan:
+    role: rotate_ca_progress
+    inputs: {started: "{{ __rotate_ca_started }}", cluster: "{{ __rotate_ca_cluster }}"}
+    per_host: {seen: __rotate_ca_seen}
   run_once: true
   register: __rotate_ca_progress
 
@@ -43,6 +48,21 @@
   run_once: true
   when: __rotate_ca_progress.refusals | length > 0
 
+- name: Name the legacy token Secrets that would stop working
+  kubeops.cluster.ca_publish:
+    stage: observed
+  run_once: true
+  when: "'sa' in __rotate_ca_started.authorities"
+
+- name: Refuse if the controller's copy of admin.conf cannot be updated
+  kubeops.cluster.kubeconfig:
+    dest: "{{ rotate_ca_kubeconfig_dest }}"
+  check_mode: true
+  changed_when: false
+  diff: false
+  run_once: true
+  when: rotate_ca_kubeconfig_dest | length > 0 and __rotate_ca_started.authorities | length > 0
+
 - name: Show which cluster this is
   kubeops.cluster.cluster_identity:
     name: "{{ rotate_ca_cluster_name }}"
@@ -55,7 +75,7 @@
     that:
       - ansible_check_mode or __rotate_ca_started.authorities | length == 0 or rotate_ca_confirm == rotate_ca_cluster_name
     fail_msg: >-
-      Every certificate of the cluster would be replaced and its pods restarted.
+      The keys of {{ __rotate_ca_started.authorities | join(', ') }} would be replaced, and pods restarted.
       Seen: this is {{ __rotate_ca_identity.text | default('') }}; kubeops_confirm is {{ rotate_ca_confirm | to_json }}.
       Fix: add -e kubeops_confirm={{ rotate_ca_cluster_name }}, or --check for the stages.
     quiet: true

@@ -8,7 +8,9 @@
   register: __rotate_ca_probe
 
 - name: Summarize the measurement
-  kubeops.cluster.role_plan: {role: rotate_ca_clients}
+  kubeops.cluster.role_plan:
+    role: rotate_ca_clients
+    inputs: {probe: "{{ __rotate_ca_probe }}"}
   run_once: true
   register: __rotate_ca_clients
 

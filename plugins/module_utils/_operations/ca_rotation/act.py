@@ -21,7 +21,7 @@ from ..._pki import certificate_files, issue
 from ..._pki.model import Certificate
 from ..renewal import renew
 from ..renewal.renewal import RENEW
-from . import kubelet_client, model, plan
+from . import key_files, key_plan, kubelet_client, model, plan, tokens
 
 # API servers reload their client CAs at once, and poll every minute in case they missed the change.
 TRUST_TIMEOUT = 120.0
@@ -49,6 +49,8 @@ def carry_out(runner: Runner, planned: Plan, valid_for: timedelta, kubeconfigs: 
             files.write_atomic(step.target, _pem(step.data["certificates"]), certificate_files.CERT_MODE, backup=True)
         elif step.action == plan.WRITE_KEY:
             _take_over_key(step.target)
+        elif step.action in (key_plan.ADD, key_plan.SWITCH, key_plan.DROP):
+            key_files.write(step)
         elif step.action == plan.TRUST:
             _trust(step.target, _pem(step.data["certificates"]))
         elif step.action == plan.MANIFEST:
@@ -85,6 +87,12 @@ def wait_until_trusted(place: model.Place) -> None:
         handle.write(own + certificate)
         handle.flush()
         _wait("the API server did not trust the new CA", lambda: _accepted(url, handle.name), TRUST_TIMEOUT)
+
+
+def require_key_loaded(key: model.SigningKey) -> None:
+    """Raise KubeopsError unless this node's API server uses the service account keys on disk."""
+    with api.admin() as client:
+        tokens.require_loaded(client, key)
 
 
 def wait_until_served(runner: Runner) -> None:

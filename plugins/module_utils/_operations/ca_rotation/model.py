@@ -18,6 +18,9 @@ from ..._pki.model import Certificate
 
 CLUSTER, ETCD, FRONT_PROXY = "ca", "etcd-ca", "front-proxy-ca"
 NAMES = (CLUSTER, ETCD, FRONT_PROXY)
+# The key that signs service account tokens. It is rotated only on request.
+SERVICE_ACCOUNT = "sa"
+ROTATABLE = (*NAMES, SERVICE_ACCOUNT)
 
 OBSERVED = "observed"  # not a stage: changes nothing
 # The stages in order. A stage does not change a node that is already past it.
@@ -31,6 +34,9 @@ NOTHING, MADE, TRUSTED, SIGNED, MOVED, DROPPED, FINISHED = (
     "finished",
 )
 STAGES = (MADE, TRUSTED, SIGNED, MOVED, DROPPED, FINISHED)
+# The service account key signs before workloads restart, and the CAs after that, so pods restart once for both.
+# The key then counts as SIGNED.
+SWITCHED = "switched"
 
 # Leaf certificates that are replaced one stage later, when every controller manager signs with the new CA.
 KUBELET_LEAVES = ("kubelet-client", "kubelet.conf", "kubelet-server")
@@ -52,7 +58,7 @@ class Place:
 
     @property
     def next_cert(self) -> str:
-        return f"{self.cert[:-4]}-next.crt"
+        return f"{self.cert[:-4]}-next{self.cert[-4:]}"
 
     @property
     def next_key(self) -> str:
@@ -64,6 +70,8 @@ PLACES = (
     Place(ETCD, paths.ETCD_CA, f"{paths.PKI}/etcd/ca.key", "etcd-ca"),
     Place(FRONT_PROXY, f"{paths.PKI}/front-proxy-ca.crt", f"{paths.PKI}/front-proxy-ca.key", "front-proxy-ca"),
 )
+# Its public keys take the place of a CA's certificates.
+KEY_PLACE = Place(SERVICE_ACCOUNT, f"{paths.PKI}/sa.pub", f"{paths.PKI}/sa.key", "")
 
 
 @dataclass(frozen=True)
@@ -101,6 +109,38 @@ class Authority:
 
 
 @dataclass(frozen=True)
+class SigningKey:
+    """The service account key on one node. Keys are given by their ID in tokens. A worker knows only the new one.
+
+    Attributes:
+        trusted: those in sa.pub. signing: the one in sa.key.
+        incoming: the one that replaces it; empty if no rotation is in progress. next_key: the one in sa-next.key.
+        created: when rotate_ca created the only key in sa.pub; None if that is not known.
+        flags: the API server's flags that name other keys than these files.
+        old_tokens: pods of this node with a token file that the new key did not sign, as namespace/name.
+    """
+
+    trusted: tuple[str, ...] = ()
+    signing: str = ""
+    incoming: str = ""
+    next_key: str = ""
+    created: datetime | None = None
+    flags: tuple[str, ...] = ()
+    old_tokens: tuple[str, ...] = ()
+
+    @property
+    def reached(self) -> str:
+        """The last stage that the files of a control plane show."""
+        if not self.incoming:
+            return NOTHING
+        if self.incoming not in self.trusted:
+            return MADE
+        if self.signing != self.incoming:
+            return TRUSTED
+        return SIGNED if len(self.trusted) > 1 else DROPPED
+
+
+@dataclass(frozen=True)
 class Leaf:
     """A certificate or kubeconfig of this node: whether the incoming CA signed it."""
 
@@ -124,6 +164,7 @@ class Node:
         passed_over: why an additional kubeconfig cannot be rotated, by path.
         began: when each component started, seconds since the epoch.
         modified: when each file was written, seconds since the epoch.
+        service_account: empty unless that key was selected.
     """
 
     authorities: Mapping[str, Authority] = field(default_factory=dict)
@@ -135,6 +176,7 @@ class Node:
     passed_over: Mapping[str, str] = field(default_factory=dict)
     began: Mapping[str, float] = field(default_factory=dict)
     modified: Mapping[str, float] = field(default_factory=dict)
+    service_account: SigningKey = SigningKey()
 
     @property
     def control_plane(self) -> bool:
@@ -178,12 +220,13 @@ def require_an_end(
 def fetched(stage: str, authorities: Collection[str], *, control_plane: bool) -> list[Place]:
     """Return the new CAs that a node must fetch from their holder at this stage.
 
-    A control plane creates or receives them, with their keys, in the stage made. A worker needs only the cluster CA,
-    and does not store it separately.
+    A control plane creates or receives them, with their keys, in the stage made. A worker needs only the cluster CA
+    and the public service account key, and does not store them separately.
     """
     if control_plane and stage != MADE:
         return []
-    return [place for place in PLACES if place.name in authorities and (control_plane or place.name == CLUSTER)]
+    places = (*PLACES, KEY_PLACE) if control_plane else (PLACES[0], KEY_PLACE)
+    return [place for place in places if place.name in authorities]
 
 
 def require_one(authority: Authority) -> None:

@@ -12,8 +12,8 @@ from ..._core import paths
 from ..._core.plan import Plan, Refused, Step
 from ..._pki import expected_certificates
 from ..._pki.model import Certificate
-from . import model
-from .model import DROPPED, FINISHED, KUBELET_LEAVES, MADE, MOVED, SIGNED, TRUSTED, Authority, Node
+from . import key_plan, model
+from .model import DROPPED, FINISHED, KUBELET_LEAVES, MADE, MOVED, SIGNED, SWITCHED, TRUSTED, Authority, Node
 
 MAKE = "make"
 WRITE_CERT = "write_certificates"
@@ -50,17 +50,26 @@ _SINGLE = re.compile(r"(--(?:client-ca-file|cluster-signing-cert-file)=)(\S+)")
 def plan(stage: str, node: Node) -> Plan:
     """Return the steps that bring this node to the stage; none where it is there or past it."""
     active = [one for one in node.authorities.values() if one.incoming is not None]
+    steps = _authority_steps(TRUSTED if stage == SWITCHED else stage, node, active)
+    steps += [step for step in key_plan.steps(stage, node) if step.target not in {one.target for one in steps}]
+    if not active and not node.service_account.incoming:
+        return Plan(tuple(steps))
+    named = {step.target for step in steps}
+    steps += [step for step in restarts(node, named) if step.target not in named]
+    early = [_early(stage, seen) for seen in key_plan.obstacles(stage, node)]
+    return Plan(tuple(steps), (*_refusals(stage, node, active), *early))
+
+
+def _authority_steps(stage: str, node: Node, active: Collection[Authority]) -> list[Step]:
     if not active:
-        return Plan(tuple(_orphans(node))) if stage == FINISHED else Plan()
+        return _orphans(node) if stage == FINISHED else []
     steps = [step for one in active for step in _bundle(stage, one)]
     if model.CLUSTER in {one.name for one in active}:
         steps += _cluster(stage, node)
     steps += _leaves(stage, node, {one.name for one in active})
     if stage == FINISHED:
         steps += [*_clean(node, active), *_orphans(node)]
-    named = {step.target for step in steps}
-    steps += [step for step in restarts(node, named) if step.target not in named]
-    return Plan(tuple(steps), tuple(_refusals(stage, node, active)))
+    return steps
 
 
 def made(authorities: Collection[Authority], handed_out: Collection[str]) -> Plan:
@@ -79,6 +88,16 @@ def made(authorities: Collection[Authority], handed_out: Collection[str]) -> Pla
             else:
                 refusals.append(_keyless(one.place))
     return Plan(tuple(steps), tuple(refusals))
+
+
+def made_key(key: model.SigningKey, *, handed_out: bool) -> Plan:
+    """Plan whether the new service account key is written to this node, by the same rules."""
+    place = model.KEY_PLACE
+    if key.incoming and key.incoming in (key.next_key, key.signing):
+        return Plan()
+    if key.incoming and not handed_out:
+        return Plan(refusals=(_keyless(place),))
+    return Plan((Step(MAKE, place.next_cert, "the service account key is due for rotation"),))
 
 
 def wanted(stage: str, authority: Authority) -> tuple[Certificate, ...]:
@@ -101,8 +120,11 @@ def restarts(node: Node, touched: Collection[str] = ()) -> list[Step]:
     """Return the components that started before one of their files was, or would be, written."""
     steps = []
     client = tuple(each.path for each in node.leaves if _is_new_client(each, touched))
+    of_key = key_plan.READ_ONCE if node.service_account.incoming else {}
+    key_alone = of_key and not any(one.incoming for one in node.authorities.values())
     for component, files in read_once(node.kubelet_ca).items():
-        read = (*files, *client) if component == API_SERVER else files
+        of_cas = (*files, *client) if component == API_SERVER else files
+        read = (*(() if key_alone else of_cas), *of_key.get(component, ()))
         began = node.began.get(component)
         newer = [path for path in read if path in touched or node.modified.get(path, 0.0) > (began or 0.0)]
         if began is not None and newer:

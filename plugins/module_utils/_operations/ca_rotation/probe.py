@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from ..._core import files, paths, processes
@@ -17,7 +18,7 @@ from ..._pki import load
 from ..._pki.model import Certificate
 from ..renewal import renew, renewal
 from ..renewal.renewal import Found
-from . import model, plan
+from . import key_files, key_plan, model, plan, tokens
 
 KUBECONFIGS = ("admin.conf", "super-admin.conf", "controller-manager.conf", "scheduler.conf", "kubelet.conf")
 
@@ -59,8 +60,15 @@ def observe(
         kubelet_ca=kubelets,
         signing=_prints(files.read_bytes(model.SIGNING)),
         began=began(runner),
-        modified=_modified([*plan.read_once(kubelets).values(), client]),
+        modified=_modified([*plan.read_once(kubelets).values(), *key_plan.READ_ONCE.values(), client]),
+        service_account=signing_key(incoming) if model.SERVICE_ACCOUNT in names else model.SigningKey(),
     )
+
+
+def signing_key(incoming: Mapping[str, str]) -> model.SigningKey:
+    """Read the service account key and, during its rotation, the tokens of this node's pods."""
+    key = key_files.observe(incoming.get(model.SERVICE_ACCOUNT, ""))
+    return replace(key, old_tokens=tokens.old_in_pods(key.incoming)) if key.incoming else key
 
 
 def kubelet_ca() -> str:

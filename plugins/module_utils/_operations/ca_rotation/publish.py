@@ -25,6 +25,8 @@ from ..._kube.api import MERGE_PATCH, ApiClient, object_path
 from ..._kube.workload import APPS, KINDS, on_delete, partition, rolled_out
 from ..._pki import load
 from ..._pki.model import Certificate, Unreadable
+from . import key_files
+from .model import KEY_PLACE, SigningKey
 
 ROOT_CA = "kube-root-ca.crt"
 ANNOTATION = "kubeops.io/trusts-ca"
@@ -132,7 +134,7 @@ def due(found: Sequence[Workload], mark: str) -> list[Workload]:
 def restart_step(one: Workload, mark: str) -> Step:
     """Restart a workload, or wait for a restart that an earlier run triggered."""
     data = {"mark": mark, "held": held(one.item), "begun": one.mark == mark}
-    return Step("restart", one.path, "its pods read the CAs when they started", data)
+    return Step("restart", one.path, "its pods read the CAs and their token when they started", data)
 
 
 def refusals(steps: Sequence[Step]) -> list[Refused]:
@@ -209,18 +211,19 @@ def workloads(client: ApiClient, scope: str, mark: str) -> list[Workload]:
     ]
 
 
-def left_behind(client: ApiClient, scope: str) -> list[str]:
-    """Return the owners of running pods that still use the CAs from their startup and are not restarted here."""
-    mark = _mark()
-    if not mark:
-        return []
+def left_behind(client: ApiClient, scope: str, published: Mapping[str, str]) -> list[str]:
+    """Return the owners of running pods that are not restarted here, and older than the time of their namespace."""
     replaced = {
-        (one.kind, one.namespace, one.name) for one in workloads(client, scope, mark) if not on_delete(one.item)
+        (one.kind, one.namespace, one.name) for one in workloads(client, scope, _mark()) if not on_delete(one.item)
     }
     pods = client.items("/api/v1/pods?fieldSelector=status.phase%3DRunning")
-    incoming = prints(files.read_text(f"{paths.PKI}/ca-next.crt") or "")
-    published = {item["metadata"]["namespace"]: published_at(item, incoming) for item in client.items(ROOT_CAS)}
     return owners(pods, client.items(object_path("replicasets", "", group=APPS)), replaced, published)
+
+
+def publication_times(client: ApiClient) -> dict[str, str]:
+    """Return when each namespace got the new CA."""
+    incoming = prints(files.read_text(f"{paths.PKI}/ca-next.crt") or "")
+    return {item["metadata"]["namespace"]: published_at(item, incoming) for item in client.items(ROOT_CAS)}
 
 
 def owners(
@@ -300,10 +303,22 @@ def _certificates(pem: str) -> tuple[Certificate, ...]:
         return ()
 
 
+def switched_key() -> str:
+    """The ID of the new service account key, once it signs; empty outside its rotation."""
+    key = key_files.observe() if files.read_text(KEY_PLACE.next_cert) else SigningKey()
+    return key.incoming if key.incoming == key.signing else ""
+
+
+def new_ca() -> bool:
+    """Whether the cluster's CA is being rotated."""
+    return bool(files.read_text(f"{paths.PKI}/ca-next.crt"))
+
+
 def _mark() -> str:
-    """The annotation value for pods that have read the new CA; empty if no rotation is in progress."""
+    """The annotation value for pods that have read the new CA and a new token; empty if neither is due."""
     text = files.read_text(f"{paths.PKI}/ca-next.crt")
-    return _certificates(text)[0].fingerprint[:16] if text else ""
+    marks = (_certificates(text)[0].fingerprint if text else "", switched_key())
+    return "+".join(mark[:16] for mark in marks if mark)
 
 
 def _stale_cluster_info(client: ApiClient, rule: Rule) -> str:

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from ..._core import columns
@@ -23,10 +23,25 @@ WORDS = {
     WITHDRAWN: "cluster-info, the CA bundles of pods and aggregated API servers have only the new CAs",
     model.FINISHED: "temporary files are removed",
 }
-ORDER = tuple(WORDS)
+KEY_WORDS = {
+    model.MADE: "the new service account key is created on the control plane nodes",
+    model.TRUSTED: "API servers restart, and accept tokens of both keys",
+    model.SWITCHED: "API servers and controller managers restart, and sign tokens with the new key",
+    PUBLISHED: "workloads restart with new tokens",
+    model.MOVED: "kubelets restart, and replace the tokens of all other pods",
+    model.DROPPED: "API servers restart, and reject tokens of the old key",
+    model.FINISHED: WORDS[model.FINISHED],
+}
+ORDER = (*tuple(WORDS)[:2], model.SWITCHED, *tuple(WORDS)[2:])
 STAGE_WIDTH = 10
 _LEVELS = (model.NOTHING, *model.STAGES)
 ON_CONTROL_PLANES = (model.MADE, model.SIGNED, model.FINISHED)
+
+
+def stages_of(authorities: Collection[str]) -> tuple[str, ...]:
+    """Return the stages that a rotation of these CAs and keys has."""
+    own = {stage for name in authorities for stage in (KEY_WORDS if name == model.SERVICE_ACCOUNT else WORDS)}
+    return tuple(stage for stage in ORDER if stage in own)
 
 
 def start(control_planes: Sequence[str], results: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
@@ -44,9 +59,9 @@ def start(control_planes: Sequence[str], results: Mapping[str, Mapping[str, Any]
     early = all(one["reached"] in (model.NOTHING, model.MADE) for __, one in found) and holder in control_planes[:1]
     names = begun | due if early else begun
     return {
-        "authorities": [name for name in model.NAMES if name in names],
+        "authorities": [name for name in model.ROTATABLE if name in names],
         "holder": holder,
-        "left": [name for name in model.NAMES if name in due - names],
+        "left": [name for name in model.ROTATABLE if name in due - names],
     }
 
 
@@ -63,10 +78,14 @@ def report(
     """
     if not started["authorities"]:
         return {"table": ["nothing to rotate"], "refusals": []}
-    stages = [
-        columns.padded((stage, f"{words}: {_progress(stage, results, control_planes)}"), [STAGE_WIDTH])
-        for stage, words in WORDS.items()
-    ]
+    of_cas = {host: _without_key(result) for host, result in results.items()}
+    rows = [(stage, f"{words}: {_progress(stage, of_cas, control_planes)}") for stage, words in WORDS.items()]
+    rows = rows if {*started["authorities"]} & {*model.NAMES} else []
+    if model.SERVICE_ACCOUNT in started["authorities"]:
+        rows += [
+            (stage, f"{text}: {_key_progress(stage, results, control_planes)}") for stage, text in KEY_WORDS.items()
+        ]
+    stages = [columns.padded(row, [STAGE_WIDTH]) for row in sorted(rows, key=lambda row: ORDER.index(row[0]))]
     left = [f"also due, but left for a later run: {', '.join(started['left'])}"] if started.get("left") else []
     return {
         "table": [f"{', '.join(started['authorities'])} to rotate", *left, *stages],
@@ -78,7 +97,32 @@ def _progress(stage: str, results: Mapping[str, Mapping[str, Any]], control_plan
     if stage in (PUBLISHED, WITHDRAWN):
         return "checked when the stage is reached"
     hosts = [host for host in results if host in control_planes or stage not in ON_CONTROL_PLANES]
-    done = [host for host in hosts if _done(stage, results[host])]
+    return _sentence(hosts, [host for host in hosts if _done(stage, results[host])])
+
+
+def _key_progress(stage: str, results: Mapping[str, Mapping[str, Any]], control_planes: Sequence[str]) -> str:
+    if stage == PUBLISHED:
+        return _progress(stage, results, control_planes)
+    levels = {
+        host: _LEVELS.index(one["reached"])
+        for host, result in results.items()
+        for one in result.get("authorities", [])
+        if one["name"] == model.SERVICE_ACCOUNT
+    }
+    wanted = _LEVELS.index(model.SIGNED if stage in (model.SWITCHED, model.MOVED) else stage)
+    done = [host for host, level in levels.items() if level >= wanted]
+    if stage != model.MOVED:
+        return _sentence(list(levels), done)
+    moved = [host for host, result in results.items() if not result.get("old_tokens")]
+    return _sentence(list(results), moved if len(done) == len(levels) else [])
+
+
+def _without_key(result: Mapping[str, Any]) -> dict[str, Any]:
+    cas = [one for one in result.get("authorities", []) if one["name"] != model.SERVICE_ACCOUNT]
+    return {**result, "authorities": cas}
+
+
+def _sentence(hosts: Sequence[str], done: Sequence[str]) -> str:
     left = [host for host in hosts if host not in done]
     return "; ".join(f"{word} {', '.join(names)}" for word, names in (("done on", done), ("to do on", left)) if names)
 
@@ -101,7 +145,7 @@ def _refusals(
     unknown = [str(node["name"]) for node in nodes if node["name"] not in known]
     down = [str(node["name"]) for node in nodes if not node["ready"] and node["name"] not in away]
     found = []
-    for name in model.NAMES:
+    for name in model.ROTATABLE:
         found += _two_incoming(name, results)
     if left_out:
         found.append(f"The run leaves out {', '.join(left_out)}. Fix: run without --limit, with every host up.")

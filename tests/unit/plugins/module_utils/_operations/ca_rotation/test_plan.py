@@ -355,3 +355,19 @@ def test_the_controller_manager_keeps_kubesprays_directory() -> None:
     changed = plan.manager_manifest(theirs, model.SIGNING)
     assert changed.count("=/etc/kubernetes/ssl/ca-signing.crt") == 2
     assert plan.manager_manifest(changed, f"{PKI}/ca.crt") == theirs
+
+
+def test_the_service_account_key_shares_the_restarts_and_signs_before_the_ca() -> None:
+    key = model.SigningKey(("old",), "old", "new", "new")
+    began = dict.fromkeys(("kube-apiserver", "kube-controller-manager", "kubelet"), 1.0)
+    trusting = steps(plan.plan(TRUSTED, node(OLD, service_account=key, began=began)))
+    assert {("write_certificates", "ca.crt"), ("add_public_key", "sa.pub")} < {*trusting}
+    assert trusting.count(("restart", "kube-apiserver")) == 1
+
+    known = {"signing": prints(OLD), "manager": plan.manager_manifest(MANAGER, model.SIGNING), "began": began}
+    trusted = node(OLD, NEW, service_account=replace(key, trusted=("old", "new")), **known)  # type: ignore[arg-type]
+    assert steps(plan.plan(model.SWITCHED, trusted)) == [
+        ("switch_key", "sa.key"),
+        ("restart", "kube-apiserver"),
+        ("restart", "kube-controller-manager"),
+    ]
