@@ -6,3 +6,6 @@ minor_changes:
     and has no effect.
   - A run stops before any change if its ansible-core lacks something that the cluster lock or the masking of secrets
     needs, and names what is missing.
+bugfixes:
+  - With ansible-core 2.22, an error of ``managed_files`` could quote a line of a secret file, and public paths, addresses
+    and file contents were shown as ``$REDACTED$``.

@@ -6,19 +6,22 @@
 Ansible writes a module's options into the journal of the node. It turns a list or a mapping into text first and then
 looks for the secrets in that text, where a newline is ``\\n`` and a quote may be ``\\'``: it finds none that has one.
 So the module starts with ``no_log``, under which Ansible logs nothing, and then writes that entry itself.
+
+It also masks ``no_log_values`` in its result: from ansible-core 2.22 on, Ansible ignores what a module adds there.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
 HIDDEN = "(hidden)"
-# Names below an option whose keys are free, such as an overlay of kubeadm's configuration.
-_SECRET_NAME = re.compile(r"passw|secret|token|credential|certificate_?key|header|content$", re.IGNORECASE)
+MASK = "********"
+# Names of options, and below an option whose keys are free, such as an overlay of kubeadm's configuration.
+_SECRET_NAME = re.compile(r"passw|secret|token|credential|certificate_?key|header|content$|^options$", re.IGNORECASE)
 _LOGIN = re.compile(r"//[^/@\s]+@")
 
 
@@ -42,6 +45,19 @@ def _shown(name: str, value: Any, option: Mapping[str, Any]) -> Any:
     return _LOGIN.sub("//***@", value) if isinstance(value, str) else value
 
 
+def masked(value: Any, secrets: Collection[str]) -> Any:
+    """Return a part of a result, with these secrets masked in all of its strings."""
+    if isinstance(value, Mapping):
+        return {name: masked(one, secrets) for name, one in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [masked(one, secrets) for one in value]
+    if isinstance(value, str):
+        # The longest first: one secret may be a line of another.
+        for secret in sorted((one for one in secrets if one and one in value), key=len, reverse=True):
+            value = value.replace(secret, MASK)
+    return value
+
+
 class PrivateModule(AnsibleModule):
     """Masks secret options in the journal and in results."""
 
@@ -61,13 +77,18 @@ class PrivateModule(AnsibleModule):
     def no_log(self, value: bool) -> None:
         self._task_has_no_log = value
 
+    def warn(self, warning: str, **named: Any) -> None:
+        """Add a warning to the result."""
+        super().warn(masked(warning, self.no_log_values), **named)
+
     def exit_json(self, **kwargs: Any) -> None:
         """Exit with a result."""
-        super().exit_json(**{"invocation": self._invocation(), **kwargs})
+        super().exit_json(**self._result(kwargs))
 
     def fail_json(self, msg: str, **kwargs: Any) -> None:
         """Exit with an error."""
-        super().fail_json(msg, **{"invocation": self._invocation(), **kwargs})
+        super().fail_json(**self._result({"msg": msg, **kwargs}))
 
-    def _invocation(self) -> dict[str, Any]:
-        return {"module_args": shown(self.params, self.argument_spec)}
+    def _result(self, keys: Mapping[str, Any]) -> dict[str, Any]:
+        invocation = {"module_args": shown(self.params, self.argument_spec)}
+        return dict(masked({"invocation": invocation, **keys}, self.no_log_values))

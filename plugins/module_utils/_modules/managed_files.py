@@ -14,7 +14,8 @@ from .._host.files.transaction import Transaction
 
 FILE_OPTIONS: dict[str, Any] = {
     "path": {"type": "path", "required": True},
-    "content": {"type": "str", "default": "", "no_log": True},
+    # Not no_log: ansible-core 2.22 would mask public content in all later output. PrivateModule hides it by its name.
+    "content": {"type": "str", "default": ""},
     "block": {"type": "bool", "default": False},
     "mode": {"type": "str", "default": "0644"},
     "owner": {"type": "str"},
@@ -44,7 +45,6 @@ OPTIONS: dict[str, Any] = {
 def run(module: Call) -> dict[str, Any]:
     """Observe, plan, act, verify; the result in the shape of RETURN."""
     # Public content may be shown in the diff. No error may quote a line of secret content.
-    module.no_log_values.clear()
     module.no_log_values.update(secret_texts(module.params["files"]))
     transaction = Transaction.from_params(Runner(module), module.params)
     plan = transaction.plan()

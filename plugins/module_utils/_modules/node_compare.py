@@ -45,8 +45,9 @@ MODULES = (
 PART: dict[str, Any] = {
     "name": {"type": "str", "required": True},
     "module": {"type": "str", "required": True, "choices": list(MODULES)},
-    # Contents of files are among them.
-    "options": {"type": "dict", "default": {}, "no_log": True},
+    # Contents of files are among them, so PrivateModule hides them. With no_log, ansible-core 2.22 would mask every
+    # path, address and version in all later output. Each part says which of its values are secret.
+    "options": {"type": "dict", "default": {}},
 }
 OPTIONS: dict[str, Any] = {"parts": {"type": "list", "elements": "dict", "default": [], "options": PART}}
 # Large, and printed by the task that makes the change.
@@ -92,8 +93,6 @@ def answer(module: Call, part: Mapping[str, Any]) -> dict[str, Any]:
 
 def run(module: Call) -> dict[str, Any]:
     """Ask every part."""
-    # All options together count as secrets. What each part says of its own is enough, and reasons stay readable.
-    module.no_log_values.clear()
     parts = {part["name"]: answer(module, part) for part in module.params["parts"]}
     return {"changed": False, "parts": parts, "differs": [name for name, part in parts.items() if part["changed"]]}
 

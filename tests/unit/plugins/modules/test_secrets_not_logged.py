@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 from ansible.module_utils import basic
 from ansible.module_utils.basic import AnsibleModule
+from ansible.module_utils.common.parameters import PASS_VARS
 
 MODULES = Path(__file__).parents[4] / "plugins" / "modules"
 # These run on the controller alone, as action plugins.
@@ -27,7 +28,7 @@ SECRET = "-----BEGIN PRIVATE KEY-----\ngeheim1'of\"the\\key\ngeheim2-h\u00e4lf\n
 PIECES = ("BEGIN PRIVATE", "geheim")
 SECRET_NAME = re.compile(r"passw|secret|token|credential|certificate_?key|pairs|content$", re.IGNORECASE)
 # Mappings with keys of the user's choice that become part of a configuration.
-OVERLAYS = ("extra", "extra_args", "kubelet", "kube_proxy", "settings")
+OVERLAYS = ("extra", "extra_args", "kubelet", "kube_proxy", "settings", "options")
 
 
 class SpecificationSeen(Exception):  # noqa: N818 - no error, it ends main()
@@ -99,18 +100,29 @@ def journal(monkeypatch: pytest.MonkeyPatch) -> list[str]:
             """Take an entry."""
             lines.append(repr(fields) + "\n".join(map(str, fields.values())))
 
-    monkeypatch.setattr(basic, "has_journal", True)
-    monkeypatch.setattr(basic, "journal", Journal, raising=False)
+    writer = getattr(basic, "_logging", basic)  # moved in ansible-core 2.22
+    monkeypatch.setattr(writer, "has_journal", True)
+    monkeypatch.setattr(writer, "journal", Journal, raising=False)
     return lines
 
 
 def _start(monkeypatch: pytest.MonkeyPatch, seen: SpecificationSeen, options: Mapping[str, Any]) -> AnsibleModule:
-    # From ansible-core 2.20 on, results tell of the options with -vvv only.
-    asked = {"_ansible_inject_invocation": True} if hasattr(basic, "_PARSED_MODULE_ARGS") else {}
+    # From ansible-core 2.21 on, results have the options only on request.
+    asked = {"_ansible_inject_invocation": True} if "inject_invocation" in PASS_VARS else {}
     given = {**options, **asked, "_ansible_verbosity": 3}
     monkeypatch.setattr(basic, "_ANSIBLE_ARGS", json.dumps({"ANSIBLE_MODULE_ARGS": given}).encode())
     monkeypatch.setattr(basic, "_ANSIBLE_PROFILE", "legacy", raising=False)
     return seen.kind(_without_conditions(seen.specification), supports_check_mode=True)
+
+
+def _as_shown(line: str, module: AnsibleModule) -> str:
+    """From ansible-core 2.22 on, a module returns the values of no_log options, and the controller masks them."""
+    if not line or not hasattr(basic, "_secrets"):
+        return line
+    text = json.dumps({name: value for name, value in json.loads(line).items() if name != "_ansible_new_secrets"})
+    for value in module.no_log_values:
+        text = text.replace(json.dumps(value), "masked")
+    return text
 
 
 @pytest.mark.parametrize("name", _names())
@@ -123,7 +135,7 @@ def test_no_option_with_a_secret_gets_into_journal_or_result(
         module.exit_json(changed=False)
     with pytest.raises(SystemExit):
         module.fail_json("it failed")
-    output = capsys.readouterr().out
+    output = "".join(_as_shown(line, module) for line in capsys.readouterr().out.splitlines())
     assert "Invoked" in "".join(journal)
     assert output.count('"invocation"') == 2
     assert [piece for piece in PIECES if piece in output + "".join(journal)] == []

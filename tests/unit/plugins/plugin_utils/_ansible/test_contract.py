@@ -45,6 +45,19 @@ PLAYBOOK = """
     - {name: quiet, set_fact: {a: 1}}
     - {name: diff, copy: {content: "new line\\n", dest: "{{ playbook_dir }}/written"}, diff: true}
     - {name: warns, find: {paths: "{{ playbook_dir }}/absent"}}
+    - name: public
+      kubeops.cluster.managed_files: {files: [{path: "{{ playbook_dir }}/public", content: "for everybody"}]}
+      diff: true
+    - name: compared
+      kubeops.cluster.node_compare:
+        parts: [{name: a, module: managed_files, options: {files: [{path: /absent/compared, content: a}]}}]
+    - name: rejected
+      kubeops.cluster.managed_files:
+        files:
+          - {path: "{{ playbook_dir }}/private", content: "first\\na line for nobody\\n", secret: true}
+          # As a program that reads both files, and quotes the other.
+          - {path: "{{ playbook_dir }}/main", content: text, validate: "sh -c 'echo bad a line for nobody; false' %s"}
+      ignore_errors: true
     - block:
         - block:
             - {name: rescued, fail: {}}
@@ -153,6 +166,16 @@ def test_the_reply_of_another_host_is_not_logged(run: dict[str, Any]) -> None:
     printed = "\n".join(run["printed"])
     assert seen(run, "secret") == len(SECRET)
     assert "SSH: EXEC" in printed and SECRET not in printed + run["stdout"]
+
+
+def test_an_error_quotes_no_line_of_a_secret_file(run: dict[str, Any]) -> None:
+    message = event(run, "rejected")["result"]["msg"]
+    assert "bad ********" in message and "for nobody" not in json.dumps(run)
+
+
+def test_public_options_are_not_taken_for_secrets(run: dict[str, Any]) -> None:
+    assert "+for everybody" in event(run, "public")["diff"]
+    assert "/absent/compared" in json.dumps(json.loads(event(run, "compared")["shown"])["parts"])
 
 
 def test_a_heartbeat_reaches_its_host_after_its_task_and_prints_nothing(run: dict[str, Any]) -> None:

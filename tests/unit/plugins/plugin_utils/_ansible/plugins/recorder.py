@@ -27,8 +27,15 @@ class CallbackModule(DefaultCallback):
 
     def v2_playbook_on_start(self, playbook):
         self.seen = {"playbook": events.playbook_file(playbook), "printed": [], "tasks": {}, "forks_locked": []}
-        display.intercept(self._display, lambda msg, *_, **__: self.seen["printed"].append(msg))
+        self.process, self.original = os.getpid(), self._display.display
+        display.intercept(self._display, self.note_message)
         os.register_at_fork(after_in_parent=self.note_lock)
+
+    def note_message(self, msg, *given, **named):
+        if os.getpid() == self.process:
+            self.seen["printed"].append(msg)
+        else:
+            self.original(msg, *given, **named)  # which forwards it to the main process
 
     def note_lock(self):
         """Whether another thread would have to wait now."""
@@ -55,6 +62,7 @@ class CallbackModule(DefaultCallback):
                 "message": results.is_message(found),
                 "label": results.item_label(found),
                 "diff": events.diff_text(self, found["diff"]) if found.get("diff") else "",
+                "shown": self._dump_results(found),
                 "result": {name: value for name, value in found.items() if not results.is_internal(name)},
             }
         )
