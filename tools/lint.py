@@ -85,6 +85,7 @@ CHECKS = (
     own("role-variables", "tools.checks.role_variables"),
     own("list-order", "tools.checks.list_order"),
     own("controller-tasks", "tools.checks.controller_tasks"),
+    own("ansible-internals", "tools.checks.ansible_internals"),
     own("links", "tools.checks.links"),
     own("powershell", "tools.checks.powershell"),
     own("names", "tools.checks.names"),
