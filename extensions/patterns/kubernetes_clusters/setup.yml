@@ -42,6 +42,19 @@ controller_credential_types:
             username: "{{ username }}"
             password: "{{ password }}"
 
+  - name: Kubernetes kubeconfig
+    description: The clusters that check_fleet reads.
+    kind: cloud
+    inputs:
+      fields:
+        - {id: kubeconfig, label: Kubeconfig, type: string, secret: true, multiline: true}
+      required: [kubeconfig]
+    injectors:
+      file:
+        template: "{{ kubeconfig }}"
+      env:
+        KUBECONFIG: "{{ tower.filename }}"
+
 controller_templates:
   - name: "Kubernetes: look for drift"
     description: Fails if a cluster differs from its inventory. Changes nothing.

@@ -24,6 +24,7 @@ RESULTS = (
     "kubeops_upgrade_result",
     "kubeops_check_result",
     "kubeops_diagnosis_result",
+    "kubeops_fleet_result",
 )
 FACTS = ("kubeops_node", "kubeops_cluster", "kubeops_upgrade", "kubeops_leaving", "kubeops_joining", *RESULTS)
 

@@ -19,7 +19,7 @@ dependencies:
   # For Windows workers, over ssh or WinRM.
   galaxy:
     collections: [ansible.windows]
-  python: [pypsrp<1.0, pywinrm]
+  python: [jmespath, pypsrp<1.0, pywinrm]  # jmespath is for check_fleet_columns
   # skopeo is for build_bundle, zstd and openssl are for snapshots that are compressed or encrypted.
   system: [openssh-clients, openssl, skopeo, zstd]
 additional_build_files:
@@ -39,5 +39,7 @@ additional_build_steps:
   append_final:
     # For kubeops_signatures. CentOS Stream has no package of it.
     - COPY --from=ghcr.io/sigstore/cosign/cosign:v3.0.4 /ko-app/cosign /usr/local/bin/cosign
+    # For check_fleet.
+    - COPY --from=registry.k8s.io/kubectl:v1.36.3 /bin/kubectl /usr/local/bin/kubectl
 options:
   package_manager_path: /usr/bin/dnf
