@@ -66,15 +66,15 @@ def _plan(found: Gathered, told: Told) -> None:
 
 
 def _road(found: Gathered, told: Told) -> None:
-    """An upgrade is planned again before each minor version."""
+    """An upgrade is planned again before each minor version. The plan of patch_nodes has no target."""
     planned = told.result
-    if found.road or "road" not in planned:
+    if found.road or not planned.get("road", {}).get("target"):
         return
     hops = planned["road"]["hops"]
     findings = [one for verdict in planned["verdicts"] if verdict["status"] != "skipped" for one in verdict["findings"]]
     found.road = {
         "from": hops[0]["from"] if hops else "",
-        "target": planned["road"]["target"] or "",
+        "target": planned["road"]["target"],
         "allowed": planned["allowed"],
         "findings": findings,
         "disruption": planned["disruption"],
@@ -164,12 +164,14 @@ def _snapshot(path: str, told: Mapping[str, Any]) -> Plain:
 SOURCES: Mapping[str, Callable[[Gathered, Told], None]] = {
     "submit_plan": _plan,
     "node_step upgrade_plan": _road,
+    "upgrade_plan": _road,
     "role_plan upgrade_cluster_hop_end": _reached,
     "api_probe stopped": _api,
     "role_plan check_certificates": _certificates,
     "role_plan check_cluster": _check,
     "node_facts": _kubelet,
     "node_step upgrade_node_facts": _kubelet,
+    "upgrade_node_facts": _kubelet,
     "etcd_snapshot pruned": _kept,
     "etcd_snapshot taken": _taken,
     "node_step upgrade_snapshot": _taken,
