@@ -50,6 +50,7 @@ ORDER = (
     "test_windows",
     "test_access",
     "test_ca_rotation",
+    "test_key_rotation",
     "test_changes",
     "test_check_cluster",
     "test_job_templates",
