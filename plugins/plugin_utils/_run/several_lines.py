@@ -11,6 +11,7 @@ from ansible import constants
 from ansible.release import __version__
 from ansible.utils.display import Display
 
+from ...module_utils._core.errors import VERBOSE
 from ...module_utils._version.version import numbers
 from . import output
 
@@ -20,7 +21,9 @@ PRINTED = numbers(__version__) >= (2, 19)
 
 
 def shown(result: dict[str, Any]) -> dict[str, Any]:
-    """Print a multi-line failure message unchanged, and keep a one-line version in the result."""
+    """Print a multi-line failure message unchanged, and keep a one-line version in the result. Logs are for -v."""
+    if not display.verbosity:
+        result.pop(VERBOSE, None)
     message = str(result.get("msg") or "")
     if result.get("failed") and "\n" in message and not (PRINTED or output.chosen()):
         display.display(message, color=constants.COLOR_ERROR)
