@@ -76,11 +76,11 @@ def etcd(seen: Seen, limits: Limits) -> Check:
         ("size_mib", "Database", "MiB", None, ""),
         (
             "quota_percent", "Quota used", "%", limits.etcd_quota_percent,
-            "delete objects that are no longer needed, or raise etcd's quota-backend-bytes",
+            "run maintain_etcd; it frees what it can, and names the objects that take the space",
         ),
         (
             "fragmentation_percent", "Fragmentation", "%", limits.etcd_fragmentation_percent,
-            "defragment etcd: run the module kubeops.cluster.etcd_member with state=defragmented",
+            "run maintain_etcd",
         ),
     )  # fmt: skip
     measures, findings = [], []

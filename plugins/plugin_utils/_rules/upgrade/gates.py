@@ -256,7 +256,7 @@ def _alarm(members: Sequence[Mapping[str, Any]]) -> Iterator[Finding]:
     for member in members:
         alarms = [error for error in member["errors"] if "alarm" in error.lower()]
         if alarms:
-            fix = "compact and defragment etcd, or raise its quota, then disarm the alarm"
+            fix = "for NOSPACE, run maintain_etcd; for CORRUPT, diagnose_cluster"
             yield Finding("gate.alarm", ERROR, "; ".join(alarms), fix, (member["name"],))
 
 
