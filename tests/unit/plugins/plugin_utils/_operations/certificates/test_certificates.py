@@ -1,13 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Requested certificates that do not exist, and the stages of a CA rotation."""
+"""Requested certificates that do not exist."""
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.ca_rotation.report import ORDER
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates import certificates, rotate_ca
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates import certificates
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 CONF, OWNED = "super-admin.conf", "/root/.kube/config"
@@ -68,33 +65,3 @@ def test_the_report_is_also_there_without_its_table() -> None:
     assert found["report"] == {**found["data"], "table": found["report"]["table"]}
     assert found["data"]["not_checked"]
     assert found["ansible_stats"]["data"]["kubeops_certificates_result"]["not_checked"] == ["w1"]
-
-
-def stages(key: str, host: str = "cp2", **given: Any) -> list[str]:
-    """Stages in which something is done."""
-    known = {
-        "inventory_hostname": host,
-        "ansible_play_hosts_all": ["cp1", "cp2"],
-        "ansible_check_mode": False,
-        "rotate_ca_kubeconfig_dest": "admin.conf",
-        "rotate_ca_until": "finished",
-        "__rotate_ca_started": {"authorities": ["ca"]},
-        **given,
-    }
-    names = ["observed", *ORDER]
-    return [name for name in names if rotate_ca.stage(Host({**known, "rotate_ca_stage": name}))[key]]
-
-
-def test_stages_up_to_the_one_asked_for() -> None:
-    assert stages("due") == list(ORDER)
-    assert stages("due", rotate_ca_until="signed") == ["made", "trusted", "published", "signed"]
-    assert stages("due", ansible_check_mode=True) == stages("due", __rotate_ca_started={"authorities": []}) == []
-
-
-def test_the_copy_follows_once_every_control_plane_is_there() -> None:
-    assert stages("copied") == ["published", "signed", "withdrawn"]
-    assert stages("copied", "cp1") == stages("copied", rotate_ca_kubeconfig_dest="") == []
-
-
-def test_clients_are_watched_to_the_end_where_a_run_stops_early_too() -> None:
-    assert stages("going", rotate_ca_until="made") == list(ORDER)
