@@ -86,7 +86,7 @@ def test_cert_check(node: Cluster, tmp_path: Path) -> None:
 
 @pytest.mark.usefixtures("initialized")
 def test_etcd_snapshot(node: Cluster, tmp_path: Path) -> None:
-    others = [
+    others: list[Task] = [
         {SNAPSHOT: {"cluster_name": "prod", "schedule": "daily", "compression": "gzip"}},
         {SNAPSHOT: {"state": "stored"}},
         {SNAPSHOT: {"state": "pruned", "cluster_name": "prod", "retention": {"daily": {"count": 1}}}},

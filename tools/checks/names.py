@@ -20,6 +20,7 @@ from tools.checks.report import report
 
 SOURCES = ("plugins", "roles", "playbooks")
 ARCHITECTURE = Path("docs/architecture.md")
+GUIDES = (Path("docs"), Path("docs/details"))
 WORD = re.compile(r"[a-z][a-z0-9]*(?:_[a-z0-9]+)+")
 BEGINNING = re.compile(r"\bkubeops_[a-z0-9_]+_(?![a-z0-9])")
 FULL_NAME = re.compile(r"kubeops\.cluster\.([a-z_]+)")
@@ -55,7 +56,7 @@ def findings(root: Path, files: list[Path]) -> Iterator[str]:
     known = known_words(root, files)
     prefixes = ("kubeops_", *(f"{role.name}_" for role in roles.all_roles(root)))
     for page in files:
-        if page.suffix == ".md" and (page == Path("README.md") or page.parent == Path("docs")):
+        if page.suffix == ".md" and (page == Path("README.md") or page.parent in GUIDES):
             text = (root / page).read_text(encoding="utf-8")
             yield from (f"{page}: {name} is not in the product" for name in unknown_names(text, prefixes, known))
     architecture = (root / ARCHITECTURE).read_text(encoding="utf-8")

@@ -79,7 +79,8 @@ def test_every_option_of_every_role_is_known() -> None:
 
 
 def test_the_commands_in_the_manual_are_accepted() -> None:
-    pages = [*paths.ROOT.glob("docs/*.md"), *paths.ROOT.glob("playbooks/*.yml"), paths.ROOT / "README.md"]
+    patterns = ("README.md", "docs/*.md", "docs/details/*.md", "playbooks/*.yml")
+    pages = [page for pattern in patterns for page in paths.ROOT.glob(pattern)]
     text = "\n".join(page.read_text() for page in pages).replace("\\\n", " ")
     commands = re.findall(r"ansible-playbook .*?kubeops\.cluster\.(\w+)([^`\n]*)", text)
     assert len(commands) > 50
