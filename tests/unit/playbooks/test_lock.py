@@ -17,8 +17,8 @@ UNLOCKED = {
     "check_cluster", "check_fleet", "configure_awx", "diagnose_cluster", "drill_restore", "issue_kubeconfig",
     "plan_upgrade", "ship_backup", "verify_windows",
 }  # fmt: skip
-# Through create_cluster, or the role upgrade_cluster.
-INDIRECT = {"add_nodes", "patch_nodes", "upgrade_cluster"}
+# Through create_cluster, or the role upgrade_cluster; the role maintain_etcd locks only if something is due.
+INDIRECT = {"add_nodes", "maintain_etcd", "patch_nodes", "upgrade_cluster"}
 
 
 @pytest.mark.parametrize("name", sorted(path.stem for path in (paths.ROOT / "playbooks").glob("*.yml")))
