@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+- name: Refuse a missing package source and unreadable files
+  kubeops.cluster.role_plan: {role: plan_upgrade_request}
+  run_once: true
+
 - name: Observe nodes and cluster
   ansible.builtin.import_tasks: observe.yml
 
@@ -17,8 +21,33 @@
     - plan_upgrade_package_source == 'repository'
     - plan_upgrade_available | length == 0
 
+# The rules and the upgrade path of the module version_skew, together with the gates and the order of the nodes.
 - name: Plan the upgrade
-  kubeops.cluster.node_step: {name: upgrade_plan}
+  kubeops.cluster.upgrade_plan:
+    cluster: "{{ __plan_upgrade_seen.cluster | default({}, true) }}"
+    cluster_error: "{{ __plan_upgrade_seen.msg | default('', true) }}"
+    target: "{{ plan_upgrade_version }}"
+    available: "{{ plan_upgrade_available or __plan_upgrade_listed.versions | default([], true) }}"
+    bundle: "{{ __plan_upgrade_options.bundle }}"
+    release_data: "{{ __plan_upgrade_options.release_data | default(omit) }}"
+    etcd_upgrade: "{{ plan_upgrade_etcd }}"
+    unpin_etcd: "{{ __plan_upgrade_options.unpin_etcd }}"
+    trial: "{{ __plan_upgrade_options.trial }}"
+    fail: "{{ __plan_upgrade_options.fail }}"
+    workers: "{{ plan_upgrade_workers }}"
+    workers_at_once: "{{ plan_upgrade_workers_at_once }}"
+    max_unavailable: "{{ plan_upgrade_max_unavailable }}"
+    canary: "{{ plan_upgrade_canary }}"
+    groups: "{{ plan_upgrade_groups }}"
+    drain: "{{ plan_upgrade_drain }}"
+    delete_empty_dir: "{{ plan_upgrade_delete_empty_dir }}"
+    evict_unmanaged: "{{ plan_upgrade_evict_unmanaged }}"
+    end_of_life: "{{ plan_upgrade_end_of_life }}"
+    skip: "{{ plan_upgrade_skip }}"
+    disk_free_mib: "{{ plan_upgrade_disk_free_mib }}"
+    certificate_hours: "{{ plan_upgrade_certificate_hours }}"
+  vars:
+    __plan_upgrade_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:plan') }}"
   run_once: true
   register: plan_upgrade_result
 

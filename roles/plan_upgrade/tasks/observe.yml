@@ -1,7 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Observe the node
-  kubeops.cluster.node_step: {name: upgrade_node_facts}
+  kubeops.cluster.upgrade_node_facts:
+    patches: "{{ __plan_upgrade_options.patches }}"
+    disk_paths: "{{ plan_upgrade_disk_free_mib | list }}"
+    settle_timeout: "{{ plan_upgrade_settle_timeout }}"
+    target: "{{ __plan_upgrade_options.target }}"
+  vars:
+    __plan_upgrade_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:node_facts',
+                plan_only=__upgrade_cluster_playbook is undefined) }}
 
 - name: Observe the cluster
   kubeops.cluster.upgrade_cluster_facts:

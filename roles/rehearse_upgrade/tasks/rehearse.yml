@@ -6,14 +6,16 @@
     memory_mib: "{{ rehearse_upgrade_memory }}"
   check_mode: true
 
-- name: Fetch the binaries and images of the new version
+- name: Fetch the binaries and images of the new version, and keep only kubeadm and the images
   ansible.builtin.include_role:
     name: kubeops.cluster.upgrade_cluster
-    tasks_from: programs_to_rehearse.yml
+    tasks_from: "{{ __rehearse_upgrade_tasks }}"
+  loop: [download, remove_downloads]
+  loop_control:
+    loop_var: __rehearse_upgrade_tasks
   vars:
     plan_upgrade_result: {road: {hops: [{to: "{{ __rehearse_upgrade.version }}"}]}}
     upgrade_cluster_package_source: "{{ rehearse_upgrade_package_source }}"
-    __upgrade_cluster_run: {socket: "{{ __rehearse_upgrade.socket }}"}
 
 - name: Test the new version
   when: not ansible_check_mode

@@ -2,7 +2,6 @@
 ---
 # The plan is recomputed before every step, so the current step is always the first.
 upgrade_cluster_hop: "{{ plan_upgrade_result.road.hops | first }}"
-__upgrade_cluster_hop: "{{ upgrade_cluster_hop }}"
 # Without an upgrade, a node keeps the version that it has.
 __upgrade_cluster_version: >-
   {{ upgrade_cluster_hop.to or ansible_facts.kubeops_upgrade.binaries.kubelet | regex_replace('^v', '') }}
@@ -12,7 +11,11 @@ __upgrade_cluster_mode: "{{ upgrade_cluster_mode if __upgrade_cluster_playbook =
 # patch_nodes overrides these.
 __upgrade_cluster_playbook: upgrade_cluster
 __upgrade_cluster_plan: main
+# Includes override these.
 __upgrade_cluster_hop_begun: true
+__upgrade_cluster_begins_group: false
+__upgrade_cluster_ends_group: false
+
 __upgrade_cluster_windows: "{{ inventory_hostname in groups['windows_workers'] | default([]) }}"
 __upgrade_cluster_node: "{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"
 __upgrade_cluster_releases: /var/lib/kubeops/releases

@@ -37,7 +37,7 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
     stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w1"]})
     facts = {"kubeops_upgrade": {"binaries": {"kubeadm": "1.35.6"}}, "cacheable": True}
     run = stage.run(
-        [{"set_fact": facts}, role("upgrade_cluster", "prefetch")],
+        [{"set_fact": facts}, role("upgrade_cluster", "prepare_node")],
         plan_upgrade_result={"road": {"hops": [HOP]}},
         upgrade_cluster_package_source="repository",
         upgrade_cluster_bin_dir=str(installed.parent),
@@ -65,9 +65,11 @@ def test_packages_of_the_system_come_through_the_proxy(tmp_path: Path) -> None:
     """And nothing else that is done on a drained node goes there."""
     stage = Rehearsal(tmp_path, {"workers": ["w1"]}, decisions=())
     run = stage.run(
-        [role("upgrade_cluster", "drained")],
+        [role("upgrade_cluster", "upgrade_node")],
         upgrade_cluster_hop={"to": ""},
         upgrade_cluster_os_packages=True,
+        upgrade_cluster_group="workers",
+        __upgrade_cluster_batch=["w1"],
         kubeops_https_proxy=PROXY,
         __upgrade_cluster_version="1.36.3",
     )

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.upgrade.upgrade import MOMENTS
 
-from tests.rehearsal import STAND_IN, Call, Rehearsal
+from tests.rehearsal import STAND_IN, Call, Rehearsal, role
 
 GROUPS = {"control_plane": ["cp1", "cp2"], "workers": ["w1"], "load_balancers": ["lb1", "lb2"]}
 HOP = {"from": "1.35.6", "to": "1.36.3", "control_planes": ["cp1", "cp2"], "kubelets": ["cp1", "cp2", "w1"]}
@@ -52,7 +52,7 @@ def told(stage: Rehearsal) -> list[tuple[Any, ...]]:
 
 def test_a_load_balancer_that_dies_is_named_and_the_others_get_the_api_server_back(tmp_path: Path) -> None:
     stage = Rehearsal(tmp_path, GROUPS, ["lb2"], {"kubeadm_upgrade": {"plan": ["upgrade"]}})
-    turns = {"include_role": {"name": ROLE, "tasks_from": "one_control_plane"}, "loop": ["cp1", "cp2"]}
+    turns = {"include_role": {"name": ROLE, "tasks_from": "upgrade_api_server"}, "loop": ["cp1", "cp2"]}
     turns.update(loop_control={"loop_var": "__upgrade_cluster_host"}, vars={"upgrade_cluster_group": "control_plane"})
     end = {"debug": {"msg": "the account"}, "run_once": True}
     run = stage.run([{"any_errors_fatal": True, "block": [turns], "always": [end]}], **KNOWN)
@@ -72,28 +72,56 @@ def test_a_worker_that_may_fail_blocks_no_other_node(tmp_path: Path) -> None:
         path.touch()
     places = {"__upgrade_cluster_releases": f"{tmp_path}/{{{{ inventory_hostname }}}}"}
     places["upgrade_cluster_bin_dir"] = f"{places['__upgrade_cluster_releases']}/bin"
-    order = {**ORDER, "batches": [["w1"], ["w2"]]}
-    known = {**KNOWN, "plan_upgrade_result": {**PLAN, "order": order}, "upgrade_cluster_max_fail": 1, **places}
+    batches = [["w1"], ["w2"]]
+    order = {**ORDER, "control_planes": [], "kubelets": [], "batches": batches, "drains": []}
+    order["groups"] = [{"name": "workers", "batches": batches}]
+    plan = {**PLAN, "order": order, "road": {"hops": [{**HOP, "control_planes": []}], "target": "1.36.3"}}
+    known = {**KNOWN, "plan_upgrade_result": plan, "upgrade_cluster_max_fail": 1, **places}
     known.pop("__upgrade_cluster_programs")
-    stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w1", "w2"]})
-    turn = {"include_role": {"name": ROLE, "tasks_from": "workers"}, "vars": {"upgrade_cluster_group": "workers"}}
-    run = stage.run([turn], **known, __upgrade_cluster_workers=order)
+    stage = Rehearsal(tmp_path, {"workers": ["w1", "w2"], "control_plane": []})
+    step = {"any_errors_fatal": True, "block": [role("upgrade_cluster", "upgrade_to_version")]}
+    run = stage.run([step], **known, __upgrade_cluster_index=0)
     assert "w1/v1.36.3/kubeadm not found" in " ".join(run.stdout.split()), run.stdout
     assert [call.host for call in stage.calls if call.module == "kubelet_upgrade"] == ["w2"], run.stdout
+
+
+def test_hooks_run_once_around_each_group_of_workers(tmp_path: Path) -> None:
+    """However many batches it has. A failed hook stops the run, even if workers may fail."""
+    groups = [{"name": "gpu", "batches": [["w1"], ["w2"]]}, {"name": "workers", "batches": [["w3"]]}]
+    order = {**ORDER, "kubelets": [], "groups": groups, "batches": [["w1"], ["w2"], ["w3"]], "drains": []}
+    moments = ("before_group", "after_group", "before_node")
+    for moment in moments:
+        hook = {"kubeops.cluster.stand_in": {"role": "hook", "moment": f"{moment} {{{{ upgrade_cluster_group }}}}"}}
+        failure = {"fail": {}, "when": "upgrade_cluster_group == 'workers' and inventory_hostname == 'w1'"}
+        (tmp_path / f"{moment}.yml").write_text(json.dumps([hook, failure]))
+    stage = Rehearsal(tmp_path, {"control_plane": [], "workers": ["w1", "w2", "w3"]})
+    run = stage.run(
+        [role("upgrade_cluster", "upgrade_to_version")],
+        **{**KNOWN, "plan_upgrade_result": {**PLAN, "order": order, "road": {"hops": [PATCH_HOP]}}},
+        upgrade_cluster_hooks={moment: f"{tmp_path}/{moment}.yml" for moment in moments},
+        upgrade_cluster_max_fail=3,
+        __upgrade_cluster_index=0,
+        __upgrade_cluster_version="1.36.3",
+    )
+    assert run.returncode != 0
+    hooks = [call.asked["moment"] for call in stage.calls if call.module == "hook" and call.host == "w2"]
+    gpu = ["before_group gpu", "before_node gpu", "after_group gpu"]
+    assert hooks == ["before_group control_plane", "after_group control_plane", *gpu, "before_group workers"]
+    assert [call.host for call in stage.calls if call.module == "kubelet_upgrade"] == ["w1", "w2"], run.stdout
 
 
 def test_a_node_that_has_the_kubeadm_of_the_hop_already_needs_no_package_of_it(tmp_path: Path) -> None:
     """dnf would download nothing, and there would be nothing to unpack. Nor is there a dnf here that could."""
     installed, releases = tmp_path / "bin/kubeadm", tmp_path / "releases"
     installed.parent.mkdir()
-    installed.write_text("1.36.3")
+    installed.write_text("#!/bin/sh\n# 1.36.3\n")
     facts = {"kubeops_upgrade": {"binaries": {"kubeadm": "1.36.3"}}, "cacheable": True}
-    unpack = {"include_role": {"name": ROLE, "tasks_from": "unpack_kubeadm"}}
     places = {"__upgrade_cluster_releases": str(releases), "upgrade_cluster_bin_dir": str(installed.parent)}
     stage = Rehearsal(tmp_path, {"control_plane": [], "workers": ["w1"]})
-    run = stage.run([{"set_fact": facts}, unpack], **KNOWN, **places)
+    known = {**KNOWN, "upgrade_cluster_package_source": "repository"}
+    run = stage.run([{"set_fact": facts}, role("upgrade_cluster", "download")], **known, **places)
     assert run.returncode == 0, run.stdout
-    assert (releases / "v1.36.3/kubeadm").read_text() == "1.36.3"
+    assert (releases / "v1.36.3/kubeadm").read_text() == installed.read_text()
 
 
 def planned(**answers: dict[str, Any]) -> dict[str, dict[str, Any]]:
@@ -310,8 +338,8 @@ def test_the_end_of_the_maintenance_window(tmp_path: Path, fails: bool, code: in
 def test_a_worker_that_is_a_load_balancer_hands_over_the_virtual_address_before_it_reboots(tmp_path: Path) -> None:
     stage = Rehearsal(tmp_path, {"workers": ["lb1", "w1"]}, builtins=STAND_IN)
     known = {**KNOWN, "plan_upgrade_result": {"road": {"hops": [PATCH_HOP]}}, "__upgrade_cluster_version": "1.36.3"}
-    drained = {"include_role": {"name": ROLE, "tasks_from": "drained"}}
-    run = stage.run([drained], **known, upgrade_cluster_group="workers", upgrade_cluster_reboot=True)
+    known.update(upgrade_cluster_group="workers", upgrade_cluster_reboot=True, upgrade_cluster_drain=False)
+    run = stage.run([role("upgrade_cluster", "upgrade_node")], **known)
     assert run.returncode == 0, run.stdout
     calls = [(call.module, call.host) for call in stage.calls if call.module in ("virtual_address", "reboot")]
     assert calls[0] == ("virtual_address", "lb1")
@@ -326,7 +354,7 @@ def test_no_binary_of_an_upgrade_step_stays_behind(tmp_path: Path) -> None:
         (tmp_path / program).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / program).touch()
     places = {"__upgrade_cluster_releases": f"{tmp_path}/{{{{ inventory_hostname }}}}"}
-    clear = {"include_role": {"name": ROLE, "tasks_from": "clear_releases"}}
+    clear = {"include_role": {"name": ROLE, "tasks_from": "remove_downloads"}}
     assert stage.run([clear], **KNOWN, **places).returncode == 0
     assert not (tmp_path / "w1").exists()
     assert [path.name for path in (tmp_path / "cp1/v1.36.3").iterdir()] == ["kubeadm"]

@@ -50,6 +50,5 @@ def keyring(repository: str, key: str) -> str:
 
 
 STEPS: Steps = {
-    "newest_packages": on_demand("upgrade_cluster", "newest_packages", newest),
     "package_lists": on_demand("node_prep", "package_lists", access),
 }

@@ -8,7 +8,8 @@ The procedure itself is in _run/maintenance.py.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from ansible.utils.display import Display
@@ -49,11 +50,18 @@ def resume(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dic
 
 
 def steps(name: str, disruption: Callable[[Host], Disruption | None]) -> Steps:
-    """The steps NAME_begin, NAME_guard, NAME_shutdown, NAME_end and, for a rescue section, NAME_abort."""
+    """The steps NAME_begin, NAME_guard, NAME_shutdown, NAME_end and, for a rescue section, NAME_abort.
+
+    Their input load_balancers, if given, replaces that of the disruption.
+    """
 
     def step(act: Callable[[Maintenance, Mapping[str, Any]], Mapping[str, Any] | None]) -> Procedure:
-        def run(nodes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> Mapping[str, Any]:
+        def run(
+            nodes: ControlPlanes, host: Host, options: Mapping[str, Any], *, load_balancers: Sequence[str] | None = None
+        ) -> Mapping[str, Any]:
             found = disruption(host)
+            if found and load_balancers is not None:
+                found = replace(found, load_balancers=load_balancers)
             return (act(Maintenance(nodes, host, host.name, found), options) if found else None) or {}
 
         return run

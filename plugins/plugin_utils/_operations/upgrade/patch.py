@@ -5,16 +5,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Iterator
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ..._run.host import Host
-from ..._run.step import Plans, Steps, on_demand
+from ..._run.inputs import PerHost, Result
+from ..._run.step import Plans
 from ..create.container_runtime import NUMBERS
+from ..create.control_plane import patches
 from ..create.repositories import newest
-from .upgrade_steps import PLAN
 
 PACKAGES, RUNTIME, REBOOTS = "packages", "runtime", "reboots"
 KINDS = (PACKAGES, RUNTIME, REBOOTS)
@@ -37,58 +38,59 @@ def chosen(host: Host) -> list[str]:
     return names
 
 
+def refuse_request(host: Host) -> None:
+    """Refuse an unknown kind of work, and a file that cannot be read."""
+    patches(host, "plan_upgrade")
+    facts(host)
+
+
 def facts(host: Host) -> dict[str, Any]:
     """What the node is asked."""
     options = newest(host)
     return {"packages": PACKAGES in chosen(host), **{name: options[name] for name in ("keep", "keep_minor", "proxies")}}
 
 
-def needs(host: Host) -> dict[str, Any]:
-    """due: what the node gets, of KINDS. work: the same for people, with reasons."""
+def needs(host: Host, *, pending: Result, seen: Result) -> dict[str, Any]:
+    """due: what the node gets, of KINDS. work: the same for people, with reasons.
+
+    pending: the result of patch_facts. seen: that of upgrade_cluster_facts.
+    """
     wanted = chosen(host)
-    work = {kind: change for kind, change in _needs(host) if kind in wanted}
+    work = {kind: change for kind, change in _needs(host, pending, seen) if kind in wanted}
     return {"due": list(work), "work": [{**change, "seconds": SECONDS[kind]} for kind, change in work.items()]}
 
 
-def _needs(host: Host) -> Iterator[tuple[str, dict[str, str]]]:
-    seen = host["__plan_upgrade_pending"]
-    packages = [step["target"] for step in seen["packages"]]
+def _needs(host: Host, pending: Result, seen: Result) -> Iterator[tuple[str, dict[str, str]]]:
+    packages = [step["target"] for step in pending["packages"]]
     if packages:
         change = f"install {len(packages)} package{'s'[: len(packages) != 1]}"
         yield PACKAGES, {"change": change, "reason": f"newer in the repositories: {some(packages, SHOWN)}"}
-    runtime, present = str(host.get("kubeops_container_runtime_version") or "").removeprefix("v"), runtimes(host)
+    runtime, present = str(host.get("kubeops_container_runtime_version") or "").removeprefix("v"), runtimes(host, seen)
     if runtime and present - {runtime}:
         reason = f"the node has {' and '.join(sorted(present - {runtime}))}"
         yield RUNTIME, {"change": f"install container runtime {runtime}", "reason": reason}
-    if seen["reboot"]:
-        yield REBOOTS, {"change": "reboot", "reason": "; ".join(seen["reboot"])}
+    if pending["reboot"]:
+        yield REBOOTS, {"change": "reboot", "reason": "; ".join(pending["reboot"])}
 
 
-def runtimes(host: Host) -> set[str]:
+def runtimes(host: Host, seen: Result) -> set[str]:
     """Versions of the runtime that is installed, and of the one that runs: a killed run may have left another."""
     node = host["ansible_facts"]["kubeops_upgrade"]
-    nodes = (host["__plan_upgrade_seen"].get("cluster") or {}).get("nodes") or ()
+    nodes = (seen.get("cluster") or {}).get("nodes") or ()
     running = [one["runtime_version"] for one in nodes if one["name"] == node["name"]]
     found = (NUMBERS.search(str(version)) for version in ((node["runtime"] or {}).get("version"), *running))
     return {numbers[0] for numbers in found if numbers}
 
 
-def plan(host: Host) -> dict[str, Any]:
-    """What was observed, what each host needs, and the pace."""
-    seen = host["__plan_upgrade_seen"]
-    refuse_swap({name: host.hostvars[name] for name in host["ansible_play_hosts"]}, chosen(host))
-    return {
-        "cluster": seen.get("cluster") or {},
-        "cluster_error": seen.get("msg") or "",
-        "work": {name: _work(host.hostvars[name]) for name in host["ansible_play_hosts"]},
-        **{name: host[f"plan_upgrade_{name}"] for name in PLAN},
-    }
+def plan(host: Host, *, needed: PerHost) -> dict[str, Any]:
+    """What each host needs. needed: the results of needs."""
+    return {"work": {name: list(needed[name]["work"]) for name in host["ansible_play_hosts"]}}
 
 
-def refuse_swap(hosts: Mapping[str, Mapping[str, Any]], kinds: Collection[str]) -> None:
+def refuse_swap(host: Host, *, needed: PerHost, pending: PerHost) -> None:
     """Raise Refusal if a kubelet would not start after a reboot. New packages can make a reboot necessary."""
-    rebooting = [name for name in hosts if {PACKAGES, REBOOTS} & set(hosts[name]["__plan_upgrade_needs"]["due"])]
-    swap = {name: hosts[name]["__plan_upgrade_pending"].get("swap") for name in rebooting if REBOOTS in kinds}
+    hosts = host["ansible_play_hosts"] if REBOOTS in chosen(host) else ()
+    swap = {name: pending[name].get("swap") for name in hosts if {PACKAGES, REBOOTS} & set(needed[name]["due"])}
     if found := [f"{name}: {', '.join(sources)}" for name, sources in swap.items() if sources]:
         raise Refusal(
             "a reboot would turn swap on, and the kubelet does not start with swap",
@@ -98,14 +100,8 @@ def refuse_swap(hosts: Mapping[str, Mapping[str, Any]], kinds: Collection[str]) 
         )
 
 
-def _work(variables: Mapping[str, Any]) -> list[dict[str, Any]]:
-    return list(variables["__plan_upgrade_needs"]["work"])
-
-
-STEPS: Steps = {
-    "patch_facts": on_demand("upgrade_cluster", "patch_facts", facts),
-    "patch_plan": on_demand("upgrade_cluster", "upgrade_plan", plan),
-}
 PLANS: Plans = {
+    "patch_nodes_request": refuse_request,
     "patch_nodes": needs,
+    "patch_nodes_swap": refuse_swap,
 }

@@ -11,7 +11,6 @@ from typing import Any
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import ERROR, Finding, table
-from ....module_utils._host.runtime.model import RUNTIMES
 from ..._run.host import Host
 from ..._run.step import Plans, Steps, on_demand
 from ..create.control_plane import patches as patch_files_of
@@ -38,7 +37,6 @@ def chosen(host: Host) -> dict[str, Any]:
         "kubeadm": f"{paths.RELEASES}/v{version}/kubeadm",
         "patches": patches_directory(_patches(host)),
         "directory": PATCHES,
-        "socket": RUNTIMES[host.setting("kubeops_container_runtime")].socket,
     }
 
 

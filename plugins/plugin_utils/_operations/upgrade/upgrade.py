@@ -16,6 +16,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.etcd_pin import etcd_pin
 from ..._rules.upgrade import installed, network
 from ..._run.host import Host, unique
+from ..._run.inputs import Result
 from ..._run.run_result import reported
 from ..._run.step import Plans
 from . import maintenance_window
@@ -100,9 +101,10 @@ def refuse_hooks(host: Host) -> None:
         raise KubeopsError(f"upgrade_cluster_hooks: {fault}. {fix}")
 
 
-def participants(host: Host) -> dict[str, Any]:
-    """Who takes part, once the plan allows the upgrade.
+def participants(host: Host, *, seen: Result) -> dict[str, Any]:
+    """Who takes part, once the plan allows the upgrade. Other functions get the result as `run`.
 
+    seen: the result of upgrade_cluster_facts.
     absent: unreachable workers. unjoined_hosts: hosts that have not joined. nodes: names of all others.
     probe_host: the control plane that measures the API. stops: versions that this run goes to.
     """
@@ -114,7 +116,7 @@ def participants(host: Host) -> dict[str, Any]:
         "unjoined_hosts": unjoined_hosts,
         "nodes": names(members, host),
         "probe_host": probe_host(host, members),
-        "load_balancers": load_balancers(host),
+        "load_balancers": load_balancers(host, seen),
         "stops": stops(host),
     }
 
@@ -126,12 +128,12 @@ def probe_host(host: Host, members: Sequence[str]) -> str:
     return [*(name for name in here if name not in busy), *here, *control_planes][0]
 
 
-def load_balancers(host: Host) -> list[str]:
+def load_balancers(host: Host, seen: Result) -> list[str]:
     """Hosts with a haproxy for the API servers. Control planes that have not joined yet have none."""
     control_planes = host.group(CONTROL_PLANE)
     if host["upgrade_cluster_load_balancer"] != "haproxy" or len(control_planes) < 2:
         return []
-    joined = {node["name"] for node in host["__plan_upgrade_seen"]["cluster"]["nodes"]}
+    joined = {node["name"] for node in seen["cluster"]["nodes"]}
     nodes = cluster_nodes(control_planes, host.hostvars)
     return host.group("load_balancers") or [node["host"] for node in nodes if node["name"] in joined]
 
@@ -142,9 +144,9 @@ def stops(host: Host) -> list[str]:
     return [hop["to"] for hop in hops(host)][: most or None]
 
 
-def hop(host: Host) -> dict[str, str]:
-    """The announcement of this step, and a refusal if a required node is left out."""
-    return {"announcement": announcement(host), "refusal": refusal(host)}
+def hop(host: Host, *, index: int) -> dict[str, str]:
+    """The announcement of this step, and a refusal if a required node is left out. index: counts from 0."""
+    return {"announcement": announcement(host), "refusal": refusal(host, int(index))}
 
 
 def announcement(host: Host) -> str:
@@ -161,7 +163,7 @@ def announcement(host: Host) -> str:
     )
 
 
-def refusal(host: Host) -> str:
+def refusal(host: Host, index: int) -> str:
     """Empty unless a node that must be upgraded is left out."""
     ahead, left_out = hops(host)[0], order(host)["left_out"]
     what = f"{', '.join(left_out)} would be left out of the upgrade to {ahead['to']}"
@@ -170,7 +172,7 @@ def refusal(host: Host) -> str:
             f"{what}, but no kubelet may be newer than an API server. "
             "Run without --limit, or upgrade the control planes first."
         )
-    if left_out and _in_the_way(host, left_out):
+    if left_out and _in_the_way(host, left_out, index):
         return (
             f"{what}, and block further upgrades. Run without --limit, or set upgrade_cluster_hops=1 to stop after "
             "this version, or plan_upgrade_workers=last_hop to upgrade workers last."
@@ -178,47 +180,52 @@ def refusal(host: Host) -> str:
     return ""
 
 
-def _in_the_way(host: Host, left_out: Sequence[str]) -> bool:
+def _in_the_way(host: Host, left_out: Sequence[str], index: int) -> bool:
     """Whether these nodes block a later step of this run, or are all that remains of this step."""
     ahead, *further = hops(host)
-    last = 0 < int(host["upgrade_cluster_hops"]) <= host["__upgrade_cluster_index"] + 1
+    last = 0 < int(host["upgrade_cluster_hops"]) <= index + 1
     nothing_else = all(name in left_out for name in (*ahead["control_planes"], *ahead["kubelets"]))
     return bool(further) and (not last or nothing_else)
 
 
-def failed(host: Host) -> list[str]:
+def failed(host: Host, run: Result) -> list[str]:
     """Hosts that failed in this run, and control planes that were unreachable from the start."""
-    known = host["__upgrade_cluster_run"]
-    others = (*host["ansible_play_hosts"], *known["absent"], *known["unjoined_hosts"])
+    others = (*host["ansible_play_hosts"], *run["absent"], *run["unjoined_hosts"])
     return [name for name in host["ansible_play_hosts_all"] if name not in others]
 
 
-def next_turn(host: Host) -> dict[str, str]:
-    """Refuse to continue with broken nodes. closed: why the rest waits for the next run, or empty."""
-    refuse_broken(host)
+def next_turn(
+    host: Host, *, run: Result, readiness: Result, control_plane: str, batch: Sequence[str]
+) -> dict[str, str]:
+    """Refuse to continue with broken nodes. closed: why the rest waits for the next run, or empty.
+
+    readiness: the result of nodes_ready. control_plane, batch: what comes next; at most one of them is not empty.
+    """
+    refuse_broken(host, run, readiness, batch)
     why = maintenance_window.closed(host)
     further = "".join(f", then the upgrade to {hop['to']}" for hop in hops(host)[1:])
-    return {"closed": f"{why} Left for the next run: {', '.join(waiting(host))}{further}." if why else ""}
+    left = waiting(host, control_plane, batch) if why else []
+    return {"closed": f"{why} Left for the next run: {', '.join(left)}{further}." if why else ""}
 
 
-def waiting(host: Host) -> list[str]:
+def waiting(host: Host, control_plane: str = "", batch: Sequence[str] = ()) -> list[str]:
     """Hosts that are not yet fully upgraded in this step."""
-    turns, here = order(host), host.variables
+    turns = order(host)
     servers = turns["control_planes"] if hops(host)[0]["to"] else []
     batches = [*([name] for name in turns["kubelets"]), *turns["batches"]]
-    if "__upgrade_cluster_host" in here:
-        servers = servers[servers.index(host["__upgrade_cluster_host"]) :]
-    elif "__upgrade_cluster_batch" in here:
-        servers, batches = [], batches[batches.index(host["__upgrade_cluster_batch"]) :]
+    if control_plane:
+        servers = servers[servers.index(control_plane) :]
+    elif batch:
+        servers, batches = [], batches[batches.index(list(batch)) :]
     return unique(servers, *batches)
 
 
-def refuse_broken(host: Host) -> None:
+def refuse_broken(host: Host, run: Result, readiness: Result, batch: Sequence[str]) -> None:
     """Too many nodes that failed or are not Ready, also with the batch that would be next."""
-    not_ready = host["__upgrade_cluster_readiness"].get("not_ready") or {}
+    not_ready = readiness.get("not_ready") or {}
     nodes = cluster_nodes(host["ansible_play_hosts"], host.hostvars)
-    broken = [*failed(host), *(node["host"] for node in nodes if node["name"] in not_ready)]
-    most = may_fail(host)
+    broken = [*failed(host, run), *(node["host"] for node in nodes if node["name"] in not_ready)]
+    most = may_fail(host, batch)
     if len(broken) > most or any(name in host.group(CONTROL_PLANE) for name in broken):
         seen = f" {json.dumps(not_ready)}" if not_ready else ""
         raise KubeopsError(
@@ -226,10 +233,10 @@ def refuse_broken(host: Host) -> None:
             f"(upgrade_cluster_max_fail; no canary may fail). The upgrade has stopped. Repair these nodes, {GO_ON}"
         )
     if host.get("upgrade_cluster_group", CONTROL_PLANE) != CONTROL_PLANE:
-        _refuse_too_many_away(host, [*broken, *host["__upgrade_cluster_run"]["absent"]])
+        _refuse_too_many_away(host, [*broken, *run["absent"]], batch)
 
 
-def may_fail(host: Host) -> int:
+def may_fail(host: Host, batch: Sequence[str]) -> int:
     """How many workers may fail: none before a step starts, and no canary."""
     if "upgrade_cluster_group" not in host.variables:
         return 0
@@ -237,14 +244,14 @@ def may_fail(host: Host) -> int:
     if host["upgrade_cluster_group"] == CONTROL_PLANE:
         return most
     batches = order(host)["batches"]
-    before = batches[: batches.index(host["__upgrade_cluster_batch"])]
+    before = batches[: batches.index(list(batch))]
     canary = int(host["upgrade_cluster_canary"])
     # The batch before this one was part of it.
     return 0 if before and sum(map(len, before[:-1])) < canary else most
 
 
-def _refuse_too_many_away(host: Host, away: list[str]) -> None:
-    most, batch = order(host)["most"], host["__upgrade_cluster_batch"]
+def _refuse_too_many_away(host: Host, away: list[str], batch: Sequence[str]) -> None:
+    most = order(host)["most"]
     if 0 < most < len(unique(away, batch)):
         raise KubeopsError(
             f"{', '.join(away)} failed, are not Ready or were unreachable, and upgrading {', '.join(batch)} would make "
@@ -253,9 +260,9 @@ def _refuse_too_many_away(host: Host, away: list[str]) -> None:
         )
 
 
-def hop_end(host: Host) -> dict[str, Any]:
+def hop_end(host: Host, *, run: Result) -> dict[str, Any]:
     """all: whether no host failed or was absent. version: the version of all nodes; empty if some are behind."""
-    everyone = not failed(host) and not host["__upgrade_cluster_run"]["absent"]
+    everyone = not failed(host, run) and not run["absent"]
     waiting = host.get("plan_upgrade_workers", "every_hop") != "every_hop" and len(hops(host)) > 1
     return {"all": everyone, "version": hops(host)[0]["to"] if everyone and not waiting else ""}
 
@@ -271,26 +278,23 @@ def refuse_short(host: Host) -> None:
         )
 
 
-def last_failure(host: Host) -> dict[str, str]:
-    """The failure that triggered a rescue block."""
-    return {"cause": _cause(host)}
+def last_failure(host: Host, *, task: str = "a task failed, see above") -> dict[str, str]:
+    """The failure that triggered a rescue block. task: what to say if the failure has no message."""
+    return {"cause": _cause(host, task)}
 
 
-def _cause(host: Host) -> str:
+def _cause(host: Host, task: str) -> str:
     """For a loop, Ansible reports only that items failed; for a failure on another host, nothing."""
     result = host.get("ansible_failed_result") or {}
     items = [one for one in result.get("results") or () if isinstance(one, Mapping) and one.get("failed")]
     if items:
         named = [(one.get(one.get("ansible_loop_var", "item"), ""), one.get("msg", "it failed")) for one in items]
         return " ".join(f"{name}: {message}" for name, message in named)
-    if "msg" in result:
-        return str(result["msg"])
-    return str(host.get("__upgrade_cluster_failed_task", "a task failed, see above"))
+    return str(result.get("msg", task))
 
 
-def api_seen(host: Host) -> dict[str, Any]:
+def api_seen(host: Host, *, probe: Result, run: Result) -> dict[str, Any]:
     """What clients saw of the API during the upgrade, for people and for workflows."""
-    probe = host["__upgrade_cluster_probe"]
     account = probe.get("account") or {}
     outcome = reported(
         "upgrade",
@@ -298,7 +302,7 @@ def api_seen(host: Host) -> dict[str, Any]:
         version=str(host["plan_upgrade_result"]["road"].get("target", "")),
         **{name: account[key] for name, key in COUNTED.items() if key in account},
     )
-    return {"text": availability(probe, host["__upgrade_cluster_run"]["probe_host"]), **outcome, **_reminders(host)}
+    return {"text": availability(probe, run["probe_host"]), **outcome, **_reminders(host)}
 
 
 def _reminders(host: Host) -> dict[str, list[str]]:

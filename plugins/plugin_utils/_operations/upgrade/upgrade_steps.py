@@ -1,13 +1,13 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What modules are told in an upgrade; None where there is nothing for them to do."""
+"""The module options of an upgrade that must be computed; None where a task has nothing to do."""
 
 from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import yaml
@@ -18,48 +18,26 @@ from ....module_utils._etcd.access import EXTERNAL
 from ....module_utils._etcd.choice import taker
 from ....module_utils._host.runtime.model import PAUSE, RUNTIMES, sandbox_image
 from ....module_utils._host.runtime.ownership import WRITTEN
+from ....module_utils._kube.static_pod import KUBERNETES
 from ..._inventory.kubespray import names as kubespray
 from ..._rules.installation import PACKAGES_BIN_DIR
 from ..._run.host import Host
+from ..._run.inputs import Result
 from ..._run.maintenance import ETCD, Disruption, DryRun
 from ..._run.output_path import as_json, output_path
 from ..._run.run_result import reported
-from ..._run.step import COMMAND, Plans, Steps, cluster_step_on_demand, on_demand
+from ..._run.step import Plans, Steps, cluster_step_on_demand, on_demand
 from ..create.control_plane import client_files, patches, patches_directory
 from ..nodes import maintenance
 from .upgrade import CONTROL_PLANE, hops, mode, names, order, skipped, unpins_etcd
 
-# For the note on a node that is cordoned.
-REASON = "upgrade_cluster"
 ON_WORKERS = ("kube-proxy", "coredns", "pause")
-PLAN = (
-    "workers", "workers_at_once", "max_unavailable", "canary", "groups", "drain", "delete_empty_dir", "evict_unmanaged",
-    "end_of_life", "skip", "disk_free_mib", "certificate_hours",
-)  # fmt: skip
+# States of the module control_plane_version.
+ETCD_PATCHED, TRIAL = "etcd_patched", "trial"
 
 
-def node_facts(host: Host) -> dict[str, Any]:
-    """What the plan asks every node. Patches are where create_cluster has put them."""
-    return {
-        "patches": patches_directory(patches(host, "plan_upgrade")),
-        "disk_paths": list(host["plan_upgrade_disk_free_mib"]),
-        "settle_timeout": host["plan_upgrade_settle_timeout"],
-        "target": _target(host),
-    }
-
-
-def _target(host: Host) -> dict[str, str]:
-    """Where the new binaries come from and go. Unknown for a plan with Kubespray's inventory, which it may upgrade."""
-    if kubespray.control_planes(host["groups"]) and not host.get("__upgrade_cluster_playbook"):
-        return {}
-    return {
-        "source": str(host.get("upgrade_cluster_package_source") or host["plan_upgrade_package_source"]),
-        "bin_dir": str(host.get("upgrade_cluster_bin_dir") or PACKAGES_BIN_DIR),
-    }
-
-
-def plan(host: Host) -> dict[str, Any]:
-    """What was observed, what can be installed, and the pace."""
+def refuse_request(host: Host) -> None:
+    """Refuse a plan without a package source, or with a file that cannot be read."""
     if host["plan_upgrade_package_source"] == "preinstalled":
         raise Refusal(
             "An upgrade must install new binaries, but no package source is configured",
@@ -68,21 +46,35 @@ def plan(host: Host) -> dict[str, Any]:
             "with packages",
             rule="preinstalled",
         )
-    seen, listed = host["__plan_upgrade_seen"], host.get("__plan_upgrade_listed") or {}
+    patches(host, "plan_upgrade")
+    plan(host)
+
+
+def node_facts(host: Host, *, plan_only: bool) -> dict[str, Any]:
+    """What the plan asks every node. Patches are where create_cluster has put them."""
+    return {"patches": patches_directory(patches(host, "plan_upgrade")), "target": _target(host, plan_only=plan_only)}
+
+
+def _target(host: Host, *, plan_only: bool) -> dict[str, str]:
+    """Where the new binaries come from and go. Unknown for a plan with Kubespray's inventory, which it may upgrade."""
+    if plan_only and kubespray.control_planes(host["groups"]):
+        return {}
+    return {
+        "source": str(host.get("upgrade_cluster_package_source") or host["plan_upgrade_package_source"]),
+        "bin_dir": str(host.get("upgrade_cluster_bin_dir") or PACKAGES_BIN_DIR),
+    }
+
+
+def plan(host: Host) -> dict[str, Any]:
+    """The files that the plan reads, its mode, and whether a refusal fails the task."""
     default_dest = output_path(host.variables, "upgrade-plan.json")
     manifest = f"{host['plan_upgrade_bundle']}/manifest.json" if host["plan_upgrade_package_source"] == "bundle" else ""
     return {
-        "cluster": seen.get("cluster") or {},
-        "cluster_error": seen.get("msg") or "",
-        "target": host["plan_upgrade_version"],
-        "available": host["plan_upgrade_available"] or listed.get("versions") or [],
         "bundle": _content(host, manifest, json.loads),
         "release_data": _content(host, host["plan_upgrade_release_data"], yaml.safe_load),
-        "etcd_upgrade": host["plan_upgrade_etcd"],
         "unpin_etcd": unpins_etcd(host),
         "trial": mode(host) == "trial",
         "fail": host.yes("plan_upgrade_fail") and host["plan_upgrade_dest"] in ("", default_dest),
-        **{name: host[f"plan_upgrade_{name}"] for name in PLAN},
     }
 
 
@@ -122,30 +114,17 @@ def readiness(host: Host) -> dict[str, Any] | None:
     return None if "gate.nodes" in skipped(host) else {"nodes": names(host["ansible_play_hosts"], host)}
 
 
-def _drain(host: Host) -> dict[str, Any]:
-    options = ("delete_empty_dir", "evict_unmanaged", "wait_for", "wait_timeout")
-    return {name: host[f"upgrade_cluster_{name}"] for name in options}
-
-
 def drainable(host: Host) -> dict[str, Any] | None:
     """Simulate all drains of this step before the first one."""
     batches = order(host)["drains"]
     if not batches or not host.yes("upgrade_cluster_drain") or "gate.drain" in skipped(host):
         return None
-    return {"batches": batches, "state": "drainable", **_drain(host)}
+    return {"batches": batches}
 
 
-def drain(host: Host) -> dict[str, Any] | None:
+def drain(host: Host, *, batch: Sequence[str]) -> dict[str, Any]:
     """This node, while others of its batch are drained too."""
-    if not host.yes("upgrade_cluster_drain"):
-        return None
-    return {
-        "batches": [names([host.name], host)],
-        "beside": names(host["__upgrade_cluster_batch"], host),
-        "reason": REASON,
-        "timeout": host["upgrade_cluster_drain_timeout"],
-        **_drain(host),
-    }
+    return {"batches": [names([host.name], host)], "beside": names(batch, host)}
 
 
 def kubeadm_patches(host: Host) -> dict[str, Any] | None:
@@ -156,30 +135,42 @@ def kubeadm_patches(host: Host) -> dict[str, Any] | None:
 
 def kubeadm(host: Host) -> dict[str, Any]:
     """kubeadm upgrade, on a control plane or for a kubelet's configuration."""
-    same = ("ignore_preflight", "certificate_renewal", "manifests_timeout")
     return {
         "version": hops(host)[0]["to"],
         "patches": patches_directory(patches(host, "upgrade_cluster")),
         "etcd_upgrade": host["upgrade_cluster_etcd"],
-        **{name: host[f"upgrade_cluster_{name}"] for name in same},
+        **{
+            name: host[f"upgrade_cluster_{name}"]
+            for name in ("ignore_preflight", "certificate_renewal", "manifests_timeout")
+        },
     }
 
 
 def disruption(host: Host) -> Disruption | None:
-    """kubeadm, a kubelet of another minor version and a reboot all restart every static pod."""
-    if host["upgrade_cluster_group"] != CONTROL_PLANE:
-        return None
-    return Disruption(load_balancers=host["__upgrade_cluster_run"]["load_balancers"])
+    """A kubelet of another minor version and a reboot both restart every static pod."""
+    return Disruption() if host["upgrade_cluster_group"] == CONTROL_PLANE else None
 
 
-def etcd_patch(host: Host) -> dict[str, Any]:
-    """The patch release that etcd must run before its next minor version."""
-    return {"state": "etcd_patched", "version": hops(host)[0]["etcd_patch"]}
+def kubeadm_disruption(_host: Host, _dry_run: DryRun, *, load_balancers: Sequence[str]) -> Disruption:
+    """kubeadm restarts every static pod."""
+    return Disruption(load_balancers=load_balancers)
 
 
-def etcd_disruption(host: Host, _dry_run: DryRun) -> Disruption:
-    """This node's API server has no storage while its etcd restarts."""
-    return Disruption([ETCD], load_balancers=host["__upgrade_cluster_run"]["load_balancers"])
+def static_pods(_host: Host, *, state: str, version: str) -> dict[str, Any]:
+    """An etcd patch release, a trial, or its rollback, which has no version."""
+    return {"state": state, "version": version} if version else {"state": state}
+
+
+def static_pods_disruption(
+    _host: Host, _dry_run: DryRun, *, state: str, api_ready: bool, load_balancers: Sequence[str]
+) -> Disruption:
+    """An etcd patch release restarts only etcd, and a trial and its rollback restart everything else."""
+    if state == ETCD_PATCHED:
+        return Disruption([ETCD], load_balancers=load_balancers)
+    if state == TRIAL:
+        return Disruption(KUBERNETES, load_balancers=load_balancers)
+    # An API server that is down has no clients to lose, so the guard does not apply to it.
+    return Disruption(KUBERNETES, repair=not api_ready)
 
 
 def sandbox(host: Host) -> dict[str, Any] | None:
@@ -202,63 +193,20 @@ def runtime_restart(host: Host) -> dict[str, Any]:
     return {"units": list(runtime.units), "sockets": [runtime.socket]}
 
 
-def _bundle(host: Host) -> dict[str, Any]:
-    return {
-        "bundle": host["upgrade_cluster_bundle"],
-        "bundle_on_node": host["upgrade_cluster_bundle_on_node"],
-        "kubernetes_version": hops(host)[0]["to"],
-    }
+def runtime_socket(host: Host) -> dict[str, str]:
+    """Where images are imported or pulled."""
+    return {"socket": RUNTIMES[host["upgrade_cluster_container_runtime"]].socket}
 
 
-def prefetched(host: Host) -> dict[str, Any]:
-    """Download images and binaries, without replacing those in use."""
-    runtime = host["upgrade_cluster_container_runtime"]
-    return {
-        **_bundle(host),
-        "kinds": ["binary", "image"],
-        "control_plane": host.name in host.group(CONTROL_PLANE),
-        "bin_dir": host["__upgrade_cluster_release"],
-        "runtime": runtime,
-        "socket": RUNTIMES[runtime].socket,
-        "allow_version_change": True,
-    }
-
-
-def _images(host: Host, verb: str, *more: str) -> dict[str, Any]:
-    """A command of the target kubeadm, which is beside the one in use."""
-    kubeadm = f"{host['__upgrade_cluster_release']}/kubeadm"
-    version, repository = hops(host)[0]["to"], host["upgrade_cluster_image_repository"]
-    options = [f"--kubernetes-version=v{version}", f"--image-repository={repository}", *more]
-    return {"argv": [kubeadm, "config", "images", verb, *options]}
-
-
-def control_plane_images(host: Host) -> dict[str, Any] | None:
-    """Pull all that kubeadm names."""
-    socket = RUNTIMES[host["upgrade_cluster_container_runtime"]].socket
-    return _images(host, "pull", f"--cri-socket=unix://{socket}") if host.name in host.group(CONTROL_PLANE) else None
-
-
-def image_list(host: Host) -> dict[str, Any]:
-    """Name them, one on each line."""
-    return _images(host, "list")
-
-
-def worker_images(host: Host) -> dict[str, Any]:
-    """Pull those of that list that run on workers."""
-    listed = host["__upgrade_cluster_listed"]["stdout"].split()
-    images = [image for image in listed if image.rpartition("/")[2].partition(":")[0] in ON_WORKERS]
-    return {"version": hops(host)[0]["to"], "state": "pulled", "images": images}
+def worker_images(_host: Host, *, listed: Result) -> dict[str, Any]:
+    """Those of kubeadm's list that run on workers."""
+    images = listed["stdout"].split()
+    return {"images": [image for image in images if image.rpartition("/")[2].partition(":")[0] in ON_WORKERS]}
 
 
 def tools(host: Host) -> dict[str, Any]:
-    """What else a bundle has, to where the role kubernetes_packages brought it first."""
-    given = {name: host.get(f"kubernetes_packages_{name}") for name in ("tools", "cni_bin_dir")}
-    return {
-        **_bundle(host),
-        "kinds": ["tool", "cni_plugins"],
-        "bin_dir": host["upgrade_cluster_bin_dir"],
-        **{name: value for name, value in given.items() if value is not None},
-    }
+    """The settings of the role kubernetes_packages; None where the inventory has none."""
+    return {name: host.get(f"kubernetes_packages_{name}") for name in ("tools", "cni_bin_dir")}
 
 
 def etcd_hosts(host: Host) -> list[str]:
@@ -266,61 +214,32 @@ def etcd_hosts(host: Host) -> list[str]:
     return host.group("etcd") or list(order(host)["control_planes"])
 
 
-def snapshot_choice(host: Host) -> dict[str, Any]:
-    """Of which member a snapshot is taken. Hosts with an etcd have a client; control planes have the API server's."""
+def etcd_client(host: Host) -> dict[str, Any]:
+    """Hosts with an etcd have a client certificate; control planes have the API server's. None: the default."""
     theirs = host.get("kubeops_external_etcd") or {}
     client = EXTERNAL if host.group("etcd") else {"endpoints": theirs.get("endpoints"), **client_files(theirs)}
-    return {
-        "state": "taken",
-        "directory": host["upgrade_cluster_snapshot_directory"],
-        "cluster_name": host["upgrade_cluster_name"],
-        **{name: client[name] for name in ("endpoints", *EXTERNAL) if client.get(name)},
-    }
+    return {name: client.get(name) or None for name in ("endpoints", "ca_file", "cert_file", "key_file")}
 
 
-def snapshot(host: Host) -> dict[str, Any]:
-    """Taken, verified and tested with the binaries of the running etcd."""
-    return {
-        **snapshot_choice(host),
-        "member": host["__upgrade_cluster_choice"]["member"]["name"],
-        "prove": host["upgrade_cluster_snapshot_prove"],
-    }
-
-
-def snapshot_host(host: Host) -> dict[str, str]:
+def snapshot_host(host: Host, *, choice: Result) -> dict[str, str]:
     """The member's own host, whichever is there where that is not part of the run."""
-    hosts, chosen = etcd_hosts(host), host["__upgrade_cluster_choice"]
+    hosts = etcd_hosts(host)
     known = hosts if host.group("etcd") else names(hosts, host)
-    return {"host": taker(chosen["member"]["name"], chosen.get("leader", ""), dict(zip(hosts, known)))}
+    return {"host": taker(choice["member"]["name"], choice.get("leader", ""), dict(zip(hosts, known)))}
 
 
 STEPS: Steps = {
-    "upgrade_node_facts": on_demand("upgrade_cluster", "upgrade_node_facts", node_facts),
-    "upgrade_plan": on_demand("upgrade_cluster", "upgrade_plan", plan),
-    "upgrade_readiness": on_demand("upgrade_cluster", "nodes_ready", readiness),
-    "upgrade_drains": on_demand("upgrade_cluster", "node_drain", drainable),
-    "upgrade_patches": on_demand("upgrade_cluster", "managed_files", kubeadm_patches),
-    "upgrade_prefetch": on_demand("upgrade_cluster", "bundle_install", prefetched),
-    "upgrade_control_plane_images": on_demand("upgrade_cluster", COMMAND, control_plane_images),
-    "upgrade_image_list": on_demand("upgrade_cluster", COMMAND, image_list),
-    "upgrade_worker_images": on_demand("upgrade_cluster", "kubelet_upgrade", worker_images),
-    "upgrade_tools": on_demand("upgrade_cluster", "bundle_install", tools),
-    "upgrade_snapshot_choice": on_demand("upgrade_cluster", "etcd_snapshot", snapshot_choice),
-    "upgrade_snapshot": on_demand("upgrade_cluster", "etcd_snapshot", snapshot),
-    "upgrade_kubeadm": on_demand("upgrade_cluster", "kubeadm_upgrade", kubeadm),
-    "upgrade_etcd_patch": on_demand("upgrade_cluster", "control_plane_version", etcd_patch, disrupts=etcd_disruption),
     "upgrade_unpin_etcd": cluster_step_on_demand(
         "upgrade_cluster", "control_plane_version", lambda _host: {"state": "etcd_unpinned"}
     ),
-    "upgrade_sandbox_image": on_demand("upgrade_cluster", "ansible.builtin.replace", sandbox),
-    "upgrade_runtime_restart": on_demand("upgrade_cluster", "runtime_restart", runtime_restart),
-    "upgrade_drain": on_demand("upgrade_cluster", "node_drain", drain),
-    "upgrade_control_plane": on_demand(
-        "upgrade_cluster", "kubeadm_upgrade", kubeadm, disrupts=lambda host, _dry_run: disruption(host)
+    "upgrade_static_pods": on_demand(
+        "upgrade_cluster", "control_plane_version", static_pods, disrupts=static_pods_disruption
     ),
+    "upgrade_control_plane": on_demand("upgrade_cluster", "kubeadm_upgrade", kubeadm, disrupts=kubeadm_disruption),
     **maintenance.steps("upgrade", disruption),
 }
 PLANS: Plans = {
+    "plan_upgrade_request": refuse_request,
     "plan_upgrade": plan_file,
     "plan_upgrade_outcome": planned,
     "upgrade_cluster_snapshot": snapshot_host,

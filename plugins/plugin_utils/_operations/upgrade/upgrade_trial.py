@@ -10,16 +10,14 @@ from typing import Any
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._host.runtime.model import RUNTIMES
-from ....module_utils._kube.static_pod import KUBERNETES
 from ....module_utils._version.version import KubeVersion
 from ..._plan.decide import Change
 from ..._run.host import Host
-from ..._run.maintenance import Disruption, DryRun
-from ..._run.step import SHOWN, Plans, Steps, on_demand
+from ..._run.inputs import PerHost, Result
+from ..._run.step import SHOWN, Plans
 from ..create.bundle_files import manifest
 from .upgrade import CONTROL_PLANE, OTHER_HOST, failed, hops
 
-MODULE = "control_plane_version"
 ROLLBACK_SECONDS = 20
 NO_ROLLBACK = "To return to an older version, create the cluster with it, and restore a snapshot (docs/upgrades.md)"
 
@@ -27,41 +25,26 @@ NO_ROLLBACK = "To return to an older version, create the cluster with it, and re
 Observed = Mapping[str, Mapping[str, Any]]
 
 
-def trial(host: Host) -> dict[str, Any]:
-    """Start the trial on this control plane."""
-    return {"state": "trial", "version": hops(host)[0]["to"]}
-
-
-def trial_disruption(host: Host, _dry_run: DryRun) -> Disruption:
-    """etcd keeps running."""
-    return Disruption(KUBERNETES, load_balancers=host["__upgrade_cluster_run"]["load_balancers"])
-
-
-def failure(host: Host) -> dict[str, str]:
+def failure(host: Host, *, run: Result, budget: Result, failures: PerHost) -> dict[str, str]:
     """cause: why the trial must be rolled back; empty if nothing has failed."""
-    noted = {name: host.hostvars[name].get("__upgrade_cluster_trial_failure") for name in host["ansible_play_hosts"]}
+    noted = {name: failures[name] for name in host["ansible_play_hosts"]}
     causes = [f"{name}: {one['cause']}" for name, one in noted.items() if one and one["cause"] != OTHER_HOST]
-    causes += [f"{name} has failed or is unreachable" for name in failed(host)]
-    budget = host["__upgrade_cluster_trial_budget"]
+    causes += [f"{name} has failed or is unreachable" for name in failed(host, run)]
     causes += [budget["msg"]] if "what" in budget else []
     return {"cause": next(iter(causes), OTHER_HOST if any(noted.values()) else "")}
 
 
-def fail_trial(host: Host) -> None:
-    """Report the failure after the automatic rollback."""
+def conclude(host: Host, *, trial: Result) -> dict[str, list[str]]:
+    """Report the failure after the automatic rollback, or tell the user how to end the trial."""
     hop = hops(host)[0]
-    raise KubeopsError(
-        f"The trial of {hop['to']} failed, and the control plane was rolled back to {hop['from']}",
-        seen=host["__upgrade_cluster_trial"]["cause"],
-        fix="remove the cause, then start the trial again",
-    )
-
-
-def next_steps(host: Host) -> dict[str, list[str]]:
-    """Tell the user how to end the trial."""
+    if trial["cause"]:
+        raise KubeopsError(
+            f"The trial of {hop['to']} failed, and the control plane was rolled back to {hop['from']}",
+            seen=trial["cause"],
+            fix="remove the cause, then start the trial again",
+        )
     if host["ansible_check_mode"]:
         return {}
-    hop = hops(host)[0]
     behaviour = f", and emulates {KubeVersion.parse(hop['from']).line}" if hop["kind"] == "minor" else ""
     return {
         SHOWN: [
@@ -85,10 +68,10 @@ def require_control_planes(host: Host) -> None:
         )
 
 
-def rollback(host: Host) -> dict[str, Any]:
+def rollback(host: Host, *, versions: PerHost) -> dict[str, Any]:
     """Plan the rollback from the manifests of all control planes."""
     require_control_planes(host)
-    seen = {name: host.hostvars[name]["__upgrade_cluster_versions"] for name in host.group(CONTROL_PLANE)}
+    seen = {name: versions[name] for name in host.group(CONTROL_PLANE)}
     return plan_rollback(seen, str(host.get("kubeops_version") or ""))
 
 
@@ -134,40 +117,19 @@ def _nothing_to_roll_back(running: list[str], wanted: str) -> dict[str, Any]:
     return {"hosts": [], "hop": {}, "changes": [], SHOWN: [f"Nothing to roll back: no trial is in progress; {found}."]}
 
 
-def rollback_images(host: Host) -> dict[str, Any] | None:
-    """Import the previous images from the bundle, if it has them. The kubelet may have deleted them as unused."""
-    version, runtime = host["__upgrade_cluster_rollback"]["hop"]["to"], host["upgrade_cluster_container_runtime"]
+def rollback_images(host: Host, *, planned: Result) -> dict[str, Any] | None:
+    """The previous version, if the bundle has its images."""
+    version = planned["hop"]["to"]
     files = manifest(host["upgrade_cluster_bundle"]).get("files", ())
     bundled = any(f"v{version}" in file.get("kubernetes", ()) for file in files)
     if host["upgrade_cluster_package_source"] != "bundle" or not bundled:
         return None
-    return {
-        "bundle": host["upgrade_cluster_bundle"],
-        "bundle_on_node": host["upgrade_cluster_bundle_on_node"],
-        "kubernetes_version": version,
-        "kinds": ["image"],
-        "control_plane": True,
-        "runtime": runtime,
-        "socket": RUNTIMES[runtime].socket,
-    }
+    return {"kubernetes_version": version, "socket": RUNTIMES[host["upgrade_cluster_container_runtime"]].socket}
 
 
-def rollback_disruption(host: Host, _dry_run: DryRun) -> Disruption:
-    """An API server that is down has no clients to lose, so the guard does not apply to it."""
-    return Disruption(KUBERNETES, repair=not host["__upgrade_cluster_versions"]["api_ready"])
-
-
-STEPS: Steps = {
-    "upgrade_trial": on_demand("upgrade_cluster", MODULE, trial, disrupts=trial_disruption),
-    "upgrade_rollback_images": on_demand("upgrade_cluster", "bundle_install", rollback_images),
-    "upgrade_rollback": on_demand(
-        "upgrade_cluster", MODULE, lambda _host: {"state": "rolled_back"}, disrupts=rollback_disruption
-    ),
-}
 PLANS: Plans = {
     "upgrade_cluster_trial_failure": failure,
-    "upgrade_cluster_trial_failed": fail_trial,
-    "upgrade_cluster_trial_started": next_steps,
+    "upgrade_cluster_trial_result": conclude,
     "upgrade_cluster_control_planes": require_control_planes,
     "upgrade_cluster_rollback": rollback,
 }

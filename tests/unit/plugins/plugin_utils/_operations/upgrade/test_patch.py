@@ -15,22 +15,22 @@ CURL = [{"action": "upgrade", "target": "curl", "reason": "1 to 2"}]
 KERNEL = ["kernel 6.1.0-28-amd64 was installed since the last start"]
 
 
-def host(
+def host(installed: str = "v2.2.5", **given: Any) -> Host:
+    facts = {"kubeops_upgrade": {"name": "node-w1", "runtime": {"version": installed}}}
+    known = {"inventory_hostname": "w1", "ansible_play_hosts": ["w1"], "ansible_facts": facts, "patch_nodes_only": []}
+    return Host({**known, **given})
+
+
+def needed(
     packages: Sequence[dict[str, str]] = (),
     reboot: Sequence[str] = (),
     installed: str = "v2.2.5",
     running: str = "containerd://2.2.5",
     **given: Any,
-) -> Host:
-    """A node that has all it needs."""
-    known = {
-        "inventory_hostname": "w1",
-        "ansible_facts": {"kubeops_upgrade": {"name": "node-w1", "runtime": {"version": installed}}},
-        "patch_nodes_only": [],
-        "__plan_upgrade_pending": {"packages": packages, "reboot": reboot},
-        "__plan_upgrade_seen": {"cluster": {"nodes": [{"name": "node-w1", "runtime_version": running}]}},
-    }
-    return Host({**known, **given})
+) -> dict[str, Any]:
+    """By default, of a node that has all it needs."""
+    seen = {"cluster": {"nodes": [{"name": "node-w1", "runtime_version": running}]}}
+    return patch.needs(host(installed, **given), pending={"packages": packages, "reboot": reboot}, seen=seen)
 
 
 @pytest.mark.parametrize(
@@ -50,12 +50,12 @@ def host(
     ],
 )
 def test_what_a_node_needs(needs: dict[str, Any], given: dict[str, Any], due: list[str]) -> None:
-    assert patch.needs(host(**needs, **given))["due"] == due
+    assert needed(**needs, **given)["due"] == due
 
 
 def test_reasons() -> None:
-    here = host(CURL * 7, KERNEL, "1.6.20~ds1", "containerd://1.6.20~ds1", kubeops_container_runtime_version="2.2.5")
-    assert [(one["change"], one["reason"]) for one in patch.needs(here)["work"]] == [
+    found = needed(CURL * 7, KERNEL, "1.6.20~ds1", "containerd://1.6.20~ds1", kubeops_container_runtime_version="2.2.5")
+    assert [(one["change"], one["reason"]) for one in found["work"]] == [
         ("install 7 packages", "newer in the repositories: curl, curl, curl, curl, curl and 2 more"),
         ("install container runtime 2.2.5", "the node has 1.6.20"),
         ("reboot", KERNEL[0]),
@@ -63,7 +63,7 @@ def test_reasons() -> None:
 
 
 def test_a_cluster_that_does_not_answer_is_the_plans_matter() -> None:
-    assert patch.needs(host(__plan_upgrade_seen={"msg": "no API server"}))["due"] == []
+    assert patch.needs(host(), pending={"packages": [], "reboot": []}, seen={"msg": "no API server"})["due"] == []
 
 
 def test_unknown_work_is_refused() -> None:
@@ -71,7 +71,7 @@ def test_unknown_work_is_refused() -> None:
         Refusal,
         match=r"patch_nodes_only has the unknown value 'reboot'\. Fix: use one or more of packages, runtime, reb",
     ):
-        patch.facts(host(patch_nodes_only="reboot"))
+        patch.refuse_request(host(patch_nodes_only="reboot", plan_upgrade_patches=""))
 
 
 def test_kubernetes_is_kept_from_updates() -> None:
@@ -80,13 +80,14 @@ def test_kubernetes_is_kept_from_updates() -> None:
     assert not patch.facts(host(patch_nodes_only=["reboots"]))["packages"]
 
 
-def with_swap(*due: str) -> dict[str, Any]:
-    return {"w1": {"__plan_upgrade_needs": {"due": due}, "__plan_upgrade_pending": {"swap": ["dev-vda2.swap"]}}}
+def with_swap(due: str, only: Sequence[str]) -> None:
+    pending = {"w1": {"swap": ["dev-vda2.swap"]}}
+    patch.refuse_swap(host(patch_nodes_only=only), needed={"w1": {"due": [due]}}, pending=pending)
 
 
 @pytest.mark.parametrize("due", ["packages", "reboots"])
 def test_a_reboot_that_turns_swap_on_is_refused(due: str) -> None:
     with pytest.raises(Refusal, match=r"w1: dev-vda2\.swap"):
-        patch.refuse_swap(with_swap(due), patch.KINDS)
-    patch.refuse_swap(with_swap("packages"), ["packages"])
-    patch.refuse_swap(with_swap("runtime"), patch.KINDS)
+        with_swap(due, patch.KINDS)
+    with_swap("packages", ["packages"])
+    with_swap("runtime", patch.KINDS)

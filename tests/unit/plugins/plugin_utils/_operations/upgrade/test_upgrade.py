@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from datetime import datetime, timezone
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -27,6 +28,7 @@ ORDER = {
     "left_out": [],
     "most": 0,
 }
+RUN = {"absent": [], "unjoined_hosts": [], "probe_host": "cp1"}
 
 
 def planned(hops: int = 1, skipped: str = "", **order: Any) -> dict[str, Any]:
@@ -56,17 +58,14 @@ def host(**given: Any) -> Host:
         "upgrade_cluster_not_before": "",
         "upgrade_cluster_runtime": "false",
         "upgrade_cluster_time_zone": "",
-        "__upgrade_cluster_index": 0,
-        "__upgrade_cluster_readiness": {"skipped": True},
-        "__upgrade_cluster_run": {"absent": [], "unjoined_hosts": [], "probe_host": "cp1"},
     }
     return Host({**known, **given})
 
 
-def refused(function: Callable[[Host], object], here: Host) -> str:
+def refused(function: Callable[..., object], *arguments: Any) -> str:
     """What it says against the host; empty where it lets it pass."""
     try:
-        function(here)
+        function(*arguments)
     except KubeopsError as error:
         return str(error)
     return ""
@@ -97,7 +96,7 @@ def test_who_takes_part() -> None:
     """w2 is out of reach, and w3 is in no cluster yet. cp1 does not answer either, which is no matter of workers."""
     here = host(ansible_play_hosts=["cp2", "w1", "w3", "w4", "w5"])
     here.hostvars["w3"]["ansible_facts"]["kubeops_upgrade"]["name"] = ""
-    found = upgrade.participants(here)
+    found = upgrade.participants(here, seen={})
     assert (found["absent"], found["unjoined_hosts"], found["probe_host"]) == (["w2"], ["w3"], "cp2")
     assert found["nodes"] == ["node-cp2", "node-w1", "node-w4", "node-w5"]
 
@@ -105,7 +104,7 @@ def test_who_takes_part() -> None:
 @pytest.mark.parametrize(("due", "chosen"), [([], "cp1"), (["cp1"], "cp2"), (["cp1", "cp2"], "cp1")])
 def test_who_measures_the_api(due: list[str], chosen: str) -> None:
     """A reboot would leave a gap."""
-    assert upgrade.participants(host(plan_upgrade_result=planned(kubelets=due)))["probe_host"] == chosen
+    assert upgrade.participants(host(plan_upgrade_result=planned(kubelets=due)), seen={})["probe_host"] == chosen
 
 
 @pytest.mark.parametrize(
@@ -123,8 +122,8 @@ def test_load_balancers_are_those_of_the_cluster(
     """Whether they are part of this run or not; cp2 has not joined yet."""
     seen = {"cluster": {"nodes": [{"name": "node-cp1"}, {"name": "node-w1"}]}}
     groups = {"control_plane": control_planes, "load_balancers": own}
-    here = host(groups=groups, upgrade_cluster_load_balancer=kind, ansible_play_hosts=["w1"], __plan_upgrade_seen=seen)
-    assert upgrade.load_balancers(here) == asked
+    here = host(groups=groups, upgrade_cluster_load_balancer=kind, ansible_play_hosts=["w1"])
+    assert upgrade.load_balancers(here, seen) == asked
 
 
 @pytest.mark.parametrize(("wanted", "check", "stops"), [("0", False, 3), ("2", False, 2), (0, True, 1), (2, True, 1)])
@@ -161,8 +160,8 @@ def test_an_upgrade_step_is_announced() -> None:
 )
 def test_a_node_that_has_to_come_along(left_out: list[str], hops: int, wanted: int, index: int, said: str) -> None:
     plan = planned(hops, left_out=left_out)
-    here = host(plan_upgrade_result=plan, upgrade_cluster_hops=wanted, __upgrade_cluster_index=index)
-    found = upgrade.hop(here)["refusal"]
+    here = host(plan_upgrade_result=plan, upgrade_cluster_hops=wanted)
+    found = upgrade.hop(here, index=index)["refusal"]
     assert said in found and bool(said) == bool(found)
 
 
@@ -170,12 +169,12 @@ def test_a_hop_that_has_nobody_else_to_upgrade() -> None:
     """It would do nothing, and be due again."""
     plan = planned(2, left_out=["node-w1"])
     plan["road"]["hops"][0] = {**HOP, "control_planes": [], "kubelets": ["node-w1"]}
-    assert "block further upgrades" in upgrade.refusal(host(plan_upgrade_result=plan, upgrade_cluster_hops=1))
+    assert "block further upgrades" in upgrade.refusal(host(plan_upgrade_result=plan, upgrade_cluster_hops=1), 0)
 
 
 def test_a_worker_that_was_never_there_did_not_fail() -> None:
     left = {"absent": ["w2"], "unjoined_hosts": ["w4"]}
-    assert upgrade.failed(host(ansible_play_hosts=["cp1", "w1", "w5"], __upgrade_cluster_run=left)) == ["cp2", "w3"]
+    assert upgrade.failed(host(ansible_play_hosts=["cp1", "w1", "w5"]), left) == ["cp2", "w3"]
 
 
 @pytest.mark.parametrize(
@@ -194,8 +193,8 @@ def test_a_worker_that_was_never_there_did_not_fail() -> None:
 )
 def test_no_canary_may_fail(canary: int | str, index: int, most: int) -> None:
     """Nodes are checked before each batch, so the first batch is checked before the second."""
-    turn = {"upgrade_cluster_group": "workers", "__upgrade_cluster_batch": ORDER["batches"][index]}
-    assert upgrade.may_fail(host(upgrade_cluster_canary=canary, **turn)) == most
+    here = host(upgrade_cluster_canary=canary, upgrade_cluster_group="workers")
+    assert upgrade.may_fail(here, ORDER["batches"][index]) == most
 
 
 @pytest.mark.parametrize(
@@ -212,11 +211,11 @@ def test_no_canary_may_fail(canary: int | str, index: int, most: int) -> None:
 )
 def test_broken_nodes_stop_the_run(group: str, gone: list[str], not_ready: list[str], said: str) -> None:
     """No node may be broken before an upgrade step, and a control plane never may."""
-    turn = {"upgrade_cluster_group": group, "__upgrade_cluster_batch": ["w4"]} if group else {}
+    turn = {"upgrade_cluster_group": group} if group else {}
     seen = {"not_ready": {f"node-{name}": "Ready is Unknown" for name in not_ready}}
     left = [name for name in CONTROL_PLANES + WORKERS if name not in gone]
-    here = host(ansible_play_hosts=left, __upgrade_cluster_readiness=seen, **turn)
-    found = refused(upgrade.refuse_broken, here)
+    here = host(ansible_play_hosts=left, **turn)
+    found = refused(upgrade.refuse_broken, here, RUN, seen, ["w4"] if group else [])
     assert found.startswith(said) and bool(found) == bool(said)
 
 
@@ -239,20 +238,18 @@ def test_workers_that_failed_count_as_away(
         plan_upgrade_result=planned(most=2),
         upgrade_cluster_group=group,
         upgrade_cluster_max_unavailable="40%",
-        __upgrade_cluster_batch=batch,
-        __upgrade_cluster_run={"absent": absent, "unjoined_hosts": []},
     )
     away = f"upgrading {', '.join(batch)} would make more than 40% workers unavailable"
-    assert (away in refused(upgrade.refuse_broken, here)) is not room
+    assert (away in refused(upgrade.refuse_broken, here, {**RUN, "absent": absent}, {}, batch)) is not room
 
 
 @pytest.mark.parametrize(
     ("turn", "to", "left"),
     [
         ({}, "1.36.3", ["cp1", "cp2", "w1", "w2", "w3"]),
-        ({"__upgrade_cluster_host": "cp2"}, "1.36.3", ["cp2", "cp1", "w1", "w2", "w3"]),
-        ({"__upgrade_cluster_batch": ["cp2"]}, "1.36.3", ["cp2", "w1", "w2", "w3"]),
-        ({"__upgrade_cluster_batch": ["w2", "w3"]}, "1.36.3", ["w2", "w3"]),
+        ({"control_plane": "cp2"}, "1.36.3", ["cp2", "cp1", "w1", "w2", "w3"]),
+        ({"batch": ["cp2"]}, "1.36.3", ["cp2", "w1", "w2", "w3"]),
+        ({"batch": ["w2", "w3"]}, "1.36.3", ["w2", "w3"]),
         ({}, "", ["cp2", "w1", "w2", "w3"]),
     ],
 )
@@ -261,20 +258,21 @@ def test_who_is_left_when_the_window_ends(turn: dict[str, Any], to: str, left: l
     kubelets = ["cp1", "cp2"] if to else ["cp2"]
     plan = planned(kubelets=kubelets, batches=[["w1"], ["w2", "w3"]])
     plan["road"]["hops"] = [{**HOP, "to": to}]
-    assert upgrade.waiting(host(plan_upgrade_result=plan, **turn)) == left
+    assert upgrade.waiting(host(plan_upgrade_result=plan), **turn) == left
 
 
 def test_the_end_of_the_window_names_what_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(clock, "now", lambda: datetime(2026, 12, 23, 4, 12, tzinfo=timezone.utc))
     window = {"upgrade_cluster_not_before": "22:00", "upgrade_cluster_time_zone": "Europe/Berlin"}
-    here = host(plan_upgrade_result=planned(2, kubelets=[]), __upgrade_cluster_batch=["w5"], **window)
-    assert upgrade.next_turn(here) == {"closed": ""}
+    here = host(plan_upgrade_result=planned(2, kubelets=[]), **window)
+    next_turn = partial(upgrade.next_turn, run=RUN, readiness={"skipped": True}, control_plane="", batch=["w5"])
+    assert next_turn(here) == {"closed": ""}
     late = Host({**here.variables, "upgrade_cluster_not_after": "5:00"})
     said = (
         "The maintenance window is 22:00 to 05:00, and it is 05:12 CET. Left for the next run: w5, then the upgrade to"
     )
-    assert upgrade.next_turn(late) == {"closed": f"{said} 1.36.3."}
-    assert upgrade.next_turn(Host({**late.variables, "ansible_check_mode": True})) == {"closed": ""}
+    assert next_turn(late) == {"closed": f"{said} 1.36.3."}
+    assert next_turn(Host({**late.variables, "ansible_check_mode": True})) == {"closed": ""}
 
 
 @pytest.mark.parametrize(
@@ -305,7 +303,7 @@ def test_what_every_node_has_after_an_upgrade_step(
 ) -> None:
     left = [name for name in CONTROL_PLANES + WORKERS if name not in gone]
     here = host(plan_upgrade_result=planned(hops), plan_upgrade_workers=workers, ansible_play_hosts=left)
-    assert upgrade.hop_end(here) == end
+    assert upgrade.hop_end(here, run=RUN) == end
 
 
 @pytest.mark.parametrize(
@@ -343,8 +341,7 @@ def test_a_run_that_ends_before_the_target(hops: int, wanted: str, check: bool, 
     ],
 )
 def test_what_failed_is_said_of_loops_too(result: dict[str, Any], told: str) -> None:
-    failed = {"ansible_failed_result": result, "__upgrade_cluster_failed_task": "Upgrade the control plane"}
-    assert upgrade.last_failure(host(**failed)) == {"cause": told}
+    assert upgrade.last_failure(host(ansible_failed_result=result), task="Upgrade the control plane") == {"cause": told}
 
 
 ACCOUNT = {"requests": 9, "failed": 1, "slowest": 0.5, "longest_outage": 2}
@@ -361,7 +358,7 @@ COUNTED = "The API during this run: 9 requests, 1 failed; the slowest took 0.5 s
     ],
 )
 def test_what_nobody_counted_is_not_said_to_be_nothing(probe: dict[str, Any], said: str) -> None:
-    found = upgrade.api_seen(host(__upgrade_cluster_probe=probe))
+    found = upgrade.api_seen(host(), probe=probe, run=RUN)
     assert found["text"] == said
     told = found["ansible_stats"]["data"]["kubeops_upgrade_result"]
     assert told.get("failed_requests") == (1 if probe.get("account") else None), "a workflow is told no 0 either"

@@ -10,9 +10,11 @@ import pytest
 import yaml
 from ansible.errors import AnsibleActionFail
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube.static_pod import KUBERNETES
 from ansible_collections.kubeops.cluster.plugins.modules import bundle_install
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.upgrade import upgrade_steps as steps
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.maintenance import Disruption
 
 from tools import paths
 from tools.roles import Role
@@ -34,8 +36,6 @@ def host(role: str = "upgrade_cluster", **given: Any) -> Host:
         "ansible_play_hosts": hosts,
         "plan_upgrade_result": PLAN,
         "upgrade_cluster_group": "control_plane",
-        "__upgrade_cluster_batch": ["cp1"],
-        "__upgrade_cluster_release": "/releases/v1.36.3",
     }
     return Host({**Role(role, paths.ROOT / "roles" / role).defaults, **known, **given})
 
@@ -50,21 +50,36 @@ def test_a_gate_that_is_switched_off_does_not_ask_again(skipped: str, asked: boo
 
 def test_nodes_that_are_not_drained() -> None:
     here = host(upgrade_cluster_drain="false")
-    assert (steps.drainable(here), steps.drain(here)) == (None, None)
+    assert steps.drainable(here) is None
     idle = {**PLAN, "order": {**PLAN["order"], "drains": []}}
     assert steps.drainable(host(plan_upgrade_result=idle)) is None
 
 
 def test_all_of_a_bundle_comes_with_an_upgrade() -> None:
     """What stays old is a change that the next create_cluster reports."""
-    here = host(upgrade_cluster_container_runtime="crio")
-    programs, others = steps.prefetched(here), steps.tools(here)
-    module = yaml.safe_load(bundle_install.DOCUMENTATION)
-    assert {*programs["kinds"], *others["kinds"]} == set(module["options"]["kinds"]["default"])
-    assert (programs["socket"], programs["bin_dir"]) == ("/run/crio/crio.sock", "/releases/v1.36.3")
-    assert {"tools", "cni_bin_dir"}.isdisjoint(others)
+    files = [paths.ROOT / "roles/upgrade_cluster/tasks" / name for name in ("download.yml", "install_binaries.yml")]
+    tasks = [task for file in files for task in yaml.safe_load(file.read_text())[0]["block"]]
+    kinds = {kind for task in tasks for kind in task.get("kubeops.cluster.bundle_install", {}).get("kinds", ())}
+    assert kinds == set(yaml.safe_load(bundle_install.DOCUMENTATION)["options"]["kinds"]["default"])
+    assert steps.runtime_socket(host(upgrade_cluster_container_runtime="crio")) == {"socket": "/run/crio/crio.sock"}
+    assert steps.tools(host()) == {"tools": None, "cni_bin_dir": None}
     told = {"kubernetes_packages_tools": ["crictl", "ctr"], "kubernetes_packages_cni_bin_dir": "/usr/lib/cni"}
-    assert [steps.tools(host(**told))[name] for name in ("tools", "cni_bin_dir")] == list(told.values())
+    assert list(steps.tools(host(**told)).values()) == list(told.values())
+
+
+@pytest.mark.parametrize(
+    ("state", "api_ready", "disruption"),
+    [
+        ("etcd_patched", True, Disruption(["etcd"], load_balancers=["lb1"])),
+        ("trial", True, Disruption(KUBERNETES, load_balancers=["lb1"])),
+        ("rolled_back", True, Disruption(KUBERNETES)),
+        ("rolled_back", False, Disruption(KUBERNETES, repair=True)),
+    ],
+)
+def test_what_stops_with_static_pods(state: str, api_ready: bool, disruption: Disruption) -> None:
+    """A rollback does not depend on the load balancers, nor on the guard for an API server that is down."""
+    found = steps.static_pods_disruption(host(), dict, state=state, api_ready=api_ready, load_balancers=["lb1"])
+    assert found == disruption
 
 
 def test_whom_a_snapshot_is_taken_from() -> None:
@@ -77,7 +92,7 @@ def test_whom_a_snapshot_is_taken_from() -> None:
         (own, "etcd3", "etcd1"),
     ):
         choice = {"member": {"name": member}}
-        assert steps.snapshot_host(host(**given, __upgrade_cluster_choice=choice)) == {"host": found}
+        assert steps.snapshot_host(host(**given), choice=choice) == {"host": found}
 
 
 def test_how_etcd_is_asked_for_a_snapshot() -> None:
@@ -92,27 +107,22 @@ def test_how_etcd_is_asked_for_a_snapshot() -> None:
         ({"kubeops_external_etcd": there}, list(theirs.values())),
         (own, [None, "/etc/etcd/pki/ca.crt"]),
     ):
-        asked = steps.snapshot_choice(host(**given))
+        asked = steps.etcd_client(host(**given))
         assert [asked.get(name) for name in names] == client
-
-
-def test_a_snapshot_is_tested_with_the_programs_that_run() -> None:
-    found = steps.snapshot(host(__upgrade_cluster_choice={"member": {"name": "cp1"}}))
-    assert (found["member"], "bin_dir" in found) == ("cp1", False)
 
 
 def test_what_the_plan_gets(tmp_path: Path) -> None:
     (tmp_path / "manifest.json").write_text('{"files": []}')
     (tmp_path / "broken.yml").write_text("a: b: c")
     bundle = {"plan_upgrade_package_source": "bundle", "plan_upgrade_bundle": str(tmp_path)}
-    seen = {"__plan_upgrade_seen": {"msg": "no API server"}, "plan_upgrade_dest": "plan.json"}
-    found = steps.plan(host("plan_upgrade", **bundle, **seen))
-    assert (found["cluster"], found["cluster_error"], found["bundle"]) == ({}, "no API server", {"files": []})
+    dest = {"plan_upgrade_dest": "plan.json"}
+    found = steps.plan(host("plan_upgrade", **bundle, **dest))
+    assert found["bundle"] == {"files": []}
     assert found["fail"] is False, "a plan that is written reports a refusal in the file"
     with pytest.raises(AnsibleActionFail, match=r"broken\.yml cannot be read. Seen: .*Fix: "):
-        steps.plan(host("plan_upgrade", **bundle, **seen, plan_upgrade_release_data=f"{tmp_path}/broken.yml"))
+        steps.plan(host("plan_upgrade", **bundle, **dest, plan_upgrade_release_data=f"{tmp_path}/broken.yml"))
 
 
 def test_an_upgrade_has_to_know_where_programs_come_from() -> None:
     with pytest.raises(Refusal, match="kubeops_package_source=bundle"):
-        steps.plan(host(plan_upgrade_package_source="preinstalled"))
+        steps.refuse_request(host(plan_upgrade_package_source="preinstalled"))

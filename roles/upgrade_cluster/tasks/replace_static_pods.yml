@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Changes versions in this control plane's manifests without kubeadm, with the step __upgrade_cluster_step.
+# On one control plane node. __upgrade_cluster_pods says what to change.
 ---
 - name: Read which manifests have to change
-  kubeops.cluster.node_step: {name: "{{ __upgrade_cluster_step }}"}
+  kubeops.cluster.control_plane_version:
+    state: "{{ __upgrade_cluster_pods.state }}"
+    version: "{{ __upgrade_cluster_pods.version | default(omit) }}"
   check_mode: true
   changed_when: false
   register: __upgrade_cluster_due
@@ -13,8 +15,16 @@
     - upgrade_cluster_hooks.before_node is defined
     - __upgrade_cluster_due.plan | length > 0
 
+# The same module, in maintenance.
 - name: Replace the static pods
-  kubeops.cluster.node_step: {name: "{{ __upgrade_cluster_step }}"}
+  kubeops.cluster.node_step:
+    name: upgrade_static_pods
+    inputs:
+      state: "{{ __upgrade_cluster_pods.state }}"
+      version: "{{ __upgrade_cluster_pods.version | default('') }}"
+      api_ready: "{{ __upgrade_cluster_pods.api_ready | default(true) }}"
+      # A rollback on request has no participants.
+      load_balancers: "{{ __upgrade_cluster_run.load_balancers | default([]) }}"
   when: __upgrade_cluster_due.plan | length > 0
 
 - name: Run the hook after_node

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Needs neither the API nor a plan: the manifests of a trial name their previous version.
 ---
 - name: Read the versions of the control planes
   kubeops.cluster.control_plane_version:
@@ -7,7 +6,9 @@
   when: inventory_hostname in groups['control_plane']
 
 - name: Plan the rollback
-  kubeops.cluster.role_plan: {role: upgrade_cluster_rollback}
+  kubeops.cluster.role_plan:
+    role: upgrade_cluster_rollback
+    per_host: {versions: __upgrade_cluster_versions}
   run_once: true
   register: __upgrade_cluster_rollback
 
@@ -23,13 +24,27 @@
   kubeops.cluster.node_step: {name: resume_maintenance}
   run_once: true
 
+# The kubelet may have deleted them as unused.
 - name: Import the images of the previous version
-  kubeops.cluster.node_step: {name: upgrade_rollback_images}
+  kubeops.cluster.bundle_install:
+    bundle: "{{ upgrade_cluster_bundle }}"
+    bundle_on_node: "{{ upgrade_cluster_bundle_on_node }}"
+    kubernetes_version: "{{ __upgrade_cluster_options.kubernetes_version }}"
+    kinds: [image]
+    control_plane: true
+    runtime: "{{ upgrade_cluster_container_runtime }}"
+    socket: "{{ __upgrade_cluster_options.socket }}"
+  vars:
+    __upgrade_cluster_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_trial.py:rollback_images',
+                planned=__upgrade_cluster_rollback) }}
   throttle: 1
-  when: inventory_hostname in __upgrade_cluster_rollback.hosts
+  when:
+    - inventory_hostname in __upgrade_cluster_rollback.hosts
+    - __upgrade_cluster_options | length > 0
 
 - name: Roll back one control plane at a time
-  ansible.builtin.include_tasks: rollback_node.yml
+  ansible.builtin.include_tasks: roll_back_node.yml
   loop: "{{ __upgrade_cluster_rollback.hosts }}"
   loop_control:
     loop_var: __upgrade_cluster_host

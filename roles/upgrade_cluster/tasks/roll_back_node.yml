@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: "Roll back {{ __upgrade_cluster_host }}"
-  ansible.builtin.include_tasks: static_pods.yml
+  ansible.builtin.include_tasks: replace_static_pods.yml
   vars:
-    __upgrade_cluster_step: upgrade_rollback
+    __upgrade_cluster_pods: {state: rolled_back, api_ready: "{{ __upgrade_cluster_versions.api_ready }}"}
   when: inventory_hostname == __upgrade_cluster_host
 
 - name: Stop the rollback if a control plane has failed

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Only the static pods of Kubernetes get the new version. After any failure, they are rolled back.
 ---
 - name: Start only if all nodes are healthy
-  ansible.builtin.include_tasks: stop.yml
+  ansible.builtin.include_tasks: check_health.yml
   vars:
     __upgrade_cluster_hop_begun: false
 
@@ -11,15 +10,15 @@
   run_once: true
 
 - name: Download the new version to the control planes
-  ansible.builtin.include_tasks: prefetch.yml
+  ansible.builtin.include_tasks: prepare_node.yml
   when: inventory_hostname in groups['control_plane']
 
 - name: Take a snapshot of etcd
-  ansible.builtin.include_tasks: snapshot.yml
+  ansible.builtin.include_tasks: snapshot_etcd.yml
   when: upgrade_cluster_snapshot | bool
 
 - name: Start the trial on one control plane at a time
-  ansible.builtin.include_tasks: trial_node.yml
+  ansible.builtin.include_tasks: start_trial_on_node.yml
   loop: "{{ plan_upgrade_result.order.control_planes }}"
   loop_control:
     loop_var: __upgrade_cluster_host
@@ -31,22 +30,35 @@
   when: not __upgrade_cluster_trial.cause
   block:
     - name: Verify the cluster in the trial
-      ansible.builtin.include_tasks: verify_trial.yml
+      ansible.builtin.include_role:
+        name: kubeops.cluster.cluster_verify
+      vars:
+        # API servers and kubelets have different versions.
+        cluster_verify_version: ""
+        cluster_verify_depth: "{{ upgrade_cluster_verify_depth }}"
   rescue:
     - name: Record the failed verification
-      kubeops.cluster.role_plan: {role: upgrade_cluster_failure}
+      kubeops.cluster.role_plan:
+        role: upgrade_cluster_failure
+        inputs: {task: "{{ __upgrade_cluster_failed_task }}"}
       register: __upgrade_cluster_trial_failure
 
 - name: Check whether the trial has failed
-  kubeops.cluster.role_plan: {role: upgrade_cluster_trial_failure}
+  kubeops.cluster.role_plan:
+    role: upgrade_cluster_trial_failure
+    inputs:
+      run: "{{ __upgrade_cluster_run }}"
+      budget: "{{ __upgrade_cluster_trial_budget }}"
+    per_host: {failures: __upgrade_cluster_trial_failure}
   run_once: true
   register: __upgrade_cluster_trial
 
 - name: Roll back the failed trial
-  ansible.builtin.include_tasks: rollback.yml
+  ansible.builtin.include_tasks: roll_back.yml
   when: __upgrade_cluster_trial.cause | length > 0
 
 - name: Report the result of the trial
   kubeops.cluster.role_plan:
-    role: "upgrade_cluster_trial_{{ 'failed' if __upgrade_cluster_trial.cause else 'started' }}"
+    role: upgrade_cluster_trial_result
+    inputs: {trial: "{{ __upgrade_cluster_trial }}"}
   run_once: true

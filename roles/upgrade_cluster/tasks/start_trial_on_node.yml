@@ -1,17 +1,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# A failure is only noted, so that all hosts stay in the play for the rollback.
 ---
 - name: Start the trial on this control plane
   any_errors_fatal: false
   when: not __upgrade_cluster_trial.cause | default('') and inventory_hostname == __upgrade_cluster_host
   block:
     - name: "Start the trial on {{ __upgrade_cluster_host }}"
-      ansible.builtin.include_tasks: static_pods.yml
+      ansible.builtin.include_tasks: replace_static_pods.yml
       vars:
-        __upgrade_cluster_step: upgrade_trial
+        __upgrade_cluster_pods: {state: trial, version: "{{ upgrade_cluster_hop.to }}"}
   rescue:
     - name: Note the failure of the control plane
-      kubeops.cluster.role_plan: {role: upgrade_cluster_failure}
+      kubeops.cluster.role_plan:
+        role: upgrade_cluster_failure
+        inputs: {task: "{{ __upgrade_cluster_failed_task }}"}
       register: __upgrade_cluster_trial_failure
 
 - name: Compare the trial with the error budget
@@ -25,6 +26,11 @@
   failed_when: false
 
 - name: Check whether the trial has failed
-  kubeops.cluster.role_plan: {role: upgrade_cluster_trial_failure}
+  kubeops.cluster.role_plan:
+    role: upgrade_cluster_trial_failure
+    inputs:
+      run: "{{ __upgrade_cluster_run }}"
+      budget: "{{ __upgrade_cluster_trial_budget }}"
+    per_host: {failures: __upgrade_cluster_trial_failure}
   run_once: true
   register: __upgrade_cluster_trial

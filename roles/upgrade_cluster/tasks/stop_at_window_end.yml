@@ -2,11 +2,15 @@
 ---
 - name: Run the hook after_group
   ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.after_group }}"
-  when: upgrade_cluster_hooks.after_group is defined and upgrade_cluster_group is defined
+  when:
+    - upgrade_cluster_hooks.after_group is defined
+    - upgrade_cluster_group is defined
 
 - name: Run the hook after_hop
   ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.after_hop }}"
-  when: upgrade_cluster_hooks.after_hop is defined and __upgrade_cluster_hop_begun
+  when:
+    - upgrade_cluster_hooks.after_hop is defined
+    - __upgrade_cluster_hop_begun
 
 - name: Fail if nodes are left and upgrade_cluster_fail_after_window is set
   ansible.builtin.fail:
@@ -15,9 +19,27 @@
   any_errors_fatal: true
   when: upgrade_cluster_fail_after_window | bool
 
-# The play ends here, without the tasks that come last in its blocks.
+# end_play skips the `always` sections of main.yml, so their tasks are repeated here.
+- name: Stop measuring API availability
+  kubeops.cluster.api_probe:
+    state: stopped
+  delegate_to: "{{ __upgrade_cluster_run.probe_host }}"
+  run_once: true
+  register: __upgrade_cluster_probe
+
+- name: Summarize the measurement
+  kubeops.cluster.role_plan:
+    role: upgrade_cluster_clients
+    inputs:
+      probe: "{{ __upgrade_cluster_probe }}"
+      run: "{{ __upgrade_cluster_run }}"
+  run_once: true
+  register: __upgrade_cluster_clients
+
 - name: Report API availability
-  ansible.builtin.include_tasks: report.yml
+  ansible.builtin.debug:
+    msg: "{{ __upgrade_cluster_clients.text }}"
+  run_once: true
 
 - name: Release the cluster lock
   kubeops.cluster.node_step: {name: unlock}

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Installs the binaries in __upgrade_cluster_programs, which download.yml has brought to the node.
+---
+- name: Install from the bundle
+  when: upgrade_cluster_package_source == 'bundle'
+  block:
+    - name: Install the binaries from the bundle
+      ansible.builtin.copy:
+        src: "{{ __upgrade_cluster_release }}/{{ item }}"
+        dest: "{{ upgrade_cluster_bin_dir }}/{{ item }}"
+        remote_src: true
+        mode: "0755"
+      loop: "{{ __upgrade_cluster_programs }}"
+      when: not ansible_check_mode
+
+    # To where the role kubernetes_packages installed them.
+    - name: Install tools and CNI plugins
+      kubeops.cluster.bundle_install:
+        bundle: "{{ upgrade_cluster_bundle }}"
+        bundle_on_node: "{{ upgrade_cluster_bundle_on_node }}"
+        kubernetes_version: "{{ upgrade_cluster_hop.to }}"
+        kinds: [tool, cni_plugins]
+        bin_dir: "{{ upgrade_cluster_bin_dir }}"
+        tools: "{{ __upgrade_cluster_options.tools | default(omit) }}"
+        cni_bin_dir: "{{ __upgrade_cluster_options.cni_bin_dir | default(omit) }}"
+      vars:
+        __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:tools') }}"
+
+- name: Install the downloaded packages
+  ansible.builtin.include_role:
+    name: kubeops.cluster.kubernetes_packages
+  vars:
+    kubernetes_packages_version: "{{ upgrade_cluster_hop.to }}"
+    kubernetes_packages_step: install
+    kubernetes_packages_names: "{{ __upgrade_cluster_programs }}"
+    kubernetes_packages_allow_version_change: true
+  when: upgrade_cluster_package_source != 'bundle'
