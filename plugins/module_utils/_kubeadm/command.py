@@ -28,7 +28,7 @@ def run(runner: Runner, argv: Sequence[str], timeout: float) -> list[output.Phas
 
     Raises KubeopsError with cause and evidence.
     """
-    start = clock.monotonic()
+    start, began = clock.monotonic(), clock.now().timestamp()
     lines: list[tuple[float, str]] = []
     result = runner.run(
         ["kubeadm", *argv],
@@ -47,7 +47,7 @@ def run(runner: Runner, argv: Sequence[str], timeout: float) -> list[output.Phas
         )
     if result.rc != 0:
         journal.failed(output.error(result.stderr or result.stdout))
-        raise _failure(runner, argv, result.stderr or result.stdout, phases)
+        raise _failure(runner, argv, result.stderr or result.stdout, phases, began)
     return phases
 
 
@@ -77,10 +77,12 @@ def describe(phases: Sequence[output.Phase]) -> list[dict[str, Any]]:
     return [{"name": phase.name, "seconds": phase.seconds} for phase in phases]
 
 
-def _failure(runner: Runner, argv: Sequence[str], stderr: str, phases: Sequence[output.Phase]) -> KubeopsError:
+def _failure(
+    runner: Runner, argv: Sequence[str], stderr: str, phases: Sequence[output.Phase], began: float
+) -> KubeopsError:
     message = output.error(stderr)
     cause, fix = output.likely_cause(message)
-    evidence = gather_evidence(runner)
+    evidence = _evidence(runner, began)
     return KubeopsError(
         f"kubeadm {_label(argv)} failed" + (f", likely because {cause}" if cause else ""),
         seen=message + _last_words(evidence),
@@ -94,23 +96,24 @@ def _failure(runner: Runner, argv: Sequence[str], stderr: str, phases: Sequence[
     )
 
 
-def gather_evidence(runner: Runner) -> dict[str, Any]:
-    """Return the kubelet's health and last errors, and the last log of the container that died."""
+def _evidence(runner: Runner, began: float) -> dict[str, Any]:
+    """Return the kubelet's health and last errors, and the last log of the container that died in this attempt."""
     config = files.read_text(paths.KUBELET_CONFIG)
     return {
         "kubelet_healthy": None if config is None else probe.healthy(kubeconfig.kubelet_health_url(config)),
         "kubelet_log": output.error_lines(
             _quietly(runner, ["journalctl", "-u", "kubelet", "-n", JOURNAL_LINES, "-o", "cat", "--no-pager"])
         ),
-        "dead_container": _dead_container(),
+        "dead_container": _dead_container(began),
     }
 
 
-def _dead_container() -> dict[str, Any]:
-    """The control plane container that exited last; empty if none did, or the runtime is not responding."""
+def _dead_container(began: float) -> dict[str, Any]:
+    """The newest control plane container since `began` that exited; empty if none did, or the runtime is down."""
     runtime = cri.local(15.0)
     try:
-        last = [found for found in runtime.containers() if found.exited and found.namespace == "kube-system"][-1]
+        dead = [found for found in runtime.containers() if found.exited and found.namespace == "kube-system"]
+        last = [found for found in dead if found.began >= began][-1]
         log = runtime.log(last.id)
     except (KubeopsError, IndexError):
         return {}
