@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -16,13 +16,21 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..module_utils._core.plan import named_diff
-from ..plugin_utils._inventory import adoption, playbook_inputs
+from ..plugin_utils._inventory import adoption
 from ..plugin_utils._inventory.kubespray import names as kubespray
-from ..plugin_utils._inventory.kubespray.translation import UNREADABLE
-from ..plugin_utils._inventory.schema import BY_NAME, CONTROL_PLANE, GROUPS
-from ..plugin_utils._operations.adopt import fixed_settings, from_kubespray, inventory_files, live_cluster
-from ..plugin_utils._run import kubespray_variables, observed, several_lines
+from ..plugin_utils._inventory.kubespray import table
+from ..plugin_utils._inventory.schema import BY_NAME, CONTROL_PLANE
+from ..plugin_utils._operations.adopt import (
+    fixed_settings,
+    from_kubespray,
+    inventory_files,
+    live_cluster,
+    without_vault,
+)
+from ..plugin_utils._run import inventory_sources, kubespray_variables, observed, several_lines
 from ..plugin_utils._run.control_plane import ControlPlanes
+from ..plugin_utils._run.host import of_task
+from ..plugin_utils._run.vault import Vault
 
 MODULE = "kubeops.cluster.cluster_inventory"
 OPTIONS = {
@@ -34,6 +42,21 @@ CONNECTION = (
     "ansible_connection", "ansible_port", "ansible_user", "ansible_ssh_private_key_file", "ansible_ssh_common_args",
     "ansible_ssh_extra_args", "ansible_python_interpreter", "ansible_become", "ansible_become_method",
 )  # fmt: skip
+# Other names of those variables. The connection plugin ssh prefers them.
+ALIASES = {
+    "ansible_ssh_host": "ansible_host", "ansible_ssh_port": "ansible_port", "ansible_ssh_user": "ansible_user",
+}  # fmt: skip
+COPIED = (
+    "ansible_host", "ansible_private_key_file", *CONNECTION, *ALIASES, "etcd_data_dir",
+    *(name for name, variable in BY_NAME.items() if not variable.secret),
+)  # fmt: skip
+# Set by Ansible, by AWX, or by this run.
+NOT_THE_USERS = re.compile(
+    r"(inventory|awx|tower|adopt_cluster)_\w+|_\w*|groups|group_names|omit|playbook_dir|ansible_(check_mode|config_file"
+    r"|control_path_dir|diff_mode|facts|forks|inventory_sources|limit|local|playbook_python|run_tags|skip_tags|ssh_args"
+    r"|verbosity|version)"
+)
+INCOMPLETE = re.compile(r"^# (Not translated|Not written|Left out|Copy these)", re.MULTILINE)
 GIVEN = {
     "ansible_user": "remote_user", "ansible_ssh_private_key_file": "private_key_file",
     "ansible_ssh_common_args": "ssh_common_args", "ansible_ssh_extra_args": "ssh_extra_args",
@@ -51,16 +74,19 @@ class ActionModule(ActionBase):
         __, options = self.validate_argument_spec(OPTIONS)
         variables = task_vars or {}
         dest = Path(options["dest"]).expanduser()
+        vault = Vault(of_task(self, variables))
+        reader = kubespray_variables.Reader(self._templar, variables, vault)
         if options["source"] == "inventory":
-            return self._write({**result, "control_plane": ""}, dest, lambda: translated(variables))
+            return self._write({**result, "control_plane": ""}, dest, lambda: translated(variables, reader))
         hosts = variables["ansible_play_hosts"]
         everybody = {**variables, "groups": {**variables["groups"], CONTROL_PLANE: hosts}}
         host, answer = ControlPlanes(self, everybody).run(MODULE, {"dest": options["dest"]})
         if answer.get("failed"):
             return several_lines.shown({**result, **answer, **({} if host else _nobody(answer["seen"]))})
-        hostvars = {name: variables["hostvars"][name] for name in hosts}
-        theirs = kubespray_hosts(variables, kubespray.control_planes(variables["groups"]))
-        return self._write({**result, "control_plane": host}, dest, lambda: self._files(answer, host, hostvars, theirs))
+        theirs = {name: reader.of_host(name) for name in kubespray.control_planes(variables["groups"])}
+        return self._write(
+            {**result, "control_plane": host}, dest, lambda: self._files(answer, host, variables, theirs, vault)
+        )
 
     def _write(self, result: dict[str, Any], dest: Path, texts: Callable[[], dict[str, str]]) -> dict[str, Any]:
         try:
@@ -69,51 +95,79 @@ class ActionModule(ActionBase):
         except KubeopsError as error:
             return several_lines.shown({**result, "failed": True, **failure(error)})
         diff = [named_diff(str(dest / name), "", text) for name, text in files.items()] if changed else []
-        return {**result, "changed": changed, "dest": str(dest), "diff": diff}
+        warnings = [f"Not everything was carried over. Read the comments in {dest / inventory_files.VARIABLES}."]
+        incomplete = changed and INCOMPLETE.search(files[inventory_files.VARIABLES])
+        return {
+            **result,
+            "changed": changed,
+            "dest": str(dest),
+            "diff": diff,
+            "warnings": warnings if incomplete else [],
+        }
 
     def _files(
-        self, answer: Mapping[str, Any], host: str, hostvars: Mapping[str, Mapping[str, Any]], theirs: Mapping[str, Any]
+        self,
+        answer: Mapping[str, Any],
+        host: str,
+        variables: Mapping[str, Any],
+        theirs: Mapping[str, Any],
+        vault: Vault,
     ) -> dict[str, str]:
+        hostvars = {name: variables["hostvars"][name] for name in variables["ansible_play_hosts"]}
         own = {CONTROL_PLANE: [node["name"] for node in answer["nodes"] if node["control_plane"]]}
         reached = adoption.reached(answer, host, {name: own_address(values) for name, values in hostvars.items()})
         found = adoption.adopted(answer, live_cluster.read(answer["live"], own, ()), reached)
-        found = from_kubespray.beside_cluster(found, theirs)
-        return inventory_files.texts(fixed_settings.accepted(found), self._connection_variables(hostvars[host]))
+        found = fixed_settings.accepted(from_kubespray.beside_cluster(found, theirs))
+        secrets = {text for name in hostvars for text in vault.texts(name, filter(_configures, hostvars[name]))}
+        login = self._connection_variables(hostvars[host])
+        skipped = [name for name in login if any(one in vault for one in _names(name))]
+        copied = {name: value for name, value in login.items() if name not in skipped}
+        return inventory_files.texts(without_vault.cleaned(found, secrets, skipped), copied)
 
     def _connection_variables(self, variables: Mapping[str, Any]) -> dict[str, Any]:
         """Variables of the host that answered, and what the command line said instead."""
         options = {name: context.CLIARGS.get(option) for name, option in GIVEN.items()}
         become = {"ansible_become": True} if self._task.become else {}
-        found = {**become, **options, **{name: variables[name] for name in CONNECTION if name in variables}}
+        given = {name: variables[one] for name in CONNECTION for one in _names(name) if one in variables}
+        found = {**become, **options, **given}
         return {name: found[name] for name in CONNECTION if found.get(name)}
 
 
-def kubespray_hosts(variables: Mapping[str, Any], hosts: Iterable[str]) -> dict[str, dict[str, Any]]:
-    """The Kubespray variables of these hosts."""
-    return {host: kubespray_variables.of_host(variables["hostvars"], host) for host in hosts}
+def _names(name: str) -> list[str]:
+    """The names of a connection variable, the preferred one last."""
+    return [name, *(alias for alias, meant in ALIASES.items() if meant == name)]
 
 
-def translated(variables: Mapping[str, Any]) -> dict[str, str]:
+def _configures(name: str) -> bool:
+    """Whether the variable's value may be found in the cluster. Templating any other could have side effects."""
+    return name in (*_names("ansible_host"), *BY_NAME, *table.SOURCES) or name.startswith("vault_")
+
+
+def translated(variables: Mapping[str, Any], reader: kubespray_variables.Reader) -> dict[str, str]:
     """The files for a Kubespray inventory, without contacting any host."""
     groups = variables["groups"]
-    hosts = dict.fromkeys(host for name in GROUPS for host in groups.get(name, ()))
-    ours = {host: own_variables(variables["hostvars"], host) for host in hosts}
-    return inventory_files.texts(from_kubespray.adopted(groups, kubespray_hosts(variables, hosts), ours), {})
+    theirs = {host: reader.of_host(host) for host in groups["all"]}
+    ours = {host: own_variables(reader, host, observed.raw(variables["hostvars"], host)) for host in groups["all"]}
+    # The first play sets this variable for every host, so only the files show whether the user did.
+    if any(b"ansible_ssh_args" in path.read_bytes() for path in inventory_sources.files(variables)):
+        ours = {host: {**own, "ansible_ssh_args": None} for host, own in ours.items()}
+    return inventory_files.texts(from_kubespray.adopted(groups, theirs, ours), {})
 
 
-def own_variables(hostvars: Mapping[str, Any], host: str) -> dict[str, Any]:
-    """A host's connection variables and those of this collection; None for those that are not safe to copy."""
-    safe = ("ansible_host", *CONNECTION, "etcd_data_dir", *(name for name in BY_NAME if not BY_NAME[name].secret))
-    raw = observed.raw(hostvars, host)
-    others = [name for name in raw if name in playbook_inputs.known() or re.fullmatch(r"ansible_\w*pass(word)?", name)]
-    found = {name: kubespray_variables.value(hostvars, host, name, raw[name]) for name in safe if name in raw}
-    copied = {name: one for name, one in found.items() if one is not UNREADABLE and not adoption.holds_secret(one)}
-    return {**dict.fromkeys([*found, *others]), **copied}
+def own_variables(reader: kubespray_variables.Reader, host: str, raw: Mapping[str, Any]) -> dict[str, Any]:
+    """A host's variables that are not Kubespray's; None for those that are unknown, or not safe to copy."""
+    facts = {form for name in raw.get("ansible_facts") or () for form in (name, f"ansible_{name}")} - {*COPIED}
+    given = [name for name in raw if not (kubespray_variables.is_theirs(name) or NOT_THE_USERS.fullmatch(name))]
+    found = {name: reader.value(host, name, raw[name]) for name in COPIED if name in raw}
+    for alias in [name for name in ALIASES if name in found]:
+        found[ALIASES[alias]] = found.pop(alias)
+    copied = {name: None if adoption.holds_secret(value) else value for name, value in found.items()}
+    return {**dict.fromkeys(name for name in given if name not in (*facts, *ALIASES)), **copied}
 
 
 def own_address(variables: Mapping[str, Any]) -> str:
     """Return where Ansible reaches a host: its own name where nothing else is said."""
-    return str(variables.get("ansible_host") or variables["inventory_hostname"])
+    return str(variables.get("ansible_ssh_host") or variables.get("ansible_host") or variables["inventory_hostname"])
 
 
 def _nobody(seen: str) -> dict[str, str]:

@@ -9,6 +9,7 @@ import json
 import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import replace
 from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
@@ -24,7 +25,7 @@ from ..module_utils._core import clock, saved_text
 from ..module_utils._core import finding as findings_of
 from ..module_utils._core.finding import ERROR, WARNING, Finding
 from ..module_utils._version.releases import AS_OF, KNOWN
-from ..plugin_utils._inventory import extra_vars
+from ..plugin_utils._inventory import extra_vars, secret_text
 from ..plugin_utils._inventory import groups as other_groups
 from ..plugin_utils._inventory.groups import Joining
 from ..plugin_utils._inventory.host_networks import host_networks
@@ -34,16 +35,27 @@ from ..plugin_utils._inventory.schema import GROUPS, LEFT_ALONE, PREFIX, VARIABL
 from ..plugin_utils._inventory.sizes import in_bytes
 from ..plugin_utils._output.report import existing as report
 from ..plugin_utils._rules.inventory import rules as inventory_rules
-from ..plugin_utils._rules.inventory import rules_names, rules_numbers, rules_playbook
+from ..plugin_utils._rules.inventory import rules_names, rules_numbers, rules_playbook, rules_times
+from ..plugin_utils._rules.inventory.rules_playbook import TEMPLATE_RULE, not_templated
 from ..plugin_utils._rules.inventory.rules_windows import WINDOWS, reachable
 from ..plugin_utils._rules.preflight import rules as node_rules
 from ..plugin_utils._rules.preflight import rules_kubespray
 from ..plugin_utils._rules.preflight.model import Observed, Thresholds
 from ..plugin_utils._rules.preflight.targets import targets
-from ..plugin_utils._run import admin_kubeconfig, kubespray_variables, observed, output, role_arguments, several_lines
-from ..plugin_utils._run.host import OnceForAllHosts, named
+from ..plugin_utils._run import (
+    admin_kubeconfig,
+    inventory_sources,
+    kubespray_variables,
+    observed,
+    output,
+    role_arguments,
+    several_lines,
+    templating,
+)
+from ..plugin_utils._run.host import OnceForAllHosts, named, of_task
 from ..plugin_utils._run.output_path import output_path, warn_if_lost
 from ..plugin_utils._run.playbook_run import inventories, playbooks, started
+from ..plugin_utils._run.vault import Vault
 
 PHASES = ("playbook", "arguments", "given", "inventory", "nodes", "reminder")
 # Other tools' variables, read for hosts that are mapped to this collection's groups.
@@ -107,7 +119,8 @@ class ActionModule(OnceForAllHosts):
                 "reports": {"type": "list", "elements": "str", "default": []},
             }
         )
-        variables = task_vars or {}
+        variables = self._variables = task_vars or {}
+        self._vault = Vault(of_task(self, variables))
         if options["phase"] == "arguments":
             return {**result, **role_arguments.validate("preflight", self._templar, variables)}
         if options["phase"] == "reminder":
@@ -127,7 +140,8 @@ class ActionModule(OnceForAllHosts):
             return self._conclude(result, certain if errors else [], options["ignore"])
         if options["phase"] == "inventory":
             found = [*broken, *rules_playbook.translated(new), *inventory_rules.check(inventory, around)]
-            found += rules_numbers.check(inventory, inventory_texts(inventories(), self._loader))
+            found += rules_numbers.check(inventory, self._texts(variables))
+            found += self._misread(variables, inventory, rules_times.OF_CLUSTER)
             found += admin_kubeconfig.findings(self._templar.template(variables.get(admin_kubeconfig.VARIABLE, "")))
             strays = other_groups.without_role(inventory.groups)
             result["release_data"] = {"as_of": str(AS_OF), "age_days": KNOWN.age(around.today)}
@@ -140,7 +154,8 @@ class ActionModule(OnceForAllHosts):
             seen = observe(variables, inventory, around, options["reachability"])
             found = node_rules.check(seen, thresholds(options["thresholds"]))
             if kubespray.control_planes(variables["groups"]):
-                theirs = {host: kubespray_variables.of_host(variables["hostvars"], host) for host in seen.facts}
+                reader = kubespray_variables.Reader(self._templar, variables, self._vault)
+                theirs = {host: reader.of_host(host) for host in seen.facts}
                 found += rules_kubespray.check(seen, theirs)
             result["left_out"] = list(seen.left_out)
         return self._conclude(result, found, options["ignore"])
@@ -152,8 +167,10 @@ class ActionModule(OnceForAllHosts):
         hosts = {name: named(self._templar.template(variables.get(name))) for name in options["hosts"]}
         found_in = environments(variables, new, drill=options["drill"])
         run = started(variables, options, self._task.tags, hosts, found_in)
-        samples = self._samples(variables, new, options["variables"])
-        found = rules_playbook.check(samples, run)
+        broken: list[Finding] = []
+        samples = self._samples(variables, new, options["variables"], broken)
+        found = rules_playbook.check(samples, run, broken)
+        found += self._misread(variables, samples, options["variables"]) if run.selected else []
         for host in samples.variables if run.selected else ():
             found += extra_vars.wrong_types(host, variables["hostvars"][host])
         found += ignored_variables(variables, self._loader) if run.selected else []
@@ -168,20 +185,37 @@ class ActionModule(OnceForAllHosts):
         result["joining"] += [{"host": host, "group": kubespray.CLUSTER} for host in implicit]
         return self._conclude(result, found, options["ignore"])
 
+    def _texts(self, variables: Mapping[str, Any], more: Iterable[Path] = ()) -> Iterator[str]:
+        for path in (*inventory_sources.files(variables), *more):
+            yield read_content(str(path), self._loader).decode("utf-8", "replace")
+
+    def _misread(self, variables: Mapping[str, Any], inventory: Inventory, names: Collection[str]) -> list[Finding]:
+        """Values that YAML has changed, also in the files that the variables read with a lookup."""
+        own = observed.raw(variables["hostvars"], inventory.hosts[0]) if inventory.hosts else {}
+        templates = templates_in([own.get(name) for name in names])
+        looked_up = inventory_sources.named_in(templates, str(own.get("inventory_dir") or ""))
+        return list(rules_times.check(inventory, names, self._texts(variables, looked_up)))
+
     def _joining(self, variables: Mapping[str, Any]) -> list[Joining]:
         """Hosts that are mapped to this collection's groups from other tools' groups or by kubeops_groups."""
         groups = variables["groups"]
         given = self._templar.template(variables.get("kubeops_groups") or {})
         names = other_groups.translation(groups, given if isinstance(given, Mapping) else {})
         hosts = {host for theirs in names.values() for name in theirs for host in groups.get(name, ())}
-        own = {host: self._host(variables["hostvars"][host], host, [], THEIR_VARIABLES) for host in hosts}
+        broken: list[Finding] = []
+        own = {host: self._host(variables, host, broken, THEIR_VARIABLES) for host in hosts}
+        # A default must not replace them. Later phases report them.
+        for finding in broken:
+            own[finding.hosts[0]][finding.variable] = None
         return other_groups.joining(groups, names, own)
 
-    def _samples(self, variables: Mapping[str, Any], new: list[Joining], names: list[str]) -> Inventory:
+    def _samples(
+        self, variables: Mapping[str, Any], new: list[Joining], names: list[str], broken: list[Finding]
+    ) -> Inventory:
         """All groups, and the variables of one host of each: enough to see of what type they are."""
         groups = other_groups.joined(variables["groups"], new)
         some = {groups[name][0] for name in GROUPS if groups.get(name)}
-        return Inventory(groups, {host: self._host(variables["hostvars"][host], host, [], names) for host in some})
+        return Inventory(groups, {host: self._host(variables, host, broken, names) for host in some})
 
     def _inventory(self, variables: Mapping[str, Any], new: list[Joining]) -> tuple[Inventory, list[Finding]]:
         """The inventory, and a finding for every variable that cannot be templated."""
@@ -189,7 +223,7 @@ class ActionModule(OnceForAllHosts):
         if groups.get(LEFT_ALONE):
             groups[WINDOWS] = [host for host in groups[WINDOWS] if host not in groups[LEFT_ALONE]]
         broken: list[Finding] = []
-        hosts = {host: self._host(variables["hostvars"][host], host, broken) for host in Inventory(groups, {}).hosts}
+        hosts = {host: self._host(variables, host, broken) for host in Inventory(groups, {}).hosts}
         for one in new:
             hosts[one.host].update(one.variables)
         known = {name for values in hosts.values() for name in values} | {finding.variable for finding in broken}
@@ -197,16 +231,17 @@ class ActionModule(OnceForAllHosts):
         return Inventory(groups, {host: {**play, **values} for host, values in hosts.items()}), broken
 
     def _host(
-        self, hostvars: Mapping[str, Any], host: str, broken: list[Finding], others: Collection[str] = OTHER_VARIABLES
+        self, variables: Mapping[str, Any], host: str, broken: list[Finding], others: Collection[str] = OTHER_VARIABLES
     ) -> dict[str, Any]:
         """The host's variables of the collection, and others by name; those that fail are broken."""
         values: dict[str, Any] = {}
-        for name in hostvars:
+        own, templated = variables["hostvars"][host], templating.Templating(self._templar, variables)
+        for name in own:
             if name.startswith(PREFIX) or name in others:
                 try:
-                    values[name] = resolved(hostvars[name])
+                    values[name] = templated.value(host, name, own)
                 except Exception as error:
-                    broken.append(not_templated(host, name, error))
+                    broken.append(not_templated(host, name, templating.reason(error)))
         return values
 
     def _play(self, variables: Mapping[str, Any], known: set[str]) -> dict[str, Any]:
@@ -215,7 +250,10 @@ class ActionModule(OnceForAllHosts):
         return {name: self._templar.template(variables[name]) for name in names}
 
     def _conclude(self, result: dict[str, Any], found: list[Finding], ignore: Mapping[str, str]) -> dict[str, Any]:
-        left, ignored = findings_of.without_ignored(findings_of.merge(found), ignore)
+        failing = {one.variable for one in found if one.rule == TEMPLATE_RULE}
+        # Other rules take such a variable for unset.
+        found = [one for one in found if one.rule == TEMPLATE_RULE or one.variable not in failing]
+        left, ignored = findings_of.without_ignored(map(self._without_secrets, findings_of.merge(found)), ignore)
         errors = errors_left(left, {})
         result.update(
             changed=False,
@@ -228,6 +266,18 @@ class ActionModule(OnceForAllHosts):
         if errors:
             result.update(failed=True, msg=findings_of.summary(left))
         return several_lines.shown(result)
+
+    def _without_secrets(self, finding: Finding) -> Finding:
+        """Hide the values that come from Ansible Vault."""
+        name = finding.variable.partition(".")[0]
+        if not name.startswith(PREFIX) or name not in self._vault:
+            return finding
+        hosts = finding.hosts or self._variables["groups"]["all"]
+        secrets = {text for host in hosts for text in self._vault.texts(host, [name])}
+        # A fix may suggest a corrected part of the value.
+        secrets |= {part for text in secrets for part in re.findall(rf"[\w.-]{{{secret_text.PART},}}", text)}
+        message, fix = (secret_text.hidden(text, secrets) for text in (finding.message, finding.fix))
+        return replace(finding, message=message, fix=fix, value=finding.value and secret_text.HIDDEN)
 
 
 def errors_left(found: list[Finding], ignore: Mapping[str, str]) -> list[Finding]:
@@ -298,22 +348,6 @@ def environment() -> dict[str, Any]:
     return {"kubeops_bundle": bundle} if bundle else {}
 
 
-def resolved(value: Any) -> Any:
-    """The value; raises where a template was left as it stands, as older Ansible does for undefined variables."""
-    if isinstance(value, str) and "{{" in value:
-        raise AnsibleActionFail(f"undefined variable in {value}")
-    return value
-
-
-def not_templated(host: str, name: str, error: Exception) -> Finding:
-    """A variable whose template fails."""
-    reason = " ".join(str(error).split())[:200]
-    message = f"its Jinja template fails: {reason}"
-    return Finding(
-        "variables.template", ERROR, message, "define the variables that it refers to", hosts=(host,), variable=name
-    )
-
-
 def read_file(path: str, loader: DataLoader) -> bytes:
     """A small file of the controller, also where ansible-vault encrypted it."""
     plain = loader.get_real_file(path)
@@ -330,14 +364,6 @@ def read_content(path: str, loader: DataLoader) -> bytes:
         return read_file(path, loader)
     except (OSError, AnsibleError):
         return b""
-
-
-def inventory_texts(sources: Iterable[str], loader: DataLoader) -> Iterator[str]:
-    """The inventory's files, with its group_vars and host_vars."""
-    for source in map(Path, sources):
-        places = [source] if source.is_dir() else [source.parent / name for name in ("group_vars", "host_vars")]
-        for path in filter(os.path.isfile, [source, *(path for place in places for path in place.rglob("*"))]):
-            yield read_content(str(path), loader).decode("utf-8", "replace")
 
 
 def not_plain(files: Iterable[str], loader: DataLoader) -> Iterator[Finding]:

@@ -27,11 +27,12 @@ _ONE_LINE = {
 
 @dataclass(frozen=True)
 class Problem:
-    """A problem with a field, with its path in the document and the fix."""
+    """A problem with a field, with its path in the document and the fix. unknown: the field is not in TYPES."""
 
     path: str
     what: str
     fix: str
+    unknown: bool = False
 
 
 @dataclass(frozen=True)
@@ -45,7 +46,8 @@ class Overlay:
 def read(kind: str, fields: Mapping[str, Any]) -> Overlay:
     """Return the fields with the document's own types: numbers written as text, flags as a mapping, days.
 
-    The document's kind and version are ours: fields of kubeadm's v1beta3 are read too.
+    The document's kind and version are ours: fields of kubeadm's v1beta3 are read too. Unknown fields stay as they
+    are, because a newer Kubernetes may have them.
     """
     problems: list[Problem] = []
     own = {name: value for name, value in fields.items() if name not in HEAD}
@@ -105,7 +107,8 @@ class _Reader:
             else:
                 meant = suggestion(name, list(known))
                 fix = f"write {meant}" if meant else f"remove it; {kind} has {', '.join(sorted(known))}"
-                self._problems.append(Problem(where, f"{kind} has no such field", fix))
+                self._problems.append(Problem(where, f"{kind} has no such field", fix, unknown=True))
+                fields[name] = field
         return fields
 
     def value(self, value: Any, kind: str, path: str) -> Any:

@@ -17,16 +17,18 @@ Groups = Mapping[str, Sequence[str]]
 EVERYONE = ("all", "ungrouped")
 LOCALHOST = ("localhost", "127.0.0.1", "::1")
 
+# Kubespray takes each group by its old or its new name (roles/dynamic_groups).
+KUBESPRAY = {CONTROL_PLANE: ("kube_control_plane", "kube-master"), WORKERS: ("kube_node", "kube-node")}
 # The group that identifies a tool's inventory, and its names for our groups. All tools call the group etcd the same.
-TOOLS: tuple[tuple[str, Mapping[str, str]], ...] = (
-    # Kubespray, docs/ansible/inventory.md
-    ("kube_node", {CONTROL_PLANE: "kube_control_plane", WORKERS: "kube_node"}),
-    ("kube-node", {CONTROL_PLANE: "kube-master", WORKERS: "kube-node"}),
+TOOLS: tuple[tuple[str, Groups], ...] = (
+    ("kube_node", KUBESPRAY),
+    ("kube-node", KUBESPRAY),
     # kubekey, builtin/core/defaults/inventory
-    ("kube_worker", {CONTROL_PLANE: "kube_control_plane", WORKERS: "kube_worker"}),
-    ("kube_control_plane", {CONTROL_PLANE: "kube_control_plane"}),
+    ("kube_worker", {CONTROL_PLANE: ("kube_control_plane",), WORKERS: ("kube_worker",)}),
+    ("kube_control_plane", KUBESPRAY),
+    ("kube-master", KUBESPRAY),
     # k3s-ansible, inventory-sample.yml
-    ("k3s_cluster", {CONTROL_PLANE: "server", WORKERS: "agent"}),
+    ("k3s_cluster", {CONTROL_PLANE: ("server",), WORKERS: ("agent",)}),
 )
 
 # Words that are common in other names for our groups.
@@ -65,8 +67,9 @@ def _tool_groups(groups: Groups) -> dict[str, list[str]]:
     if groups.get(CONTROL_PLANE):
         return {}
     for mark, names in TOOLS:
-        if mark in groups and groups.get(names[CONTROL_PLANE]):
-            return {ours: [theirs] for ours, theirs in names.items() if groups.get(theirs)}
+        used = {ours: [name for name in theirs if groups.get(name)] for ours, theirs in names.items()}
+        if mark in groups and used[CONTROL_PLANE]:
+            return {ours: theirs for ours, theirs in used.items() if theirs}
     return {}
 
 
@@ -84,11 +87,12 @@ def joining(
         for host in _members(groups, theirs):
             if host in groups.get(ours, ()) or (ours == WORKERS and host in control_planes):
                 continue
-            own = _translated(variables.get(host, {}))
-            if ours == CONTROL_PLANE and host in workers:
-                own.setdefault("kubeops_node_taints", variables.get(host, {}).get("kubeops_node_taints", []))
-            if ours in (CONTROL_PLANE, WORKERS) and host in groups.get("etcd", ()):
-                own["etcd_data_dir"] = variables.get(host, {}).get("etcd_data_dir", ETCD_BESIDE)
+            given = variables.get(host, {})
+            own = _translated(given)
+            if ours == CONTROL_PLANE and host in workers and "kubeops_node_taints" not in given:
+                own["kubeops_node_taints"] = []
+            if ours in (CONTROL_PLANE, WORKERS) and host in groups.get("etcd", ()) and "etcd_data_dir" not in given:
+                own["etcd_data_dir"] = ETCD_BESIDE
             found.append(Joining(host, ours, own))
     return found
 

@@ -15,8 +15,11 @@ TARGETS = (
     *("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"),
     *("kubeletconfiguration", "corednsdeployment"),
 )
+# Of later releases. An older kubeadm skips these files.
+LATER_TARGETS = ("kubeproxydaemonset",)
 KINDS = ("json", "merge", "strategic")
 _READ = re.compile(rf"({'|'.join(TARGETS)})([^.+\n]*)(\+(?P<kind>{'|'.join(KINDS)})?)?.*\.(json|yaml)")
+_ANY_TARGET = re.compile(rf"[a-z][-a-z0-9]*(\+({'|'.join(KINDS)}))?\.(json|yaml)")
 # Notepad adds .txt, which Windows then hides. Hidden files and backup copies are not meant to be patches.
 _MEANT = re.compile(r"(?P<target>[^.+]+)(?P<kind>\+\w*)?.*\.(?P<ending>ya?ml|json)(\.txt)?", re.IGNORECASE)
 
@@ -26,20 +29,38 @@ def is_read(name: str) -> bool:
     return bool(_READ.fullmatch(name))
 
 
+def has_other_target(name: str) -> bool:
+    """Whether the name has the form of a patch, and its target is neither a known one nor a misspelling of one."""
+    return (
+        bool(_ANY_TARGET.fullmatch(name))
+        and not is_read(name)
+        and name != "kustomization.yaml"
+        and (name.startswith(LATER_TARGETS) or not meant(name))
+    )
+
+
 def has_invalid_type(name: str) -> bool:
     """Whether kubeadm rejects the name, because a plus sign is not followed by a patch type."""
     found = _READ.fullmatch(name)
     return bool(found and found[3] and not found["kind"])
 
 
+def looks_like_patch(name: str) -> bool:
+    """Whether somebody probably expects the file to have an effect."""
+    return bool(_MEANT.fullmatch(name))
+
+
 def meant(name: str) -> str:
-    """The name that the file should have; empty if the file is not a patch."""
+    """The name that the file should have; empty if the file is not a patch, or if no target is close."""
     found = _MEANT.fullmatch(name)
     if not found:
         return ""
     target = found["target"].lower()
-    if not target.startswith(TARGETS):
-        target = next(iter(difflib.get_close_matches(target, TARGETS, n=1, cutoff=0.6)), TARGETS[1])
+    known = (*TARGETS, *LATER_TARGETS)
+    if not target.startswith(known):
+        target = next(iter(difflib.get_close_matches(target, known, n=1, cutoff=0.6)), "")
+    if not target:
+        return ""
     kind = difflib.get_close_matches((found["kind"] or "").lower(), KINDS, n=1, cutoff=0.6)
     ending = "json" if found["ending"].lower() == "json" else "yaml"
     return f"{target}{f'+{kind[0]}' if kind else ''}.{ending}"

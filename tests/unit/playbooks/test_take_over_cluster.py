@@ -16,6 +16,7 @@ import yaml
 
 from tests import kubespray_cluster as theirs
 from tests.benchmarks import scale
+from tests.unit.playbooks.test_adopt_cluster import encrypted
 from tools import paths
 
 RECORDED = (scale.RECORDED / "answers.json").read_text(encoding="utf-8")
@@ -83,6 +84,17 @@ def test_a_dry_run_shows_the_plan_and_writes_nothing(tmp_path: Path, variables: 
     assert code == 0, said
     assert "+kubeops_endpoint: 127.0.0.1:8443" in said and "replace etcd.service" in said
     assert "Restart the kubelet with" not in said and "Compare the node with the inventory" not in said
+    assert yaml.safe_load(variables.read_text()) == VARIABLES
+
+
+def test_a_variable_from_a_vault_is_left_to_the_user(tmp_path: Path, variables: Path) -> None:
+    (tmp_path / "group_vars/control_plane.yml").write_text('kubeops_kubelet_config: {providerID: "{{ vault_token }}"}')
+    (tmp_path / "group_vars/workers.yml").write_text('kubeops_kubelet_config: {providerID: "{{ vault_token }}"}')
+    (tmp_path / ".secrets").write_text(encrypted("vault_token: hush-hush"))
+    (tmp_path / ".password").write_text("dummy")
+    code, said = run(tmp_path, "-e", f"@{tmp_path}/.secrets", f"--vault-password-file={tmp_path}/.password", "-Dv")
+    assert code != 0 and "kubeops_kubelet_config has values from Ansible Vault" in " ".join(said.split()), said
+    assert "kubeops_endpoint: 127.0.0.1:8443" in said and "hush" not in said
     assert yaml.safe_load(variables.read_text()) == VARIABLES
 
 

@@ -57,6 +57,14 @@ class Record:
         )
 
 
+class Part(str):
+    """A part of a line that has several entries or braces. line: the whole line. parts: all of them, in order."""
+
+    __slots__ = ("line", "parts")
+    line: str
+    parts: list[Part]
+
+
 @dataclass
 class Entry:
     """A line with its block. line, closing: the original text; a new or changed entry has no line."""
@@ -82,22 +90,59 @@ class Entry:
 
 
 def parse(text: str) -> Entry:
-    """The file as one block. Raises Refusal unless each brace ends its line."""
+    """The file as one block. Raises Refusal if its braces do not match."""
     stack = [Entry([])]
-    for line in text.splitlines():
-        words = [word for word in _TOKEN.findall(line) if not word.startswith("#")]
+    for line in (part for whole in text.splitlines() for part in _parts(whole)):
+        words = _words(line)
         if words == ["}"] and len(stack) > 1:
             stack.pop().closing = line
+            continue
+        previous = stack[-1].block[-1] if stack[-1].block else Entry([])
+        if words == ["{"] and previous.words and not previous.closing:
+            previous.line = f"{previous.line}\n{line}"
+            stack.append(previous)
             continue
         opens = len(words) > 1 and words[-1] == "{"
         entry = Entry(words[:-1] if opens else words, line=line)
         if {"{", "}"} & set(entry.words):
-            raise _refusal(f"this line has a brace in an unusual place: {line.strip()}")
+            raise _refusal(f"this brace belongs to no entry: {getattr(line, 'line', line).strip()}")
         stack[-1].block.append(entry)
         stack += [entry] if opens else []
     if len(stack) > 1:
         raise _refusal(f"the block {' '.join(stack[-1].words)} is not closed")
     return stack[0]
+
+
+def _words(line: str) -> list[str]:
+    return [word for word in _TOKEN.findall(line) if not word.startswith("#")]
+
+
+def _parts(line: str) -> Sequence[str]:
+    """The line, split so that an opening brace ends a part, and a closing brace is one."""
+    groups: list[list[str]] = [[]]
+    for word in _words(line):
+        groups += [[word], []] if word == "}" else []
+        groups[-1] += [] if word == "}" else [word]
+        groups += [[]] if word == "{" else []
+    texts = [" ".join(words) for words in groups if words]
+    if len(texts) < 2:
+        return [line]
+    texts[0] += "".join(f" {word}" for word in _TOKEN.findall(line) if word.startswith("#"))
+    indent = line[: len(line) - len(line.lstrip())]
+    parts = [Part(indent + INDENT * (number > 0 and text != "}") + text) for number, text in enumerate(texts)]
+    for part in parts:
+        part.line, part.parts = line, parts
+    return parts
+
+
+def _joined(lines: Sequence[str]) -> Iterator[str]:
+    """Restore the split lines that have not changed."""
+    rest = list(lines)
+    while rest:
+        parts = getattr(rest[0], "parts", ())
+        whole = bool(parts) and list(map(id, rest[: len(parts)])) == list(map(id, parts))
+        yield parts[0].line if whole else rest[0]
+        del rest[: len(parts) if whole else 1]
 
 
 def edit(text: str, wanted: Settings, record: Record) -> tuple[str, Record]:
@@ -107,19 +152,19 @@ def edit(text: str, wanted: Settings, record: Record) -> tuple[str, Record]:
     if wanted.upstreams is not None:
         record = _upstreams(file, wanted.upstreams, record)
     if wanted.stub_zones is not None:
-        _stub_zones(file, wanted.stub_zones, record.zones)
+        _stub_zones(file, wanted.stub_zones, record.zones, {*record.hosts, *(wanted.hosts or ())})
         record = replace(record, zones=sorted(wanted.stub_zones))
     hosts = record.hosts if wanted.hosts is None else wanted.hosts
     _hosts(file, hosts, {*record.hosts, *hosts})
     after = list(_lines(file.block))
-    return text if after == before else "\n".join([*after, ""]), replace(record, hosts=hosts)
+    return text if after == before else "\n".join([*_joined(after), ""]), replace(record, hosts=hosts)
 
 
 def _lines(entries: Sequence[Entry], depth: int = 0) -> Iterator[str]:
     for entry in entries:
         opens = bool(entry.block or entry.closing)
         kept = entry.line is not None and opens == bool(entry.closing)
-        yield str(entry.line) if kept else INDENT * depth + " ".join([*entry.words, *(["{"] if opens else [])])
+        yield (entry.line or "") if kept else INDENT * depth + " ".join([*entry.words, *(["{"] if opens else [])])
         yield from _lines(entry.block, depth + 1)
         if opens:
             yield entry.closing or INDENT * depth + "}"
@@ -150,12 +195,13 @@ def _upstreams(file: Entry, servers: Sequence[str], record: Record) -> Record:
     return replace(record, forward=original, policy=record.policy or missing)
 
 
-def _stub_zones(file: Entry, zones: Mapping[str, Sequence[str]], recorded: Sequence[str]) -> None:
+def _stub_zones(file: Entry, zones: Mapping[str, Sequence[str]], recorded: Sequence[str], hosts: set[str]) -> None:
     obsolete = [[zone] for zone in recorded if zone not in zones]
     file.block = [entry for entry in file.block if entry.zones() not in obsolete]
     for zone, servers in sorted(zones.items()):
         server, forward = _server(file, zone), ["forward", ROOT, *servers]
         if server is None:
+            _require_nothing_hidden(file, zone, hosts)
             file.block.append(Entry([f"{zone}:53"], [Entry(["errors"]), Entry(["cache", "30"]), Entry(forward)]))
         elif server.zones() != [zone]:
             raise _refusal(f"the stub zone {zone} shares a server block with other zones")
@@ -163,14 +209,54 @@ def _stub_zones(file: Entry, zones: Mapping[str, Sequence[str]], recorded: Seque
             _forward(server, zone).change(forward)
 
 
+def _within(name: str, zone: str) -> bool:
+    return zone.strip(".") == "" or f".{name.lower().rstrip('.')}".endswith(f".{zone.lower().strip('.')}")
+
+
+def _serving(file: Entry, name: str) -> Entry | None:
+    """A query goes to the server block with the longest matching zone."""
+    zones = [name.split(".", labels)[-1] for labels in range(name.count(".") + 1)]
+    return next(filter(None, (_server(file, zone) for zone in (*zones, ROOT))), None)
+
+
+def _require_nothing_hidden(file: Entry, zone: str, managed: set[str]) -> None:
+    """A new server block takes all queries for its zone from the block that had them."""
+    plugins = (_serving(file, zone) or Entry([])).block
+    records = [name for one in plugins if one.words[:1] == ["hosts"] for line in one.block for name in _names(line)]
+    # The last word of a rewrite is its result.
+    others = [
+        word
+        for one in plugins
+        if one.words[:1] != ["hosts"]
+        for word in one.words[1 : -1 if one.words[:1] == ["rewrite"] else None]
+    ]
+    for names, fix in (
+        ({name for name in records if name.lower().rstrip(".") not in managed}, "add them to kubeops_dns_hosts"),
+        (others, f"move their lines to a block for {zone}, with kubectl -n kube-system edit configmap coredns"),
+    ):
+        hidden = sorted(
+            {name for name in names if _within(name, zone) and _serving(file, name) is _serving(file, zone)}
+        )
+        if hidden:
+            raise _refusal(f"the stub zone {zone} would hide its entries for {', '.join(hidden)}", fix)
+
+
+def _require_served(server: Entry, name: str) -> None:
+    """The plugin hosts ignores names outside its zones, and a block can have it only once (plugin/hosts/setup.go)."""
+    zones = (server.find("hosts") or Entry([])).words[2:]
+    if zones and not any(_within(name, zone) for zone in zones):
+        fix = f"add {name} to the zones in that line, with kubectl -n kube-system edit configmap coredns"
+        raise _refusal(f"its hosts block serves only {', '.join(zones)}, so {name} would not resolve", fix)
+
+
 def _hosts(file: Entry, hosts: Mapping[str, Sequence[str]], managed: set[str]) -> None:
-    """A query goes to the server block with the longest matching zone, so its entry has to be there."""
+    """Each entry has to be in the server block that gets its queries."""
     lines: dict[int, list[list[str]]] = {}
     for name in sorted(hosts):
-        zones = [name.split(".", labels)[-1] for labels in range(name.count(".") + 1)]
-        server = next(filter(None, (_server(file, zone) for zone in (*zones, ROOT))), None)
+        server = _serving(file, name)
         if server is None:
             raise _refusal(f"no server block serves {name}")
+        _require_served(server, name)
         # kubeadm's pattern for these lines does not match all short forms of IPv6 addresses, such as fd00::1.
         lines.setdefault(id(server), []).extend([ip_address(address).exploded, name] for address in hosts[name])
     for server in file.block:
@@ -201,10 +287,10 @@ def _is_address(word: str) -> bool:
     return word[0].isdigit() or ":" in word
 
 
-def _refusal(seen: str) -> Refusal:
+def _refusal(seen: str, fix: str = "correct it with kubectl -n kube-system edit configmap coredns") -> Refusal:
     return Refusal(
         "the Corefile cannot be edited safely",
         seen,
-        "correct it with kubectl -n kube-system edit configmap coredns, or unset the kubeops_dns_* variable",
+        f"{fix}, or unset the kubeops_dns_* variable",
         rule="dns.corefile",
     )

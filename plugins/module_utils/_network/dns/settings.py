@@ -42,7 +42,8 @@ def _by_name(given: Mapping[Any, Any], read: Callable[[Any], list[str]]) -> dict
     found = {}
     for written, value in given.items():
         name = str(written).strip().lower().removesuffix(".")
-        if not is_dns_name(name) or name.replace(".", "").isdigit():
+        # Unlike host names, DNS names can have underscores, as Active Directory's _msdcs does (RFC 2181, section 11).
+        if not is_dns_name(name.replace("_", "x")) or name.replace(".", "").isdigit():
             raise ValueError(f"{str(written)!r} is not a DNS name")
         if name in found:
             raise ValueError(f"{name} is listed twice")

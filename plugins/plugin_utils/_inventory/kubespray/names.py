@@ -11,6 +11,10 @@ from collections.abc import Mapping, Sequence
 CONTROL_PLANES = ("kube_control_plane", "kube-master")
 # Kubespray fills this group when it runs (roles/dynamic_groups). Most of its sample's variables belong to it.
 CLUSTER = "k8s_cluster"
+# Kubespray reaches all other hosts through the host or the group of this name (roles/bastion-ssh-config).
+BASTION = "bastion"
+# Groups whose meaning the translation keeps.
+GROUPS = (*CONTROL_PLANES, "kube_node", "kube-node", CLUSTER, "k8s-cluster", "etcd", BASTION)
 # From the defaults of Kubespray's roles, and its sample inventory.
 _PREFIXES = """
 alb apiserver argocd audit authorization auto_renew aws_ebs azure calico calicoctl centos cephfs cert certificates
@@ -23,16 +27,16 @@ remove rh rhel runc scheduler skopeo skydns snapshot sysctl system tls typha ubu
 yum
 """
 _NAMES = """
-additional_no_proxy additional_sysctl allow_ungraceful_removal allow_unsupported_distribution_setup artifacts_dir
-bin_dir cluster_name credentials_dir default_kubelet_config_dir delete_node_delay_seconds delete_node_retries
-discovery_timeout event_ttl_duration expand_persistent_volumes flush_iptables force_etcd_cert_refresh global_as_num
-http_proxy https_proxy https_proxy_cert_file ignore_assert_errors ip6 ipv4_stack ipv6_stack leave_etc_backup_files
-manual_dns_server minimal_master_memory_mb minimal_node_memory_mb ndots no_proxy no_proxy_exclude_workers
-old_dns_domains override_system_hostname peers persistent_volumes_enabled ping_access_ip pkg_install_retries
-pkg_install_timeout policy_controller_extra_tolerations proxy_env rbac_enabled reset_restart_network resolvconf_mode
-retry_stagger searchdomains skip_downloads skip_http_proxy_on_os_packages skip_kubeadm_images ssl_ca_dirs
-storage_classes supplementary_addresses_in_ssl_keys systemd_resolved_disable_stub_listener unsafe_show_logs
-upstream_dns_servers volume_cross_zone_attachment
+access_ip additional_no_proxy additional_sysctl allow_ungraceful_removal allow_unsupported_distribution_setup
+artifacts_dir bin_dir cluster_name credentials_dir default_kubelet_config_dir delete_node_delay_seconds
+delete_node_retries discovery_timeout event_ttl_duration expand_persistent_volumes flush_iptables
+force_etcd_cert_refresh global_as_num http_proxy https_proxy https_proxy_cert_file ignore_assert_errors ip ip6
+ipv4_stack ipv6_stack leave_etc_backup_files manual_dns_server minimal_master_memory_mb minimal_node_memory_mb ndots
+no_proxy no_proxy_exclude_workers old_dns_domains override_system_hostname peers persistent_volumes_enabled
+ping_access_ip pkg_install_retries pkg_install_timeout policy_controller_extra_tolerations proxy_env rbac_enabled
+reset_restart_network resolvconf_mode retry_stagger searchdomains skip_downloads skip_http_proxy_on_os_packages
+skip_kubeadm_images ssl_ca_dirs storage_classes supplementary_addresses_in_ssl_keys
+systemd_resolved_disable_stub_listener unsafe_show_logs upstream_dns_servers volume_cross_zone_attachment
 """
 _THEIRS = re.compile(rf"({'|'.join(_PREFIXES.split())})_\w+|\w+_(repo|url)|{'|'.join(_NAMES.split())}")
 
@@ -47,6 +51,7 @@ INSTEAD = (
     (r"containerd_\w+", "container_runtime_config_overrides"),
     (r"\w+_download_url|files_repo", "kubeops_bundle"),
     (r"cilium_\w+", "kubeops_cilium"),
+    (r"kube_apiserver_admission_\w+", "control_plane_api_server_extra_volumes with kubeops_api_server_extra_args"),
     (r"kube_oidc_ca_file|kube_webhook_\w+_url|\w+_config_file", "kubeops_api_server_files"),
     (r"loadbalancer_apiserver_localhost", "kubeops_load_balancer"),
     (r"kubeadm_patches", "kubeops_patches"),
@@ -57,7 +62,7 @@ INSTEAD = (
     (r"kube_pod_security_\w+", "kubeops_pod_security"),
     (r"kubelet_\w+|(kube|system)_reserved", "kubeops_kubelet_config"),
     (r"kube_proxy_(?!nodeport)\w+", "kubeops_kube_proxy_config"),
-    (r"kube_(webhook|token_auth|apiserver_(use|auth|admission))\w*|audit_\w+", "kubeops_api_server_extra_args"),
+    (r"kube_(webhook|token_auth|apiserver_(use|auth))\w*|audit_\w+", "kubeops_api_server_extra_args"),
     (r"kube_controller_\w+", "kubeops_controller_manager_extra_args"),
     (r"etcd_(quota|heartbeat|election|snapshot|compaction|extra|max)\w*", "etcd_settings or kubeops_etcd_extra_args"),
     (r"etcd_backup_\w+", "the playbook backup_etcd"),

@@ -8,8 +8,8 @@ Their meaning is in Kubespray's roles kubespray_defaults, kubernetes/control-pla
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
 from typing import Any
 
 from .. import reading, suggestions
@@ -31,6 +31,8 @@ STACKS = ("ipv4_stack", "ipv6_stack", "enable_dual_stack_networks")
 KUBE_VIP = ("kube_vip_enabled", "kube_vip_controlplane_enabled", "kube_vip_address")
 BALANCER = ("loadbalancer_apiserver", "apiserver_loadbalancer_domain_name", *KUBE_VIP)
 NETWORKS = {"calico": "calico", "flannel": "flannel", "cilium": "cilium", "cni": "none", "none": "none"}
+# The API server does not start with one of these and no configuration (plugin/pkg/admission in Kubernetes).
+CONFIGURED_PLUGINS = ("EventRateLimit", "ImagePolicyWebhook")
 OIDC = {
     "url": "issuer-url", "client_id": "client-id", "username_claim": "username-claim",
     "username_prefix": "username-prefix", "groups_claim": "groups-claim", "groups_prefix": "groups-prefix",
@@ -43,6 +45,7 @@ class Entry:
 
     convert: returns our value, or None if nothing needs to be set; raises ValueError if no value does the same.
     fixed: the setting cannot be changed after the cluster is created. manual: what to do if there is no value.
+    context: other variables that convert reads. rest: the keys of the first source that it drops, with what to do.
     """
 
     sources: tuple[str, ...]
@@ -50,6 +53,8 @@ class Entry:
     convert: Callable[[Values], Any]
     fixed: bool = False
     manual: str = ""
+    context: tuple[str, ...] = ()
+    rest: Callable[[Any], Iterator[tuple[str, str]]] | None = None
 
 
 def yes(values: Values, name: str, default: bool = False) -> bool:
@@ -111,8 +116,20 @@ def _texts(value: Any) -> dict[str, str]:
     return {name: _text(inner) for name, inner in _dict(value).items()}
 
 
+def _lists(pairs: Iterable[tuple[str, Any]]) -> dict[str, list[Any]]:
+    """All values of each key."""
+    found: dict[str, list[Any]] = {}
+    for key, value in pairs:
+        found.setdefault(key, []).append(value)
+    return found
+
+
 def _commas(value: Any) -> str:
     return ",".join(map(str, _list(value)))
+
+
+def _other_keys(given: Mapping[str, Any], known: tuple[str, ...], fix: str = "") -> Iterator[tuple[str, str]]:
+    return ((key, fix) for key in given if key not in known)
 
 
 def _families(values: Values) -> list[str]:
@@ -151,6 +168,10 @@ def _endpoint(values: Values) -> str:
     return suggestions.endpoint(str(host), int(port))
 
 
+def _balancer_rest(balancer: Any) -> Iterator[tuple[str, str]]:
+    return _other_keys(_dict(balancer), ("address", "port"))
+
+
 def _balancer(values: Values) -> str:
     return "external" if values.get("loadbalancer_apiserver") and not _virtual_ip(values) else ""
 
@@ -172,13 +193,22 @@ def _oidc(values: Values) -> dict[str, str]:
 
 
 def _mirrors(registries: Any) -> dict[str, list[Any]]:
-    return {
-        registry["prefix"]: [
-            {"url": mirror["host"], "skip_verify": True} if yes(mirror, "skip_verify") else mirror["host"]
-            for mirror in registry["mirrors"]
-        ]
-        for registry in _list(registries)
-    }
+    return _lists(
+        (one["prefix"], {"url": mirror["host"], "skip_verify": True} if yes(mirror, "skip_verify") else mirror["host"])
+        for one in _list(registries)
+        for mirror in one["mirrors"]
+    )
+
+
+def _mirrors_rest(registries: Any) -> Iterator[tuple[str, str]]:
+    """The keys are those of roles/container-engine/containerd/templates/hosts.toml.j2."""
+    fixes = {"ca": "give the mirror in kubeops_registry_mirrors as url and ca, the certificate itself"}
+    for registry in _list(registries):
+        yield from _other_keys(registry, ("prefix", "mirrors"))
+        for mirror in registry["mirrors"]:
+            usual = ("capabilities",) * ({*_list(mirror.get("capabilities"))} == {"pull", "resolve"})
+            for key, __ in _other_keys(mirror, ("host", "skip_verify", *usual)):
+                yield f"mirrors.{key}", fixes.get(key, "")
 
 
 def _without_kube_proxy(values: Values) -> list[str]:
@@ -193,7 +223,7 @@ def _calico(sources: tuple[str, ...], name: str, convert: Callable[[Values], Any
     def for_calico(values: Values) -> Any:
         return convert(values) if {**DEFAULTS, **values}["kube_network_plugin"] == "calico" else None
 
-    return Entry(sources, f"kubeops_calico_{name}", for_calico, manual=manual)
+    return Entry(sources, f"kubeops_calico_{name}", for_calico, manual=manual, context=("kube_network_plugin",))
 
 
 def _encapsulation(values: Values) -> str:
@@ -211,6 +241,10 @@ def _peers(values: Values) -> list[dict[str, Any]]:
     return [{"address": peer["router_id"], "as_number": int(peer["as"])} for peer in peers]
 
 
+def _peers_rest(peers: Any) -> Iterator[tuple[str, str]]:
+    return (one for peer in _list(peers) for one in _other_keys(peer, ("router_id", "as", "scope")))
+
+
 def _cluster() -> Iterator[Entry]:
     yield _one("kube_version", "kubeops_version", lambda version: str(version).removeprefix("v"))
     yield _one("cluster_name", "kubeops_cluster_name")
@@ -221,7 +255,9 @@ def _cluster() -> Iterator[Entry]:
         fixed=True,
     )
     yield _one("kube_apiserver_port", "kubeops_api_port", int, fixed=True)
-    yield Entry(BALANCER, "kubeops_endpoint", _endpoint, fixed=True)
+    yield Entry(
+        BALANCER, "kubeops_endpoint", _endpoint, fixed=True, context=("kube_apiserver_port",), rest=_balancer_rest
+    )
     yield Entry(BALANCER, "kubeops_load_balancer", _balancer)
     yield Entry(KUBE_VIP, "kubeops_vip", _virtual_ip)
     yield _one("supplementary_addresses_in_ssl_keys", "kubeops_api_server_extra_sans", _list)
@@ -272,32 +308,51 @@ def _network() -> Iterator[Entry]:
     yield _calico(("calico_mtu",), "mtu", lambda values: int(values["calico_mtu"]))
     yield _calico(("global_as_num",), "as_number", lambda values: int(values["global_as_num"]))
     manual = "set kubeops_calico_bgp_peers, with a node_selector for the peers of single nodes"
-    yield _calico(("peers", "peer_with_router"), "bgp_peers", _peers, manual)
-    yield Entry(("kube_proxy_remove", "cilium_kube_proxy_replacement"), "kubeops_addons", _without_kube_proxy)
+    yield replace(_calico(("peers", "peer_with_router"), "bgp_peers", _peers, manual), rest=_peers_rest)
+    removal = ("kube_proxy_remove", "cilium_kube_proxy_replacement")
+    yield Entry(removal, "kubeops_addons", _without_kube_proxy, context=("kube_network_plugin",))
     yield _field("kube_proxy_mode", KUBE_PROXY, "mode", usual="iptables")
     yield _field("kube_proxy_strict_arp", KUBE_PROXY, "ipvs/strictARP", _bool, usual=False)
     yield _field("kube_proxy_metrics_bind_address", KUBE_PROXY, "metricsBindAddress")
 
 
 def _stub_zones(entries: Any) -> dict[str, list[str]]:
-    return {zone: _list(entry["nameservers"]) for entry in _list(entries) for zone in _list(entry["zones"])}
+    return _lists(
+        (zone, server) for one in _list(entries) for zone in _list(one["zones"]) for server in _list(one["nameservers"])
+    )
 
 
-def _hosts(text: Any) -> dict[str, str]:
+def _zones_rest(entries: Any) -> Iterator[tuple[str, str]]:
+    fix = "add it to the zone's block in the ConfigMap coredns; later runs keep it"
+    return (one for entry in _list(entries) for one in _other_keys(entry, ("zones", "nameservers"), fix))
+
+
+def _hosts(text: Any) -> dict[str, Any]:
     """The content of a hosts file."""
     lines = (line.partition("#")[0].split() for line in str(text).splitlines())
-    return {name: words[0] for words in lines for name in words[1:]}
+    found = _lists((name, words[0]) for words in lines for name in words[1:])
+    return {name: addresses if addresses[1:] else addresses[0] for name, addresses in found.items()}
 
 
 def _dns() -> Iterator[Entry]:
     yield _one("upstream_dns_servers", "kubeops_dns_upstreams", _list)
-    yield _one("coredns_external_zones", "kubeops_dns_stub_zones", _stub_zones)
+    yield replace(_one("coredns_external_zones", "kubeops_dns_stub_zones", _stub_zones), rest=_zones_rest)
     yield _one("dns_etchosts", "kubeops_dns_hosts", _hosts)
     yield _switch("enable_nodelocaldns", "kubeops_dns_cache", True)
 
 
+def _plugins(plugins: Any) -> str:
+    return _commas([name for name in _list(plugins) if name not in CONFIGURED_PLUGINS])
+
+
+def _plugins_rest(plugins: Any) -> Iterator[tuple[str, str]]:
+    fix = "enable it only with its configuration, as in docs/coming_from_kubespray.md"
+    return ((name, fix) for name in _list(plugins) if name in CONFIGURED_PLUGINS)
+
+
 def _flags() -> Iterator[Entry]:
-    yield _field("kube_apiserver_enable_admission_plugins", API_SERVER, "enable-admission-plugins", _commas)
+    enabled = _field("kube_apiserver_enable_admission_plugins", API_SERVER, "enable-admission-plugins", _plugins)
+    yield replace(enabled, rest=_plugins_rest)
     yield _field("kube_apiserver_disable_admission_plugins", API_SERVER, "disable-admission-plugins", _commas)
     yield _field("kube_apiserver_node_port_range", API_SERVER, "service-node-port-range", usual="30000-32767")
     yield _field("kube_api_runtime_config", API_SERVER, "runtime-config", _commas)
@@ -309,12 +364,15 @@ def _flags() -> Iterator[Entry]:
 
 
 def _nodes() -> Iterator[Entry]:
+    yield Entry(
+        ("ip", "access_ip"), "kubeops_node_ip", lambda given: str(given.get("ip") or given.get("access_ip", ""))
+    )
     yield _one("kube_override_hostname", "kubeops_node_name", lambda name: str(name).lower(), fixed=True)
     yield _one("node_labels", "kubeops_node_labels", _texts)
     yield _one("node_taints", "kubeops_node_taints", lambda taints: [_taint(str(one)) for one in _list(taints)])
     yield _one("container_manager", "kubeops_container_runtime", fixed=True)
     yield _one("kubelet_cgroup_driver", "kubeops_cgroup_driver", fixed=True)
-    yield _one("containerd_registries_mirrors", "kubeops_registry_mirrors", _mirrors)
+    yield replace(_one("containerd_registries_mirrors", "kubeops_registry_mirrors", _mirrors), rest=_mirrors_rest)
     yield from (_one(name, f"kubeops_{name}") for name in ("http_proxy", "https_proxy", "no_proxy"))
     yield _switch("kubelet_fail_swap_on", "kubeops_swap", "tolerate", when=False)
     yield _switch("kubelet_rotate_server_certificates", "kubeops_kubelet_serving_certificates", True)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ..adoption import holds_secret
@@ -15,8 +15,7 @@ from ..schema import BY_NAME
 from . import names
 from .table import ENTRIES, ETCD_TYPE, SOURCES, Entry, Values
 
-# The value of a variable whose template fails, usually because it needs the defaults of Kubespray's roles.
-UNREADABLE = object()
+ENCRYPTED = "a value comes from Ansible Vault"
 # Pod networks and container runtimes. The sample inventory has settings for all of them.
 ALTERNATIVES = (
     "calico",
@@ -34,44 +33,86 @@ FEATURE = re.compile(r"_enabled$|^(enable|deploy)_")
 
 
 @dataclass(frozen=True)
+class Unreadable:
+    """The value of a variable whose template fails, usually because it needs facts or Kubespray's defaults."""
+
+    reason: str
+
+
+@dataclass(frozen=True)
+class Encrypted:
+    """A value from Ansible Vault. It can be compared, but never printed or written."""
+
+    value: Any = field(repr=False)
+
+
+@dataclass(frozen=True)
 class Translated:
-    """sources: the entry's variables that are set. value: None if it must be translated manually."""
+    """sources: the entry's variables that are set. value: None if it must be translated manually.
+
+    reason: why the value is missing or secret, if a variable is to blame.
+    """
 
     entry: Entry
     sources: tuple[str, ...]
     value: Any
+    reason: str = ""
 
     @property
     def secret(self) -> bool:
         """Whether the value must not be printed or written."""
-        return self.entry.name in ("kubeops_http_proxy", "kubeops_https_proxy") or holds_secret(self.value)
+        proxy = self.entry.name in ("kubeops_http_proxy", "kubeops_https_proxy")
+        return proxy or self.reason == ENCRYPTED or holds_secret(self.value)
 
     @property
     def manual(self) -> str:
         """What to do if there is no value to print."""
+        if self.value is not None and self.entry.name:
+            return f"set {self.entry.name} yourself, in Ansible Vault"
         return self.entry.manual or f"set {self.entry.name} yourself"
 
 
 def translated(values: Values) -> Iterator[Translated]:
     """The settings that these variables ask for."""
+    plain = {name: decrypted(value) for name, value in values.items() if decrypted(value) is not None}
     for entry in ENTRIES:
-        sources = tuple(name for name in entry.sources if values.get(name) is not None)
+        sources = tuple(name for name in entry.sources if name in plain)
         if not sources:
             continue
+        inputs = [name for name in (*sources, *entry.context) if name in plain]
+        failed = [name for name in inputs if isinstance(plain[name], Unreadable)]
+        if failed:
+            yield Translated(entry, sources, None, f"the template of {failed[0]} fails: {plain[failed[0]].reason}")
+            continue
+        reason = ENCRYPTED if any(isinstance(values[name], Encrypted) for name in inputs) else ""
         try:
-            if any(values[name] is UNREADABLE for name in sources):
-                raise ValueError(sources)
-            value = entry.convert({name: value for name, value in values.items() if value is not None})
-        except (ValueError, TypeError, LookupError):
+            value = entry.convert({name: plain[name] for name in inputs})
+        except (ValueError, TypeError, LookupError, AttributeError):
             yield Translated(entry, sources, None)
         else:
             if value not in (None, "", [], {}):
-                yield Translated(entry, sources, value)
+                yield Translated(entry, sources, value, reason)
+
+
+def decrypted(value: Any) -> Any:
+    """The value itself, to decide with."""
+    return value.value if isinstance(value, Encrypted) else value
+
+
+def left_out(values: Values) -> Iterator[tuple[str, str]]:
+    """The parts of translated variables that have no equivalent, as variable.key, each with what to do."""
+    for entry in ENTRIES:
+        name = entry.sources[0]
+        if entry.rest and values.get(name) is not None and not isinstance(values[name], Unreadable):
+            try:
+                yield from [(f"{name}.{key}", fix) for key, fix in entry.rest(decrypted(values[name]))]
+            except (ValueError, TypeError, LookupError, AttributeError):
+                continue  # translated() reports the whole variable
 
 
 def wants_stacked_etcd(values: Values) -> bool:
     """Whether kubeadm is to run etcd, although Kubespray's group etcd has hosts."""
-    kind, older = (str(values.get(name)).lower() for name in ETCD_TYPE)
+    kind, older = (str(decrypted(values.get(name))).lower() for name in ETCD_TYPE)
     return kind == "kubeadm" or older == "true"
 
 
@@ -97,7 +138,8 @@ def is_default(name: str, value: Any) -> bool:
 
 def untranslated(values: Values) -> dict[str, list[str]]:
     """The other variables, by what replaces them; "" if nothing does. Those without effect in Kubespray are omitted."""
-    chosen = (values.get("kube_network_plugin", "calico"), values.get("container_manager", "containerd"))
+    given = (values.get("kube_network_plugin", "calico"), values.get("container_manager", "containerd"))
+    chosen = [decrypted(one) for one in given]
     unused = tuple(f"{name.replace('-', '_')}_" for name in ALTERNATIVES if name not in chosen)
     found: dict[str, list[str]] = {}
     for name, value in sorted(values.items()):

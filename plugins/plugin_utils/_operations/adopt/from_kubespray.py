@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ....module_utils._core import paths
@@ -15,7 +15,9 @@ from ..._inventory import groups as other_groups
 from ..._inventory.adoption import CONTROL_PLANE_TAINT, Adopted, Setting
 from ..._inventory.kubespray import names, table, translation
 from ..._inventory.kubespray.table import Values
-from ..._inventory.schema import BY_NAME, CONTROL_PLANE, WORKERS
+from ..._inventory.live_settings import KUBELET
+from ..._inventory.schema import BY_NAME, CONTROL_PLANE, GROUPS, WORKERS
+from . import bastion, omissions
 
 TAINTS = "kubeops_node_taints"
 # Replaces Kubespray's default, a proxy on each worker.
@@ -26,35 +28,62 @@ IMPLIED = ("kube_network_plugin", "kube_pods_subnet", "kube_service_addresses")
 
 
 def adopted(groups: Mapping[str, Sequence[str]], theirs: Mapping[str, Values], ours: Mapping[str, Values]) -> Adopted:
-    """theirs: each host's Kubespray variables. ours: its other variables, which win; None if they cannot be copied."""
-    if not names.control_planes(groups):
+    """Every variable, host and group is used, or named in a comment.
+
+    theirs: each host's Kubespray variables. ours: its other variables, which win; None if they cannot be copied.
+    """
+    if not (names.control_planes(groups) and groups.get(CONTROL_PLANE)):
         raise Refusal(
             "adopt_cluster_source is inventory, but this is not a Kubespray inventory",
             seen="the group kube_control_plane has no hosts",
             fix="give Kubespray's inventory with -i",
             rule="not_kubespray",
         )
-    first = names.control_planes(groups)[0]
+    first = groups[CONTROL_PLANE][0]
     stacked = translation.wants_stacked_etcd(theirs[first])
-    members = {name: groups.get(name, ()) for name in (CONTROL_PLANE, WORKERS, *(() if stacked else ("etcd",)))}
-    hosts = {
-        host: _variables(host, groups, theirs[host], ours[host], stacked) for own in members.values() for host in own
-    }
-    shared = {
-        name: value
-        for name, value in hosts[first].items()
-        if not _is_per_host(name)
-        and all(own.get(name, value if _is_shared(name) else None) == value for own in hosts.values())
-    }
-    if len(members[CONTROL_PLANE]) > 1 and {*LOCAL_BALANCER, "kubeops_vip"}.isdisjoint(hosts[first]):
+    members = {name: groups.get(name, ()) for name in GROUPS if not (stacked and name == "etcd")}
+    jump = bastion.connection(groups, ours)
+
+    def variables(host: str, values: Values) -> dict[str, Any]:
+        return {**jump.variables, **_variables(host, groups, values, ours[host], stacked)}
+
+    hosts = {host: variables(host, theirs[host]) for own in members.values() for host in own}
+    shared = _shared(hosts, first, {*members[CONTROL_PLANE], *members[WORKERS]})
+    if len(members[CONTROL_PLANE]) > 1 and not _has_endpoint(hosts[first], theirs[first], ours[first]):
         shared |= LOCAL_BALANCER
     own = {host: {name: value for name, value in found.items() if name not in shared} for host, found in hosts.items()}
-    settings = [*(Setting("", None, comment) for comment in remarks(theirs)), *_settings(shared)]
-    skipped = sorted({name for values in ours.values() for name, value in values.items() if value is None})
-    settings += [Setting("", None, f"Copy these variables yourself: {', '.join(skipped)}.")] if skipped else []
+    used = {host: theirs[host] for host in hosts}
+    comments = [
+        *remarks(used),
+        *omissions.of_variables({host: ours[host] for host in hosts}),
+        *omissions.of_hosts(groups, [*hosts, *jump.hosts]),
+        *jump.remarks,
+    ]
+    comments += omissions.without_effect(used, variables, " ".join(comments))
     # A host's variables are written in its first group only.
     listed = {name: {host: own.pop(host, {}) for host in group} for name, group in members.items() if group}
-    return Adopted(listed, settings)
+    return Adopted(listed, [*(Setting("", None, comment) for comment in comments), *_settings(shared)])
+
+
+def _shared(hosts: Mapping[str, Values], first: str, nodes: Collection[str]) -> dict[str, Any]:
+    """The variables of the first control plane node that suit all hosts."""
+
+    def suits(host: str, name: str, value: Any) -> bool:
+        if name in hosts[host]:
+            return bool(hosts[host][name] == value)
+        return _is_shared(name) and not (name == KUBELET and host in nodes)
+
+    return {
+        name: value
+        for name, value in hosts[first].items()
+        if not _is_per_host(name) and all(suits(host, name, value) for host in hosts)
+    }
+
+
+def _has_endpoint(written: Values, theirs: Values, ours: Values) -> bool:
+    """Also if the user has to set it."""
+    wanted = {item.entry.name for item in translation.translated(theirs)}
+    return not {*LOCAL_BALANCER, "kubeops_vip"}.isdisjoint({*written, *wanted, *ours})
 
 
 def _is_per_host(name: str) -> bool:
@@ -78,7 +107,8 @@ def _variables(
     if host in groups[CONTROL_PLANE] and TAINTS in found and TAINTS not in ours:
         found[TAINTS] = [CONTROL_PLANE_TAINT, *found[TAINTS]]  # a list replaces kubeadm's taint
     # The first play has set an empty list for control plane nodes that are also workers.
-    given = {name: value for name, value in ours.items() if value is not None}
+    given = {name: value for name, value in ours.items() if omissions.is_copied(value)}
+    found = {name: value for name, value in found.items() if name in given or name not in ours}
     found = {**given, **found, **{name: value for name, value in given.items() if value != []}}
     data = found.pop("etcd_data_dir", "")
     if not stacked and host in groups.get("etcd", ()) and data:
@@ -96,13 +126,19 @@ def _settings(shared: Values) -> Iterator[Setting]:
 
 def remarks(theirs: Mapping[str, Values]) -> Iterator[str]:
     """The variables that were not translated, with what replaces them."""
-    manual: dict[str, list[str]] = {}
+    manual: dict[tuple[str, str], dict[str, None]] = {}
     for values in theirs.values():
         for item in translation.translated(values):
             if item.value is None or item.secret:
-                manual[item.manual] = list(item.sources)
-    for fix, sources in manual.items():
-        yield f"Not translated: {', '.join(sources)}. Fix: {fix}."
+                manual.setdefault((item.reason, item.manual), {}).update(dict.fromkeys(item.sources))
+        for part, fix in translation.left_out(values):
+            manual.setdefault(("", fix), {})[part] = None
+        for name in (name for name in table.ETCD_TYPE if isinstance(values.get(name), translation.Unreadable)):
+            manual[f"its template fails: {values[name].reason}", "for stacked etcd, remove the group etcd"] = {
+                name: None
+            }
+    for (reason, fix), sources in manual.items():
+        yield f"Not translated: {', '.join(sources)}{reason and f', because {reason}'}.{fix and f' Fix: {fix}.'}"
     everywhere = {name: value for values in theirs.values() for name, value in values.items() if value is not None}
     for ours, sources in sorted(translation.untranslated(everywhere).items(), key=lambda pair: not pair[0]):
         yield f"Not translated: {', '.join(sources)}.{f' Use {ours}.' if ours else ''}"

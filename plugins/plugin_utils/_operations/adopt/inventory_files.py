@@ -8,9 +8,10 @@ from __future__ import annotations
 import difflib
 import json
 import os
+import re
 import tempfile
 import textwrap
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -18,10 +19,13 @@ import yaml
 
 from ....module_utils._core.errors import Refusal
 from ..._inventory.adoption import Adopted, Setting
+from ..._inventory.secret_text import HIDDEN
 from ..._run.output_path import warn_if_lost
 
 HOSTS, VARIABLES = "hosts.yml", "group_vars/all.yml"
 WIDTH = 118
+# A line of a diff: its sign with the indentation, and a key.
+_ENTRY = re.compile(r"([-+][-# ]*)([\w./-]+):(?= |$)")
 HOSTS_HEAD = """\
 # The host names are the Node names. Correct ansible_host if Ansible must use a different address.
 ---
@@ -105,10 +109,22 @@ def write(directory: Path, files: Mapping[str, str], *, check: bool) -> bool:
 def _differences(directory: Path, files: Mapping[str, str]) -> Iterator[str]:
     for name, text in files.items():
         path = directory / name
-        present = path.read_text(encoding="utf-8") if path.is_file() else ""
-        yield from difflib.unified_diff(
+        present = path.read_text(encoding="utf-8", errors="replace") if path.is_file() else ""
+        lines = difflib.unified_diff(
             present.splitlines(keepends=True), text.splitlines(keepends=True), str(path), "the cluster"
         )
+        keys = {found[2] for found in map(_ENTRY.match, (f"+{line}" for line in text.splitlines())) if found}
+        yield from (
+            _without_value(line, keys) if line.startswith("-") and line[1:4] != "-- " else line for line in lines
+        )
+
+
+def _without_value(line: str, keys: Collection[str]) -> str:
+    """What the user has added may be a password, so only the values of keys that we write are shown."""
+    found = _ENTRY.match(line)
+    if (found and found[2] in keys) or not line[1:].strip():
+        return line
+    return f"{found[1]}{found[2]}: {HIDDEN}\n" if found else f"-{HIDDEN}\n"
 
 
 def _write(directory: Path, files: Mapping[str, str]) -> None:

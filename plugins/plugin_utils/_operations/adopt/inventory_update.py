@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Collection, Mapping
+from itertools import count
 from pathlib import Path
 from typing import Any
 
@@ -95,16 +96,21 @@ def update(directory: str, values: Mapping[str, Any], edits: str, overridden: Co
         _require_effect(path, sorted({*values} & {*overridden}))
         new = updated(old, values)
     except ValueError as error:
-        raise Refusal(
-            f"the take-over needs other variables, and cannot write them to {path}",
-            str(error),
-            f"change the variables of all hosts as follows:\n{edits}Then run again",
-            rule="take_over.inventory",
-        ) from error
+        raise refusal(str(path), str(error), edits) from error
     if not check:
         _write(path, old, new)
     step = Step("update", str(path), f"it needs {', '.join(values)}")
     return Plan((step,), diffs=(named_diff(str(path), old, new),))
+
+
+def refusal(where: str, reason: str, edits: str) -> Refusal:
+    """The user has to make the edits."""
+    return Refusal(
+        f"the take-over needs other variables, and cannot write them to {where}",
+        reason,
+        f"change the variables of all hosts as follows:\n{edits}Then run again",
+        rule="take_over.inventory",
+    )
 
 
 def _require_effect(path: Path, overridden: list[str]) -> None:
@@ -119,10 +125,12 @@ def _require_effect(path: Path, overridden: list[str]) -> None:
 
 
 def _write(path: Path, old: str, new: str) -> None:
-    mode, previous = path.stat().st_mode & 0o777, Path(f"{path}{PREVIOUS}")
+    """An earlier copy stays, because the user may have edited the file since."""
+    mode = path.stat().st_mode & 0o777
+    copies = (f"{path}{PREVIOUS}{f'-{number}' if number > 1 else ''}" for number in count(1))
     try:
-        if not previous.exists():
-            files.write_atomic(str(previous), old, mode=mode)
+        previous = next(copy for copy in copies if files.read_text(copy) in (None, old))
+        files.write_atomic(previous, old, mode=mode)
         files.write_atomic(str(path), new, mode=mode)
     except OSError as error:
         raise KubeopsError(f"{path} cannot be written", str(error), "run as the owner of the inventory") from error

@@ -16,7 +16,7 @@ from ....module_utils._kubeadm import by_hand
 from ....module_utils._network.cni import calico_kubespray
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._operations.take_over.model import BIN_DIR, KEPT
-from ..._inventory import adoption, extra_vars
+from ..._inventory import adoption, extra_vars, secret_text
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.schema import BY_NAME, CONTROL_PLANE, WORKERS
 from ..._rules.installation import PACKAGES_BIN_DIR
@@ -25,9 +25,10 @@ from ..._run.control_plane import ControlPlanes
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.maintenance import API_SERVER, Disruption, Disrupts, DryRun, of_plan
 from ..._run.step import SHOWN, Plans, RoleStep, Steps, on_demand, procedure
+from ..._run.vault import Vault
 from ..create import control_plane, kubelet_unit, pod_network_manifest
 from ..create.cluster import manifest_source
-from . import carried, inventory_update
+from . import carried, inventory_update, without_vault
 from .carried_network import Manifest
 
 ROLE = "take_over_cluster"
@@ -143,18 +144,34 @@ def decide(host: Host) -> dict[str, Any]:
     _refuse_first(etcd_problems(addresses, seen.part("etcd"), list(seen.part("stacked"))), "take_over.etcd")
     values = carried.variables(seen)
     _refuse_first(_variable_problems(host, seen, values), "take_over.inventory")
+    edits = inventory_update.instructions(values, seen.given)
+    _refuse_encrypted(host, values, edits)
     shared = {name: value for name, value in values.items() if name != carried.OVERRIDES}
     port, endpoint = host.setting("kubeops_api_port"), values.get("kubeops_endpoint", host.get("kubeops_endpoint"))
     old = unique([seen.cluster["endpoint"], f"localhost:{port}", f"{LOOPBACK}:{port}"])
     return {
         "variables": values,
-        "edits": inventory_update.instructions(values, seen.given),
+        "edits": edits,
         "facts": {name: shared if name in seen.own_overrides else values for name in found},
         "old_endpoints": [one for one in old if one != endpoint],
         "moves": seen.cluster["endpoint"] != endpoint,
         "runtimes": list(seen.part("runtime")),
         SHOWN: list(carried.notes(seen)),
     }
+
+
+def _refuse_encrypted(host: Host, values: Mapping[str, Any], edits: str) -> None:
+    """The new values include the current ones, so they must be in no file and in no task result."""
+    vault, first = Vault(host), host.group(CONTROL_PLANE)[0]
+    encrypted = [name for name in values if name in vault]
+    # The nodes' files can have the value of another variable.
+    secrets = vault.texts(first, VARIABLES) if values else set()
+    encrypted += [
+        name for name in values if name not in encrypted and without_vault.is_secret(name, values[name], secrets)
+    ]
+    if encrypted:
+        reason = f"{some(encrypted)} has values from Ansible Vault"
+        raise inventory_update.refusal("the inventory", reason, secret_text.hidden(edits, secrets))
 
 
 def _seen(host: Host, found: Mapping[str, Mapping[str, Any]], own_names: Sequence[str]) -> carried.Seen:

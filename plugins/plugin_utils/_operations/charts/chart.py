@@ -11,8 +11,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, fields
 from typing import Any
 
+import yaml
+
 from ....module_utils._core.errors import Refusal
 from ....module_utils._version.version import find_release
+from ..._inventory import kubernetes_yaml
 
 PRESENT, ABSENT = "present", "absent"
 BUNDLE, OCI = "bundle:", "oci://"
@@ -70,6 +73,19 @@ def parse(entry: Mapping[str, Any], where: str) -> Chart:
     return chart
 
 
+def read_values(text: str, where: str) -> Any:
+    """The content of a values file. The error does not quote it, because it may be secret."""
+    try:
+        found = [one for one in kubernetes_yaml.documents(text) if one is not None]
+    except yaml.YAMLError as error:
+        mark = getattr(error, "problem_mark", None)
+        seen = f"values is not valid YAML{f' in line {mark.line + 1}' if mark else ''}"
+        raise Refusal(f"Invalid chart in {where}", seen, "correct the file", rule="addons") from None
+    if found[1:]:
+        raise Refusal(f"Invalid chart in {where}", "values has several documents", "merge them", rule="addons")
+    return plain(found[0]) if found else {}
+
+
 def plain(value: Any) -> Any:
     """The value as JSON has it: without Ansible's types, and with dates and vaulted strings as text."""
     return json.loads(json.dumps(value, default=lambda one: dict(one) if isinstance(one, Mapping) else str(one)))
@@ -85,7 +101,7 @@ def _type_errors(given: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
         if key not in KEYS:
             yield f"unknown key {key}", f"use only {', '.join(KEYS)}; the chart's own settings belong below values"
         elif key == "values" and not isinstance(value, dict):
-            yield "values is not a mapping", "write a mapping; for a file, use the file lookup and the filter from_yaml"
+            yield "values is not a mapping", "write a mapping; docs/addons.md shows how to read a file"
         elif key == "images" and not (isinstance(value, list) and all(isinstance(one, str) for one in value)):
             yield "images is not a list of strings", "list the image references"
         elif key not in ("values", "images") and not isinstance(value, str):
@@ -110,6 +126,8 @@ def _source_errors(chart: Chart) -> Iterator[tuple[str, str]]:
         yield f"chart is {chart.chart!r}", "set chart to a chart name, an oci:// reference or a path"
     if chart.repository and not chart.repository.startswith(URLS):
         yield f"repository is {chart.repository!r}", "use an https URL; for a registry, write chart: oci://HOST/PATH"
+    if chart.password and not chart.username:
+        yield "password is set without username", "set username, too"
     if chart.repository and "/" in chart.chart:
         yield f"chart is {chart.chart!r}", "with repository, give only the chart's name, without a repository alias"
     if chart.chart.startswith(URLS) and chart.username:

@@ -32,6 +32,8 @@ from .pod_network_manifest import load, parse
 VARIABLE = "kubeops_extra_addons"
 APPLY = f"{COLLECTION}kube_apply"
 SOURCES = ("chart", "manifest", "objects")
+# Of an entry that is not a chart, besides name and state.
+KEYS = {"manifest": ("manifest", "sha256"), "objects": ("objects",)}
 # Removing a manifest leaves these, because deleting them would delete other objects or data.
 KEPT = ("Namespace", "CustomResourceDefinition", "PersistentVolume", "PersistentVolumeClaim")
 UNKNOWN_NAMESPACE = re.compile(r'namespaces "([^"]+)" not found')
@@ -89,7 +91,10 @@ def _batch(wanted: Any) -> Batch:
     entry = wanted if isinstance(wanted, Mapping) else {"name": wanted}
     name, sources = str(entry.get("name") or ""), [one for one in SOURCES if entry.get(one)]
     if sources == ["chart"] or (entry.get("state") == ABSENT and entry.get("namespace") and not sources):
-        chart = charts.parse(entry, f"{VARIABLE}, {name}")
+        where, values = f"{VARIABLE}, {name}", charts.plain(entry.get("values"))
+        chart = charts.parse(
+            {**entry, "values": charts.read_values(values, where) if isinstance(values, str) else values}, where
+        )
         return Batch((name,), chart.state == ABSENT, chart)
     built_in = name in IMAGES and set(entry) <= {"name", "state"}
     if not name or not (len(sources) == 1 or built_in):
@@ -101,6 +106,10 @@ def _batch(wanted: Any) -> Batch:
             f"use one of {', '.join(sorted(IMAGES))}, or set name and exactly one of {', '.join(SOURCES)}",
             rule="addons",
         )
+    known = ("name", "state", *KEYS.get(sources[0], ())) if sources else entry
+    for other in (one for one in entry if one not in known and (entry[one] or one not in (*SOURCES, "sha256"))):
+        fix = f"use only {', '.join(known)}" + ("; set it in the objects' metadata" if other == "namespace" else "")
+        raise Refusal(f"Invalid add-on in {VARIABLE}, {name}", f"unknown key {other}", fix, rule="addons")
     if entry.get("state", PRESENT) not in (PRESENT, ABSENT):
         seen = f"state is {entry['state']!r}"
         raise Refusal(f"Invalid add-on in {VARIABLE}, {name}", seen, f"use {PRESENT} or {ABSENT}", rule="addons")

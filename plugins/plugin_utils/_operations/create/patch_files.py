@@ -19,7 +19,9 @@ HASH_LENGTH = 8
 
 def patch_files(sources: Sequence[str], directory: str) -> list[dict[str, str]]:
     """Return one entry for each patch; see the filter patch_files."""
-    contents = {path.name: _text(path) for path in map(Path, sorted(sources)) if patch_names.is_read(path.name)}
+    # A newer kubeadm may have more targets, and skips the files of others.
+    wanted = (patch_names.is_read, patch_names.has_other_target)
+    contents = {path.name: _text(path) for path in map(Path, sorted(sources)) if any(one(path.name) for one in wanted)}
     digest = hashlib.sha256("".join(f"{name}\0{text}\0" for name, text in contents.items()).encode()).hexdigest()
     target = f"{directory}/patches-{digest[:HASH_LENGTH]}"
     return [{"path": f"{target}/{name}", "content": text, "mode": "0644"} for name, text in contents.items()]

@@ -17,20 +17,11 @@ from ansible.module_utils.urls import open_url
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._kube.apply.objects import as_list, flatten
 from ....module_utils._network.cni import windows_manifest
+from ..._inventory import kubernetes_yaml
 from .cni_manifest import adapt
 
 SCRIPTS = Path(__file__).parents[4] / "roles" / "cni" / "files" / "windows"
 CACHE = Path("~/.cache/kubeops/manifests")
-
-
-class _Loader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]  # a base known when it runs
-    """Reads timestamps and a lone = as strings, as Kubernetes does."""
-
-
-_Loader.yaml_implicit_resolvers = {
-    first: [entry for entry in entries if not entry[0].endswith((":timestamp", ":value"))]
-    for first, entries in _Loader.yaml_implicit_resolvers.items()
-}
 
 
 def load(source: str, checksum: str, bundle: Path | None) -> bytes:
@@ -50,7 +41,7 @@ def load(source: str, checksum: str, bundle: Path | None) -> bytes:
 def parse(content: bytes, source: str) -> list[dict[str, Any]]:
     """The objects in a YAML file."""
     try:
-        return [dict(item) for item in flatten(yaml.load_all(content, Loader=_Loader))]
+        return [dict(item) for item in flatten(kubernetes_yaml.documents(content))]
     except (yaml.YAMLError, AttributeError) as error:
         fix = "use a YAML file that contains Kubernetes objects"
         raise KubeopsError(f"{source} is not a valid Kubernetes manifest", str(error), fix) from error

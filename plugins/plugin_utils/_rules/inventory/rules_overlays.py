@@ -23,7 +23,7 @@ RULE = "variables.overlay"
 
 def overlays(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """Unknown kinds and fields would be ignored, or would stop the component that reads them."""
-    level = WARNING if _is_newer(inventory.value("kubeops_version")) else ERROR
+    level = WARNING if is_newer(inventory.value("kubeops_version")) else ERROR
     for variable, kind in OF_ONE_KIND.items():
         yield from _of_document(variable, "", kind, inventory.value(variable), level)
     extra = inventory.value(EXTRA)
@@ -45,11 +45,17 @@ def _of_document(variable: str, prefix: str, kind: str, fields: Any, level: str)
             )
         return
     for problem in overlay.read(kind, fields).problems:
-        yield Finding(RULE, level, problem.what, problem.fix, variable=variable, value=f"{prefix}{problem.path}")
+        path = f"{prefix}{problem.path}"
+        if problem.unknown and level == WARNING:
+            message = f"is passed on unchecked: {kind} of Kubernetes {Minor(*document_fields.NEWEST)} has no such field"
+            fix = f"if it is misspelled, {problem.fix}" if problem.fix.startswith("write") else "check its spelling"
+            yield Finding(RULE, WARNING, message, fix, variable=variable, value=path)
+        else:
+            yield Finding(RULE, ERROR, problem.what, problem.fix, variable=variable, value=path)
 
 
-def _is_newer(version: Any) -> bool:
-    """Whether this Kubernetes version may have fields that the collection does not know yet."""
+def is_newer(version: Any) -> bool:
+    """Whether this Kubernetes version may have fields and patch targets that the collection does not know yet."""
     try:
         return KubeVersion.parse(version).line > Minor(*document_fields.NEWEST)
     except ValueError:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import difflib
+import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import date
@@ -17,6 +18,20 @@ from ..._inventory.model import Inventory, Surroundings
 from . import rules_controller, rules_environment
 from .rules_groups import groups_given, hosts_without_role
 from .rules_variables import types_and_choices
+
+TEMPLATE_RULE = "variables.template"
+# By words in Ansible's error. The first that match count.
+TEMPLATE_FIXES = (
+    ("decrypt|vault secret", "give the password with --ask-vault-pass or --vault-password-file"),
+    ("not found|not locate|access the file", "name the file by its full path: lookup('file', inventory_dir ~ '/FILE')"),
+    ("from_yaml|yaml.org|while (parsing|scanning)", "correct the file; for a chart's values, leave out from_yaml"),
+    (
+        "undefined",
+        "define the variables that it refers to, or write !unsafe before a string that is meant for another program",
+    ),
+    ("unexpected|expected|syntax", "if the braces are for Helm or another program, write !unsafe before the string"),
+)
+EXAMPLES = {"kubeops_extra_addons": "[metrics-server]"}
 
 
 @dataclass(frozen=True)
@@ -52,8 +67,8 @@ class Run:
         return "all" in asked or whole or bool(asked & {*self.inherited})
 
 
-def check(inventory: Inventory, run: Run) -> list[Finding]:
-    """Findings about a run that would do nothing, and about variables of the wrong type."""
+def check(inventory: Inventory, run: Run, broken: Sequence[Finding] = ()) -> list[Finding]:
+    """Findings about a run that would do nothing, and about variables of the wrong type. broken: see not_templated."""
     if not run.selected:
         return [_nothing_tagged(run)] if run.direct else []
     around = Surroundings(date.min)  # these rules do not use it
@@ -61,7 +76,8 @@ def check(inventory: Inventory, run: Run) -> list[Finding]:
     return [
         *rules_controller.check(run.ansible_core),
         *_no_hosts(inventory, around, run),
-        *_unset(inventory, run),
+        *_broken(run, broken),
+        *(() if any(one.variable in run.variables for one in broken) else _unset(inventory, run)),
         *_named(inventory, run),
         *_relative(inventory),
         *rules_environment.check(run.environments, drill=run.drill),
@@ -128,11 +144,29 @@ def _no_hosts(inventory: Inventory, around: Surroundings, run: Run) -> Iterator[
         yield from unassigned
 
 
+def not_templated(host: str, name: str, reason: str) -> Finding:
+    """A variable whose template fails."""
+    fix = next(
+        (fix for words, fix in TEMPLATE_FIXES if re.search(words, reason, re.IGNORECASE)), "correct the template"
+    )
+    return Finding(TEMPLATE_RULE, ERROR, f"its Jinja template fails: {reason}", fix, hosts=(host,), variable=name)
+
+
+def _broken(run: Run, broken: Iterable[Finding]) -> Iterator[Finding]:
+    """The playbook may not need the others, and a repair must run without the password of their vault."""
+    for finding in broken:
+        if finding.variable in run.variables:
+            yield finding
+        elif "undefined" in finding.message:
+            yield replace(finding, level=WARNING)
+
+
 def _unset(inventory: Inventory, run: Run) -> Iterator[Finding]:
     """A required variable is missing."""
     if run.variables and not any(inventory.is_given(name) for name in run.variables):
         name = run.variables[0]
-        fix = f"write {name}: {NEWEST}.0 in the inventory, or pass -e {name}={NEWEST}.0"
+        example = EXAMPLES.get(name, f"{NEWEST}.0")
+        fix = f"write {name}: {example} in the inventory, or pass -e {name}={example.strip('[]')}"
         yield Finding("playbook.variable", ERROR, "is required but not set", fix, variable=name)
 
 

@@ -39,6 +39,10 @@ def check(observed: Observed, hosts: Mapping[str, Values]) -> Iterator[Finding]:
                 pending.setdefault((item.entry.name or item.sources[0], fixed, unprintable), []).append(item)
         for (_name, fixed, _unprintable), items in pending.items():
             yield _finding(items, inventory, host, level=ERROR if fixed and new else WARNING, new=new)
+        for part, fix in translation.left_out(values):
+            yield Finding(
+                IGNORED, WARNING, "this Kubespray setting has no equivalent", fix or f"see {PAGE}", (host,), part
+            )
     if new and inventory.group("etcd") and any(map(translation.wants_stacked_etcd, hosts.values())):
         message = "asks for stacked etcd, but the hosts of the group etcd would get etcd as a service"
         yield Finding(FIXED, ERROR, message, "remove all hosts from the group etcd", variable="etcd_deployment_type")
@@ -51,7 +55,7 @@ def _is_in_effect(item: Translated, inventory: Inventory, host: str) -> bool:
     name = item.entry.name
     if not name:
         return False
-    if item.value is None or item.secret:
+    if item.value is None or (item.secret and item.reason != translation.ENCRYPTED):
         return name in inventory.variables.get(host, {})
     if name == ADDONS:  # this list replaces ours, while the others add to it
         return bool(inventory.value(name, host) == item.value)
@@ -97,6 +101,7 @@ def _finding(items: Sequence[Translated], inventory: Inventory, host: str, *, le
         # Do not suggest removing it: Kubespray may still run with this inventory, and would use its default.
         message += ", and cannot be changed in a running cluster"
         fix = "no action is needed" + (f"; for a new cluster, set {name}" if name else "")
+    message += f" ({first.reason})" if first.reason else ""
     sources = ", ".join(dict.fromkeys(source for item in items for source in item.sources))
     return Finding(FIXED if level == ERROR else IGNORED, level, message, fix, (host,), sources)
 

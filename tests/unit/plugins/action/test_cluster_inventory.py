@@ -27,6 +27,7 @@ def run(monkeypatch: pytest.MonkeyPatch, answer: dict[str, Any], dest: Path, bec
     monkeypatch.setattr(cluster_inventory.ActionBase, "run", lambda *_: {})
     monkeypatch.setattr(cluster_inventory.context, "CLIARGS", options)
     action = object.__new__(cluster_inventory.ActionModule)
+    action._templar = SimpleNamespace(template=lambda value: value)
     action._task = SimpleNamespace(args={"dest": str(dest)}, become=become, check_mode=False)
     monkeypatch.setattr(
         action, "validate_argument_spec", lambda _spec: (None, {"dest": str(dest), "source": "cluster"})

@@ -39,7 +39,9 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model i
 def test_variables_that_rules_read_reach_them(name: str) -> None:
     broken: list[Finding] = []
     hostvars: dict[str, Any] = {name: "x", "cni_other": "y", "ansible_user": "z"}
-    assert ActionModule._host(object.__new__(ActionModule), hostvars, "cp1", broken) == {name: "x"}
+    action = object.__new__(ActionModule)
+    action._templar = None
+    assert action._host({"hostvars": {"cp1": hostvars}}, "cp1", broken) == {name: "x"}
     assert broken == []
 
 

@@ -88,7 +88,7 @@ def test_hosts_of_the_operator_stay() -> None:
 
 
 @pytest.mark.parametrize(
-    "text", [".:53 { forward . 10.0.0.1 }\n", ".:53 {\n", ".:53 {\n errors\n}\n", f"{COREFILE}x corp.test {{\n}}\n", ""]
+    "text", ["{ forward . 10.0.0.1 }\n", ".:53 {\n", ".:53 {\n errors\n}\n", f"{COREFILE}x corp.test {{\n}}\n", ""]
 )
 def test_unusual_files_are_refused(text: str) -> None:
     with pytest.raises(Refusal, match="cannot be edited"):

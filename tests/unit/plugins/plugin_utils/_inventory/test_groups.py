@@ -63,7 +63,7 @@ def test_etcd_beside_the_api_server_has_a_directory_of_its_own() -> None:
         {},
     ]
     (first, __) = joining(given, translation(given, {}), {"a": {"etcd_data_dir": "/srv/etcd"}})
-    assert first.variables == {"etcd_data_dir": "/srv/etcd"}
+    assert first.variables == {}
 
 
 def test_a_control_plane_that_is_a_worker_too_runs_pods() -> None:

@@ -119,7 +119,7 @@ def test_our_variable_decides() -> None:
     "theirs",
     [
         {"kube_network_plugin": "kube-ovn"},
-        {"kube_pods_subnet": translation.UNREADABLE},
+        {"kube_pods_subnet": translation.Unreadable("undefined")},
         {"kube_external_ca_mode": True},
     ],
 )
@@ -139,7 +139,8 @@ def test_other_variables_are_named_and_secrets_are_not_shown() -> None:
     written = str(inventory_files.texts(from_kubespray.adopted(GROUPS, dict.fromkeys(OURS, theirs), OURS), {}))
     for text in (str(findings(theirs)), written):
         assert all(name in text for name in ("kubeops_https_proxy", "kubeops_registry_auth", "ndots"))
-        assert not any(word in text for word in ("secret", "metallb", "kube_ovn"))
+        assert "secret" not in text
+    assert not any(word in str(findings(theirs)) for word in ("metallb", "kube_ovn")), "they have no effect anyway"
 
 
 @pytest.mark.parametrize("etcd", ["kubeadm", "host"])
@@ -153,9 +154,9 @@ def test_preflight_has_nothing_left_to_say_about_the_written_inventory(etcd: str
 
 
 def test_only_their_variables_are_read() -> None:
-    variables = {"kube_pods_subnet": "{{ undefined }}", "ndots": 2, "etcd_data_dir": "/data", "backup_user": "me"}
-    found = kubespray_variables.of_host({"cp1": variables}, "cp1")
-    assert found == {"kube_pods_subnet": translation.UNREADABLE, "ndots": 2}
+    variables = {"cluster_name": "shop", "ndots": 2, "etcd_data_dir": "/data", "backup_user": "me"}
+    found = kubespray_variables.Reader(None, {"hostvars": {"cp1": variables}}, ["cluster_name"]).of_host("cp1")
+    assert found == {"cluster_name": translation.Encrypted("shop"), "ndots": 2}
 
 
 @pytest.mark.parametrize(

@@ -84,7 +84,7 @@ def policy(namespace: str, **spec: Any) -> dict[str, Any]:
         (theirs.DNS_CACHE + "corp.example.com {\n  forward . 10.8.0.9\n}\n", [], "own zones"),
         (theirs.DNS_CACHE.replace("reload", "rewrite name a b"), [], "own zones"),
         (theirs.DNS_CACHE.replace("10.8.0.1", "/etc/resolv.conf"), [], "upstream"),
-        (theirs.DNS_CACHE + "a { b }\n", [], "cannot be read"),
+        (theirs.DNS_CACHE + "a { b\n", [], "cannot be read"),
     ],
 )
 def test_why_the_cache_stays(cache: str, policies: list[Any], reason: str) -> None:

@@ -63,3 +63,11 @@ def test_another_one_is_never_overwritten(name: str, tmp_path: Path) -> None:
     with pytest.raises(Refusal, match=r"\+a: 1"):
         inventory_files.write(tmp_path, FILES, check=False)
     assert [(path.name, path.read_text()) for path in tmp_path.iterdir()] == [(name, "mine\n")]
+
+
+def test_the_difference_hides_what_the_user_added(tmp_path: Path) -> None:
+    (tmp_path / "group_vars").mkdir()
+    (tmp_path / "group_vars/all.yml").write_text("password: hush\na: 2\nkey: |\n  hush\n")
+    with pytest.raises(Refusal, match=r"-password: \(hidden\)\n-a: 2") as refusal:
+        inventory_files.write(tmp_path, FILES, check=False)
+    assert "hush" not in str(refusal.value)

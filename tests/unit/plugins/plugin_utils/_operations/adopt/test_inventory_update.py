@@ -59,6 +59,7 @@ def test_other_lines_stay_and_the_previous_file_is_kept(tmp_path: Path) -> None:
     assert (path.read_text(), path.stat().st_mode & 0o777) == (UPDATED, 0o600)
     inventory_update.update(str(tmp_path), {"kubeops_swap": "off"}, "", (), check=False)
     assert Path(f"{path}.before-take-over").read_text() == TEXT
+    assert Path(f"{path}.before-take-over-2").read_text() == UPDATED
 
 
 @pytest.mark.parametrize(

@@ -29,7 +29,7 @@ AROUND = Surroundings(date(2026, 9, 1))
         ({"kubeops_kubelet_config": {"maxPods": "x"}}, [("error", "maxPods", "write a whole number")]),
         (
             {"kubeops_version": "1.39.0", "kubeops_kube_proxy_config": {"modes": "ipvs"}},
-            [("warning", "modes", "write mode")],
+            [("warning", "modes", "if it is misspelled, write mode")],
         ),
     ],
 )
