@@ -27,7 +27,7 @@ from ..plugin_utils._operations.adopt import (
     live_cluster,
     without_vault,
 )
-from ..plugin_utils._run import inventory_sources, kubespray_variables, observed, several_lines
+from ..plugin_utils._run import inventory_sources, kubespray_variables, observed, several_lines, templating
 from ..plugin_utils._run.control_plane import ControlPlanes
 from ..plugin_utils._run.host import of_task
 from ..plugin_utils._run.vault import Vault
@@ -118,7 +118,11 @@ class ActionModule(ActionBase):
         reached = adoption.reached(answer, host, {name: own_address(values) for name, values in hostvars.items()})
         found = adoption.adopted(answer, live_cluster.read(answer["live"], own, ()), reached)
         found = fixed_settings.accepted(from_kubespray.beside_cluster(found, theirs))
-        secrets = {text for name in hostvars for text in vault.texts(name, filter(_configures, hostvars[name]))}
+        secrets = {
+            text
+            for name in hostvars
+            for text in vault.texts(name, _settings(observed.raw(variables["hostvars"], name)))
+        }
         login = self._connection_variables(hostvars[host])
         skipped = [name for name in login if any(one in vault for one in _names(name))]
         copied = {name: value for name, value in login.items() if name not in skipped}
@@ -138,9 +142,11 @@ def _names(name: str) -> list[str]:
     return [name, *(alias for alias, meant in ALIASES.items() if meant == name)]
 
 
-def _configures(name: str) -> bool:
-    """Whether the variable's value may be found in the cluster. Templating any other could have side effects."""
-    return name in (*_names("ansible_host"), *BY_NAME, *table.SOURCES) or name.startswith("vault_")
+def _settings(raw: Mapping[str, Any]) -> list[str]:
+    """The variables whose values may be found in the cluster. Other templates could have side effects."""
+    templated = {*_names("ansible_host"), *BY_NAME, *table.SOURCES}
+    others = (name for name in raw if kubespray_variables.is_theirs(name) or name.startswith("vault_"))
+    return [*templated.intersection(raw), *(name for name in others if not templating.has_template(raw[name]))]
 
 
 def translated(variables: Mapping[str, Any], reader: kubespray_variables.Reader) -> dict[str, str]:

@@ -21,9 +21,11 @@ from ..module_utils._core.finding import some
 from ..module_utils._kubeadm import by_hand, cluster_configuration
 from ..module_utils._kubeadm.identity import Identity
 from ..plugin_utils._inventory import etcd_pin, extra_vars, live_settings
+from ..plugin_utils._inventory.secret_text import HIDDEN
 from ..plugin_utils._operations.adopt import live_cluster
 from ..plugin_utils._run.control_plane import GROUP, ControlPlanes
-from ..plugin_utils._run.host import ROLES
+from ..plugin_utils._run.host import ROLES, of_task
+from ..plugin_utils._run.vault import Vault
 
 MODULE = "kubeops.cluster.live_settings"
 IDENTITY = "kubeops.cluster.cluster_identity"
@@ -43,6 +45,7 @@ TOLD = (
     "etcd_servers",
     "own_autodetection",
     "proxy_server",
+    "networks",
 )
 
 display = Display()
@@ -75,14 +78,29 @@ class ActionModule(ActionBase):
                 "msg": f"{error}. Fix: set the same value on all control plane nodes, or set {MANUAL} to drop.",
             }
         kept = {host: facts(values, extra_vars.current()) for host, values in found.kept.items()}
-        show(kept)
+        encrypted = self._encrypted(variables, found.kept)
+        show({host: {name: HIDDEN if name in encrypted else own[name] for name in own} for host, own in kept.items()})
         # add_nodes leaves the other nodes as they are.
         warnings = found.warnings("the next create_cluster" if "kubeops_joining" in variables else "this run")
         for warning in () if variables.get(QUIET) else warnings:
             display.warning(warning)
         self._warn_of_rename(cluster_configuration.cluster_name(answer["live"]["cluster"]), variables)
         told = {name: answer["live"].get(name) for name in TOLD}
-        return {**result, "kept": kept, "manual": found.manual, "as_stored": found.as_stored, **told}
+        return {
+            **result,
+            "kept": kept,
+            "manual": found.manual,
+            "as_stored": found.as_stored,
+            "encrypted": encrypted,
+            **told,
+        }
+
+    def _encrypted(self, variables: Mapping[str, Any], kept: Mapping[str, Mapping[str, Any]]) -> list[str]:
+        """A kept mapping includes the inventory's entries. These facts have some from Ansible Vault."""
+        vault = Vault(of_task(self, variables))
+        merged = (name for own in kept.values() for name in own if name in variables and live_settings.is_shared(name))
+        names = dict.fromkeys(name for name in merged if name in vault)
+        return [*{**names, **facts(names, extra_vars.current())}]
 
     def _warn_of_rename(self, name: str, variables: Mapping[str, Any]) -> None:
         """Another name can also mean that the inventory points at the wrong cluster."""

@@ -10,6 +10,7 @@ import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
+from datetime import date
 from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
@@ -31,11 +32,18 @@ from ..plugin_utils._inventory.groups import Joining
 from ..plugin_utils._inventory.host_networks import host_networks
 from ..plugin_utils._inventory.kubespray import names as kubespray
 from ..plugin_utils._inventory.model import Inventory, Surroundings
-from ..plugin_utils._inventory.schema import GROUPS, LEFT_ALONE, PREFIX, VARIABLES
+from ..plugin_utils._inventory.schema import CONTROL_PLANE, GROUPS, LEFT_ALONE, PREFIX, VARIABLES
 from ..plugin_utils._inventory.sizes import in_bytes
 from ..plugin_utils._output.report import existing as report
 from ..plugin_utils._rules.inventory import rules as inventory_rules
-from ..plugin_utils._rules.inventory import rules_names, rules_numbers, rules_playbook, rules_times
+from ..plugin_utils._rules.inventory import (
+    rules_names,
+    rules_no_effect,
+    rules_numbers,
+    rules_playbook,
+    rules_times,
+    rules_variables,
+)
 from ..plugin_utils._rules.inventory.rules_playbook import TEMPLATE_RULE, not_templated
 from ..plugin_utils._rules.inventory.rules_windows import WINDOWS, reachable
 from ..plugin_utils._rules.preflight import rules as node_rules
@@ -70,6 +78,7 @@ OTHER_VARIABLES = (
     "container_runtime_packages",
     "container_runtime_repository",
     "container_runtime_source",
+    "control_plane_kubelet_extra_args",
     "etcd_data_dir",
     "etcd_source",
     "etcd_download_url",
@@ -82,6 +91,7 @@ OTHER_VARIABLES = (
     "windows_worker_node_ip",
     "windows_worker_sandbox_image",
     "windows_worker_source",
+    "worker_kubelet_extra_args",
 )
 # Parts of the result that are hosts, and what they are called.
 SHARED = {variable.name for variable in VARIABLES if variable.same or variable.control_plane_same}
@@ -142,6 +152,9 @@ class ActionModule(OnceForAllHosts):
             found = [*broken, *rules_playbook.translated(new), *inventory_rules.check(inventory, around)]
             found += rules_numbers.check(inventory, self._texts(variables))
             found += self._misread(variables, inventory, rules_times.OF_CLUSTER)
+            found += rules_no_effect.of_other_hosts(
+                inventory, (variables.get("__preflight_live") or {}).get("kept") or {}
+            )
             found += admin_kubeconfig.findings(self._templar.template(variables.get(admin_kubeconfig.VARIABLE, "")))
             strays = other_groups.without_role(inventory.groups)
             result["release_data"] = {"as_of": str(AS_OF), "age_days": KNOWN.age(around.today)}
@@ -171,6 +184,7 @@ class ActionModule(OnceForAllHosts):
         samples = self._samples(variables, new, options["variables"], broken)
         found = rules_playbook.check(samples, run, broken)
         found += self._misread(variables, samples, options["variables"]) if run.selected else []
+        found += self._differing(variables, samples, options["variables"]) if run.selected else []
         for host in samples.variables if run.selected else ():
             found += extra_vars.wrong_types(host, variables["hostvars"][host])
         found += ignored_variables(variables, self._loader) if run.selected else []
@@ -195,6 +209,13 @@ class ActionModule(OnceForAllHosts):
         templates = templates_in([own.get(name) for name in names])
         looked_up = inventory_sources.named_in(templates, str(own.get("inventory_dir") or ""))
         return list(rules_times.check(inventory, names, self._texts(variables, looked_up)))
+
+    def _differing(self, variables: Mapping[str, Any], samples: Inventory, names: Collection[str]) -> list[Finding]:
+        """The playbook reads these variables from one control plane node."""
+        hosts = samples.control_planes if names else ()
+        values = {host: self._host(variables, host, [], ()) for host in hosts}
+        found = rules_variables.differing(Inventory({CONTROL_PLANE: hosts}, values), Surroundings(date.min))
+        return [replace(one, level=WARNING) for one in found if one.variable in names]
 
     def _joining(self, variables: Mapping[str, Any]) -> list[Joining]:
         """Hosts that are mapped to this collection's groups from other tools' groups or by kubeops_groups."""
@@ -452,6 +473,7 @@ def observe(variables: Mapping[str, Any], inventory: Inventory, around: Surround
         cluster_answers=bool(live.get("control_plane")),
         live_runtime=str(live.get("runtime_version") or ""),
         live_nodes=live.get("pod_subnets") or (),
+        live_networks=live.get("networks") or (),
         proxy_server=str(live.get("proxy_server") or ""),
         taking_over=bool(variables.get("playbook_takes_over")),
     )

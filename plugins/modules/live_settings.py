@@ -36,6 +36,11 @@ kept:
   returned: always
   type: dict
   sample: {"cp1": {"kubeops_pod_subnet": "10.10.0.0/16"}}
+encrypted:
+  description: The variables in RV(kept) that include values from Ansible Vault.
+  returned: if the cluster's settings were read
+  type: list
+  elements: str
 manual:
   description:
     - Manual edits of the control plane's static pod manifests, by node and component, for the option of the same name

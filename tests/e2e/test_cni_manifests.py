@@ -29,7 +29,8 @@ def test_api_server_accepts_the_manifest(cluster: Cluster, plugin: str) -> None:
     if cluster.extra_vars["kubeops_cni"] == plugin:
         pytest.skip(f"{plugin} runs in this cluster (test_flannel)")
     there = namespaces(cluster)
-    run = cluster.run("--check", "--diff", "--limit", "control_plane", extra={"kubeops_cni": plugin})
+    extra = {"kubeops_cni": plugin, "preflight_ignore": {"network.second": "a dry run"}}
+    run = cluster.run("--check", "--diff", "--limit", "control_plane", extra=extra)
     assert run.rc == 0, run.tail()
     applied = [row for row in run.changed_tasks if row[0].endswith("Apply the pod network manifest")]
     assert len(applied) == 1, run.changed_tasks

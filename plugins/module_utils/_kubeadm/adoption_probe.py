@@ -16,6 +16,7 @@ from .._core.runner import Runner
 from .._host.runtime import ownership
 from .._kube import api_object, metadata
 from .._kube.api import admin, object_path
+from .._network.cni.installed import BY_DAEMON_SET
 from . import installation, kubelet_settings, live_settings_probe, reconfigure
 from .cluster_probe import ROLE_PREFIX
 from .probe import own_node_name
@@ -24,10 +25,7 @@ PODS = "/api/v1/namespaces/kube-system/pods"
 DAEMON_SETS = "/apis/apps/v1/daemonsets"
 # API server load balancers, by the names of their pods or units.
 BALANCERS = ("kube-vip", "nginx-proxy", "haproxy", "keepalived")
-NETWORKS = (
-    "calico-node", "canal", "cilium", "kube-flannel", "kube-flannel-ds", "kube-router", "antrea-agent", "weave-net",
-    "kube-ovn-cni", "kindnet", "aws-node", "azure-cns",
-)  # fmt: skip
+NETWORKS = tuple(BY_DAEMON_SET)
 # Kubespray's, with auto_renew_certificates.
 RENEWAL_TIMER = "k8s-certs-renew.timer"
 

@@ -17,7 +17,7 @@ from .._host.hardening import probe as hardening
 from .._host.packages.repositories import of_apt
 from .._kube import api_object, kubeconfig, static_pod
 from .._kube.api import ApiClient, admin, object_path
-from .._network.cni import bridge, calico, vxlan, windows_manifest
+from .._network.cni import bridge, calico, installed, vxlan, windows_manifest
 from . import by_hand, cluster_configuration, generate, journal
 from .cluster_probe import STATIC_PODS, node_summary
 from .probe import own_node_name
@@ -63,6 +63,7 @@ def probe(runner: Runner) -> dict[str, Any]:
         "runtime_repository": _runtime_repository(),
         "runtime": RUNTIMES.get(node["runtime_version"].partition(":")[0], ""),
         "network": network(daemon_sets, node["ready"]),
+        "networks": installed.networks(daemon_sets),
         "in_service": node["ready"] and (coredns is None or bool(coredns.get("status", {}).get("availableReplicas"))),
         "vxlan": vxlan.of_network(flannel.get("net-conf.json", "")),
         "calico_encapsulation": calico.live_encapsulation(daemon_sets),

@@ -11,7 +11,6 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
-from .._inventory.secret_text import strings
 from . import observed
 
 REASON_LENGTH = 240
@@ -43,8 +42,10 @@ class Templating:
 
 
 def has_template(value: Any) -> bool:
-    """Whether a string in the value looks like Jinja."""
-    return any("{{" in text or "{%" in text for text in strings(value))
+    """Whether a string in the value looks like Jinja. Nothing is decrypted."""
+    if isinstance(value, (dict, list, tuple)):
+        return any(map(has_template, value.values() if isinstance(value, dict) else value))
+    return isinstance(value, str) and ("{{" in value or "{%" in value)
 
 
 def reason(error: Exception) -> str:

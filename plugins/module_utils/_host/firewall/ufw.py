@@ -13,7 +13,7 @@ from ..._core.plan import Step
 from ..._core.runner import Runner
 from ..._version.version import numbers
 from .model import ALLOW
-from .ufw_plan import COMMENT, Observed, parse_rules
+from .ufw_plan import COMMENT, Observed, parse_order, parse_rules
 
 RULE_FILES = ("/etc/ufw/user.rules", "/etc/ufw/user6.rules")
 VRRP_SINCE = (0, 36, 2)
@@ -33,7 +33,8 @@ def observe(runner: Runner) -> Observed:
     ours, others = parse_rules(_rules())
     version = re.search(r"\d+(\.\d+)+", runner.run(["ufw", "version"], timeout=TIMEOUT).stdout)
     ipv6 = re.search(r"^IPV6=\W?yes", files.read_text("/etc/default/ufw") or "", re.M | re.I)
-    return Observed(ours, others, ipv6=bool(ipv6), vrrp=version is not None and numbers(version[0]) >= VRRP_SINCE)
+    vrrp = version is not None and numbers(version[0]) >= VRRP_SINCE
+    return Observed(ours, others, ipv6=bool(ipv6), vrrp=vrrp, ordered=parse_order(_rules()))
 
 
 def apply(runner: Runner, steps: Sequence[Step]) -> None:

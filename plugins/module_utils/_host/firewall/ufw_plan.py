@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from ipaddress import ip_network
 from typing import NamedTuple
@@ -15,6 +15,7 @@ from .model import ALLOW, NEEDED, OBSOLETE, REMOVE, Wanted, family
 
 COMMENT = "kubeops.cluster"
 ANY = "any"
+DENIALS = ("deny", "reject")
 EVERYONE = {"ipv4": "0.0.0.0/0", "ipv6": "::/0"}
 
 
@@ -37,14 +38,23 @@ class Rule(NamedTuple):
         return " ".join(["ufw route:" if self.route else "ufw:", *self.words()])
 
 
+class Listed(NamedTuple):
+    """A rule for incoming traffic. interface: empty for all."""
+
+    action: str
+    rule: Rule
+    interface: str
+
+
 @dataclass(frozen=True)
 class Observed:
-    """ipv6: ufw filters IPv6. vrrp: it knows that protocol."""
+    """ipv6: ufw filters IPv6. vrrp: it knows that protocol. ordered: see parse_order."""
 
     ours: frozenset[Rule] = frozenset()
     others: frozenset[Rule] = frozenset()
     ipv6: bool = True
     vrrp: bool = True
+    ordered: tuple[Listed, ...] = ()
 
 
 def parse_rules(text: str) -> tuple[frozenset[Rule], frozenset[Rule]]:
@@ -64,6 +74,18 @@ def parse_rules(text: str) -> tuple[frozenset[Rule], frozenset[Rule]]:
     return frozenset(ours), frozenset(others)
 
 
+def parse_order(text: str) -> tuple[Listed, ...]:
+    """The rules in the order in which ufw tries them, without those for a source port."""
+    found = []
+    for line in text.splitlines():
+        words = line.partition(" comment=")[0].split()
+        if words[:3] == ["###", "tuple", "###"] and len(words) >= 10 and words[7] == ANY and "out" not in words[-1]:
+            action, protocol, ports, destination, __, source = words[3:9]
+            rule = Rule(action.startswith("route:"), protocol, ports, _cidr(source), _cidr(destination))
+            found.append(Listed(action.removeprefix("route:").partition("_")[0], rule, words[-1].partition("_")[2]))
+    return tuple(found)
+
+
 def _cidr(text: str) -> str:
     return str(ip_network(text, strict=False))
 
@@ -79,7 +101,43 @@ def make(wanted: Wanted, seen: Observed) -> Plan:
         warnings.append("this version of ufw cannot match VRRP, so all traffic from the cluster's hosts is allowed")
     if added and not seen.ipv6 and any(family(source) == "ipv6" for source in wanted.sources):
         warnings.append("ufw drops all IPv6 traffic, which the cluster needs: set IPV6=yes in /etc/default/ufw")
+    warnings += _blocked(rules, seen, wanted.interface)
     return Plan((*added, *removed), warnings=tuple(warnings))
+
+
+def _blocked(rules: Sequence[Rule], seen: Observed, interface: str) -> Iterator[str]:
+    """ufw uses the first rule that matches, and ours come last. The operator's rules are never overridden."""
+    listed = [one for one in seen.ordered if one.interface in ("", interface)]
+    blocked: dict[Listed, list[str]] = {}
+    for rule in rules:
+        for one in listed:
+            if one.action in DENIALS and _matches(one.rule, rule, whole=False):
+                what = f"{rule.ports}/{rule.protocol}" if rule.ports != ANY else f"traffic from {rule.source}"
+                blocked.setdefault(one, []).append(what)
+            elif one.action not in DENIALS and _matches(one.rule, rule, whole=True):
+                break
+    for one, traffic in blocked.items():
+        words = " ".join([one.action, *(["in", "on", one.interface] if one.interface else []), *one.rule.words()])
+        command = "ufw route" if one.rule.route else "ufw"
+        again = "" if one.rule in rules else f", and add it again after this run: {command} {words}"
+        yield (
+            f"ufw's rule '{words}' comes before the cluster's rules, and blocks {', '.join(dict.fromkeys(traffic))}. "
+            f"Fix: {command} delete {words}{again}"
+        )
+
+
+def _matches(first: Rule, ours: Rule, *, whole: bool) -> bool:
+    """Whether a rule matches all of our rule's traffic, or else the part that the cluster needs."""
+    if first.route != ours.route or family(first.source) != family(ours.source):
+        return False
+    source, own = ip_network(first.source), ip_network(ours.source)
+    # Denying single hosts on a port that is open to everyone is deliberate.
+    inside = own[0] in source and own[-1] in source
+    sources = inside or (not whole and own.prefixlen > 0 and source[0] in own)
+    ranges = [[int(end) for end in part.split(":")] for part in first.ports.split(",") if part != ANY]
+    ports = first.ports == ANY or (ours.ports != ANY and any(one[0] <= int(ours.ports) <= one[-1] for one in ranges))
+    anywhere = first.destination in (ours.destination, *EVERYONE.values())
+    return sources and ports and anywhere and first.protocol in (ANY, ours.protocol)
 
 
 def _rules(wanted: Wanted, seen: Observed) -> Iterator[Rule]:

@@ -139,7 +139,7 @@ def _joined(lines: Sequence[str]) -> Iterator[str]:
     """Restore the split lines that have not changed."""
     rest = list(lines)
     while rest:
-        parts = getattr(rest[0], "parts", ())
+        parts = rest[0].parts if isinstance(rest[0], Part) else []
         whole = bool(parts) and list(map(id, rest[: len(parts)])) == list(map(id, parts))
         yield parts[0].line if whole else rest[0]
         del rest[: len(parts) if whole else 1]

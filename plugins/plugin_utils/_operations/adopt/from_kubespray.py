@@ -140,8 +140,8 @@ def remarks(theirs: Mapping[str, Values]) -> Iterator[str]:
     for (reason, fix), sources in manual.items():
         yield f"Not translated: {', '.join(sources)}{reason and f', because {reason}'}.{fix and f' Fix: {fix}.'}"
     everywhere = {name: value for values in theirs.values() for name, value in values.items() if value is not None}
-    for ours, sources in sorted(translation.untranslated(everywhere).items(), key=lambda pair: not pair[0]):
-        yield f"Not translated: {', '.join(sources)}.{f' Use {ours}.' if ours else ''}"
+    for ours, others in sorted(translation.untranslated(everywhere).items(), key=lambda pair: not pair[0]):
+        yield f"Not translated: {', '.join(others)}.{f' Use {ours}.' if ours else ''}"
 
 
 def beside_cluster(found: Adopted, theirs: Mapping[str, Values]) -> Adopted:

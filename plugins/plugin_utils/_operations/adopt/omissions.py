@@ -50,7 +50,8 @@ def of_hosts(groups: Mapping[str, Sequence[str]], used: Collection[str]) -> Iter
 def without_effect(theirs: Mapping[str, Values], result: Callable[[str, Values], Any], said: str) -> list[str]:
     """The variables, or keys of them, without which a host's result is the same. said: the other comments."""
     named = {name.rstrip(".") for name in re.findall(r"[\w.-]+", said)}
-    idle, tried = set(), set()
+    idle: set[str] = set()
+    tried: set[tuple[str, str]] = set()
     for host, values in theirs.items():
         new = [name for name in values if name not in named and (name, repr(values[name])) not in tried]
         tried.update((name, repr(values[name])) for name in new)

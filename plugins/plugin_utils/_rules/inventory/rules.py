@@ -10,11 +10,13 @@ from ..._inventory.model import Inventory, Surroundings
 from ..._inventory.schema import BY_NAME
 from . import (
     rules_addons,
+    rules_components,
     rules_dns,
     rules_groups,
     rules_health,
     rules_kubeadm,
     rules_network,
+    rules_no_effect,
     rules_overlays,
     rules_patches,
     rules_pem,
@@ -44,6 +46,8 @@ RULES = (
     *rules_patches.RULES,
     *rules_windows.RULES,
     *rules_addons.RULES,
+    *rules_components.RULES,
+    *rules_no_effect.RULES,
 )
 
 

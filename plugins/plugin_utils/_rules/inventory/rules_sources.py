@@ -69,8 +69,9 @@ def registry_auth(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
 
 
 def _plain(registry: Any) -> str:
-    """Its host:port part."""
-    return str(registry).rsplit("//", maxsplit=1)[-1].split("/", maxsplit=1)[0].rpartition("@")[2]
+    """Its host:port part, and docker.io for the name in Docker's config.json."""
+    host = str(registry).rsplit("//", maxsplit=1)[-1].split("/", maxsplit=1)[0].rpartition("@")[2]
+    return mirrors.DOCKER_HUB if host == f"index.{mirrors.DOCKER_HUB}" else host
 
 
 def proxies(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:

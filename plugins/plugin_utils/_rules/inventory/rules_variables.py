@@ -150,7 +150,7 @@ def differing(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
         if variable.same or variable.control_plane_same:
             hosts = inventory.nodes if variable.same else inventory.control_planes
             values = {host: inventory.value(variable.name, host) for host in hosts}
-            first = {_shared_part(variable, values[host]): host for host in reversed(hosts)}
+            first = {shared_part(variable, values[host]): host for host in reversed(hosts)}
             if len(first) > 1:
                 values = dict.fromkeys(values, "(hidden)") if variable.secret else values
                 listed = ", ".join(f"{shown(values[host]) or 'empty'} on {host}" for __, host in sorted(first.items()))
@@ -164,7 +164,7 @@ def differing(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
                 )
 
 
-def _shared_part(variable: Variable, value: Any) -> str:
+def shared_part(variable: Variable, value: Any) -> str:
     """The part of a value that must be the same, as a string. kubeadm's per-node documents may differ."""
     if variable.name == "kubeops_kubeadm_extra" and isinstance(value, Mapping):
         value = {kind: overlay for kind, overlay in value.items() if kind not in NODE_DOCUMENTS}

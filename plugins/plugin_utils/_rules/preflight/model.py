@@ -42,6 +42,7 @@ class Observed:
     cluster_answers: a control plane has responded, which may be an excluded one.
     live_runtime: that control plane's container runtime, as its kubelet reports it.
     live_nodes: name, addresses and pod_cidrs of each Node in the cluster.
+    live_networks: the pod networks that the cluster has.
     proxy_server: the API server URL in kube-proxy's kubeconfig.
     taking_over: the run is take_over_cluster, which brings etcd, endpoint and kubelets in line with the inventory.
     """
@@ -57,6 +58,7 @@ class Observed:
     live_nodes: Sequence[Facts] = ()
     proxy_server: str = ""
     taking_over: bool = False
+    live_networks: Sequence[str] = ()
 
     def nodes(self) -> Iterator[tuple[str, Facts]]:
         """Observed hosts that are, or become, Linux nodes."""

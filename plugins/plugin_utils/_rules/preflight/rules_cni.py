@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._kubeadm.state import ABSENT
 from ..._inventory.model import as_address, networks_or_none
+from ..._inventory.schema import BY_NAME
 from .model import Facts, Observed, Thresholds, section
 from .targets import calico_uses_bgp
 
@@ -50,6 +51,17 @@ def kube_proxy(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         message = "cannot start without kube-proxy, which is missing from kubeops_addons"
         fix = "write kubeops_addons: [coredns, kube-proxy], or use Cilium, which can replace kube-proxy"
         yield Finding("network.kube_proxy", ERROR, message, fix, variable="kubeops_cni", value=plugin)
+
+
+def second_network(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Nothing removes the old pod network. What the user's own manifest installs is not known, so it gets a warning."""
+    plugin, running = observed.inventory.value("kubeops_cni"), observed.live_networks
+    if running and plugin not in (*running, "none", "manifest"):
+        level = WARNING if observed.inventory.is_given("cni_manifest") else ERROR
+        message = f"the cluster has {' and '.join(running)}, so this would install a second pod network beside it"
+        same = f"{running[0]} or none" if running[0] in BY_NAME["kubeops_cni"].choices else "none"
+        fix = f"set it to {same}. To migrate, add network.second to preflight_ignore, and remove the old one afterwards"
+        yield Finding("network.second", level, message, fix, variable="kubeops_cni", value=plugin)
 
 
 def added_family(observed: Observed, __: Thresholds) -> Iterator[Finding]:
@@ -124,4 +136,4 @@ def _dual_stack_flannel(observed: Observed) -> bool:
     return observed.inventory.value("kubeops_cni") == "flannel" and len(subnets) > 1
 
 
-RULES = (host_ports, kube_proxy, added_family, flannel_addresses)
+RULES = (host_ports, kube_proxy, second_network, added_family, flannel_addresses)

@@ -148,7 +148,7 @@ def test_removals_come_first_in_reverse_and_charts_keep_their_place() -> None:
         ({"namespace": ""}, "set namespace"),
         ({"name": "Web"}, "lowercase"),
         ({"value": {}}, "unknown key value"),
-        ({"values": "login: hunter2"}, "not a mapping"),
+        ({"values": "login=hunter2"}, "not a mapping"),
         ({"state": "gone"}, "use present or absent"),
         ({"chart": "alias/web"}, "without a repository alias"),
         ({"repository": "oci://example.com"}, "write chart: oci://"),

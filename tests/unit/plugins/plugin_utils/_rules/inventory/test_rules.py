@@ -66,7 +66,11 @@ RIGHT: list[Inventory] = [
     inventory(3, 1, kubeops_feature_gates={"A": True}, kubeops_api_server_extra_args={"v": 4, "x": ["a", "b"]}),
     inventory(3, 1, kubeops_audit_policy="default", kubeops_repository_key="https://example.com/key"),
     inventory(
-        3, 1, kubeops_pod_subnet="10.244.0.0/24", kubeops_controller_manager_extra_args={"node-cidr-mask-size": 27}
+        3,
+        1,
+        kubeops_pod_subnet="10.244.0.0/24",
+        kubeops_controller_manager_extra_args={"node-cidr-mask-size": 27},
+        kubeops_kubelet_config={"maxPods": 29},
     ),
 ]
 

@@ -105,7 +105,7 @@ CASES: list[tuple[str, dict[str, Any]]] = [
 ]
 # Their fix is an action, or a value that only the user knows, or a name that another test checks.
 WITHOUT_VALUE = """
-variables.template variables.unquoted
+    variables.docker_hub variables.no_proxy variables.template variables.unquoted
     bundle.* environment.* playbook.* windows.* network.manifest_* network.windows_* network.calico_*
     network.proxy_mode
     network.node_family endpoint.on_node vip.in_subnet vip.missing vip.node_address version.end_of_life version.unknown
