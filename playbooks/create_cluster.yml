@@ -5,7 +5,12 @@
 #   ansible-playbook -i inventory/ha kubeops.cluster.create_cluster
 #
 # Common variables: kubeops_on_partial, kubeops_fail_on_drift, kubeops_approved_plan.
+#
+# Stages: 1 check and plan, 2 lock and validate, 3 prepare the hosts, 4 control plane, 5 workers, 6 cluster-wide
+# settings, 7 verify, 8 finish. The filter hosts_due leaves out the hosts for which the plan has nothing to do.
 ---
+# Stage 1: check and plan. Nothing is changed.
+
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
@@ -15,7 +20,7 @@
 - name: Variables - check them and read the cluster's settings
   # Without a control plane node, match all hosts, so that preflight can report the error.
   hosts: &checked >-
-    {{ ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd'] | kubeops.cluster.hosts_due('all')
+    {{ ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd'] | kubeops.cluster.hosts_due('always')
        if groups['control_plane'] | default([]) else 'all' }}
   gather_facts: false
   tasks:
@@ -26,7 +31,9 @@
       ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: given}
 
 - name: Variables - keep the cluster's values for unset variables
-  hosts: "{{ ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd'] | kubeops.cluster.hosts_due('kept') }}"
+  hosts: >-
+    {{ ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd']
+       | kubeops.cluster.hosts_due('if_host_has_values_to_keep') }}
   gather_facts: false
   tasks:
     - name: Keep the cluster's values
@@ -44,12 +51,14 @@
         name: kubeops.cluster.cluster_plan
         rolespec_validate: false  # it has no options, and the check takes as long as a task on every host
 
+# Stage 2: lock the cluster, and make the last checks before the first change.
+
 - name: Lock
   ansible.builtin.import_playbook: common/lock.yml
   vars: {playbook_locks_if_due: true}
 
 - name: External etcd - refuse to bootstrap a new cluster after total data loss
-  hosts: "{{ ['etcd'] | kubeops.cluster.hosts_due('all') }}"
+  hosts: "{{ ['etcd'] | kubeops.cluster.hosts_due('always') }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
@@ -59,7 +68,7 @@
         tasks_from: refuse
 
 - name: Control plane - validate the kubeadm configuration
-  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due }}"
+  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
@@ -71,8 +80,10 @@
     - name: Check the pod network manifest
       ansible.builtin.import_role: {name: kubeops.cluster.cni, tasks_from: validate}
 
+# Stage 3: prepare the hosts, an external etcd and the load balancers.
+
 - name: Nodes - kernel, container runtime, Kubernetes packages
-  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('setup') }}"
+  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('if_host_setup_changes') }}"
   gather_facts: false
   roles:
     - kubeops.cluster.node_prep
@@ -80,7 +91,7 @@
     - kubeops.cluster.kubernetes_packages
 
 - name: External etcd - set up the members
-  hosts: "{{ ['etcd'] | kubeops.cluster.hosts_due('all') }}"
+  hosts: "{{ ['etcd'] | kubeops.cluster.hosts_due('always') }}"
   gather_facts: false
   vars:
     __cluster_plan_empty: "{{ not __cluster_plan.whole | default(true) }}"
@@ -90,7 +101,7 @@
 # For add_nodes, which changes nothing else on these hosts. A new control plane node that gets no VRRP advertisements
 # from the others would take over the virtual address.
 - name: Existing load balancers - add joining control plane nodes
-  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('balancers') }}"
+  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('existing_load_balancers') }}"
   gather_facts: false
   tasks:
     - name: Observe the host
@@ -102,21 +113,24 @@
 - name: Load balancer - configure the control plane endpoint
   hosts: >-
     {{ ['load_balancers' if groups['load_balancers'] | default([]) else 'control_plane']
-       | kubeops.cluster.hosts_due('setup') + ['control_plane', 'workers'] | kubeops.cluster.hosts_due('local') }}
+       | kubeops.cluster.hosts_due('if_host_setup_changes')
+       + ['control_plane', 'workers'] | kubeops.cluster.hosts_due('with_local_load_balancer') }}
   gather_facts: false
   roles:
     - kubeops.cluster.load_balancer
 
 - name: Virtual address - check that every node can reach it
-  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due }}"
+  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false
   tasks:
     - name: Connect to the virtual address
       ansible.builtin.import_role: {name: kubeops.cluster.load_balancer, tasks_from: connect}
 
+# Stage 4: create or reconfigure the control plane.
+
 # Before the control plane nodes store the new mode, which would restart kube-proxy on all nodes.
 - name: Services - change kube-proxy's mode one node at a time
-  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('whole') }}"
+  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
@@ -124,14 +138,14 @@
       ansible.builtin.import_role: {name: kubeops.cluster.cni, tasks_from: kube_proxy}
 
 - name: Control plane - initialize the first node, join the others
-  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due }}"
+  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false
   vars: {__cluster_verify_follows: true}
   roles:
     - kubeops.cluster.control_plane
 
 - name: Control plane - reconfigure etcd on the formerly single node
-  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('alone') }}"
+  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('formerly_single_node') }}"
   gather_facts: false
   tasks:
     - name: Observe the host
@@ -140,8 +154,10 @@
     - name: Prevent etcd from bootstrapping a new cluster
       ansible.builtin.import_role: {name: kubeops.cluster.control_plane, tasks_from: alone}
 
+# Stage 5: join or reconfigure the workers.
+
 - name: Workers - join in parallel
-  hosts: "{{ ['workers'] | kubeops.cluster.hosts_due }}"
+  hosts: "{{ ['workers'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false
   vars: {__cluster_verify_follows: true}
   roles:
@@ -151,15 +167,17 @@
       ansible.builtin.import_role: {name: kubeops.cluster.load_balancer, tasks_from: kubelet, rolespec_validate: false}
 
 - name: Windows workers - install and join
-  hosts: "{{ ['windows_workers'] | kubeops.cluster.hosts_due }}"
+  hosts: "{{ ['windows_workers'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false
   vars: {__cluster_verify_follows: true}
   roles:
     - kubeops.cluster.windows_worker
 
+# Stage 6: set up what spans all nodes: labels, serving certificates and the pod network.
+
 # Hosts whose only changes are labels and taints have skipped the previous plays.
 - name: Nodes - labels and taints
-  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('whole') }}"
+  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
   gather_facts: false
   tasks:
     - name: Labels and taints
@@ -168,19 +186,21 @@
       run_once: true
 
 - name: Kubelets - approve serving certificates
-  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('whole') }}"
+  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
   gather_facts: false
   roles:
     - kubeops.cluster.kubelet_serving
 
 - name: Pod network
-  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('whole') }}"
+  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
   gather_facts: false
   roles:
     - kubeops.cluster.cni
 
+# Stage 7: verify.
+
 - name: Verify - check that the cluster matches the inventory
-  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('whole') }}"
+  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
   gather_facts: false
   roles:
     - kubeops.cluster.cluster_verify
@@ -190,22 +210,24 @@
       run_once: true
       when: __cluster_verify_passed.untainted | default([]) | length > 0
 
+# Stage 8: finish.
+
 - name: Kubeconfig - save the admin kubeconfig if requested
-  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('all') }}"
+  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('always') }}"
   gather_facts: false
   tasks:
     - name: Save the admin kubeconfig
       ansible.builtin.import_role: {name: kubeops.cluster.control_plane, tasks_from: kubeconfig}
 
 - name: Warnings - repeat the preflight warnings
-  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('all') }}"
+  hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('always') }}"
   gather_facts: false
   tasks:
     - name: Warnings
       ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: reminder}
 
 - name: Old copies - remove expired copies of replaced files, keys and etcd data
-  hosts: "{{ ['control_plane', 'workers', 'etcd'] | kubeops.cluster.hosts_due }}"
+  hosts: "{{ ['control_plane', 'workers', 'etcd'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false
   roles:
     - kubeops.cluster.old_copies

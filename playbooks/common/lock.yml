@@ -4,9 +4,9 @@
 - name: Lock - only one run changes the cluster
   # A refusal stops only the hosts of this play, so it includes every host that the playbook may change.
   hosts: >-
-    {{ ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd'] | kubeops.cluster.hosts_due('whole')
-       + ['control_plane', 'workers'] | kubeops.cluster.hosts_due('balancers')
-       + ['control_plane'] | kubeops.cluster.hosts_due('alone')
+    {{ ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd'] | kubeops.cluster.hosts_due('if_anything_changes')
+       + ['control_plane', 'workers'] | kubeops.cluster.hosts_due('existing_load_balancers')
+       + ['control_plane'] | kubeops.cluster.hosts_due('formerly_single_node')
        if playbook_locks_if_due | default(false) else 'all' }}
   gather_facts: false
   tags: always

@@ -3,7 +3,7 @@
 - name: Unlock - other runs may change the cluster
   hosts: >-
     {{ [] if playbook_keeps_lock | default(false)
-       else ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd'] | kubeops.cluster.hosts_due('whole')
+       else ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd'] | kubeops.cluster.hosts_due('if_anything_changes')
        if playbook_locks_if_due | default(false) else 'all' }}
   gather_facts: false
   tags: always

@@ -24,22 +24,42 @@ options:
     required: true
   which:
     description:
-      - V(due) selects the hosts with planned changes.
-      - V(setup) selects those of them whose kernel, container runtime, packages or load balancer may have to change.
-      - V(whole) selects all hosts if the plan has any change.
-      - V(all) always selects all hosts.
-      - V(balancers) and V(alone) select existing hosts that must be updated when a control plane node joins.
-        V(balancers) are the load balancers, and V(alone) is the formerly single control plane node.
-      - V(local) is like V(due) if every node has its own load balancer, and otherwise selects no host. Added in 1.1.0.
-      - V(kept) selects the hosts for which M(kubeops.cluster.live_settings) found values to keep. Added in 1.1.0.
+      - V(if_host_changes) selects the hosts with planned changes.
+      - V(if_host_setup_changes) selects those of them whose kernel, container runtime, packages or load balancer may
+        have to change.
+      - V(if_anything_changes) selects all hosts if the plan has any change.
+      - V(always) selects all hosts.
+      - V(existing_load_balancers) and V(formerly_single_node) select existing hosts that must be updated when a control
+        plane node joins.
+      - V(with_local_load_balancer) is like V(if_host_changes) if every node has its own load balancer, and otherwise
+        selects no host.
+      - V(if_host_has_values_to_keep) selects the hosts for which M(kubeops.cluster.live_settings) found values to keep.
+      - These names were added in 1.2.0. In the same order, their short forms are V(due), V(setup), V(whole), V(all),
+        V(balancers), V(alone), V(local) and V(kept).
     type: str
-    choices: [due, setup, whole, all, balancers, alone, local, kept]
+    choices:
+      - if_host_changes
+      - if_host_setup_changes
+      - if_anything_changes
+      - always
+      - existing_load_balancers
+      - formerly_single_node
+      - with_local_load_balancer
+      - if_host_has_values_to_keep
+      - due
+      - setup
+      - whole
+      - all
+      - balancers
+      - alone
+      - local
+      - kept
     default: due
 """
 
 EXAMPLES = r"""
 - name: Nodes
-  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due }}"
+  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('if_host_changes') }}"
 """
 
 RETURN = r"""
@@ -59,11 +79,23 @@ from jinja2 import pass_context
 PLAN = "__cluster_plan"
 LIVE = "__preflight_live"
 BESIDE = ("balancers", "alone")
+# Most short forms are keys of the plan.
+SHORT_FORMS = {
+    "if_host_changes": "due",
+    "always": "all",
+    "if_host_setup_changes": "setup",
+    "if_anything_changes": "whole",
+    "if_host_has_values_to_keep": "kept",
+    "existing_load_balancers": "balancers",
+    "formerly_single_node": "alone",
+    "with_local_load_balancer": "local",
+}
 
 
 @pass_context
 def hosts_due(context: Mapping[str, Any], names: Sequence[str], which: str = "due") -> list[str]:
     """Apply the plan; see DOCUMENTATION."""
+    which = SHORT_FORMS.get(which, which)
     if context.get("playbook_skipped") or (which == "local" and load_balancer(context) != "local"):
         return []
     groups, chosen = context["groups"], context.get("kubeops_joining")

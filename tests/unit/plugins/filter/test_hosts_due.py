@@ -3,11 +3,14 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.filter.group_pattern import group_pattern
-from ansible_collections.kubeops.cluster.plugins.filter.hosts_due import LIVE, PLAN, hosts_due
+from ansible_collections.kubeops.cluster.plugins.filter.hosts_due import LIVE, PLAN, SHORT_FORMS, hosts_due
+
+from tools import paths
 
 GROUPS = {"control_plane": ["a", "b"], "workers": ["b", "c"]}
 ONE = {"due": ["c"], "whole": True, "balancers": ["a"], "alone": []}
@@ -34,6 +37,8 @@ def test_hosts_due(plan: dict[str, Any] | None, which: str, joining: list[str] |
     hostvars: dict[str, Any] = {host: {} if plan is None else {PLAN: plan} for host in joining or "abc"}
     context = {"groups": GROUPS, "hostvars": hostvars, "kubeops_joining": joining}
     assert hosts_due(context, ["control_plane", "workers"], which) == expected
+    (name,) = (name for name, short in SHORT_FORMS.items() if short == which)
+    assert hosts_due(context, ["control_plane", "workers"], name) == expected
 
 
 def test_each_host_says_whether_it_has_values_to_keep() -> None:
@@ -55,3 +60,10 @@ def test_windows_workers_without_a_connection_are_left_alone() -> None:
     groups = {**GROUPS, "windows_workers": ["win1", "win2"], "kubeops_left_alone": ["win2"]}
     assert hosts_due({"groups": groups}, ["workers", "windows_workers"]) == ["b", "c", "win1"]
     assert group_pattern(["workers", "windows_workers"], groups) == "workers:windows_workers:!kubeops_left_alone"
+
+
+def test_playbooks_use_only_known_selections() -> None:
+    """An unknown one would select the hosts with planned changes."""
+    texts = "".join(path.read_text() for path in (paths.ROOT / "playbooks").rglob("*.yml"))
+    used = set(re.findall(r"hosts_due\('(\w+)'\)", texts))
+    assert set(SHORT_FORMS) <= used <= {*SHORT_FORMS, *SHORT_FORMS.values()}

@@ -61,7 +61,7 @@ def test_a_load_balancer_is_asked_for_nothing_that_no_play_does_there() -> None:
 def test_create_cluster_does_what_the_cluster_as_a_whole_lacks() -> None:
     """Also where no host has anything else to do."""
     plays = yaml.safe_load((paths.ROOT / "playbooks/create_cluster.yml").read_text())
-    whole = [play for play in plays if "'whole'" in str(play.get("hosts"))]
+    whole = [play for play in plays if "'if_anything_changes'" in str(play.get("hosts"))]
     done = {role for play in whole for role in play.get("roles", ())}
     tasks = [task for play in whole for task in play.get("tasks", ())]
     done |= {task["kubeops.cluster.node_step"]["name"] for task in tasks if "kubeops.cluster.node_step" in task}
