@@ -29,13 +29,22 @@
       kubeops.cluster.node_facts:
 
     - name: Query the external etcd member
-      kubeops.cluster.node_step: {name: etcd_rescue_question}
+      kubeops.cluster.etcd_snapshot:
+        member: "{{ __reset_options.member }}"
+        endpoints: "{{ __reset_options.endpoints }}"
+        ca_file: "{{ __reset_options.ca_file | default(omit) }}"
+        cert_file: "{{ __reset_options.cert_file | default(omit) }}"
+        key_file: "{{ __reset_options.key_file | default(omit) }}"
+      vars:
+        __reset_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd_rescue.py:question') }}"
       register: __reset_etcd
       check_mode: true
       changed_when: false
       # A member that is not responding does not contribute to a quorum.
       failed_when: false
-      when: "'etcd' in group_names"
+      when:
+        - "'etcd' in group_names"
+        - __reset_options | length > 0
 
     - name: Refuse members of a running cluster
       kubeops.cluster.role_plan: {role: reset_node}

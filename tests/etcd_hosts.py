@@ -29,7 +29,6 @@ def seen_by(role: str, hosts: Mapping[str, Mapping[str, Any]], **given: Any) -> 
     first = next(iter(hosts))
     known = {
         "groups": groups, "hostvars": hostvars, "ansible_play_hosts": list(hosts), "ansible_check_mode": False,
-        "__etcd_restore_identity": {"text": "a cluster"}, "__etcd_rescue_identity": {"text": "a cluster"},
     }  # fmt: skip
     return host(role, first, **{**known, **hostvars[first], **given})
 

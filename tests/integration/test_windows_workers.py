@@ -38,6 +38,8 @@ DEAD_NETWORK = {
     "msg": "Windows nodes failed their checks",
     "checks": [{"node": "win1", "name": "windows-flannel", "detail": "CrashLoopBackOff", "fix": "read its log"}],
 }
+# Often set for all hosts. Windows has no sudo.
+FOR_LINUX = {"ansible_become": True}
 WITH_SECRETS = {
     "ansible_host": "192.0.2.31",
     "kubeops_registry_auth": {"registry.example.org": {"username": "me", "password": SECRETS[0]}},
@@ -52,7 +54,7 @@ class Run:
         directory = windows.file.parent
         groups: Mapping[str, object] = {
             "control_plane": {"hosts": {"cp1": {"ansible_host": "10.8.0.3", "answers": {**ANSWERS, **answers}}}},
-            "windows_workers": {"hosts": {"win1": {**WITH_SECRETS, **windows.variables}}},
+            "windows_workers": {"hosts": {"win1": {**WITH_SECRETS, **FOR_LINUX, **windows.variables}}},
         }
         inventory, config = directory / "hosts.json", directory / "ansible.cfg"
         inventory.write_text(json.dumps({"all": {"vars": CLUSTER, "children": groups}}))

@@ -16,7 +16,6 @@ from .maintenance import Disruption
 
 COLLECTION = "kubeops.cluster."
 COMMAND = "ansible.builtin.command"
-WINDOWS = "ansible.windows."
 WINDOWS_ROLE = "windows_worker"
 # Keys in the result of a decision: lines that are printed as they are, and files for the controller by path.
 SHOWN, WRITTEN = "shown", "written"

@@ -9,5 +9,8 @@
   when: check_certificates_metric_directory | length > 0
 
 - name: Collect the results of all hosts, for kubeops_report
-  kubeops.cluster.role_plan: {role: check_certificates}
+  kubeops.cluster.role_plan:
+    role: check_certificates
+    per_host:
+      results: __check_certificates_result
   run_once: true

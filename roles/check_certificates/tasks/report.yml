@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Collect the results of all hosts
-  kubeops.cluster.role_plan: {role: check_certificates}
+  kubeops.cluster.role_plan:
+    role: check_certificates
+    per_host:
+      results: __check_certificates_result
   register: __check_certificates_all
 
 - name: Keep the report for tasks that follow

@@ -2,8 +2,22 @@
 ---
 # Each of the two steps is skipped unless it is the runtime's source.
 - name: Install or download packages
-  kubeops.cluster.node_step:
-    name: container_runtime_package
+  kubeops.cluster.packages:
+    packages: "{{ __container_runtime_options.packages }}"
+    replace: "{{ __container_runtime_options.replace }}"
+    advice: "{{ __container_runtime_options.advice }}"
+    repository: "{{ __container_runtime_options.repository | default(omit) }}"
+    fallback: "{{ __container_runtime_options.fallback | default(omit) }}"
+    read_lists: "{{ __container_runtime_options.read_lists }}"
+    services: "{{ __container_runtime_options.services }}"
+    program: "{{ __container_runtime_options.program | default(omit) }}"
+    keys: "{{ __container_runtime_options['keys'] }}"
+    contents: "{{ __container_runtime_options.contents }}"
+    proxies: "{{ __container_runtime_options.proxies }}"
+  vars:
+    __container_runtime_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'create/container_runtime_program.py:packages') }}
+  when: __container_runtime_options | length > 0
   register: __container_runtime_program
   throttle: "{{ __container_runtime.at_once | default(0) }}"
 

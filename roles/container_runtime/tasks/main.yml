@@ -14,14 +14,23 @@
   when: __container_runtime.missing
 
 - name: Write the runtime configuration
-  kubeops.cluster.node_step:
-    name: container_runtime_files
+  kubeops.cluster.managed_files:
+    files: "{{ __container_runtime_options.files }}"
+    prune: "{{ __container_runtime_options.prune }}"
+    services: "{{ __container_runtime_options.services }}"
+  vars:
+    __container_runtime_options: "{{ lookup('kubeops.cluster.module_options', 'create/container_runtime.py:files') }}"
   register: __container_runtime_files
-  when: container_runtime_step != 'download'
+  when:
+    - container_runtime_step != 'download'
+    - __container_runtime_options | length > 0
 
 - name: Plan the rolling restart
   kubeops.cluster.role_plan:
     role: container_runtime_restarts
+    per_host:
+      installed: __container_runtime_program
+      written: __container_runtime_files
   register: __container_runtime_restarts
   run_once: true
   when: container_runtime_step != 'download'

@@ -19,8 +19,11 @@
   register: __control_plane
 
 - name: Recreate missing files and objects of a working control plane
-  kubeops.cluster.node_step:
-    name: kubeadm_repair
+  kubeops.cluster.kubeadm_repair:
+    cluster: "{{ __control_plane_options.cluster }}"
+    node: "{{ __control_plane_options.node }}"
+  vars:
+    __control_plane_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
   when:
     - ansible_facts.kubeops_node.kubernetes.state == 'complete'
     - ansible_facts.kubeops_node.kubernetes.evidence | length > 0
@@ -46,12 +49,22 @@
     - ansible_facts.kubeops_node.kubernetes.state == 'absent'
 
 - name: Record the hardening profile
-  kubeops.cluster.node_step:
-    name: control_plane_profile
+  kubeops.cluster.node_hardening:
+    profile: "{{ __control_plane_options.profile }}"
+    network: "{{ __control_plane_options.network }}"
+  vars:
+    __control_plane_options: "{{ lookup('kubeops.cluster.module_options', 'create/hardening.py:before_settings') }}"
+  when: __control_plane_options | length > 0
 
 - name: Initialise the cluster
-  kubeops.cluster.node_step:
-    name: kubeadm_init
+  kubeops.cluster.kubeadm_init:
+    cluster: "{{ __control_plane_options.cluster }}"
+    node: "{{ __control_plane_options.node }}"
+    on_partial: "{{ control_plane_on_partial }}"
+    confirm: "{{ kubeops_confirm | default('', true) }}"
+    cluster_name: "{{ control_plane_cluster_name }}"
+  vars:
+    __control_plane_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
   when: inventory_hostname == __control_plane.init_host
   any_errors_fatal: true
 
@@ -68,8 +81,20 @@
     loop_var: __control_plane_turn
 
 - name: Join as a control plane
-  kubeops.cluster.node_step:
-    name: control_plane_join
+  kubeops.cluster.kubeadm_join:
+    role: control_plane
+    node: "{{ __control_plane_options.node }}"
+    encryption_file: "{{ __control_plane_options.encryption_file }}"
+    after: "{{ __control_plane_options.after }}"
+    extra: "{{ control_plane_kubeadm_extra }}"
+    on_partial: "{{ control_plane_on_partial }}"
+    confirm: "{{ kubeops_confirm | default('', true) }}"
+    cluster_name: "{{ control_plane_cluster_name }}"
+  vars:
+    __control_plane_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:join',
+                overlapping=__control_plane.overlapping,
+                verified_later=__cluster_verify_follows | default(false)) }}
   when:
     - inventory_hostname != __control_plane.init_host
     - ansible_facts.kubeops_node.kubernetes.state != 'complete'
@@ -82,12 +107,18 @@
     loop_var: __control_plane_turn
 
 - name: Harden the files of the node
-  kubeops.cluster.node_step:
-    name: control_plane_hardening
+  kubeops.cluster.node_hardening:
+    profile: "{{ __control_plane_options.profile }}"
+    network: "{{ __control_plane_options.network }}"
+  vars:
+    __control_plane_options: "{{ lookup('kubeops.cluster.module_options', 'create/hardening.py:after_settings') }}"
+  when: __control_plane_options | length > 0
 
 - name: Labels and taints
   kubeops.cluster.node_step:
     name: metadata
+    inputs:
+      verified_later: "{{ __cluster_verify_follows | default(false) }}"
   run_once: true
 
 - name: Save the admin kubeconfig

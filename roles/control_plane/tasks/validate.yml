@@ -2,5 +2,8 @@
 # A separate file, so that create_cluster can run it before any change.
 ---
 - name: Validate the settings with kubeadm, if it is installed
-  kubeops.cluster.node_step:
-    name: kubeadm_validate
+  kubeops.cluster.kubeadm_validate:
+    cluster: "{{ __control_plane_options.cluster }}"
+    node: "{{ __control_plane_options.node }}"
+  vars:
+    __control_plane_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"

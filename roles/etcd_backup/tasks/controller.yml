@@ -16,9 +16,11 @@
   vars: {ansible_become: false}
 
 - name: Remove old snapshots from the controller
-  kubeops.cluster.node_step:
-    name: etcd_backup_retention
-    options: {directory: "{{ etcd_backup_controller_directory }}", retention: "{{ etcd_backup_controller_retention }}"}
+  kubeops.cluster.etcd_snapshot:
+    state: pruned
+    cluster_name: "{{ etcd_backup_cluster_name }}"
+    directory: "{{ etcd_backup_controller_directory }}"
+    retention: "{{ etcd_backup_controller_retention }}"
   delegate_to: localhost
   become: false
   vars: {ansible_become: false}

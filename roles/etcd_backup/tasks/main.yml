@@ -28,8 +28,19 @@
   failed_when: false
   when: groups['etcd'] | default([]) | length > 0
 
+# Every host queries all endpoints, so that one without certificates or connectivity does not decide for the others.
 - name: Choose the member
-  kubeops.cluster.node_step: {name: etcd_backup_question}
+  kubeops.cluster.etcd_snapshot:
+    directory: "{{ etcd_backup_directory }}"
+    bin_dir: "{{ etcd_backup_bin_dir }}"
+    endpoints: "{{ __etcd_backup_options.endpoints | default(omit) }}"
+    ca_file: "{{ __etcd_backup_options.ca_file | default(omit) }}"
+    cert_file: "{{ __etcd_backup_options.cert_file | default(omit) }}"
+    key_file: "{{ __etcd_backup_options.key_file | default(omit) }}"
+  vars:
+    __etcd_backup_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_backup.py:connection',
+                per_host={'installed': '__etcd_backup_installed'}) }}
   check_mode: true
   changed_when: false
   register: __etcd_backup_choice
@@ -37,7 +48,11 @@
   failed_when: false
 
 - name: Choose the host, or fail if none reaches etcd
-  kubeops.cluster.role_plan: {role: etcd_backup_taker}
+  kubeops.cluster.role_plan:
+    role: etcd_backup_taker
+    per_host:
+      asked: __etcd_backup_choice
+      installed: __etcd_backup_installed
   register: __etcd_backup_taker
   run_once: true
 
@@ -49,14 +64,37 @@
   when: inventory_hostname == __etcd_backup_taker.host and __etcd_backup_taker.beside_leader
 
 - name: Take, verify and test a snapshot
-  kubeops.cluster.node_step: {name: etcd_backup_snapshot}
+  kubeops.cluster.etcd_snapshot:
+    state: taken
+    schedule: "{{ etcd_backup_schedule }}"
+    prove: "{{ etcd_backup_prove }}"
+    cluster_name: "{{ __etcd_backup_options.cluster_name | default(omit) }}"
+    directory: "{{ __etcd_backup_options.directory }}"
+    canary: "{{ __etcd_backup_options.canary | default(omit) }}"
+    bin_dir: "{{ __etcd_backup_options.bin_dir | default(omit) }}"
+    compression: "{{ __etcd_backup_options.compression | default(omit) }}"
+    encryption: "{{ __etcd_backup_options.encryption | default(omit) }}"
+    encryption_file: "{{ __etcd_backup_options.encryption_file | default(omit) }}"
+    kubernetes_version: "{{ __etcd_backup_options.kubernetes_version }}"
+    endpoints: "{{ __etcd_backup_options.endpoints | default(omit) }}"
+    ca_file: "{{ __etcd_backup_options.ca_file | default(omit) }}"
+    cert_file: "{{ __etcd_backup_options.cert_file | default(omit) }}"
+    key_file: "{{ __etcd_backup_options.key_file | default(omit) }}"
+  vars:
+    __etcd_backup_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_backup.py:saved',
+                per_host={'installed': '__etcd_backup_installed'}) }}
   register: __etcd_backup_taken
   # A snapshot whose test restore could not run is still copied and uploaded. The last task then fails.
   failed_when: __etcd_backup_taken is failed and __etcd_backup_taken.snapshot is not defined
   when: inventory_hostname == __etcd_backup_taker.host
 
 - name: Plan the remaining steps
-  kubeops.cluster.role_plan: {role: etcd_backup_parts}
+  kubeops.cluster.role_plan:
+    role: etcd_backup_parts
+    inputs:
+      taken: "{{ __etcd_backup_taken }}"
+      chosen: "{{ __etcd_backup_taker.host }}"
   register: __etcd_backup
 
 # From here on, no other host takes over if the chosen host fails. A failed step does not stop the others. Retention
@@ -77,7 +115,11 @@
   when: __etcd_backup.line | length > 0 and __etcd_backup_failed | length == 0
 
 - name: Report the result to workflows
-  kubeops.cluster.role_plan: {role: etcd_backup_outcome}
+  kubeops.cluster.role_plan:
+    role: etcd_backup_outcome
+    inputs:
+      taken: "{{ __etcd_backup_taken }}"
+      failures: "{{ __etcd_backup.unproven + __etcd_backup_failed }}"
   when: __etcd_backup.line | length > 0
 
 - name: Fail if the test restore could not run, or a step failed

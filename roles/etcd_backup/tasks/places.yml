@@ -1,4 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+# In check mode there is no snapshot, and only the options are validated.
 - name: Upload the snapshot to the targets
-  kubeops.cluster.node_step: {name: etcd_backup_places}
+  kubeops.cluster.etcd_ship:
+    path: "{{ __etcd_backup_taken.snapshot | default(etcd_backup_directory, true) }}"
+    targets: "{{ etcd_backup_targets }}"
+    retention: "{{ etcd_backup_retention }}"

@@ -4,8 +4,12 @@
 - name: Validate the backup settings
   kubeops.cluster.role_plan: {role: etcd_backup_request}
 
+# The snapshot of the previous job in a workflow, or else this host's newest.
 - name: Verify the snapshot
-  kubeops.cluster.node_step: {name: etcd_backup_stored}
+  kubeops.cluster.etcd_snapshot:
+    state: stored
+    directory: "{{ etcd_backup_directory }}"
+    path: "{{ kubeops_backup_result.snapshot | default(omit, true) }}"
   register: __etcd_backup_taken
 
 - name: Select the destinations
@@ -23,7 +27,11 @@
     loop_var: __etcd_backup_part
 
 - name: Report the result to workflows
-  kubeops.cluster.role_plan: {role: etcd_backup_outcome}
+  kubeops.cluster.role_plan:
+    role: etcd_backup_outcome
+    inputs:
+      taken: "{{ __etcd_backup_taken }}"
+      failures: "{{ __etcd_backup.unproven + __etcd_backup_failed }}"
 
 - name: Fail if a copy failed
   ansible.builtin.fail:

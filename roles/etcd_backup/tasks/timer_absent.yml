@@ -13,4 +13,7 @@
   when: __etcd_backup_unit.stat.exists
 
 - name: Remove the timer's units, settings and program
-  kubeops.cluster.node_step: {name: etcd_backup_timer}
+  kubeops.cluster.managed_files:
+    files: "{{ __etcd_backup_options.files }}"
+  vars:
+    __etcd_backup_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd_backup.py:without_timer') }}"

@@ -21,4 +21,10 @@
   when: etcd_backup_metric_directory | length > 0
 
 - name: Write settings, service and timer
-  kubeops.cluster.node_step: {name: etcd_backup_timer}
+  kubeops.cluster.managed_files:
+    files: "{{ __etcd_backup_options.files }}"
+    services: "{{ __etcd_backup_options.services }}"
+  vars:
+    __etcd_backup_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_backup.py:timer',
+                per_host={'installed': '__etcd_backup_installed'}) }}

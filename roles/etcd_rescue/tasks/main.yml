@@ -7,17 +7,28 @@
   run_once: true
 
 - name: Require the cluster's name and exactly one member
-  kubeops.cluster.role_plan: {role: etcd_rescue_member}
+  kubeops.cluster.role_plan:
+    role: etcd_rescue_member
+    inputs:
+      identity: "{{ __etcd_rescue_identity }}"
   register: __etcd_rescue_self
 
 - name: Find the data directory
-  kubeops.cluster.node_step:
-    name: etcd_rescue_disk
-    options: {metrics_url: ""}
+  kubeops.cluster.etcd_data_facts:
+    data_dir: "{{ __etcd_rescue_options.data_dir }}"
+    static_pod: "{{ __etcd_rescue_options.static_pod }}"
+    identify: false
+  vars:
+    __etcd_rescue_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_rescue.py:data',
+                found=__etcd_rescue_disk | default({})) }}
   register: __etcd_rescue_disk
 
 - name: Compare names and addresses with those of the members
-  kubeops.cluster.role_plan: {role: etcd_rescue_settings}
+  kubeops.cluster.role_plan:
+    role: etcd_rescue_settings
+    inputs:
+      found: "{{ __etcd_rescue_disk }}"
 
 - name: Check whether the host was reinstalled
   ansible.builtin.include_role:
@@ -31,7 +42,10 @@
   when: __etcd_restore.bare | length > 0
 
 - name: Remove the member, and let it join again
-  kubeops.cluster.node_step: {name: etcd_rescue_replacement}
+  kubeops.cluster.node_step:
+    name: etcd_rescue_replacement
+    inputs:
+      found: "{{ __etcd_rescue_disk }}"
   throttle: 1
   # In check mode, a reinstalled host has no certificates with which to query the others.
   when: __etcd_restore.bare | length == 0

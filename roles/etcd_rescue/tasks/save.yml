@@ -20,13 +20,32 @@
     tasks_from: program.yml
 
 - name: Take snapshots of members that respond
-  kubeops.cluster.node_step: {name: etcd_rescue_snapshot}
+  kubeops.cluster.etcd_snapshot:
+    member: "{{ __etcd_rescue_options.member }}"
+    endpoints: "{{ __etcd_rescue_options.endpoints }}"
+    ca_file: "{{ __etcd_rescue_options.ca_file | default(omit) }}"
+    cert_file: "{{ __etcd_rescue_options.cert_file | default(omit) }}"
+    key_file: "{{ __etcd_rescue_options.key_file | default(omit) }}"
+    directory: "{{ etcd_rescue_snapshot_directory }}"
+    cluster_name: "{{ etcd_rescue_cluster_name }}"
+    # The cluster is down, so a running backup is reported, not waited for.
+    lock_timeout: 60
+  vars:
+    __etcd_rescue_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_rescue.py:snapshot',
+                per_host={'asked': '__etcd_rescue_asked', 'disks': '__etcd_rescue_disk'}) }}
+  when: __etcd_rescue_options | length > 0
   register: __etcd_rescue_running
   # The next task names the reason.
   failed_when: false
 
 - name: Refuse to stop a running member without a snapshot
-  kubeops.cluster.role_plan: {role: etcd_rescue_saved}
+  kubeops.cluster.role_plan:
+    role: etcd_rescue_saved
+    per_host:
+      asked: __etcd_rescue_asked
+      disks: __etcd_rescue_disk
+      running: __etcd_rescue_running
   register: __etcd_rescue_saved
   run_once: true
 
@@ -47,13 +66,28 @@
   ansible.builtin.include_tasks: look.yml
 
 - name: Save the data on those disks
-  kubeops.cluster.node_step: {name: etcd_rescue_salvage}
+  kubeops.cluster.etcd_salvage:
+    name: "{{ __etcd_rescue_options.name }}"
+    data_dir: "{{ __etcd_rescue_options.data_dir }}"
+    directory: "{{ etcd_rescue_snapshot_directory }}"
+    cluster_name: "{{ etcd_rescue_cluster_name }}"
+    bin_dir: "{{ __etcd_restore.bin_dir }}"
+  vars:
+    __etcd_rescue_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_rescue.py:salvage',
+                per_host={'asked': '__etcd_rescue_asked', 'disks': '__etcd_rescue_disk'}) }}
+  when: __etcd_rescue_options | length > 0
   register: __etcd_rescue_salvaged
   # A disk that is damaged or full; the reason is reported below.
   failed_when: false
 
 - name: Choose the newest data, and refuse to lose unreadable newer data
-  kubeops.cluster.role_plan: {role: etcd_rescue_choice}
+  kubeops.cluster.role_plan:
+    role: etcd_rescue_choice
+    per_host:
+      disks: __etcd_rescue_disk
+      running: __etcd_rescue_running
+      salvaged: __etcd_rescue_salvaged
   register: __etcd_rescue_choice
   run_once: true
 

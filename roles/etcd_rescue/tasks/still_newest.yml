@@ -6,5 +6,11 @@
   ansible.builtin.include_tasks: ask.yml
 
 - name: Refuse to lose data written in the meantime
-  kubeops.cluster.role_plan: {role: etcd_rescue_newest}
+  kubeops.cluster.role_plan:
+    role: etcd_rescue_newest
+    per_host:
+      asked: __etcd_rescue_asked
+      disks: __etcd_rescue_disk
+      running: __etcd_rescue_running
+      salvaged: __etcd_rescue_salvaged
   run_once: true

@@ -14,13 +14,19 @@
   run_once: true
 
 - name: Require the cluster's name and every host
-  kubeops.cluster.role_plan: {role: etcd_rescue_request}
+  kubeops.cluster.role_plan:
+    role: etcd_rescue_request
+    inputs:
+      identity: "{{ __etcd_rescue_identity }}"
 
 - name: Read disks and members
   ansible.builtin.include_tasks: ask.yml
 
 - name: Compare names and addresses with those of the members
-  kubeops.cluster.role_plan: {role: etcd_rescue_settings}
+  kubeops.cluster.role_plan:
+    role: etcd_rescue_settings
+    inputs:
+      found: "{{ __etcd_rescue_disk }}"
 
 - name: Wait for the election of a leader
   ansible.builtin.wait_for:
@@ -54,7 +60,13 @@
   when: "'etcd' in group_names and __etcd_rescue_disk.data.has_data | default(false)"
 
 - name: Refuse if there is a quorum, or may be one
-  kubeops.cluster.role_plan: {role: etcd_rescue_permission}
+  kubeops.cluster.role_plan:
+    role: etcd_rescue_permission
+    per_host:
+      asked: __etcd_rescue_asked
+      disks: __etcd_rescue_disk
+      aside: __etcd_rescue_aside
+      units: __etcd_rescue_unit
   register: __etcd_rescue_permission
   run_once: true
 

@@ -11,5 +11,10 @@
   when: "'etcd' in group_names"
 
 - name: Decide which hosts can start a member
-  kubeops.cluster.role_plan: {role: etcd_restore_roles}
+  kubeops.cluster.role_plan:
+    role: etcd_restore_roles
+    inputs:
+      bare: "{{ __etcd_restore_bare }}"
+    per_host:
+      units: __etcd_restore_unit
   register: __etcd_restore

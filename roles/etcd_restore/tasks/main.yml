@@ -28,9 +28,26 @@
       when: __etcd_restore.member
 
     - name: Check that every member can be restored before stopping anything
-      kubeops.cluster.node_step:
-        name: etcd_restore
-        options: {state: planned}
+      kubeops.cluster.etcd_restore:
+        state: planned
+        snapshot: "{{ __etcd_restore_options.snapshot }}"
+        expect_sha256: "{{ __etcd_restore_options.expect_sha256 }}"
+        decryption_file: "{{ __etcd_restore_options.decryption_file }}"
+        name: "{{ __etcd_restore_options.name }}"
+        initial_cluster: "{{ __etcd_restore_options.initial_cluster }}"
+        cluster_token: "{{ __etcd_restore_options.cluster_token }}"
+        above_revision: "{{ __etcd_restore_options.above_revision }}"
+        data_dir: "{{ etcd_restore_data_dir }}"
+        bin_dir: "{{ etcd_restore_bin_dir }}"
+        bump_revision: "{{ etcd_restore_bump_revision }}"
+        without_hash: "{{ etcd_restore_without_hash }}"
+      vars: &member
+        __etcd_restore_options: >-
+          {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_restore.py:restore',
+                    verified=__etcd_restore_verified, controller=__etcd_restore_controller.results,
+                    copied=[__etcd_restore_brought | default({}), __etcd_restore_programs | default({})],
+                    per_host={'disks': '__etcd_restore_disk', 'stopped': '__etcd_restore_stopped'}) }}
+      when: __etcd_restore_options | length > 0
 
     - name: Require all members to pass the checks
       ansible.builtin.include_tasks: together.yml
@@ -62,9 +79,21 @@
 
     # Clients that watch would miss events if the revision went back: https://github.com/kubernetes/kubernetes/issues/107457
     - name: Restore every member from the same snapshot
-      kubeops.cluster.node_step:
-        name: etcd_restore
-        options: {state: "{{ 'planned' if ansible_check_mode else 'restored' }}"}
+      kubeops.cluster.etcd_restore:
+        state: "{{ 'planned' if ansible_check_mode else 'restored' }}"
+        snapshot: "{{ __etcd_restore_options.snapshot }}"
+        expect_sha256: "{{ __etcd_restore_options.expect_sha256 }}"
+        decryption_file: "{{ __etcd_restore_options.decryption_file }}"
+        name: "{{ __etcd_restore_options.name }}"
+        initial_cluster: "{{ __etcd_restore_options.initial_cluster }}"
+        cluster_token: "{{ __etcd_restore_options.cluster_token }}"
+        above_revision: "{{ __etcd_restore_options.above_revision }}"
+        data_dir: "{{ etcd_restore_data_dir }}"
+        bin_dir: "{{ etcd_restore_bin_dir }}"
+        bump_revision: "{{ etcd_restore_bump_revision }}"
+        without_hash: "{{ etcd_restore_without_hash }}"
+      vars: *member
+      when: __etcd_restore_options | length > 0
       register: __etcd_restore_done
       changed_when: __etcd_restore_done.plan | default([]) | length > 0
 

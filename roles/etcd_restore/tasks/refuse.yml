@@ -12,20 +12,47 @@
   run_once: true
 
 - name: Require the cluster's name, a snapshot and every host
-  kubeops.cluster.role_plan: {role: etcd_restore_request}
+  kubeops.cluster.role_plan:
+    role: etcd_restore_request
+    inputs:
+      identity: "{{ __etcd_restore_identity }}"
 
 - name: Inspect the etcd data directories
-  kubeops.cluster.node_step: {name: etcd_restore_disk}
+  kubeops.cluster.etcd_data_facts:
+    data_dir: "{{ __etcd_restore_options.data_dir }}"
+    static_pod: "{{ __etcd_restore_options.static_pod }}"
+    directory: "{{ etcd_restore_snapshot_directory }}"
+    cluster_name: "{{ etcd_restore_cluster_name }}"
+  vars:
+    __etcd_restore_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd_restore.py:disk') }}"
   register: __etcd_restore_disk
 
 - name: Compare names, addresses and directories with those of the members
-  kubeops.cluster.role_plan: {role: etcd_restore_settings}
+  kubeops.cluster.role_plan:
+    role: etcd_restore_settings
+    inputs:
+      found: "{{ __etcd_restore_disk }}"
 
 - name: Find reinstalled hosts
   ansible.builtin.include_tasks: bare.yml
 
+- name: Check the certificates
+  kubeops.cluster.cert_check:
+    groups: "{{ __etcd_restore_options.groups }}"
+    served: false
+  vars:
+    __etcd_restore_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_restore.py:certificates',
+                bare=__etcd_restore.bare) }}
+  when: __etcd_restore_options | length > 0
+  register: __etcd_restore_checked
+
 - name: Refuse unusable certificates
-  kubeops.cluster.node_step: {name: etcd_restore_certificates}
+  kubeops.cluster.role_plan:
+    role: etcd_restore_certificates
+    inputs:
+      checked: "{{ __etcd_restore_checked }}"
+  when: __etcd_restore_checked is not skipped
 
 - name: Find other snapshots on the controller
   kubeops.cluster.etcd_data_facts:
@@ -42,14 +69,31 @@
   run_once: true
 
 - name: Verify the snapshot and its cluster
-  kubeops.cluster.node_step: {name: etcd_restore_verification}
+  kubeops.cluster.etcd_snapshot:
+    state: verified
+    path: "{{ etcd_restore_snapshot }}"
+    decryption_file: "{{ etcd_restore_decryption_file }}"
+    without_hash: "{{ etcd_restore_without_hash }}"
+    expect_kubernetes_uid: "{{ __etcd_restore_options.expect_kubernetes_uid }}"
+    expect_kubernetes_cas: "{{ __etcd_restore_options.expect_kubernetes_cas }}"
+  vars:
+    ansible_become: false
+    __etcd_restore_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_restore.py:verification',
+                identity=__etcd_restore_identity, per_host={'disks': '__etcd_restore_disk'}) }}
   register: __etcd_restore_verified
   delegate_to: localhost
   become: false
-  vars: {ansible_become: false}
   run_once: true
 
 - name: Refuse a snapshot of another cluster, or one that is not the newest
-  kubeops.cluster.role_plan: {role: etcd_restore_snapshot}
+  kubeops.cluster.role_plan:
+    role: etcd_restore_snapshot
+    inputs:
+      verified: "{{ __etcd_restore_verified }}"
+      identity: "{{ __etcd_restore_identity }}"
+      controller: "{{ __etcd_restore_controller.results }}"
+    per_host:
+      disks: __etcd_restore_disk
   register: __etcd_restore_snapshot
   run_once: true

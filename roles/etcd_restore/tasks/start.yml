@@ -1,7 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Decide which hosts can start a member
-  kubeops.cluster.role_plan: {role: etcd_restore_roles}
+  kubeops.cluster.role_plan:
+    role: etcd_restore_roles
+    inputs:
+      bare: "{{ __etcd_restore_bare }}"
+    per_host:
+      units: __etcd_restore_unit
   register: __etcd_restore
 
 - name: Start the etcd static pods
@@ -19,12 +24,37 @@
   when: __etcd_restore.unit
 
 - name: Wait until all members form one healthy, consistent cluster
-  kubeops.cluster.node_step: {name: etcd_restore_cluster}
+  kubeops.cluster.etcd_verify:
+    endpoints: "{{ __etcd_restore_options.endpoints | default(omit) }}"
+    ca_file: "{{ __etcd_restore_options.ca_file | default(omit) }}"
+    cert_file: "{{ __etcd_restore_options.cert_file | default(omit) }}"
+    key_file: "{{ __etcd_restore_options.key_file | default(omit) }}"
+    members: "{{ __etcd_restore_options.members }}"
+    excused: "{{ __etcd_restore_options.excused }}"
+    revision: "{{ __etcd_restore_done.revision | default(0) }}"
+    cluster_id: "{{ __etcd_restore_done.cluster_id | default('') }}"
+    bin_dir: "{{ etcd_restore_bin_dir }}"
+    timeout: "{{ etcd_restore_timeout }}"
+  vars:
+    __etcd_restore_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_restore.py:cluster',
+                bare=__etcd_restore.bare) }}
   register: __etcd_restore_cluster
-  when: not ansible_check_mode
+  when:
+    - not ansible_check_mode
+    - __etcd_restore_options | length > 0
 
+# Alarms are restored with the snapshot, and block writes. etcd raises them again if the cause remains.
 - name: Clear alarms
-  kubeops.cluster.node_step: {name: etcd_restore_alarms}
+  kubeops.cluster.etcd_member:
+    state: disarmed
+    endpoints: "{{ __etcd_restore_options.endpoints | default(omit) }}"
+    ca_file: "{{ __etcd_restore_options.ca_file | default(omit) }}"
+    cert_file: "{{ __etcd_restore_options.cert_file | default(omit) }}"
+    key_file: "{{ __etcd_restore_options.key_file | default(omit) }}"
+    bin_dir: "{{ etcd_restore_bin_dir }}"
+  vars:
+    __etcd_restore_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd.py:connection') }}"
   when: not ansible_check_mode and __etcd_restore.first
 
 - name: Require healthy etcd on all hosts before starting API servers

@@ -20,7 +20,10 @@
 
 # kubeadm writes super-admin.conf on only one control plane, so each node skips what it does not have.
 - name: Find requested certificates that no control plane has
-  kubeops.cluster.role_plan: {role: external_ca}
+  kubeops.cluster.role_plan:
+    role: external_ca
+    per_host:
+      results: __external_ca_result
   register: __external_ca_nowhere
 
 - name: Fail if a named certificate is on no control plane

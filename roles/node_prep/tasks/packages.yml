@@ -2,5 +2,12 @@
 # Distribution packages for other roles: a list of package names in __node_prep_packages.
 ---
 - name: Install missing packages
-  kubeops.cluster.node_step:
-    name: asked_packages
+  kubeops.cluster.packages:
+    packages: "{{ __node_prep_options.packages }}"
+    keys: "{{ __node_prep_options['keys'] }}"
+    contents: "{{ __node_prep_options.contents }}"
+    proxies: "{{ __node_prep_options.proxies }}"
+  vars:
+    __node_prep_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'create/node_prep.py:requested_packages',
+                names=__node_prep_packages) }}

@@ -12,7 +12,10 @@
 
 # kubeadm writes super-admin.conf on only one control plane, so each node skips what it does not have.
 - name: Find requested certificates that no control plane has
-  kubeops.cluster.role_plan: {role: renew_certificates}
+  kubeops.cluster.role_plan:
+    role: renew_certificates
+    per_host:
+      results: __renew_certificates_result
   register: __renew_certificates_end
 
 - name: List kubeconfigs that no control plane has

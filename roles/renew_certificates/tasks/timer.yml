@@ -38,6 +38,11 @@
       when: __renew_certificates_unit.stat.exists
 
 - name: Write or remove the timer's units and settings
-  kubeops.cluster.node_step: {name: renewal_timer}
+  kubeops.cluster.managed_files:
+    files: "{{ __renew_certificates_options.files }}"
+    services: "{{ __renew_certificates_options.services | default(omit) }}"
+  vars:
+    __renew_certificates_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'certificates/renewal_timer.py:timer') }}
   register: __renew_certificates_timer_files
   when: renew_certificates_timer != 'unchanged'

@@ -8,5 +8,8 @@
   ansible.builtin.import_tasks: converge.yml
 
 - name: Set labels and taints
-  kubeops.cluster.node_step: {name: metadata}
+  kubeops.cluster.node_step:
+    name: metadata
+    inputs:
+      verified_later: "{{ __cluster_verify_follows | default(false) }}"
   run_once: true

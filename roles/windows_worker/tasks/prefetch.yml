@@ -9,9 +9,18 @@
   register: __windows_worker
 
 - name: Create the download directory
-  kubeops.cluster.node_step: {name: windows_directories}
+  ansible.windows.win_powershell:
+    script: "{{ __windows_worker_options.script }}"
+    parameters: "{{ __windows_worker_options.parameters }}"
+    error_action: "{{ __windows_worker_options.error_action }}"
+  vars:
+    ansible_become: "{{ __windows_worker_become }}"
+    __windows_worker_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'windows/windows_steps.py:directories',
+                paths=__windows_worker.directories) }}
 
 - name: Download binaries
   ansible.builtin.include_tasks: download.yml
   vars:
+    ansible_become: "{{ __windows_worker_become }}"
     __windows_worker_wanted: "{{ __windows_worker.binaries }}"

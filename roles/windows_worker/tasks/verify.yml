@@ -17,7 +17,12 @@
   failed_when: false
 
 - name: Write the report
-  kubeops.cluster.role_plan: {role: verify_windows}
+  kubeops.cluster.role_plan:
+    role: verify_windows
+    inputs:
+      tested: "{{ __windows_worker_checks }}"
+    per_host:
+      gathered: __windows_worker_facts
   register: __windows_worker_report
   run_once: true
 

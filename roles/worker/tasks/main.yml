@@ -17,10 +17,12 @@
     node: "{{ __worker_options.node }}"
     extra: "{{ worker_kubeadm_extra }}"
     on_partial: "{{ worker_on_partial }}"
-    confirm: "{{ __worker_options.confirm }}"
-    cluster_name: "{{ __worker_options.cluster_name }}"
+    confirm: "{{ kubeops_confirm | default('', true) }}"
+    cluster_name: "{{ kubeops_cluster_name | default('kubernetes', true) }}"
   vars:
-    __worker_options: "{{ lookup('kubeops.cluster.module_options', 'create/worker.py:join') }}"
+    __worker_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'create/worker.py:join',
+                verified_later=__cluster_verify_follows | default(false)) }}
   when: ansible_facts.kubeops_node.kubernetes.state != 'complete'
 
 - name: Apply changed settings of the kubelet
@@ -46,4 +48,6 @@
 - name: Labels and taints
   kubeops.cluster.node_step:
     name: metadata
+    inputs:
+      verified_later: "{{ __cluster_verify_follows | default(false) }}"
   run_once: true

@@ -95,7 +95,7 @@ def test_moved_binaries_are_denied_to_system_and_get_repaired(machine: Machine) 
     denied = due(machine, "permissions")
     assert denied == [layout.CONTAINERD_BINARY, layout.CONTAINERD_SHIM]
     for path in denied:
-        run(machine, windows_steps.permissions(host("windows_worker", item=path)))
+        run(machine, windows_steps.permissions(host("windows_worker"), path=path))
     services.start(machine, "containerd")
     assert due(machine, "permissions") == []
 
@@ -150,7 +150,7 @@ def test_firewall_rules_apply_to_all_networks(machine: Machine) -> None:
     }
     names = due(machine, "firewall")
     assert "kubeops-kubelet" in names
-    run(machine, windows_steps.firewall(host("windows_worker", __windows_worker={"firewall": names})))
+    run(machine, windows_steps.firewall(host("windows_worker"), names=names))
     assert due(machine, "firewall") == []
 
 

@@ -9,19 +9,19 @@ from typing import Any
 
 from ....module_utils._core.finding import some
 from ..._run.host import WINDOWS, Host, unique
+from ..._run.inputs import PerHost
 from ..._run.output_path import as_json
 from ..._run.run_result import reported
 from ..._run.step import Plans
 from . import table
-from .certificate_report import certificate_report
 
 
-def checked(host: Host) -> dict[str, Any]:
+def checked(host: Host, *, results: PerHost) -> dict[str, Any]:
     """The results of cert_check on all hosts: the full report, and its data without the printed table."""
     hosts = [name for group in ("control_plane", "workers", WINDOWS, "etcd") for name in host.group(group)]
     took_part, fail_on = host["ansible_play_hosts_all"], host["check_certificates_fail_on"]
-    report = certificate_report(hosts, host.hostvars, took_part, "__check_certificates_result", fail_on)
-    data = {name: value for name, value in report.items() if name != "table"}
+    data = table.report(hosts, took_part, {name: results[name] for name in hosts}, fail_on)
+    report = {**data, "table": table.table(data)}
     outcome = reported(
         "certificates",
         cluster=str(host.setting("kubeops_cluster_name")),
@@ -44,22 +44,22 @@ def checked(host: Host) -> dict[str, Any]:
     }
 
 
-def _nowhere(host: Host, result: str) -> list[str]:
-    """The requested names that no control plane has, once all have responded. result: the registered variable."""
+def _nowhere(host: Host, results: PerHost) -> list[str]:
+    """The requested names that no control plane has, once all have responded."""
     if host.name != host["ansible_play_hosts"][-1]:
         return []
-    answers = [host.hostvars[name][result]["named"] for name in host["ansible_play_hosts"]]
+    answers = [results[name]["named"] for name in host["ansible_play_hosts"]]
     found = {name for named in answers for name, here in named.items() if here}
     return [name for name in unique(*map(list, answers)) if name not in found]
 
 
-def renewed(host: Host) -> dict[str, Any]:
+def renewed(host: Host, *, results: PerHost) -> dict[str, Any]:
     """The requested kubeconfigs (by path) and certificates that were not found.
 
     copied: whether to update the controller's admin.conf now. A rolling renewal updates it after each control plane,
     because the next one may be unreachable. A simultaneous renewal updates it at the end.
     """
-    missing = [] if host["renew_certificates_restore"] else _nowhere(host, "__renew_certificates_result")
+    missing = [] if host["renew_certificates_restore"] else _nowhere(host, results)
     return {
         "copied": bool(host["renew_certificates_kubeconfig_dest"]) and host.name == host["ansible_play_batch"][-1],
         "kubeconfigs": [name for name in missing if name.startswith("/")],
@@ -67,9 +67,9 @@ def renewed(host: Host) -> dict[str, Any]:
     }
 
 
-def requested(host: Host) -> dict[str, list[str]]:
+def requested(host: Host, *, results: PerHost) -> dict[str, list[str]]:
     """Requested certificates for which no node generated a CSR."""
-    return {"certificates": _nowhere(host, "__external_ca_result") if host["external_ca_state"] == "requested" else []}
+    return {"certificates": _nowhere(host, results) if host["external_ca_state"] == "requested" else []}
 
 
 PLANS: Plans = {

@@ -12,7 +12,7 @@ from typing import Any
 from ....module_utils._core import duration
 from ....module_utils._core.errors import Refusal
 from ..._run.host import Host, named
-from ..._run.step import Plans, Steps, on_demand
+from ..._run.step import Plans
 
 ROLE = "renew_certificates"
 NAME = "kubeops-renew-certificates"
@@ -128,5 +128,4 @@ def timer(host: Host) -> dict[str, Any]:
     }
 
 
-STEPS: Steps = {"renewal_timer": on_demand(ROLE, "managed_files", timer)}
 PLANS: Plans = {"renewal_timer": request}

@@ -63,10 +63,10 @@ def nodes(host: Host, wanted: Sequence[str] | None = None) -> list[dict[str, Any
     ]
 
 
-def metadata(host: Host) -> dict[str, Any]:
+def metadata(host: Host, *, verified_later: bool = False) -> dict[str, Any]:
     """Labels and taints."""
     wanted = {**node_metadata(in_run(host), host.hostvars), **windows_worker.metadata(host, in_run(host))}
-    for name in new_nodes.unverified(host, in_run(host)):
+    for name in new_nodes.unverified(host, in_run(host), verified_later):
         wanted[name]["unverified"] = True
     return {"nodes": wanted}
 

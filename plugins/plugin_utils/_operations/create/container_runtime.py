@@ -6,13 +6,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
 from typing import Any
 
 from ....module_utils._host.runtime.model import RUNTIMES, conflicting_drop_ins
 from ..._inventory import bundled_runtime
-from ..._run import observed
 from ..._run.host import ROLES, Host
+from ..._run.inputs import PerHost
 from ..._run.maintenance import Disruption, DryRun
 from ..._run.step import Plans, RoleStep, Steps, on_demand
 from .bundle_files import manifest
@@ -199,20 +198,17 @@ def disrupts(host: Host, dry_run: DryRun) -> Disruption | None:
     return Disruption() if serves and dry_run()["stops_containers"] else None
 
 
-def restarts(host: Host) -> dict[str, list[list[str]]]:
-    """Hosts of the play that restart the runtime, batch after batch."""
-    play = {name: host.hostvars[name] for name in host["ansible_play_hosts"]}
-    due = [name for name, variables in play.items() if _restarts(variables, host["ansible_check_mode"])]
-    seen = {name: observed.node(variables.get("ansible_facts")).get("kubernetes") for name, variables in play.items()}
+def restarts(host: Host, *, installed: PerHost, written: PerHost) -> dict[str, list[list[str]]]:
+    """Hosts of the play that restart the runtime, batch after batch.
+
+    Check mode installs nothing, so the module that writes the configuration cannot see that a restart will be due.
+    """
+    play, predicted = host["ansible_play_hosts"], host["ansible_check_mode"]
+    due = [name for name in play if written[name].get("restarts_due") or (predicted and installed[name].get("changed"))]
+    seen = {name: host.node_of(name).get("kubernetes") for name in play}
     members = [name for name, kubernetes in seen.items() if kubernetes and kubernetes["state"] != "absent"]
     at_once = int(host["container_runtime_parallel_restarts"])
     return {"batches": runtime_restart_batches(due, members, host.group("control_plane"), at_once)}
-
-
-def _restarts(variables: Mapping[str, Any], check_mode: bool) -> bool:
-    """Check mode installs nothing, so no restart is due."""
-    predicted = check_mode and (variables.get("__container_runtime_program") or {}).get("changed")
-    return bool((variables.get("__container_runtime_files") or {}).get("restarts_due") or predicted)
 
 
 STEPS: Steps = {

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from itertools import takewhile
 from pathlib import Path, PurePosixPath
 from typing import Any
@@ -255,34 +255,17 @@ def documents(host: Host) -> dict[str, Any]:
     return {"cluster": cluster(host), "node": node(host)}
 
 
-def confirmation(host: Host) -> dict[str, Any]:
-    """What on_partial needs to reset a former cluster member."""
-    return {"confirm": host.get("kubeops_confirm") or "", "cluster_name": host.setting("kubeops_cluster_name")}
-
-
-def confirmed(host: Host, role: str) -> dict[str, Any]:
-    """What becomes of a node that kubeadm left half way."""
-    return {"on_partial": host[f"{role}_on_partial"], **confirmation(host)}
-
-
-def initialise(host: Host) -> dict[str, Any]:
-    """Options of kubeadm_init."""
-    return {**documents(host), **confirmed(host, "control_plane"), "cluster_name": host["control_plane_cluster_name"]}
-
-
-def join(host: Host) -> dict[str, Any]:
-    """Options of kubeadm_join."""
-    planned = (host.get("__control_plane") or {}).get("overlapping") or ()
+def join(host: Host, *, overlapping: Sequence[str], verified_later: bool) -> dict[str, Any]:
+    """The computed options of kubeadm_join. overlapping: as the role's plan lists them."""
     # Ansible starts hosts in the order of the batch. To wait for a later one would take its fork away.
-    ahead = takewhile(lambda name: name != host.name, host["ansible_play_batch"] if planned else ())
+    ahead = takewhile(lambda name: name != host.name, host["ansible_play_batch"] if overlapping else ())
+    own = node(host)
+    if new_nodes.are_tainted(host, verified_later):
+        own = new_nodes.with_taint(host, "control_plane", own, patches(host, "control_plane"))
     return {
-        **confirmed(host, "control_plane"),
-        "role": "control_plane",
-        "cluster_name": host["control_plane_cluster_name"],
-        "node": new_nodes.registration(host, "control_plane", node(host), patches(host, "control_plane")),
+        "node": own,
         "encryption_file": encryption_file(host),
-        "extra": host["control_plane_kubeadm_extra"],
-        "after": cluster_nodes([name for name in ahead if name in planned], host.hostvars),
+        "after": cluster_nodes([name for name in ahead if name in overlapping], host.hostvars),
     }
 
 
@@ -375,9 +358,6 @@ STEPS: Steps = {
     "control_plane_settings": RoleStep("control_plane", "kubeadm_reconfigure", settings, disrupts=settings_disruption),
     "etcd_client": RoleStep("control_plane", "cert_issue", etcd_client),
     "kubeadm_validate": on_demand("control_plane", "kubeadm_validate", documents),
-    "kubeadm_repair": on_demand("control_plane", "kubeadm_repair", documents),
-    "kubeadm_init": on_demand("control_plane", "kubeadm_init", initialise),
-    "control_plane_join": on_demand("control_plane", "kubeadm_join", join),
     "settle_etcd": on_demand("control_plane", "etcd_instance", settle_etcd, disrupts=etcd_disruption),
 }
 PLANS: Plans = {

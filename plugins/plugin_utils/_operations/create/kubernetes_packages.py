@@ -10,7 +10,7 @@ from typing import Any
 from ....module_utils._host.hardening.profiles import NONE
 from ....module_utils._host.runtime.model import RUNTIMES
 from ..._run.host import Host
-from ..._run.step import RoleStep, Steps, on_demand
+from ..._run.step import RoleStep, Steps
 from . import hardening
 from . import kubelet_unit as unit
 from .repositories import HELD, KUBERNETES, access, keyring
@@ -87,11 +87,6 @@ def bundle(host: Host) -> dict[str, Any] | None:
     }
 
 
-def image_importer(host: Host) -> dict[str, Any]:
-    """CRI-O cannot import an image archive itself. podman shares its image store."""
-    return {"packages": [{"name": "podman"}], "services": False, **access(host)}
-
-
 def image_importer_network(host: Host) -> dict[str, Any] | None:
     """Debian's podman package has a CNI configuration, which CRI-O would use for pods until the pod network starts.
 
@@ -119,7 +114,5 @@ def kubelet_unit(host: Host) -> dict[str, Any] | None:
 STEPS: Steps = {
     "bundle": RoleStep("kubernetes_packages", "bundle_install", bundle),
     "kubernetes_packages": RoleStep("kubernetes_packages", "packages", packages),
-    "image_importer": on_demand("kubernetes_packages", "packages", image_importer),
-    "image_importer_network": on_demand("kubernetes_packages", "managed_files", image_importer_network),
     "kubelet_unit": RoleStep("kubernetes_packages", "managed_files", kubelet_unit),
 }

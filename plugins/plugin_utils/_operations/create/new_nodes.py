@@ -13,29 +13,24 @@ from ....module_utils._kubeadm.state import COMPLETE
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host
 
-# Set by plays after which cluster_verify runs. Without that role, nothing would remove the taint.
-VERIFIED_LATER = "__cluster_verify_follows"
 OWN_TAINTS = (startup_taint.FLAG, "registerWithTaints", "'taints'")
 
 
-def are_tainted(host: Host) -> bool:
+def are_tainted(host: Host, verified_later: bool) -> bool:
     """Whether nodes that join in this play get the taint.
 
     Not while the cluster lacks a pod network or DNS: their pods may need the new nodes, and verification needs them.
+    verified_later: whether cluster_verify runs after this play. Nothing else would remove the taint.
     """
     in_service = (host.get("__preflight_live") or {}).get("in_service")
-    return bool(host.get(VERIFIED_LATER) and in_service and host.get("cluster_verify_depth") != "quick")
+    return bool(verified_later and in_service and host.get("cluster_verify_depth") != "quick")
 
 
-def registration(
-    host: Host, role: str, node: Mapping[str, Any], patches: Sequence[Mapping[str, str]]
-) -> dict[str, Any]:
+def with_taint(host: Host, role: str, node: Mapping[str, Any], patches: Sequence[Mapping[str, str]]) -> dict[str, Any]:
     """The option node of kubeadm_join, with the kubelet flag that registers the taint.
 
     The flag would override the user's own registration taints. Such a node is tainted right after its join instead.
     """
-    if not are_tainted(host):
-        return dict(node)
     names = ("kubeops_kubelet_config", "control_plane_kubelet_config", f"{role}_kubeadm_extra")
     settings = str([node["kubelet_extra_args"], patches, *map(host.get, names)])
     if any(word in settings for word in OWN_TAINTS):
@@ -43,9 +38,9 @@ def registration(
     return {**node, "kubelet_extra_args": {**node["kubelet_extra_args"], startup_taint.FLAG: startup_taint.FLAG_VALUE}}
 
 
-def unverified(host: Host, names: Sequence[str]) -> list[str]:
+def unverified(host: Host, names: Sequence[str], verified_later: bool) -> list[str]:
     """The Nodes of those hosts that have just joined, if they must have the taint."""
-    if not are_tainted(host) or host.get("ansible_check_mode"):
+    if not are_tainted(host, verified_later) or host.get("ansible_check_mode"):
         return []
     joined = [name for name in names if host.node_of(name).get("kubernetes", {}).get("state", COMPLETE) != COMPLETE]
     return [node["name"] for node in cluster_nodes(joined, host.hostvars)]

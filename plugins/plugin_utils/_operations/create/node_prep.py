@@ -5,13 +5,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from ....module_utils._core import paths
 from ....module_utils._network.cni import bridge
 from ..._rules.preflight.rules_kernel import pod_network_modules
 from ..._run.host import Host, unique
-from ..._run.step import RoleStep, Steps, on_demand
+from ..._run.step import RoleStep, Steps
 from .repositories import access
 
 TIME_SERVICES = ("chrony", "chronyd", "systemd-timesyncd")
@@ -63,9 +64,9 @@ def packages(host: Host) -> dict[str, Any] | None:
     return {"packages": [{"name": name} for name in names], **access(host)} if names else None
 
 
-def requested_packages(host: Host) -> dict[str, Any]:
+def requested_packages(host: Host, *, names: Sequence[str]) -> dict[str, Any]:
     """Distribution packages that another role needs."""
-    return {"packages": [{"name": name} for name in host["__node_prep_packages"]], **access(host)}
+    return {"packages": [{"name": name} for name in names], **access(host)}
 
 
 def hosts_entries(host: Host) -> dict[str, Any] | None:
@@ -88,5 +89,4 @@ STEPS: Steps = {
     "distribution_packages": RoleStep("node_prep", "packages", packages),
     "hosts_entries": RoleStep("node_prep", "managed_files", hosts_entries),
     "time_service": RoleStep("node_prep", "managed_files", time_service),
-    "asked_packages": on_demand("node_prep", "packages", requested_packages),
 }

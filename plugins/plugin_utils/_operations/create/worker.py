@@ -11,7 +11,7 @@ from ..._run.host import Host
 from ..._run.inputs import NO_RESULTS, PerHost
 from ..._run.step import RoleStep, Steps
 from . import new_nodes
-from .control_plane import confirmation, node_of, patches
+from .control_plane import node_of, patches
 
 
 def files(host: Host) -> dict[str, Any] | None:
@@ -20,12 +20,12 @@ def files(host: Host) -> dict[str, Any] | None:
     return {"files": found} if found else None
 
 
-def join(host: Host) -> dict[str, Any]:
+def join(host: Host, *, verified_later: bool) -> dict[str, Any]:
     """The computed options of kubeadm_join."""
-    return {
-        **confirmation(host),
-        "node": new_nodes.registration(host, "worker", node_of(host, "worker"), patches(host, "worker")),
-    }
+    own = node_of(host, "worker")
+    if new_nodes.are_tainted(host, verified_later):
+        own = new_nodes.with_taint(host, "worker", own, patches(host, "worker"))
+    return {"node": own}
 
 
 def config_pending(host: Host, reconfigured: PerHost) -> bool:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import posixpath
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....module_utils._core.errors import KubeopsError, Refusal
@@ -17,9 +17,10 @@ from ....module_utils._etcd.retention import is_unproven
 from ....module_utils._etcd.ship import status, unit
 from ....module_utils._operations.etcd_instance.unit import SETTINGS
 from ..._run.host import Host
+from ..._run.inputs import PerHost, Result
 from ..._run.output_path import warn_if_lost
 from ..._run.run_result import reported
-from ..._run.step import Plans, Steps, on_demand
+from ..._run.step import Plans
 from . import etcd
 from .etcd_backup_settings import etcd_backup_settings
 from .etcd_rescue_quorum import etcd_rescue_quorum
@@ -33,66 +34,40 @@ SPAN = re.compile(rf"(\d+ ?(seconds?|sec|s|{_MINUTES}|{_LONGER}){_NEXT})+")
 FIVE_MINUTES = re.compile(rf"(^|\D)0*(([5-9]|[1-9]\d+) ?({_MINUTES})|[1-9]\d* ?({_LONGER})){_NEXT}")
 
 
-def _unmanaged(host: Host, name: str) -> unmanaged.Member | None:
+def _unmanaged(installed: Result) -> unmanaged.Member | None:
     """The member that another tool installed on a host of the etcd group, from lines of the form FILE:TEXT."""
-    lines = etcd.result(host, "__etcd_backup_installed", name).get("stdout_lines") or ()
+    lines = installed.get("stdout_lines") or ()
     if any(line.startswith(f"{SETTINGS}:") for line in lines):
         return None
     text = "\n".join(line.partition(":")[2] for line in lines)
     return unmanaged.from_manifest(text) or unmanaged.from_environment(text)
 
 
-def _members(host: Host) -> dict[str, Mapping[str, Any]]:
+def _members(host: Host, installed: PerHost) -> dict[str, Mapping[str, Any]]:
     """Each host's member, with its name and client URL."""
-    others = {name: _unmanaged(host, name) for name in host.group("etcd")}
+    others = {name: _unmanaged(installed[name]) for name in host.group("etcd")}
     return {one["host"]: vars(other) if (other := others.get(one["host"])) else one for one in etcd.members(host)}
 
 
-def _connection(host: Host) -> dict[str, Any]:
+def connection(host: Host, *, installed: PerHost) -> dict[str, Any]:
     """Like etcd.connection. Only backups use another tool's client certificate, because they do not change etcd."""
-    other = _unmanaged(host, host.name) if etcd.external(host) else None
+    other = _unmanaged(installed[host.name]) if etcd.external(host) else None
     if other is None:
         return etcd.connection(host)
-    return {"endpoints": [member["client_url"] for member in _members(host).values()], **other.client}
+    return {"endpoints": [member["client_url"] for member in _members(host, installed).values()], **other.client}
 
 
-def saved(host: Host) -> dict[str, Any]:
-    """Return the etcd_snapshot options that all snapshots share."""
+def saved(host: Host, *, installed: PerHost) -> dict[str, Any]:
+    """Return the etcd_snapshot options that a run shares with the timer."""
     same = (
         "cluster_name", "directory", "canary", "bin_dir", "compression", "encryption", "encryption_file",
     )  # fmt: skip
     version = str(host.get("kubeops_version") or "").removeprefix("v")
     return {
         **{name: host[f"etcd_backup_{name}"] for name in same},
-        **_connection(host),
+        **connection(host, installed=installed),
         "kubernetes_version": f"v{version}" if version else "",
     }
-
-
-def snapshot(host: Host) -> dict[str, Any]:
-    """Return the etcd_snapshot options for this run's snapshot."""
-    return {**saved(host), "schedule": host["etcd_backup_schedule"], "prove": host["etcd_backup_prove"]}
-
-
-def kept(host: Host) -> dict[str, Any]:
-    """Return the etcd_snapshot options that apply the retention."""
-    same = ("cluster_name", "directory", "retention")
-    return {"state": "pruned", **{name: host[f"etcd_backup_{name}"] for name in same}}
-
-
-def shipped(host: Host) -> dict[str, Any]:
-    """Return etcd_ship options. In check mode there is no snapshot, and only the options are validated."""
-    return {
-        "path": _taken(host).get("snapshot") or host["etcd_backup_directory"],
-        "targets": host["etcd_backup_targets"],
-        "retention": host["etcd_backup_retention"],
-    }
-
-
-def stored(host: Host) -> dict[str, Any]:
-    """Select the snapshot of the previous job in a workflow, or else this host's newest."""
-    before = host.get("kubeops_backup_result") or {}
-    return {"state": "stored", "directory": host["etcd_backup_directory"], "path": before.get("snapshot")}
 
 
 def places(host: Host) -> dict[str, Any]:
@@ -107,13 +82,16 @@ def places(host: Host) -> dict[str, Any]:
     return {"parts": [name for name, is_due in due.items() if is_due], "unproven": []}
 
 
-def timer(host: Host) -> dict[str, Any]:
-    """The timer's units and settings, or their removal."""
+def without_timer(_host: Host) -> dict[str, Any]:
+    """Remove the timer's units, settings and program."""
+    gone = (unit.TIMER, unit.SERVICE, unit.SETTINGS, unit.PROGRAM)
+    return {"files": [{"path": path, "state": "absent", "backup": False} for path in gone]}
+
+
+def timer(host: Host, *, installed: PerHost) -> dict[str, Any]:
+    """The timer's units and settings."""
     units = unit.files(host["etcd_backup_timer_interval"], host["etcd_backup_timer_delay"])
-    if host["etcd_backup_timer"] == "absent":
-        gone = (unit.TIMER, unit.SERVICE, unit.SETTINGS, unit.PROGRAM)
-        return {"files": [{"path": path, "state": "absent", "backup": False} for path in gone]}
-    settings = json.dumps(timer_settings(host), indent=4, sort_keys=True)
+    settings = json.dumps(timer_settings(host, installed), indent=4, sort_keys=True)
     private = {"path": unit.SETTINGS, "content": settings, "mode": "0600", "secret": True, "backup": False}
     return {
         "files": [private, *({"path": path, "content": text} for path, text in units.items())],
@@ -121,15 +99,15 @@ def timer(host: Host) -> dict[str, Any]:
     }
 
 
-def timer_settings(host: Host) -> dict[str, Any]:
+def timer_settings(host: Host, installed: PerHost) -> dict[str, Any]:
     """As module_utils/_etcd/ship/unattended.py reads them."""
     settings = {
-        **saved(host),
-        "endpoints": sorted(_connection(host)["endpoints"]),
+        **saved(host, installed=installed),
+        "endpoints": sorted(connection(host, installed=installed)["endpoints"]),
         "schedule": host["etcd_backup_timer_schedule"],
         "prove": True,
         "image": "",
-        "member": _members(host)[host.name]["name"],
+        "member": _members(host, installed)[host.name]["name"],
         "host": host.name,
         **{name: host[f"etcd_backup_{name}"] for name in ("retention", "targets", "metric_directory")},
     }
@@ -161,21 +139,12 @@ def refuse(host: Host) -> None:
         warn_if_lost(directory)
 
 
-def question(host: Host) -> dict[str, Any]:
-    """Return the etcd_snapshot options that choose a member.
-
-    Every host queries all endpoints, so that one without certificates or connectivity does not decide for the others.
-    """
-    names = ("directory", "bin_dir")
-    return {**{name: host[f"etcd_backup_{name}"] for name in names}, **_connection(host)}
-
-
-def taker(host: Host) -> dict[str, Any]:
+def taker(host: Host, *, asked: PerHost, installed: PerHost) -> dict[str, Any]:
     """Choose the host that takes the snapshot, from the first response that saw a quorum, if any.
 
     A partitioned member sees no quorum, and has outdated data.
     """
-    asked = {name: etcd.result(host, "__etcd_backup_choice", name) for name in host["ansible_play_hosts"]}
+    asked = {name: asked[name] for name in host["ansible_play_hosts"]}
     found = etcd_rescue_quorum([{"host": name, "asked": answer} for name, answer in asked.items()])
     answering = found["quorum"] or found["answering"]
     if not answering:
@@ -184,20 +153,20 @@ def taker(host: Host) -> dict[str, Any]:
             "No host can get the etcd member list", json.dumps(replies), "fix the error on at least one of these hosts"
         )
     member, leader = asked[answering[0]]["member"]["name"], asked[answering[0]]["leader"]
-    able = {name: one["name"] for name, one in _members(host).items() if name in answering}
+    able = {name: one["name"] for name, one in _members(host, installed).items() if name in answering}
     chosen = choice.taker(member, leader, able)
     return {"host": chosen, "member": member, "beside_leader": able[chosen] == leader != member}
 
 
-def parts(host: Host) -> dict[str, Any]:
+def parts(host: Host, *, taken: Result, chosen: str) -> dict[str, Any]:
     """Return this host's steps after the snapshot; in check mode, as far as they can be predicted.
 
     Retention comes first, so that a slow target cannot cause this disk to fill up. unproven: why the test restore could
-    not run.
+    not run. chosen: the host that was to take the snapshot.
     """
-    taken, timer_state = _taken(host), host["etcd_backup_timer"]
+    timer_state = host["etcd_backup_timer"]
     there = "snapshot" in taken
-    foreseen = host["ansible_check_mode"] and host["__etcd_backup_taker"]["host"] == host.name
+    foreseen = host["ansible_check_mode"] and chosen == host.name
     due = {
         "retention": True,
         "controller": there and host["etcd_backup_controller_directory"],
@@ -218,9 +187,9 @@ def parts(host: Host) -> dict[str, Any]:
     }
 
 
-def outcome(host: Host) -> dict[str, Any]:
+def outcome(host: Host, *, taken: Result, failures: Sequence[str]) -> dict[str, Any]:
     """Return the result for workflows. complete: any requested test restore passed, and all copies exist."""
-    taken, manifest = _taken(host), _taken(host)["manifest"]
+    manifest = taken["manifest"]
     directory = host["etcd_backup_controller_directory"]
     return reported(
         "backup",
@@ -231,30 +200,16 @@ def outcome(host: Host) -> dict[str, Any]:
         taken_at=manifest["taken_at"],
         size=manifest["size"],
         proven=bool(manifest.get("proof")),
-        complete=not (host["__etcd_backup"]["unproven"] or host["__etcd_backup_failed"]),
+        complete=not failures,
     )
 
 
-def metrics(host: Host) -> dict[str, Any]:
+def metrics(host: Host, *, taken: Result, failures: Sequence[str]) -> dict[str, Any]:
     """Return the metric files. The metrics of the last success are kept if this backup failed."""
-    success = not (host["__etcd_backup"]["unproven"] or host["__etcd_backup_failed"])
-    texts = status.files(host["etcd_backup_metric_directory"], _taken(host)["manifest"], success=success)
+    texts = status.files(host["etcd_backup_metric_directory"], taken["manifest"], success=not failures)
     return {"files": [{"path": path, "content": text, "backup": False} for path, text in texts.items()]}
 
 
-def _taken(host: Host) -> dict[str, Any]:
-    return host.get("__etcd_backup_taken") or {}
-
-
-STEPS: Steps = {
-    "etcd_backup_question": on_demand("etcd", "etcd_snapshot", question),
-    "etcd_backup_snapshot": on_demand("etcd", "etcd_snapshot", snapshot),
-    "etcd_backup_stored": on_demand("etcd", "etcd_snapshot", stored),
-    "etcd_backup_retention": on_demand("etcd", "etcd_snapshot", kept),
-    "etcd_backup_places": on_demand("etcd", "etcd_ship", shipped),
-    "etcd_backup_metrics": on_demand("etcd", "managed_files", metrics),
-    "etcd_backup_timer": on_demand("etcd", "managed_files", timer),
-}
 PLANS: Plans = {
     "etcd_backup_request": refuse,
     "etcd_backup_taker": taker,

@@ -6,44 +6,44 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.paths import ETCD_DATA
 from ....module_utils._etcd.access import METRICS_PORT
 from ..._run.host import Host
+from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import Disruption, DryRun
 from ..._run.output_path import warn_if_lost
 from ..._run.step import Plans, Steps, on_demand
-from .etcd import connection, external, hosts, left_out, listed, members, own, own_connection, result
+from .etcd import connection, external, hosts, left_out, listed, members, own, own_connection
 from .etcd_rescue_choice import etcd_rescue_choice
 from .etcd_rescue_quorum import etcd_rescue_quorum
 from .etcd_restore import describe_external
 
 
-def refuse_member(host: Host) -> dict[str, Any]:
+def refuse_member(host: Host, *, identity: Result) -> dict[str, Any]:
     """Replacing a member discards its data, so require the cluster's name and exactly one host."""
     name, confirm, asked = host["etcd_rescue_cluster_name"], host["etcd_rescue_confirm"], host["ansible_play_hosts_all"]
     others = host.get("kubeops_external_etcd")
     if confirm != name or len(asked) != 1 or host.name not in hosts(host) or others:
         raise Refusal(
             "Replacing an etcd member discards its data, so it needs a confirmation and exactly one host",
-            f"this is {host['__etcd_rescue_identity']['text']}; kubeops_confirm is {json.dumps(confirm)}, the hosts "
+            f"this is {identity['text']}; kubeops_confirm is {json.dumps(confirm)}, the hosts "
             f"are {', '.join(asked)}, kubeops_external_etcd {describe_external(host)}",
             f"run with -e kubeops_confirm={name} -e member=HOST, where HOST is one of {', '.join(hosts(host))}",
         )
     return {"name": own(host)["name"], "stacked": not external(host)}
 
 
-def refuse_request(host: Host) -> None:
+def refuse_request(host: Host, *, identity: Result) -> None:
     """A rescue replaces the data of all members, so require the cluster's name and every host."""
     name, confirm, away = host["etcd_rescue_cluster_name"], host["etcd_rescue_confirm"], left_out(host)
     if confirm != name or host.get("kubeops_external_etcd") or away:
         raise Refusal(
             "A rescue replaces the data of all etcd members, so it needs a confirmation and all etcd and control "
             "plane hosts",
-            f"this is {host['__etcd_rescue_identity']['text']}; kubeops_confirm is {json.dumps(confirm)}, "
+            f"this is {identity['text']}; kubeops_confirm is {json.dumps(confirm)}, "
             f"kubeops_external_etcd {describe_external(host)}, and the run leaves out {listed(away, 'no host')}",
             f"run without --limit, with every host up, with -e kubeops_confirm={name}. Remove permanently lost hosts "
             "from the inventory, and list their members with -e etcd_rescue_gone=MEMBER,MEMBER. Recover an externally "
@@ -76,24 +76,24 @@ def ignored(host: Host) -> list[str]:
     return _names(host["etcd_rescue_ignore"])
 
 
-def data_dir(host: Host) -> str:
-    """For stacked etcd, the directory comes from its manifest, once the host has been inspected."""
+def data_dir(host: Host, found: Result) -> str:
+    """For stacked etcd, the directory comes from its manifest, once etcd_data_facts has found it."""
     if external(host):
         return str(host.get("etcd_data_dir", ETCD_DATA))
-    return (host.get("__etcd_rescue_disk") or {}).get("data_dir") or ETCD_DATA
+    return str(found.get("data_dir") or ETCD_DATA)
 
 
-def disk(host: Host) -> dict[str, Any] | None:
-    """Options of etcd_data_facts. A member that started without a quorum serves only its metrics."""
+def data(host: Host, *, found: Result) -> dict[str, Any]:
+    """Options of etcd_data_facts that say where the data is."""
+    return {"data_dir": data_dir(host, found), "static_pod": not external(host)}
+
+
+def disk(host: Host, *, found: Result) -> dict[str, Any] | None:
+    """The same with the metrics URL. A member that started without a quorum serves only its metrics."""
     if not own(host):
         return None
     port = host.get("etcd_metrics_port", METRICS_PORT) if external(host) else METRICS_PORT
-    return {
-        "data_dir": data_dir(host),
-        "static_pod": not external(host),
-        "metrics_url": f"http://127.0.0.1:{port}",
-        "identify": False,
-    }
+    return {**data(host, found=found), "metrics_url": f"http://127.0.0.1:{port}"}
 
 
 def question(host: Host) -> dict[str, Any] | None:
@@ -102,7 +102,7 @@ def question(host: Host) -> dict[str, Any] | None:
     return {"member": member["name"], **own_connection(host)} if member else None
 
 
-def replacement(host: Host) -> dict[str, Any]:
+def replacement(host: Host, *, found: Result) -> dict[str, Any]:
     """Options of etcd_instance."""
     member = own(host)
     return {
@@ -110,7 +110,7 @@ def replacement(host: Host) -> dict[str, Any]:
         "name": member["name"],
         "address": member["address"],
         **connection(host),
-        "data_dir": data_dir(host),
+        "data_dir": data_dir(host, found),
         "client_port": member["client_url"].rpartition(":")[2],
         "peer_port": member["peer_url"].rpartition(":")[2],
         "replace": True,
@@ -123,42 +123,42 @@ def disruption(host: Host, dry_run: DryRun) -> Disruption | None:
     return Disruption(repair=True) if not external(host) and dry_run().get("plan") else None
 
 
-def _told(host: Host) -> dict[str, Any]:
+def _told(host: Host, asked: PerHost, disks: PerHost) -> dict[str, Any]:
     """Which members respond and which have a quorum, from the results of all hosts."""
     return etcd_rescue_quorum(
         {
             "host": member["host"],
             "name": member["name"],
-            "asked": result(host, "__etcd_rescue_asked", member["host"]),
-            "disk": result(host, "__etcd_rescue_disk", member["host"]).get("data") or {},
+            "asked": asked[member["host"]],
+            "disk": disks[member["host"]].get("data") or {},
         }
         for member in members(host)
     )
 
 
-def quorum(host: Host) -> dict[str, Any]:
+def quorum(host: Host, *, asked: PerHost, disks: PerHost) -> dict[str, Any]:
     """Whether etcd has a quorum."""
-    return {"quorum": bool(_told(host)["quorum"])}
+    return {"quorum": bool(_told(host, asked, disks)["quorum"])}
 
 
-def unfinished(host: Host) -> bool:
+def unfinished(host: Host, aside: PerHost, units: PerHost) -> bool:
     """Whether an interrupted or refused rescue left a component stopped.
 
     A crash looping etcd does not count, because starting it would not help.
     """
-    aside = [result(host, "__etcd_rescue_aside", name).get("names") for name in host.group("control_plane")]
-    units = [result(host, "__etcd_rescue_unit", name).get("status") or {} for name in hosts(host)]
-    return any(aside) or any(unit.get("ActiveState") == "inactive" for unit in units)
+    pods = [aside[name].get("names") for name in host.group("control_plane")]
+    states = [(units[name].get("status") or {}).get("ActiveState") for name in hosts(host)]
+    return any(pods) or "inactive" in states
 
 
-def refuse_quorum(host: Host) -> dict[str, Any]:
+def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost, units: PerHost) -> dict[str, Any]:
     """Refuse if etcd has a quorum or may have one: a rescue would lose concurrent writes.
 
     lost: etcd hosts without data or unit. API servers do not wait for these, since they cannot be started.
     """
-    told = _told(host)
+    told = _told(host, asked, disks)
     if told["quorum"]:
-        if not unfinished(host):
+        if not unfinished(host, aside, units):
             silent = [name for name in hosts(host) if name not in told["answering"]]
             raise Refusal(
                 "etcd has a quorum, so a rescue is not needed and would lose concurrent writes",
@@ -166,8 +166,7 @@ def refuse_quorum(host: Host) -> dict[str, Any]:
                 "to replace one broken member, add -e member=HOST; to go back to earlier data, run the playbook "
                 "restore_etcd",
             )
-        units = {name: result(host, "__etcd_rescue_unit", name) for name in host.group("etcd")}
-        return {"lost": [name for name, unit in units.items() if "status" not in unit]}
+        return {"lost": [name for name in host.group("etcd") if "status" not in units[name]]}
     # With expired client certificates, all members may be healthy although none can be queried.
     unasked = {name: reason for name, reason in told["unasked"].items() if name not in ignored(host)}
     if unasked:
@@ -191,32 +190,23 @@ def refuse_quorum(host: Host) -> dict[str, Any]:
     return {"lost": []}
 
 
-def snapshot(host: Host) -> dict[str, Any] | None:
-    """Options of etcd_snapshot for a member that responds.
-
-    The cluster is down, so the lock timeout is short: a running backup is reported, not waited for.
-    """
-    if host.name not in _told(host)["answering"] or host.name in ignored(host):
+def snapshot(host: Host, *, asked: PerHost, disks: PerHost) -> dict[str, Any] | None:
+    """Options of etcd_snapshot for a member that responds."""
+    if host.name not in _told(host, asked, disks)["answering"] or host.name in ignored(host):
         return None
-    return {
-        "member": own(host)["name"],
-        "directory": host["etcd_rescue_snapshot_directory"],
-        "lock_timeout": 60,
-        "cluster_name": host["etcd_rescue_cluster_name"],
-        **own_connection(host),
-    }
+    return question(host)
 
 
-def salvageable(host: Host) -> list[str]:
+def salvageable(host: Host, asked: PerHost, disks: PerHost) -> list[str]:
     """Hosts with data whose member is not responding."""
-    without = [*_told(host)["answering"], *ignored(host)]
-    disks = {name: result(host, "__etcd_rescue_disk", name).get("data") or {} for name in hosts(host)}
-    return [name for name, data in disks.items() if name not in without and data.get("has_data", True)]
+    without = [*_told(host, asked, disks)["answering"], *ignored(host)]
+    found = {name: disks[name].get("data") or {} for name in hosts(host)}
+    return [name for name, one in found.items() if name not in without and one.get("has_data", True)]
 
 
-def refuse_unsaved(host: Host) -> dict[str, Any]:
+def refuse_unsaved(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost) -> dict[str, Any]:
     """Refuse to stop a responding member without a snapshot of it."""
-    saved = {name: result(host, "__etcd_rescue_running", name) for name in _told(host)["answering"]}
+    saved = {name: running[name] for name in _told(host, asked, disks)["answering"]}
     unsaved = {
         name: found.get("msg", "no snapshot was attempted")
         for name, found in saved.items()
@@ -229,40 +219,32 @@ def refuse_unsaved(host: Host) -> dict[str, Any]:
             "fix these errors and run again; or stop etcd on that host, so that its data is read from disk; or "
             f"discard its data with -e etcd_rescue_ignore={','.join(unsaved)}",
         )
-    return {"salvageable": salvageable(host)}
+    return {"salvageable": salvageable(host, asked, disks)}
 
 
-def salvage(host: Host) -> dict[str, Any] | None:
+def salvage(host: Host, *, asked: PerHost, disks: PerHost) -> dict[str, Any] | None:
     """Options of etcd_salvage."""
-    if host.name not in salvageable(host):
+    if host.name not in salvageable(host, asked, disks):
         return None
-    return {
-        "name": own(host)["name"],
-        "data_dir": data_dir(host),
-        "directory": host["etcd_rescue_snapshot_directory"],
-        "cluster_name": host["etcd_rescue_cluster_name"],
-        "bin_dir": host["__etcd_restore"]["bin_dir"],
-    }
+    return {"name": own(host)["name"], "data_dir": data_dir(host, disks[host.name])}
 
 
-def _choice(host: Host) -> dict[str, Any]:
+def _choice(host: Host, running: PerHost, salvaged: PerHost, disks: PerHost) -> dict[str, Any]:
     """The newest of the snapshots that the hosts saved."""
-    names = {"running": "__etcd_rescue_running", "salvaged": "__etcd_rescue_salvaged", "disk": "__etcd_rescue_disk"}
     kept = [name for name in hosts(host) if name not in ignored(host)]
-    seen: list[Mapping[str, Any]] = [
-        {"host": name, **{key: result(host, variable, name) for key, variable in names.items()}} for name in kept
-    ]
-    return etcd_rescue_choice(seen)
+    return etcd_rescue_choice(
+        [{"host": name, "running": running[name], "salvaged": salvaged[name], "disk": disks[name]} for name in kept]
+    )
 
 
-def choose(host: Host) -> dict[str, Any]:
+def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -> dict[str, Any]:
     """The newest data; refuses to lose newer data that cannot be read. In check mode nothing was saved."""
     if host["ansible_check_mode"]:
         line = (
             "every member would be restored from the newest data; check mode does not read the data, so it stops here"
         )
         return {"host": "", "snapshot": "", "line": line}
-    found = _choice(host)
+    found = _choice(host, running, salvaged, disks)
     bootstrapped = listed(found["begun_anew"])
     if not found["host"] or found["ahead"]:
         raise Refusal(
@@ -281,9 +263,9 @@ def choose(host: Host) -> dict[str, Any]:
     return {"host": found["host"], "snapshot": found["snapshot"], "line": line}
 
 
-def refuse_older(host: Host) -> None:
+def refuse_older(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost, salvaged: PerHost) -> None:
     """etcd may regain its quorum in the minutes between the snapshot and the stop."""
-    told, found = _told(host), _choice(host)
+    told, found = _told(host, asked, disks), _choice(host, running, salvaged, disks)
     if told["quorum"] or found["ahead"]:
         raise Refusal(
             "etcd regained its quorum while rescue_etcd was running, so the saved snapshot is out of date",
@@ -294,10 +276,6 @@ def refuse_older(host: Host) -> None:
 
 
 STEPS: Steps = {
-    "etcd_rescue_disk": on_demand("etcd", "etcd_data_facts", disk),
-    "etcd_rescue_question": on_demand("etcd", "etcd_snapshot", question),
-    "etcd_rescue_snapshot": on_demand("etcd", "etcd_snapshot", snapshot),
-    "etcd_rescue_salvage": on_demand("etcd", "etcd_salvage", salvage),
     "etcd_rescue_replacement": on_demand("etcd", "etcd_instance", replacement, disrupts=disruption),
 }
 PLANS: Plans = {

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import PurePosixPath
 from typing import Any
 
@@ -15,8 +15,9 @@ from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._etcd import access, envelope
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host, unique
-from ..._run.step import SHOWN, Plans, Steps, on_demand
-from .etcd import bundle, connection, external, hosts, left_out, listed, members, own, result
+from ..._run.inputs import PerHost, Result
+from ..._run.step import SHOWN, Plans
+from .etcd import bundle, connection, external, hosts, left_out, listed, members, own
 from .etcd_aftermath import version_warning
 from .etcd_newer_snapshots import etcd_newer_snapshots
 
@@ -31,7 +32,7 @@ def describe_external(host: Host) -> str:
     return "is set (etcd is externally managed)" if host.get("kubeops_external_etcd") else "is empty"
 
 
-def refuse_request(host: Host) -> None:
+def refuse_request(host: Host, *, identity: Result) -> None:
     """Require the confirmation, a snapshot, and every host."""
     name, confirm, snapshot = (host[f"etcd_restore_{option}"] for option in ("cluster_name", "confirm", "snapshot"))
     away = left_out(host)
@@ -45,8 +46,7 @@ def refuse_request(host: Host) -> None:
         raise Refusal(
             "A restore replaces all cluster data, so it needs a confirmation, a snapshot and all etcd and control "
             "plane hosts",
-            f"this is {host['__etcd_restore_identity']['text']}; "
-            + "; ".join(text for text, failed in problems.items() if failed),
+            f"this is {identity['text']}; " + "; ".join(text for text, failed in problems.items() if failed),
             f"run without --limit, with every host up, with -e kubeops_confirm={name} and -e "
             "etcd_restore_snapshot=FILE (a file on the controller). Remove permanently lost hosts from the inventory. "
             "Restore an externally managed etcd with its own tools",
@@ -72,19 +72,17 @@ def disk(host: Host) -> dict[str, Any]:
     return {
         "data_dir": host["etcd_restore_data_dir"] if own(host) else "",
         "static_pod": not external(host),
-        "directory": host["etcd_restore_snapshot_directory"],
-        "cluster_name": host["etcd_restore_cluster_name"],
     }
 
 
-def refuse_settings(host: Host) -> None:
+def refuse_settings(host: Host, *, found: Result) -> None:
     """Refuse if etcd's name or address differs from the inventory's, which the restored data would use.
 
-    A rescue also calls this, before it reaches the restore. Unreadable disks are skipped.
+    A rescue also calls this, before it reaches the restore. found: the result of etcd_data_facts. Unreadable disks are
+    skipped.
     """
     member = own(host)
-    looked = host.get("__etcd_restore_disk") or host.get("__etcd_rescue_disk") or {}
-    told = looked.get("member") or {"name": ""}
+    told = found.get("member") or {"name": ""}
     if member and told["name"] and (told["name"] != member["name"] or member["peer_url"] not in told["peer_urls"]):
         address, name = ("etcd_address", "etcd_name") if external(host) else ("kubeops_node_ip", "kubeops_node_name")
         raise Refusal(
@@ -103,43 +101,39 @@ def refuse_settings(host: Host) -> None:
         )
 
 
-def refuse_data_dir(host: Host) -> None:
+def refuse_data_dir(host: Host, *, found: Result) -> None:
     """Run refuse_settings, and check the data directory of stacked etcd."""
-    refuse_settings(host)
-    wanted, found = host["etcd_restore_data_dir"], host["__etcd_restore_disk"]["data_dir"]
-    if own(host) and not external(host) and wanted != found:
+    refuse_settings(host, found=found)
+    wanted, used = host["etcd_restore_data_dir"], found["data_dir"]
+    if own(host) and not external(host) and wanted != used:
         raise Refusal(
             "The restore would write to a directory that etcd does not use",
-            f"its manifest on {host.name} has --data-dir {found}, etcd_restore_data_dir is {wanted}",
+            f"its manifest on {host.name} has --data-dir {used}, etcd_restore_data_dir is {wanted}",
             "unset etcd_restore_data_dir to use the directory from the manifest",
         )
 
 
-def bare(host: Host) -> list[str]:
-    """Return the etcd hosts without an etcd unit, as after a reinstall. __etcd_restore_bare overrides this."""
-    given = host.get("__etcd_restore_bare")
-    if given is not None:
-        return list(given)
-    units = {name: result(host, "__etcd_restore_unit", name).get("stat") or {} for name in host.group("etcd")}
-    return [name for name, stat in units.items() if not stat.get("exists", True)]
-
-
-def startable(host: Host) -> list[str]:
+def startable(host: Host, bare: Sequence[str]) -> list[str]:
     """Hosts whose member can be started."""
-    return [name for name in hosts(host) if name not in bare(host)]
+    return [name for name in hosts(host) if name not in bare]
 
 
-def roles(host: Host) -> dict[str, Any]:
-    """Return this host's part in the restore, such as a stacked member or a systemd unit to start."""
+def roles(host: Host, *, units: PerHost, bare: Sequence[str] | None = None) -> dict[str, Any]:
+    """Return this host's part in the restore, such as a stacked member or a systemd unit to start.
+
+    bare: the etcd hosts that cannot start a member. By default, those without an etcd unit, as after a reinstall.
+    """
+    if bare is None:
+        bare = [name for name in host.group("etcd") if not (units[name].get("stat") or {}).get("exists", True)]
     member = host.name in hosts(host)
     address = cluster_nodes([host.name], host.hostvars)[0]["address"]
     return {
-        "first": startable(host)[:1] == [host.name],
-        "bare": bare(host),
+        "first": startable(host, bare)[:1] == [host.name],
+        "bare": list(bare),
         "member": member,
         "members": len(hosts(host)),
         "stacked": member and not external(host),
-        "unit": external(host) and host.name in startable(host),
+        "unit": external(host) and host.name in startable(host, bare),
         # kubeadm puts this address into the API server's certificate. A shared endpoint could reach any API server.
         "api": access.url(address, host["etcd_restore_api_port"]),
         "bin_dir": host["etcd_restore_bin_dir"],
@@ -153,15 +147,15 @@ def programs(host: Host) -> dict[str, Any] | None:
     return bundle(host, "etcd_restore") if external(host) and own(host) else None
 
 
-def certificates(host: Host) -> dict[str, Any] | None:
+def certificates(host: Host, *, bare: Sequence[str]) -> dict[str, Any] | None:
     """Return cert_check options. A bad certificate would otherwise be noticed only after everything is stopped."""
     groups = [name for name in ("etcd", "control_plane") if host.name in host.group(name)]
-    if not host.yes("etcd_restore_certificates") or not groups or host.name in bare(host):
+    if not host.yes("etcd_restore_certificates") or not groups or host.name in bare:
         return None
-    return {"groups": groups, "served": False}
+    return {"groups": groups}
 
 
-def refuse_unfit(host: Host, checked: Mapping[str, Any]) -> None:
+def refuse_unfit(host: Host, *, checked: Result) -> None:
     """Refuse unusable etcd certificates. Other findings are ignored: an interrupted run may have moved manifests."""
     unfit = [
         f"{entry['path']}: {', '.join(reason['message'] for reason in entry['reasons'])}"
@@ -180,51 +174,39 @@ def refuse_unfit(host: Host, checked: Mapping[str, Any]) -> None:
         )
 
 
-def _disks(host: Host, names: list[str]) -> list[Mapping[str, Any]]:
-    return [result(host, "__etcd_restore_disk", name) for name in names]
-
-
-def identity(host: Host) -> tuple[list[str], list[str]]:
+def identifiers(host: Host, identity: Result, disks: PerHost) -> tuple[list[str], list[str]]:
     """Return the cluster's UIDs and CA hashes. The UID from the API comes before those read from disk."""
-    served = host["__etcd_restore_identity"].get("uid")
+    served = identity.get("uid")
     uids = [served] if served else []
-    uids += [uid for disk in _disks(host, hosts(host)) if (uid := (disk.get("data") or {}).get("kubernetes_uid"))]
-    return uids, unique(*(disk["kubernetes_cas"] for disk in _disks(host, host.group("control_plane"))))
+    uids += [uid for name in hosts(host) if (uid := (disks[name].get("data") or {}).get("kubernetes_uid"))]
+    return uids, unique(*(disks[name]["kubernetes_cas"] for name in host.group("control_plane")))
 
 
-def verification(host: Host) -> dict[str, Any]:
-    """Options of etcd_snapshot that read the snapshot on the controller."""
-    uids, cas = ([], []) if host.yes("etcd_restore_other_cluster") else identity(host)
-    return {
-        "state": "verified",
-        "path": host["etcd_restore_snapshot"],
-        "decryption_file": host["etcd_restore_decryption_file"],
-        "without_hash": host["etcd_restore_without_hash"],
-        "expect_kubernetes_uid": uids[0] if uids else "",
-        "expect_kubernetes_cas": cas,
-    }
+def verification(host: Host, *, identity: Result, disks: PerHost) -> dict[str, Any]:
+    """What etcd_snapshot must find in the snapshot on the controller."""
+    uids, cas = ([], []) if host.yes("etcd_restore_other_cluster") else identifiers(host, identity, disks)
+    return {"expect_kubernetes_uid": uids[0] if uids else "", "expect_kubernetes_cas": cas}
 
 
-def known(host: Host) -> list[Mapping[str, Any]]:
+def known(host: Host, disks: PerHost, controller: Sequence[Result]) -> list[Mapping[str, Any]]:
     """Snapshots of this cluster on its hosts and on the controller."""
-    looked = _disks(host, unique(host.group("control_plane"), hosts(host)))
-    looked += host["__etcd_restore_controller"]["results"]
+    looked = [*(disks[name] for name in unique(host.group("control_plane"), hosts(host))), *controller]
     found = [one["newest_snapshot"] for one in looked]
     found += [snapshot for one in looked for snapshot in one["postdated_snapshots"]]
     return [one for at, one in enumerate(found) if one and one not in found[:at]]
 
 
-def refuse_snapshot(host: Host) -> dict[str, Any]:
+def refuse_snapshot(
+    host: Host, *, verified: Result, identity: Result, controller: Sequence[Result], disks: PerHost
+) -> dict[str, Any]:
     """Refuse a snapshot that is from another cluster, is not the newest, or is of unknown origin.
 
     files: the files to copy to the members.
     """
-    path, name, verified = (
-        host[variable] for variable in ("etcd_restore_snapshot", "etcd_restore_cluster_name", "__etcd_restore_verified")
-    )
+    path, name = host["etcd_restore_snapshot"], host["etcd_restore_cluster_name"]
     origin, revision = verified["origin"], verified["verification"]["revision"]
     # A file without a cluster name is accepted if its data was compared with this cluster's identity.
-    names = [name, ""] if any(identity(host)) else [name]
+    names = [name, ""] if any(identifiers(host, identity, disks)) else [name]
     if not host.yes("etcd_restore_other_cluster") and origin["cluster_name"] not in names:
         raise Refusal(
             f"Refused by rule another_cluster (variable etcd_restore_other_cluster): {path} is not from this cluster",
@@ -235,7 +217,7 @@ def refuse_snapshot(host: Host) -> dict[str, Any]:
             rule="another_cluster",
         )
     taken_at = origin["taken_at"] or "an unknown time"
-    newer = etcd_newer_snapshots(known(host), origin["taken_at"], revision, origin["postdated"])
+    newer = etcd_newer_snapshots(known(host, disks, controller), origin["taken_at"], revision, origin["postdated"])
     if not host.yes("etcd_restore_older") and (newer or not origin["taken_at"]):
         raise Refusal(
             f"Refused by rule older_snapshot (variable etcd_restore_older): {path} is not the newest snapshot, or its "
@@ -247,7 +229,7 @@ def refuse_snapshot(host: Host) -> dict[str, Any]:
             "use the newest snapshot, with its manifest next to it, or run with -e etcd_restore_older=true",
             rule="older_snapshot",
         )
-    refuse_missing_keys(host)
+    refuse_missing_keys(host, verified, disks)
     version = (verified["manifest"] or {}).get("kubernetes_version") or ""
     warning = version_warning(version, str(host.get("kubeops_version") or ""))
     return {
@@ -257,13 +239,11 @@ def refuse_snapshot(host: Host) -> dict[str, Any]:
     }
 
 
-def refuse_missing_keys(host: Host) -> None:
+def refuse_missing_keys(host: Host, verified: Result, disks: PerHost) -> None:
     """Refuse a snapshot with Secrets that an API server could not decrypt."""
-    used = host["__etcd_restore_verified"]["verification"].get("encryption_keys") or ()
+    used = verified["verification"].get("encryption_keys") or ()
     needed = {key for key in used if key.partition(":")[0] in envelope.LOCAL_PROVIDERS}
-    has = {
-        name: result(host, "__etcd_restore_disk", name).get("encryption_keys") for name in host.group("control_plane")
-    }
+    has = {name: disks[name].get("encryption_keys") for name in host.group("control_plane")}
     missing = {name: sorted(needed - {*keys}) for name, keys in has.items() if keys is not None and needed - {*keys}}
     if missing and host.yes("etcd_restore_encryption_keys"):
         raise Refusal(
@@ -276,23 +256,28 @@ def refuse_missing_keys(host: Host) -> None:
         )
 
 
-def above(host: Host) -> int:
+def above(host: Host, disks: PerHost, stopped: PerHost, controller: Sequence[Result]) -> int:
     """Return the highest revision that clients may have seen. A running member's is read once it is stopped."""
-    looked = _disks(host, hosts(host)) + [result(host, "__etcd_restore_stopped", name) for name in hosts(host)]
+    looked = [results[name] for results in (disks, stopped) for name in hosts(host)]
     served = [int((one.get("data") or {}).get("served_revision", 0)) for one in looked]
-    return max(served + [int((one["manifest"] or {}).get("revision", 0)) for one in known(host)])
+    return max(served + [int((one["manifest"] or {}).get("revision", 0)) for one in known(host, disks, controller)])
 
 
-def restore(host: Host) -> dict[str, Any] | None:
+def restore(
+    host: Host,
+    *,
+    verified: Result,
+    controller: Sequence[Result],
+    copied: Sequence[Result],
+    disks: PerHost,
+    stopped: PerHost,
+) -> dict[str, Any] | None:
     """Return etcd_restore options; None in check mode if the member does not have the snapshot or binaries yet."""
     member = own(host)
-    brought = [host.get(name) or {} for name in ("__etcd_restore_brought", "__etcd_restore_programs")]
-    if not member or (host["ansible_check_mode"] and any(one.get("changed") for one in brought)):
+    if not member or (host["ansible_check_mode"] and any(one.get("changed") for one in copied)):
         return None
-    same = ("data_dir", "bin_dir", "bump_revision", "without_hash")
-    digest, revision = host["__etcd_restore_verified"]["verification"]["sha256"], above(host)
+    digest, revision = verified["verification"]["sha256"], above(host, disks, stopped, controller)
     return {
-        **{name: host[f"etcd_restore_{name}"] for name in same},
         "snapshot": f"{DIRECTORY}/{PurePosixPath(host['etcd_restore_snapshot']).name}",
         "expect_sha256": digest,
         "name": member["name"],
@@ -304,39 +289,22 @@ def restore(host: Host) -> dict[str, Any] | None:
     }
 
 
-def cluster(host: Host) -> dict[str, Any] | None:
+def cluster(host: Host, *, bare: Sequence[str]) -> dict[str, Any] | None:
     """Return etcd_verify options, on hosts that started a member."""
-    if host.name not in startable(host):
+    if host.name not in startable(host, bare):
         return None
-    done, found = host.get("__etcd_restore_done") or {}, members(host)
+    found = members(host)
     return {
         **connection(host),
         "members": [member["name"] for member in found],
-        "excused": [member["name"] for member in found if member["host"] not in startable(host)],
-        "revision": done.get("revision", 0),
-        "cluster_id": done.get("cluster_id", ""),
-        "bin_dir": host["etcd_restore_bin_dir"],
-        "timeout": host["etcd_restore_timeout"],
+        "excused": [member["name"] for member in found if member["host"] not in startable(host, bare)],
     }
 
 
-def alarms(host: Host) -> dict[str, Any]:
-    """Disarm alarms restored with the snapshot, which block writes. etcd raises them again if the cause remains."""
-    return {"state": "disarmed", **connection(host), "bin_dir": host["etcd_restore_bin_dir"]}
-
-
-STEPS: Steps = {
-    "etcd_restore_disk": on_demand("etcd", "etcd_data_facts", disk),
-    "etcd_restore_certificates": on_demand("etcd", "cert_check", certificates, refuse=refuse_unfit),
-    "etcd_restore_verification": on_demand("etcd", "etcd_snapshot", verification),
-    "etcd_restore_programs": on_demand("etcd", "bundle_install", programs),
-    "etcd_restore": on_demand("etcd", "etcd_restore", restore),
-    "etcd_restore_cluster": on_demand("etcd", "etcd_verify", cluster),
-    "etcd_restore_alarms": on_demand("etcd", "etcd_member", alarms),
-}
 PLANS: Plans = {
     "etcd_restore_request": refuse_request,
     "etcd_restore_settings": refuse_data_dir,
+    "etcd_restore_certificates": refuse_unfit,
     "etcd_restore_snapshot": refuse_snapshot,
     "etcd_restore_together": refuse_partial,
     "etcd_restore_roles": roles,

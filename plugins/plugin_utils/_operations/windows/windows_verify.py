@@ -14,8 +14,8 @@ from ansible.release import __version__ as ansible_version
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ..._inventory.cluster_nodes import cluster_nodes
-from ..._run import observed
 from ..._run.host import ROLES, WINDOWS, Host
+from ..._run.inputs import PerHost, Result
 from ..._run.step import SHOWN, WINDOWS_ROLE, WRITTEN, Plans, Steps, cluster_step, cluster_step_on_demand
 from ..._windows import report, state
 from ..create import cluster
@@ -81,23 +81,20 @@ def workload(host: Host) -> dict[str, Any] | None:
     return options if hosts else None
 
 
-def make_report(host: Host) -> dict[str, Any]:
+def make_report(host: Host, *, gathered: PerHost, tested: Result) -> dict[str, Any]:
     """The report to print and to write, and the error message if a check failed."""
     hosts = dict(zip(_node_names(host, _hosts(host)), _hosts(host)))
     if not hosts:
         fix = "add the servers to the group windows_workers with their connection variables, and check --limit"
         raise Refusal("There are no Windows workers to verify", fix=fix, rule="windows.none")
     servers = {node: host.node_of(name).get("windows") for node, name in hosts.items()}
-    checks = [one for node, name in hosts.items() for one in report.of_server(node, servers[node], _error(host, name))]
-    checks += _cluster_checks(host["__windows_worker_checks"], list(hosts))
+    errors = {node: str(gathered[name].get("msg") or "") for node, name in hosts.items()}
+    checks = [one for node in hosts for one in report.of_server(node, servers[node], errors[node])]
+    checks += _cluster_checks(tested, list(hosts))
     text = report.text(_heading(host), servers, checks)
     failed = list(dict.fromkeys(check["node"] for check in checks if check["fix"]))
     failure = f"Checks failed on {some(failed)}. The report above shows each failure with its fix." if failed else ""
     return {SHOWN: [text], WRITTEN: {host["windows_worker_verify_dest"]: text}, "failure": failure}
-
-
-def _error(host: Host, name: str) -> str:
-    return str((observed.raw(host.hostvars, name).get("__windows_worker_facts") or {}).get("msg") or "")
 
 
 def _cluster_checks(result: Mapping[str, Any], nodes: Sequence[str]) -> list[report.Check]:

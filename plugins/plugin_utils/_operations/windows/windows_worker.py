@@ -13,7 +13,7 @@ from ....module_utils._network.cni.windows_manifest import TAINT
 from ....module_utils._version.version import numbers
 from ..._inventory.node_metadata import node_metadata
 from ..._run.host import Host
-from ..._run.inputs import Registered
+from ..._run.inputs import NO_RESULTS, PerHost
 from ..._run.step import Plans
 from ..._windows import layout, plan, state, support
 from ..._windows.model import Worker
@@ -31,7 +31,7 @@ READERS = ("S-1-5-18", "S-1-5-32-544")
 SERVICE_KEY = "HKLM:\\SYSTEM\\CurrentControlSet\\Services\\containerd"
 
 
-def worker(host: Host) -> Worker:
+def worker(host: Host, reconfigured: PerHost = NO_RESULTS) -> Worker:
     """The desired state. A node that has joined keeps its versions until the cluster is upgraded.
 
     An upgrade sets windows_worker_step: it downloads the binaries before the drain, and installs them afterwards.
@@ -57,8 +57,7 @@ def worker(host: Host) -> Worker:
         kubelet_flags={**cloud_provider(host), **host["windows_worker_kubelet_extra_args"]},
         kubelet_config=host["windows_worker_kubelet_config"],
         # An interrupted upgrade may have left the new kubelet with the old configuration.
-        config_changes=config_pending(host, Registered(host.hostvars, "__control_plane_settings"))
-        or host["windows_worker_step"] == "install",
+        config_changes=config_pending(host, reconfigured) or host["windows_worker_step"] == "install",
         firewall=host.yes("windows_worker_firewall"),
     )
 
@@ -76,9 +75,9 @@ def proxies(host: Host) -> dict[str, str]:
     return found if found["HTTP_PROXY"] or found["HTTPS_PROXY"] else {}
 
 
-def decided(host: Host) -> dict[str, Any]:
+def decided(host: Host, *, reconfigured: PerHost = NO_RESULTS) -> dict[str, Any]:
     """The plan, the items of each stage, and the registry keys to protect."""
-    found = plan.plan(worker(host), host.node["windows"])
+    found = plan.plan(worker(host, reconfigured), host.node["windows"])
     return {
         "plan": [{"action": step.action, "target": step.target, "reason": step.reason} for step in found],
         **plan.stages(found),

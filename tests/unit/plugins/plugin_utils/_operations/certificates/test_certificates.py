@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates import certificates
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
@@ -25,23 +27,23 @@ OPTIONS = {
 )
 def test_what_no_control_plane_of_the_run_has(named: list[list[str]], missing: list[str]) -> None:
     answers = [{name: name in found for name in (CONF, OWNED)} for found in named] or [{}, {}]
-    results = [{"named": answer} for answer in answers]
-    known = {
-        f"cp{number}": {"__renew_certificates_result": result, "__external_ca_result": result}
-        for number, result in enumerate(results)
-    }
-    run = {"ansible_play_hosts": list(known), "ansible_play_batch": list(known), "hostvars": known, **OPTIONS}
+    results = {f"cp{number}": {"named": answer} for number, answer in enumerate(answers)}
+    run = {"ansible_play_hosts": list(results), "ansible_play_batch": list(results), **OPTIONS}
     last = Host({"inventory_hostname": "cp1", **run})
-    assert certificates.requested(last) == {"certificates": missing}
-    assert certificates.renewed(last) == {"certificates": missing[:1], "kubeconfigs": missing[1:], "copied": False}
+    assert certificates.requested(last, results=results) == {"certificates": missing}
+    assert certificates.renewed(last, results=results) == {
+        "certificates": missing[:1],
+        "kubeconfigs": missing[1:],
+        "copied": False,
+    }
     for other in (
         Host({"inventory_hostname": "cp0", **run}),
         Host(
             {"inventory_hostname": "cp1", **run, "renew_certificates_restore": "now", "external_ca_state": "installed"}
         ),
     ):
-        assert certificates.requested(other) == {"certificates": []}
-        assert certificates.renewed(other) == {"certificates": [], "kubeconfigs": [], "copied": False}
+        assert certificates.requested(other, results=results) == {"certificates": []}
+        assert certificates.renewed(other, results=results) == {"certificates": [], "kubeconfigs": [], "copied": False}
 
 
 @pytest.mark.parametrize(
@@ -50,17 +52,17 @@ def test_what_no_control_plane_of_the_run_has(named: list[list[str]], missing: l
     ids=["one after the other, the last one down", "at once, the last one down"],
 )
 def test_a_control_plane_that_is_down_keeps_nobody_from_the_copy(batch: list[str], copies: list[str]) -> None:
-    answers = {name: {"__renew_certificates_result": {"named": {}}} for name in ("cp1", "cp2")}
-    known = {"ansible_play_hosts": ["cp1", "cp2"], "ansible_play_batch": batch, "hostvars": answers, **OPTIONS}
+    results: dict[str, Any] = {name: {"named": {}} for name in ("cp1", "cp2")}
+    known = {"ansible_play_hosts": ["cp1", "cp2"], "ansible_play_batch": batch, **OPTIONS}
     known["renew_certificates_kubeconfig_dest"] = "admin.conf"
     hosts = [Host({"inventory_hostname": name, **known}) for name in batch]
-    assert [host.name for host in hosts if certificates.renewed(host)["copied"]] == copies
+    assert [host.name for host in hosts if certificates.renewed(host, results=results)["copied"]] == copies
 
 
 def test_the_report_is_also_there_without_its_table() -> None:
     known = {"groups": {"workers": ["w1"]}, "hostvars": {"w1": {}}, "ansible_play_hosts_all": ["w1"]}
     found = certificates.checked(
-        Host({**known, "check_certificates_fail_on": "warning", "check_certificates_dest": ""})
+        Host({**known, "check_certificates_fail_on": "warning", "check_certificates_dest": ""}), results={"w1": {}}
     )
     assert found["report"] == {**found["data"], "table": found["report"]["table"]}
     assert found["data"]["not_checked"]

@@ -164,8 +164,9 @@ def test_whose_joins_overlap(states: dict[str, str], init_host: str, given: dict
     ],
 )
 def test_whom_a_join_waits_for(name: str, overlapping: list[str], left: list[str], after: list[str]) -> None:
-    given = joining_host(BARE, name, __control_plane={"overlapping": overlapping}, ansible_play_batch=left)
-    assert [node["host"] for node in control_plane.join(given)["after"]] == after
+    given = joining_host(BARE, name, ansible_play_batch=left)
+    options = control_plane.join(given, overlapping=overlapping, verified_later=False)
+    assert [node["host"] for node in options["after"]] == after
 
 
 def test_a_second_cluster_is_refused() -> None:

@@ -19,7 +19,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import observ
 
 from tests.role_variables import host
 
-LIVE: dict[str, Any] = {"__cluster_verify_follows": True, "__preflight_live": {"in_service": True}}
+LIVE: dict[str, Any] = {"__preflight_live": {"in_service": True}}
 NOW = datetime(2026, 9, 1, tzinfo=timezone.utc)
 OTHER = {"key": "gpu", "effect": "NoSchedule"}
 
@@ -43,7 +43,7 @@ def node(*taints: dict[str, str], system: str = "linux", ready: bool = True) -> 
     ("given", "by_flag", "by_api"),
     [
         ({}, True, True),
-        ({"__cluster_verify_follows": False}, False, False),
+        ({"verified_later": False}, False, False),
         ({"__preflight_live": {}}, False, False),
         ({"cluster_verify_depth": "quick"}, False, False),
         ({"worker_kubelet_extra_args": {"register-with-taints": "a:NoSchedule"}}, False, True),
@@ -57,9 +57,12 @@ def test_which_nodes_are_tainted(given: dict[str, Any], by_flag: bool, by_api: b
         for name, state in (("cp1", "complete"), ("cp2", "complete"), ("w1", "absent"))
     }
     here = host("worker", "w1", hostvars=hostvars, **LIVE | given)
-    assert (startup_taint.FLAG_VALUE in worker.join(here)["node"]["kubelet_extra_args"].values()) == by_flag
+    later = given.get("verified_later", True)
+    flags = worker.join(here, verified_later=later)["node"]["kubelet_extra_args"]
+    assert (startup_taint.FLAG_VALUE in flags.values()) == by_flag
     assert startup_taint.FLAG_VALUE not in str(worker.settings(here)["node"])
-    tainted = [name for name, wanted in cluster.metadata(here)["nodes"].items() if wanted.get("unverified")]
+    nodes = cluster.metadata(here, verified_later=later)["nodes"]
+    tainted = [name for name, wanted in nodes.items() if wanted.get("unverified")]
     assert tainted == ["w1"] * by_api
 
 

@@ -311,9 +311,9 @@ def test_who_restarts_the_runtime(
     check_mode: bool, program: dict[str, Any], files: dict[str, Any], batches: list[list[str]]
 ) -> None:
     """Check mode installs nothing that a restart could be due for."""
-    registered = {"__container_runtime_program": program, "__container_runtime_files": files}
-    here = node("container_runtime", "complete", ansible_check_mode=check_mode, **registered)
-    assert container_runtime.restarts(here) == {"batches": batches}
+    here = node("container_runtime", "complete", ansible_check_mode=check_mode)
+    installed, written = (dict.fromkeys(here.hostvars, result) for result in (program, files))
+    assert container_runtime.restarts(here, installed=installed, written=written) == {"batches": batches}
 
 
 @pytest.mark.parametrize(

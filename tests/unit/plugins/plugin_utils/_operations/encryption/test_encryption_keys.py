@@ -140,15 +140,11 @@ def test_the_date() -> None:
     ],
 )
 def test_a_restore_needs_the_keys(needed: list[str], has: list[str] | None, check: bool, refused: bool) -> None:
-    disks = {"cp1": needed, "cp2": has}
-    variables = {
-        "groups": {"control_plane": list(disks)},
-        "hostvars": {name: {"__etcd_restore_disk": {"encryption_keys": own}} for name, own in disks.items()},
-        "__etcd_restore_verified": {"verification": {"encryption_keys": needed}},
-        "etcd_restore_encryption_keys": check,
-    }
+    disks: dict[str, Any] = {"cp1": {"encryption_keys": needed}, "cp2": {"encryption_keys": has}}
+    verified = {"verification": {"encryption_keys": needed}}
+    variables = {"groups": {"control_plane": list(disks)}, "etcd_restore_encryption_keys": check}
     if refused:
         with pytest.raises(Refusal, match=f"Seen: cp2 lacks {OLD}"):
-            etcd_restore.refuse_missing_keys(Host(variables))
+            etcd_restore.refuse_missing_keys(Host(variables), verified, disks)
     else:
-        etcd_restore.refuse_missing_keys(Host(variables))
+        etcd_restore.refuse_missing_keys(Host(variables), verified, disks)

@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import unit
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_backup
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import NO_RESULTS
 
 from tests.etcd_hosts import refused, seen_by
 
@@ -43,11 +44,12 @@ def test_any_host_that_can_ask_is_enough_and_the_leader_is_the_last(
     told: dict[str, str | None], leader: str, chosen: str, beside_leader: bool
 ) -> None:
     hosts: dict[str, dict[str, Any]] = {f"cp{at}": {"kubeops_node_name": f"m{at}"} for at in (1, 2, 3)}
+    asked: dict[str, Any] = {}
     for host, name in told.items():
         lost, voters = (not leader or "alone" in name, 1 if "anew" in name else 3) if name else (True, 0)
         answer = {"member": {"name": (name or "")[:2]}, "leader": leader, "quorum_lost": lost, "voters": voters}
-        hosts[host]["__etcd_backup_choice"] = answer if name else {"msg": "no certificate"}
-    found = etcd_backup.taker(seen_by(ROLE, hosts, ansible_play_hosts=list(told)))
+        asked[host] = answer if name else {"msg": "no certificate"}
+    found = etcd_backup.taker(seen_by(ROLE, hosts, ansible_play_hosts=list(told)), asked=asked, installed=NO_RESULTS)
     assert (found["host"], found["beside_leader"]) == (chosen, beside_leader)
 
 
@@ -57,14 +59,16 @@ def test_any_host_that_can_ask_is_enough_and_the_leader_is_the_last(
 )
 def test_an_etcd_of_others_is_asked_with_the_client_of_the_api_servers(on_nodes: bool, ca_file: str) -> None:
     theirs = {"endpoints": ["https://e:2379"], "ca_file": "/etc/ssl/etcd/ssl/ca.pem", "on_nodes": on_nodes}
-    asked = etcd_backup.question(seen_by(ROLE, {"cp1": {}, "cp2": {}}, kubeops_external_etcd=theirs))
+    asked = etcd_backup.connection(
+        seen_by(ROLE, {"cp1": {}, "cp2": {}}, kubeops_external_etcd=theirs), installed=NO_RESULTS
+    )
     assert (asked["endpoints"], asked["ca_file"]) == (["https://e:2379"], ca_file)
 
 
 def test_without_an_answer_every_reason_is_told() -> None:
-    hosts = {"cp1": {"__etcd_backup_choice": {"msg": "no certificate"}}, "cp2": {}}
+    asked = {"cp1": {"msg": "no certificate"}, "cp2": {}}
     with pytest.raises(KubeopsError, match='"cp1": "no certificate", "cp2": "no reason"'):
-        etcd_backup.taker(seen_by(ROLE, hosts))
+        etcd_backup.taker(seen_by(ROLE, {"cp1": {}, "cp2": {}}), asked=asked, installed=NO_RESULTS)
 
 
 @pytest.mark.parametrize(
@@ -83,8 +87,8 @@ def test_only_the_host_that_took_a_snapshot_hands_it_on(
     """First of all goes what is too much, for a place that cannot be reached must not fill the disk."""
     asked = {"controller_directory": "/c", "targets": [{"type": "ssh"}], "metric_directory": "/m", "timer": "present"}
     given = {f"etcd_backup_{name}": value for name, value in asked.items()}
-    given |= {"__etcd_backup_taken": {"manifest": MANIFEST, **taken}, "__etcd_backup_taker": {"host": chosen}}
-    assert etcd_backup.parts(seen_by(ROLE, {"cp1": {}}, ansible_check_mode=check_mode, **given))["parts"] == parts
+    here = seen_by(ROLE, {"cp1": {}}, ansible_check_mode=check_mode, **given)
+    assert etcd_backup.parts(here, taken={"manifest": MANIFEST, **taken}, chosen=chosen)["parts"] == parts
 
 
 @pytest.mark.parametrize(
@@ -92,21 +96,21 @@ def test_only_the_host_that_took_a_snapshot_hands_it_on(
 )
 def test_which_ones_could_not_be_proven(proof: dict[str, Any], unproven: list[str]) -> None:
     taken = {"snapshot": "/s/a.db", "manifest": {**MANIFEST, **proof}, "msg": "why"}
-    here = seen_by(
-        ROLE, {"cp1": {}}, __etcd_backup_taken=taken, __etcd_backup_failed=[], etcd_backup_metric_directory="/m"
-    )
-    found = etcd_backup.parts(here)
+    here = seen_by(ROLE, {"cp1": {}}, etcd_backup_metric_directory="/m")
+    found = etcd_backup.parts(here, taken=taken, chosen="cp1")
     assert found["unproven"] == unproven and "cp1 (any)" in found["line"]
-    here = seen_by(ROLE, {"cp1": {}}, __etcd_backup_taken=taken, __etcd_backup_failed=[], __etcd_backup=found)
-    assert len(etcd_backup.metrics(here)["files"]) == (1 if unproven else 2), "what is said of the last success stays"
-    told = etcd_backup.outcome(here)["ansible_stats"]["data"]["kubeops_backup_result"]
+    files = etcd_backup.metrics(here, taken=taken, failures=unproven)["files"]
+    assert len(files) == (1 if unproven else 2), "what is said of the last success stays"
+    told = etcd_backup.outcome(here, taken=taken, failures=unproven)["ansible_stats"]["data"]["kubeops_backup_result"]
     assert (told["proven"], told["complete"]) == (bool(proof.get("proof")), not unproven)
 
 
 def test_the_line_names_the_copy_on_the_controller() -> None:
     taken = {"snapshot": "/s/a.db", "manifest": MANIFEST}
-    here = seen_by(ROLE, {"cp1": {}}, __etcd_backup_taken=taken, etcd_backup_controller_directory="~/backups/")
-    assert etcd_backup.parts(here)["line"].endswith(", uploaded to 1 target, on the controller as ~/backups/a.db")
+    here = seen_by(ROLE, {"cp1": {}}, etcd_backup_controller_directory="~/backups/")
+    assert etcd_backup.parts(here, taken=taken, chosen="cp1")["line"].endswith(
+        ", uploaded to 1 target, on the controller as ~/backups/a.db"
+    )
 
 
 def test_a_run_and_the_timer_save_keep_and_ship_the_same() -> None:
@@ -114,10 +118,10 @@ def test_a_run_and_the_timer_save_keep_and_ship_the_same() -> None:
     here = seen_by(
         ROLE, {"cp1": {"kubeops_node_name": "m1"}}, **{f"etcd_backup_{name}": value for name, value in given.items()}
     )
-    run, timer = etcd_backup.snapshot(here), etcd_backup.timer_settings(here)
-    assert {name for name in run if run[name] != timer[name]} == {"schedule", "prove"}
+    run, timer = etcd_backup.saved(here, installed=NO_RESULTS), etcd_backup.timer_settings(here, NO_RESULTS)
+    assert run.items() <= timer.items()
     assert (timer["canary"], timer["prove"], timer["member"], timer["host"]) == ("/registry/k", True, "m1", "cp1")
-    assert timer["retention"]["daily"]["count"] == etcd_backup.kept(here)["retention"]["daily"]["count"] == 7
+    assert timer["retention"]["daily"]["count"] == 7
     assert here["etcd_backup_controller_retention"] == given["retention"]
 
 
@@ -186,16 +190,10 @@ def kubespray_lines(number: int) -> list[str]:
 
 
 def with_etcd_group(lines: list[str]) -> Any:
-    choice = {"member": {"name": "etcd2"}, "leader": "etcd1", "quorum_lost": False, "voters": 2}
-    hosts = {
-        name: {
-            "__etcd_backup_installed": {"stdout_lines": own},
-            "__etcd_backup_choice": choice,
-            "group_names": ["etcd"],
-        }
-        for name, own in (("cp1", lines), ("cp2", kubespray_lines(2)))
-    }
-    return seen_by(ROLE, hosts, groups={"control_plane": list(hosts), "etcd": list(hosts)})
+    """The first host, and what grep found on each."""
+    installed = {"cp1": {"stdout_lines": lines}, "cp2": {"stdout_lines": kubespray_lines(2)}}
+    hosts = {name: {"group_names": ["etcd"]} for name in installed}
+    return seen_by(ROLE, hosts, groups={"control_plane": list(hosts), "etcd": list(hosts)}), installed
 
 
 @pytest.mark.parametrize(
@@ -211,10 +209,13 @@ def with_etcd_group(lines: list[str]) -> Any:
     ],
 )
 def test_the_etcd_group_of_kubespray_is_reached_with_its_own_certificates(lines: list[str], cert_file: str) -> None:
-    assert etcd_backup.question(with_etcd_group(lines))["cert_file"] == cert_file
+    here, installed = with_etcd_group(lines)
+    assert etcd_backup.connection(here, installed=installed)["cert_file"] == cert_file
 
 
 def test_members_have_the_names_and_addresses_that_kubespray_gave_them() -> None:
-    here = with_etcd_group(kubespray_lines(1))
-    assert etcd_backup.question(here)["endpoints"] == ["https://192.0.2.1:2379", "https://192.0.2.2:2379"]
-    assert etcd_backup.taker(here)["host"] == "cp2"
+    here, installed = with_etcd_group(kubespray_lines(1))
+    endpoints = etcd_backup.connection(here, installed=installed)["endpoints"]
+    assert endpoints == ["https://192.0.2.1:2379", "https://192.0.2.2:2379"]
+    choice = {"member": {"name": "etcd2"}, "leader": "etcd1", "quorum_lost": False, "voters": 2}
+    assert etcd_backup.taker(here, asked=dict.fromkeys(installed, choice), installed=installed)["host"] == "cp2"

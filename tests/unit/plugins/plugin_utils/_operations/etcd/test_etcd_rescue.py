@@ -3,16 +3,25 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_rescue
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import inputs
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 from tests.etcd_hosts import refused, seen_by
 
 ROLE = "etcd_rescue"
+IDENTITY = {"text": "a cluster"}
 ASKED = {"etcd_rescue_cluster_name": "prod", "etcd_rescue_confirm": "prod", "etcd_rescue_directory": "/r"}
+
+
+def called(function: Callable[..., Any], here: Host) -> Any:
+    """Call it with the hosts' variables that have the names of its parameters, as results of earlier tasks."""
+    return function(here, **inputs.of_task(here, {}, {name: name for name in inputs.parameters(function)}))
 
 
 def answer(lost: bool) -> dict[str, Any]:
@@ -31,13 +40,13 @@ def answer(lost: bool) -> dict[str, Any]:
 def test_a_member_that_answers_is_stopped_only_once_it_is_saved(
     running: dict[str, Any], ignored: list[str], unsaved: str
 ) -> None:
-    hosts = {name: {"__etcd_rescue_running": it, "__etcd_rescue_asked": answer(True)} for name, it in running.items()}
+    hosts = {name: {"running": it, "asked": answer(True)} for name, it in running.items()}
     here = seen_by(ROLE, {**hosts, "cp3": {}}, etcd_rescue_ignore=ignored)
     if unsaved:
         with pytest.raises(Refusal, match=unsaved):
-            etcd_rescue.refuse_unsaved(here)
+            called(etcd_rescue.refuse_unsaved, here)
     else:
-        assert etcd_rescue.refuse_unsaved(here)["salvageable"] == ["cp3"], "one that answers is never salvaged"
+        assert called(etcd_rescue.refuse_unsaved, here)["salvageable"] == ["cp3"], "one that answers is never salvaged"
 
 
 @pytest.mark.parametrize(
@@ -72,7 +81,7 @@ def test_a_string_gives_up_the_hosts_that_it_names(given: object, ignored: list[
 def test_what_has_to_be_asked_for(given: dict[str, Any], message: str) -> None:
     here = seen_by(ROLE, {"e1": {}, "e2": {}}, **{**ASKED, **given})
     with refused(message):
-        etcd_rescue.refuse_request(here)
+        etcd_rescue.refuse_request(here, identity=IDENTITY)
 
 
 @pytest.mark.parametrize(
@@ -83,36 +92,35 @@ def test_one_member_is_replaced_at_a_time(member: str, others: list[str], messag
     hosts: dict[str, Any] = {member: {}, "e1": {}, "e2": {}, "cp1": {}}
     here = seen_by(ROLE, hosts, **ASKED, ansible_play_hosts_all=[member, *others])
     with refused(message):
-        assert etcd_rescue.refuse_member(here) == {"name": "e1", "stacked": False}
+        assert etcd_rescue.refuse_member(here, identity=IDENTITY) == {"name": "e1", "stacked": False}
 
 
 @pytest.mark.parametrize(
     ("hosts", "unfinished"),
     [
-        ({"e1": {"__etcd_rescue_unit": {"status": {"ActiveState": "active"}}}, "cp1": {}}, False),
+        ({"e1": {"units": {"status": {"ActiveState": "active"}}}, "cp1": {}}, False),
         # Stopped to read its disk, and the others had a quorum again before anything was restored.
-        ({"e1": {"__etcd_rescue_unit": {"status": {"ActiveState": "inactive"}}}, "cp1": {}}, True),
-        ({"e1": {"__etcd_rescue_unit": {"skipped": True}}, "cp1": {"__etcd_rescue_aside": {"names": ["etcd"]}}}, True),
+        ({"e1": {"units": {"status": {"ActiveState": "inactive"}}}, "cp1": {}}, True),
+        ({"e1": {"units": {"skipped": True}}, "cp1": {"aside": {"names": ["etcd"]}}}, True),
         # It is crash looping.
-        ({"e1": {"__etcd_rescue_unit": {"status": {"ActiveState": "activating"}}}, "cp1": {}}, False),
+        ({"e1": {"units": {"status": {"ActiveState": "activating"}}}, "cp1": {}}, False),
     ],
     ids=["all run", "a unit", "a static pod", "no start helps"],
 )
 def test_what_a_rescue_has_stopped_and_not_started(hosts: dict[str, dict[str, Any]], unfinished: bool) -> None:
-    hosts["e1"]["__etcd_rescue_asked"] = {"quorum_lost": False, "voters": 1}
-    assert etcd_rescue.unfinished(seen_by(ROLE, hosts)) is unfinished
+    hosts["e1"]["asked"] = {"quorum_lost": False, "voters": 1}
+    aside, units = (inputs.Registered(hosts, name) for name in ("aside", "units"))
+    assert etcd_rescue.unfinished(seen_by(ROLE, hosts), aside, units) is unfinished
     if not unfinished:
         with pytest.raises(Refusal, match="etcd has a quorum"):
-            etcd_rescue.refuse_quorum(seen_by(ROLE, hosts))
+            called(etcd_rescue.refuse_quorum, seen_by(ROLE, hosts))
 
 
 def test_api_servers_do_not_wait_for_members_that_no_start_brings_back() -> None:
     """Where a rescue is completed. The module fails where there is no unit, and is skipped where there is no data."""
     told: list[dict[str, Any]] = [{"status": {"ActiveState": "inactive"}}, {"msg": "no unit"}, {"skipped": True}]
-    hosts = {
-        f"e{at}": {"__etcd_rescue_unit": each, "__etcd_rescue_asked": answer(False)} for at, each in enumerate(told, 1)
-    }
-    assert etcd_rescue.refuse_quorum(seen_by(ROLE, hosts)) == {"lost": ["e2", "e3"]}
+    hosts = {f"e{at}": {"units": each, "asked": answer(False)} for at, each in enumerate(told, 1)}
+    assert called(etcd_rescue.refuse_quorum, seen_by(ROLE, hosts)) == {"lost": ["e2", "e3"]}
 
 
 @pytest.mark.parametrize(
@@ -125,10 +133,10 @@ def test_api_servers_do_not_wait_for_members_that_no_start_brings_back() -> None
     ],
 )
 def test_a_quorum_that_nobody_can_see_is_refused(disk: dict[str, Any], given: dict[str, Any], message: str) -> None:
-    silent = {"__etcd_rescue_asked": {"msg": "it has expired"}, "__etcd_rescue_disk": {"data": disk}}
+    silent = {"asked": {"msg": "it has expired"}, "disks": {"data": disk}}
     here = seen_by(ROLE, {"cp1": {}, "cp2": silent}, **given)
     with refused(message):
-        assert etcd_rescue.refuse_quorum(here) == {"lost": []}
+        assert called(etcd_rescue.refuse_quorum, here) == {"lost": []}
 
 
 @pytest.mark.parametrize(
@@ -142,14 +150,14 @@ def test_a_quorum_that_nobody_can_see_is_refused(disk: dict[str, Any], given: di
 def test_nothing_newer_is_lost(revision: int, quorum: bool, message: str) -> None:
     saved = {"manifest": {"revision": 7, "raft_index": 3}, "snapshot": "/s/a.db"}
     hosts = {
-        "cp1": {"__etcd_rescue_running": saved, "__etcd_rescue_asked": answer(not quorum)},
-        "cp2": {"__etcd_rescue_disk": {"data": {"has_data": True, "revision": revision}}},
+        "cp1": {"running": saved, "asked": answer(not quorum)},
+        "cp2": {"disks": {"data": {"has_data": True, "revision": revision}}},
     }
     here = seen_by(ROLE, hosts)
     if revision == 7:
-        assert etcd_rescue.choose(here)["host"] == "cp1"
+        assert called(etcd_rescue.choose, here)["host"] == "cp1"
     else:
         with pytest.raises(Refusal, match="cp2 has a higher one"):
-            etcd_rescue.choose(here)
+            called(etcd_rescue.choose, here)
     with refused(message):
-        etcd_rescue.refuse_older(here)
+        called(etcd_rescue.refuse_older, here)

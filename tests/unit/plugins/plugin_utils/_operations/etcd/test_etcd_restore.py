@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_rescue, etcd_restore
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import NO_RESULTS
 
 from tests.etcd_hosts import refused, seen_by
 
@@ -35,7 +36,7 @@ def test_what_has_to_be_asked_for(given: dict[str, Any], message: str) -> None:
     """Also with an inventory of etcd alone."""
     here = seen_by(ROLE, {"e1": {}, "e2": {}}, **{**ASKED, **given})
     with refused(message):
-        etcd_restore.refuse_request(here)
+        etcd_restore.refuse_request(here, identity={"text": "a cluster"})
 
 
 @pytest.mark.parametrize(
@@ -53,11 +54,10 @@ def test_what_has_to_be_asked_for(given: dict[str, Any], message: str) -> None:
         (None, ""),
     ],
 )
-@pytest.mark.parametrize("looked", ["__etcd_restore_disk", "__etcd_rescue_disk"])
-def test_the_members_are_told_what_a_restore_makes(member: dict[str, Any] | None, message: str, looked: str) -> None:
-    here = seen_by(ROLE, {"cp1": AT}, **{looked: {"member": member} if member else {"msg": "I/O error"}})
+def test_the_members_are_told_what_a_restore_makes(member: dict[str, Any] | None, message: str) -> None:
+    found = {"member": member} if member else {"msg": "I/O error"}
     with refused(message):
-        etcd_restore.refuse_settings(here)
+        etcd_restore.refuse_settings(seen_by(ROLE, {"cp1": AT}), found=found)
 
 
 @pytest.mark.parametrize(
@@ -73,9 +73,9 @@ def test_the_members_are_told_what_a_restore_makes(member: dict[str, Any] | None
 def test_data_directory(hosts: dict[str, Any], given: dict[str, Any], directory: str) -> None:
     """Of kubeadm's etcd it is that of its manifest, once a host was looked at."""
     disk = given.pop("disk", None)
-    looked = [{f"__{role}_disk": disk} if disk else {} for role in (ROLE, "etcd_rescue")]
-    restore = etcd_restore.disk(seen_by(ROLE, hosts, **given, **looked[0]))
-    rescue = etcd_rescue.disk(seen_by("etcd_rescue", hosts, **given, **looked[1]))
+    registered = {"__etcd_restore_disk": disk} if disk else {}
+    restore = etcd_restore.disk(seen_by(ROLE, hosts, **given, **registered))
+    rescue = etcd_rescue.disk(seen_by("etcd_rescue", hosts, **given), found=disk or {})
     assert rescue is not None
     assert restore["data_dir"] == rescue["data_dir"] == directory
     assert restore["static_pod"] is rescue["static_pod"] is ("cp1" in hosts), "the manifest is asked"
@@ -91,14 +91,16 @@ def test_snapshots_are_looked_for_where_backups_are_kept(given: dict[str, str], 
 
 
 def test_reinstalled_etcd_hosts() -> None:
-    there, gone = ({"__etcd_restore_unit": {"stat": {"exists": exists}}} for exists in (True, False))
-    hosts: dict[str, dict[str, Any]] = {"e1": there, "e2": gone, "e3": {}, "cp1": {}}
-    first = etcd_restore.roles(seen_by(ROLE, hosts))
+    there, gone = ({"stat": {"exists": exists}} for exists in (True, False))
+    units = {"e1": there, "e2": gone, "e3": {}, "cp1": {}}
+    hosts: dict[str, dict[str, Any]] = {name: {} for name in units}
+    first = etcd_restore.roles(seen_by(ROLE, hosts), units=units)
     assert (first["bare"], first["unit"], first["stacked"], first["first"]) == (["e2"], True, False, True)
     for name, groups in (("e1", ["etcd"]), ("e2", None), ("cp1", ["control_plane"])):
-        asked = etcd_restore.certificates(seen_by(ROLE, {name: hosts[name], **hosts}))
+        asked = etcd_restore.certificates(seen_by(ROLE, {name: {}, **hosts}), bare=first["bare"])
         assert (asked["groups"] if asked else None) == groups
-    assert not etcd_restore.roles(seen_by(ROLE, {"e2": gone, **hosts}))["unit"]
+    assert not etcd_restore.roles(seen_by(ROLE, {"e2": {}, **hosts}), units=units)["unit"]
+    assert not etcd_restore.roles(seen_by(ROLE, hosts), units=units, bare=["e1"])["unit"]
 
 
 @pytest.mark.parametrize(
@@ -107,7 +109,7 @@ def test_reinstalled_etcd_hosts() -> None:
 )
 def test_every_api_server_is_asked_itself(address: str, port: int, url: str) -> None:
     here = seen_by(ROLE, {"cp1": {"kubeops_node_ip": f"{address},192.0.2.99"}}, etcd_restore_api_port=port)
-    assert etcd_restore.roles(here)["api"] == url
+    assert etcd_restore.roles(here, units=NO_RESULTS)["api"] == url
 
 
 @pytest.mark.parametrize(
@@ -122,7 +124,7 @@ def test_certificates_that_would_keep_etcd_down(name: str, verdict: str, message
     entry = {"form": "certificate", "name": name, "path": f"/{name}", "verdict": verdict}
     checked = {"certificates": [{**entry, "reasons": [{"message": "it is over"}]}]}
     with refused(message):
-        etcd_restore.refuse_unfit(seen_by(ROLE, {"cp1": {}}), checked)
+        etcd_restore.refuse_unfit(seen_by(ROLE, {"cp1": {}}), checked=checked)
 
 
 def snapshots(found: list[tuple[int, int]]) -> dict[str, Any]:
@@ -158,28 +160,30 @@ def test_a_snapshot_has_to_be_the_newest_of_this_cluster(
     """One of revision 50, taken in November 2026."""
     origin = {"cluster_name": cluster or "", "taken_at": "2026-11-20T01:00:00+00:00", "postdated": False}
     disk = {**snapshots(of_member), "kubernetes_cas": ["ab"] if cluster is not None else [], "data": {}}
-    here = seen_by(
-        ROLE, {"cp1": {"__etcd_restore_disk": disk}}, **ASKED,
-        __etcd_restore_controller={"results": [snapshots(beside)]},
-        __etcd_restore_verified={"origin": origin, "verification": {"revision": 50}, "manifest": {}},
-    )  # fmt: skip
+    here = seen_by(ROLE, {"cp1": {}}, **ASKED)
+    verified = {"origin": origin, "verification": {"revision": 50}, "manifest": {}}
     with refused(message):
-        assert etcd_restore.refuse_snapshot(here)["files"] == ["/a.db"]
+        found = etcd_restore.refuse_snapshot(
+            here, verified=verified, identity={}, controller=[snapshots(beside)], disks={"cp1": disk}
+        )
+        assert found["files"] == ["/a.db"]
 
 
 def test_every_restore_makes_another_cluster_above_all_that_clients_have_seen() -> None:
     disk = {**snapshots([(2026, 60)]), "data": {"served_revision": 70}, "kubernetes_cas": []}
+    verified = {"verification": {"sha256": "0123456789abcdef"}}
     given: dict[str, Any] = {
-        **ASKED, "__etcd_restore_controller": {"results": []},
-        "__etcd_restore_verified": {"verification": {"sha256": "0123456789abcdef"}},
-    }  # fmt: skip
-    for stopped, revision in ((None, 70), ({"data": {"served_revision": 900}}, 900)):
-        hosts = {"cp1": {"__etcd_restore_disk": disk, "__etcd_restore_stopped": stopped}}
-        wanted = etcd_restore.restore(seen_by(ROLE, hosts, **given))
+        "verified": verified,
+        "controller": [],
+        "copied": [{"changed": True}],
+        "disks": {"cp1": disk},
+    }
+    for stopped, revision in ((NO_RESULTS, 70), ({"cp1": {"data": {"served_revision": 900}}}, 900)):
+        wanted = etcd_restore.restore(seen_by(ROLE, {"cp1": {}}, **ASKED), stopped=stopped, **given)
         assert wanted is not None
         assert (wanted["above_revision"], wanted["cluster_token"]) == (revision, f"prod-0123456789ab-{revision}")
-    unforeseen = {"ansible_check_mode": True, "__etcd_restore_brought": {"changed": True}}
-    assert etcd_restore.restore(seen_by(ROLE, hosts, **given, **unforeseen)) is None
+    unforeseen = seen_by(ROLE, {"cp1": {}}, **ASKED, ansible_check_mode=True)
+    assert etcd_restore.restore(unforeseen, stopped=NO_RESULTS, **given) is None
 
 
 def test_one_host_that_failed_stops_all() -> None:
@@ -190,5 +194,7 @@ def test_one_host_that_failed_stops_all() -> None:
 @pytest.mark.parametrize(("served", "expected"), [("of-api", "of-api"), ("", "of-disk")])
 def test_the_snapshot_is_compared_with_the_uid_from_the_api_or_else_from_disk(served: str, expected: str) -> None:
     disk = {"data": {"kubernetes_uid": "of-disk"}, "kubernetes_cas": []}
-    here = seen_by(ROLE, {"cp1": {"__etcd_restore_disk": disk}}, **ASKED, __etcd_restore_identity={"uid": served})
-    assert etcd_restore.verification(here)["expect_kubernetes_uid"] == expected
+    found = etcd_restore.verification(
+        seen_by(ROLE, {"cp1": {}}, **ASKED), identity={"uid": served}, disks={"cp1": disk}
+    )
+    assert found["expect_kubernetes_uid"] == expected

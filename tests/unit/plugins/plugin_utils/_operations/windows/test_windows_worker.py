@@ -132,14 +132,14 @@ def test_the_service_is_closed_when_its_proxy_has_a_password(variables: dict[str
 
 
 def test_the_password_of_a_proxy_has_an_option_of_its_own() -> None:
-    given = worker(kubeops_https_proxy="http://user:w%40rd@proxy.example.com:3128", item="kubelet")
-    options = windows_steps.digest(given)
+    given = worker(kubeops_https_proxy="http://user:w%40rd@proxy.example.com:3128")
+    options = windows_steps.digest(given, name="kubelet")
     assert options and options["proxy_url"] == "http://proxy.example.com:3128"
     assert (options["proxy_username"], options["proxy_password"]) == ("user", "w@rd")
 
 
 def test_a_mirror_in_the_own_network_is_asked_without_the_proxy() -> None:
     proxies = {"kubeops_https_proxy": "http://proxy.example.com:3128", "kubeops_no_proxy": "10.0.0.0/8,.corp.example"}
-    own = worker(**proxies, windows_worker_download_url="https://mirror.corp.example", item="kubelet")
-    options = windows_steps.digest(own)
+    own = worker(**proxies, windows_worker_download_url="https://mirror.corp.example")
+    options = windows_steps.digest(own, name="kubelet")
     assert options and options["use_proxy"] is False and "proxy_url" not in options

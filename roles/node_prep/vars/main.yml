@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Set by roles that include packages.yml.
+__node_prep_packages: []
