@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tasks agree with the Python functions that they call, so that a plan and its run cannot differ."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
+
+import pytest
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations import registry
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import parameters
+
+from tests.returned_keys import UnreadableError, returned_keys
+from tools import paths, role_tasks
+from tools.role_tasks import COLLECTION, Lookup, Task
+
+TASKS = role_tasks.below("roles/*/tasks/**/*.yml", "playbooks/**/*.yml")
+COMPUTED = [(task, lookup) for task in TASKS for lookup in role_tasks.lookups(task)]
+# Such a variable may belong to a block, whose other tasks do not use it.
+COMPUTED = [(task, lookup) for task, lookup in COMPUTED if f"{lookup.variable}." in str(task.options)]
+STEPS = [task for task in TASKS if task.module == f"{COLLECTION}node_step"]
+PLANS = [task for task in TASKS if task.module == f"{COLLECTION}role_plan"]
+REGISTERED = {task.content.get("register") for task in TASKS} | {
+    name for task in TASKS if task.module == "ansible.builtin.set_fact" for name in task.options
+}
+# Roles that name the module of every task that can, and pass all results as inputs.
+READABLE = (
+    *("control_plane", "worker", "container_runtime", "windows_worker", "etcd_backup", "etcd_restore", "etcd_rescue"),
+    *("check_certificates", "renew_certificates", "external_ca", "kubelet_client", "kubelet_serving"),
+    *("issue_kubeconfig", "node_prep", "kubernetes_packages"),
+)
+
+
+def where(task: Task) -> str:
+    return f"{task.file}: {task.name}"
+
+
+def wrong_options(task: Task, lookup: Lookup) -> Iterable[str]:
+    """Options that the function computes and the task does not pass on unchanged, and the other way round."""
+    keys = returned_keys(registry.function(lookup.reference))
+    # A command takes single values as its arguments.
+    for key, always in () if task.module == "ansible.builtin.command" else keys.items():
+        filters = r"( \| (string|default\(omit\)))?" if always else r" \| default\(omit\)"
+        # For Jinja, options.keys is the method of a dictionary.
+        value = f"{lookup.variable}[{key!r}]" if hasattr(dict, key) else f"{lookup.variable}.{key}"
+        if not re.fullmatch(rf"\{{\{{ {re.escape(value)}{filters} \}}\}}", str(task.options.get(key)).strip()):
+            yield f"{key} must be {{{{ {value}{'' if always else ' | default(omit)'} }}}}"
+    used = set(re.findall(rf"{lookup.variable}\.(\w+)", str(task.options)))
+    yield from (f"{lookup.reference} does not compute {key}" for key in sorted(used - set(keys)))
+
+
+def wrong_inputs(
+    functions: Iterable[Callable[..., Any]], inputs: Iterable[str], per_host: Mapping[str, str]
+) -> Iterable[str]:
+    given, taken = {*inputs, *per_host}, [parameters(function) for function in functions]
+    yield from (f"no function takes {name}" for name in given if not any(name in one for one in taken))
+    yield from (f"{name} is missing" for one in taken for name, needed in one.items() if needed and name not in given)
+    yield from (f"no task registers {variable}" for variable in per_host.values() if variable not in REGISTERED)
+
+
+def test_a_task_passes_exactly_the_options_that_its_function_computes() -> None:
+    assert len(COMPUTED) > 40
+    wrong = [f"{where(task)}: {text}" for task, lookup in COMPUTED for text in wrong_options(task, lookup)]
+    assert not wrong, "\n".join(wrong)
+
+
+def test_a_task_is_skipped_if_its_function_returns_none() -> None:
+    for task, lookup in COMPUTED:
+        if registry.function(lookup.reference).__annotations__["return"].endswith("| None"):
+            assert f"{lookup.variable} | length > 0" in str(task.content.get("when")), where(task)
+
+
+def test_a_planned_task_runs_the_planned_module_with_no_other_option() -> None:
+    planned = {step.options: step for step in registry.STEPS.values() if step.compared}
+    for task, lookup in COMPUTED:
+        step = planned.get(registry.function(lookup.reference))
+        if step:
+            assert task.module == COLLECTION + step.module, where(task)
+            assert set(task.options) == set(returned_keys(step.options)), where(task)
+            assert not (step.disrupts or step.refuse or step.whole_cluster), f"{where(task)} needs node_step"
+
+
+def test_every_planned_step_has_a_task() -> None:
+    called = {registry.function(lookup.reference) for __, lookup in COMPUTED}
+    named = {task.options["name"] for task in STEPS}
+    steps = {name: step for name, step in registry.STEPS.items() if step.compared and step.role in READABLE}
+    assert [name for name, step in steps.items() if name not in named and step.options not in called] == []
+
+
+def test_a_task_passes_the_inputs_that_its_functions_take() -> None:
+    calls = [(task, [registry.function(one.reference)], one.inputs, one.per_host) for task, one in COMPUTED]
+    for task in (*STEPS, *PLANS):
+        for name in role_tasks.named(task):
+            functions = [registry.PLANS[name]] if task in PLANS else list(registry.STEPS[name].functions.values())
+            calls.append((task, functions, task.options.get("inputs", {}), task.options.get("per_host", {})))
+    wrong = [f"{where(task)}: {text}" for task, *call in calls for text in wrong_inputs(*call)]
+    assert not wrong, "\n".join(wrong)
+
+
+def test_python_reads_no_result_of_these_roles_by_name() -> None:
+    prefixes = "|".join(READABLE)
+    for file in (paths.ROOT / "plugins/plugin_utils").rglob("*.py"):
+        assert not re.findall(rf"""["']__(?:{prefixes})\w*["']""", file.read_text()), file
+
+
+def test_these_roles_use_node_step_only_for_what_a_plain_task_cannot_do() -> None:
+    for task in STEPS:
+        if task.file.parts[0] == "roles" and task.file.parts[1] in READABLE:
+            step = registry.STEPS[task.options["name"]]
+            assert step.whole_cluster or step.disrupts, where(task)
+
+
+def _connection(secure: bool) -> dict[str, Any]:
+    return {"url": "", **({"ca_file": ""} if secure else {})}
+
+
+def _readable(given: dict[str, Any]) -> dict[str, Any] | None:
+    if not given:
+        return None
+    same = ("name", "path")
+    return {**_connection(True), **{name: given[name] for name in same}, "mode": given.get("mode")}
+
+
+def _unreadable(given: dict[str, Any]) -> dict[str, Any]:
+    return {"name": "", **given}
+
+
+def test_keys_are_read_from_the_source_or_not_at_all() -> None:
+    assert returned_keys(_readable) == {"url": True, "ca_file": False, "name": True, "path": True, "mode": False}
+    with pytest.raises(UnreadableError, match="given"):
+        returned_keys(_unreadable)
