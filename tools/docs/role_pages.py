@@ -7,7 +7,7 @@ from pathlib import Path
 
 from tools import paths, roles
 from tools.checks.role_variables import schema_default
-from tools.docs import markdown, options
+from tools.docs import markdown, options, role_steps
 
 PAGE = """\
 {generated}
@@ -25,7 +25,7 @@ PAGE = """\
 
 ## Variables
 
-{variables}"""
+{variables}{steps}"""
 
 
 def example(role: roles.Role) -> str:
@@ -50,7 +50,7 @@ def default_of(role: roles.Role, name: str) -> str:
 def page(role: roles.Role) -> str:
     """The README of one role."""
     defaults = {name: default_of(role, name) for name in role.options}
-    source = f"meta/argument_specs.yml, defaults/main.yml and docs/examples/{role.name}.yml"
+    source = f"meta/argument_specs.yml, defaults/main.yml, tasks and docs/examples/{role.name}.yml"
     return PAGE.format(
         generated=markdown.GENERATED.format(source=source),
         name=role.name,
@@ -58,6 +58,7 @@ def page(role: roles.Role) -> str:
         description=markdown.prose(role.spec.get("description")),
         example=example(role),
         variables=options.option_table(role.options, defaults) if role.options else "None.\n",
+        steps=role_steps.section(role),
     )
 
 
