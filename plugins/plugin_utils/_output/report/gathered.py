@@ -163,17 +163,14 @@ def _snapshot(path: str, told: Mapping[str, Any]) -> Plain:
 
 SOURCES: Mapping[str, Callable[[Gathered, Told], None]] = {
     "submit_plan": _plan,
-    "node_step upgrade_plan": _road,
     "upgrade_plan": _road,
     "role_plan upgrade_cluster_hop_end": _reached,
     "api_probe stopped": _api,
     "role_plan check_certificates": _certificates,
     "role_plan check_cluster": _check,
     "node_facts": _kubelet,
-    "node_step upgrade_node_facts": _kubelet,
     "upgrade_node_facts": _kubelet,
     "etcd_snapshot pruned": _kept,
     "etcd_snapshot taken": _taken,
-    "node_step upgrade_snapshot": _taken,
     "etcd_ship": _shipped,
 }

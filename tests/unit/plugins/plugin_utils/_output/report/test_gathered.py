@@ -58,7 +58,7 @@ def test_kubelets_of_nodes_only() -> None:
     found = gathered(
         ("node_facts", "cp1", {"ansible_facts": {"kubeops_node": node}}),
         ("node_facts", "w9", {"ansible_facts": {"kubeops_node": new}}),
-        ("node_step upgrade_node_facts", "w1", {"ansible_facts": {"kubeops_upgrade": upgraded}}),
+        ("upgrade_node_facts", "w1", {"ansible_facts": {"kubeops_upgrade": upgraded}}),
     )
     assert found.kubelets == {"cp1": "1.36.3", "w1": "1.35.6"}
 
@@ -91,9 +91,9 @@ def test_an_upgrade_began_where_its_first_plan_says() -> None:
         return {"allowed": False, "verdicts": [skipped, refused], "road": road, "disruption": {"seconds": 60}}
 
     found = gathered(
-        ("node_step upgrade_plan", "cp1", planned("1.35.6", "1.36.3")),
+        ("upgrade_plan", "cp1", planned("1.35.6", "1.36.3")),
         ("role_plan upgrade_cluster_hop_end", "cp1", {"version": "1.36.3"}),
-        ("node_step upgrade_plan", "cp1", planned("1.36.3", "1.37.1")),
+        ("upgrade_plan", "cp1", planned("1.36.3", "1.37.1")),
         ("role_plan upgrade_cluster_hop_end", "cp1", {"version": ""}),
     )
     assert (found.road["from"], found.road["target"], found.reached) == ("1.35.6", "1.37.1", "1.36.3")
