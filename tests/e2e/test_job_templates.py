@@ -13,6 +13,8 @@ from pathlib import Path
 
 import pytest
 
+from tests import published_charts
+
 from .cluster import BUNDLE, FIVE_NODES, FULL_ONLY, REPO, Cluster, PlaybookRun
 
 PATTERN = REPO / "extensions/patterns/kubernetes_clusters"
@@ -60,6 +62,9 @@ JOBS = {
     "change_address": Job({"node": "cp2,w1"}, CHECK),
     "check_certificates": Job({"check_certificates_fail_on": "critical"}, "--limit cp1,w1", "report.html"),
     "check_cluster": Job({"check_cluster_fail_on": "never"}, writes="check.json"),
+    "check_fleet": Job(
+        {"check_fleet_fail_on": "error", "check_fleet_report": "{output}/fleet.html"}, writes="fleet.html"
+    ),
     "configure_awx": Job({"configure_awx_organization": "Default"}, refusal="CONTROLLER_HOST"),
     "diagnose_cluster": Job(writes="diagnosis.json"),
     "drill_node_failure": Job({"node": "w1", **CONFIRMED}, CHECK),
@@ -104,6 +109,8 @@ def kept(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator
         kubeops_version=cluster.version,
         kubeops_bundle=str(BUNDLE),
         kubeops_output_directory=str(directory),
+        check_fleet_kubectl=str(max(published_charts.bundled("binary", "kubectl").values())),
+        check_fleet_kubeconfigs=[str(directory / "kubernetes/kubeconfig")],
     )
     (directory / "hosts.json").write_text(json.dumps(inventory))
     (directory / "facts").mkdir()
