@@ -49,6 +49,3 @@ def keyring(repository: str, key: str) -> str:
     return f"/etc/apt/keyrings/{repository}.{'gpg' if key.endswith('.gpg') else 'asc'}"
 
 
-STEPS: Steps = {
-    "package_lists": on_demand("node_prep", "package_lists", access),
-}
