@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: kubeadm_repair
-short_description: Restore missing kubeconfigs and the Node object of a working control plane node (internal)
+short_description: Restore missing manifests, kubeconfigs and the Node object of a control plane node (internal)
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
@@ -16,7 +16,9 @@ description:
     again if that was deleted.
   - If the RBAC binding for C(admin.conf) is missing too, it creates C(super-admin.conf), with which kubeadm restores
     it.
-  - Removes nothing. Skips workers, and control plane nodes that are not working.
+  - Regenerates static pod manifests that are missing or invalid, also while no API server responds. An invalid one is
+    kept in C(/var/lib/kubeops/backups). etcd's manifest is regenerated only if the member still has its data.
+  - Removes nothing, and skips workers.
   - Refuses if a kubeconfig is missing and the cluster CA key is not on the node (external CA).
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
@@ -50,6 +52,7 @@ plan:
             "reason": "the file is missing on a working control plane"}]
 """
 
+from dataclasses import replace
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -58,19 +61,24 @@ from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, config, journal, repair, safety
+from ..module_utils._kubeadm import argspec, config, journal, lost_manifests, probe, repair, safety
 
 
 def ensure(module: AnsibleModule) -> dict[str, Any]:
     """Observe, plan, act, verify, while holding the node's lock."""
     runner, node = Runner(module), argspec.node(module.params["node"])
+    cluster = argspec.cluster(module.params["cluster"])
     with journal.exclusive(module.params["lock_timeout"]):
+        manifests = lost_manifests.observe(runner, probe.probe_kubernetes(runner), cluster, node)
+        safety.refuse(manifests.refusals)
+        if manifests.changed and not module.check_mode:
+            lost_manifests.act(runner, manifests.steps)
         planned = repair.observe(runner, node.name)
         safety.refuse(planned.refusals)
         if planned.changed and not module.check_mode:
-            repair.act(runner, planned, config.init_documents(argspec.cluster(module.params["cluster"]), node))
+            repair.act(runner, planned, config.init_documents(cluster, node))
             _verify(repair.observe(runner, node.name).steps)
-        return planned.as_result()
+        return replace(planned, steps=(*manifests.steps, *planned.steps), diffs=manifests.diffs).as_result()
 
 
 def _verify(left: tuple[Any, ...]) -> None:

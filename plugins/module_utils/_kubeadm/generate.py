@@ -91,6 +91,11 @@ def from_cluster(
     if patches:  # kubeadm takes no --patches beside --config
         document["patches"] = {"directory": patches}
     text = config.dump([{**document, "nodeRegistration": {"name": own_node_name()}}]) + "---\n" + cluster
+    return static_pods(runner, text, kubeadm)
+
+
+def static_pods(runner: Runner, text: str, kubeadm: str = "kubeadm") -> dict[str, str]:
+    """Let kubeadm generate the static pods of a configuration, by component. It needs no API server or kubeconfig."""
     with tempfile.TemporaryDirectory(dir=paths.RUN) as scratch, command.config_file(text) as path:
         for phase in (["control-plane", "all"], ["etcd", "local"]):
             argv = [kubeadm, "init", "phase", *phase, "--dry-run", "--config", path]
@@ -135,10 +140,12 @@ def _init(runner: Runner, documents: Sequence[config.Document], skipped: Sequenc
             files.write_atomic(copy, kubeconfig.with_server(files.read_text(copy) or "", own), mode=0o600)
         argv = ["init", "--dry-run", "--config", path, "--skip-phases", ",".join(skipped)]
         text = _dry_run(runner, argv, {"KUBEADM_INIT_DRYRUN_DIR": scratch})
+        config_maps = shared(output.dry_run_config_maps(text), documents)
         return Generated(
             manifests=_texts(scratch, {name: f"{name}.yaml" for name in MANIFESTS}),
             kubelet=_texts(scratch, {name: name for name in KUBELET_FILES}),
-            config_maps=shared(output.dry_run_config_maps(text), documents),
+            # The Corefile is printed only if it is missing, and is then recreated by addons.py.
+            config_maps={name: data for name, data in config_maps.items() if name != "coredns"},
         )
 
 

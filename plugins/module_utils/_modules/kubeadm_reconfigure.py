@@ -12,11 +12,12 @@ from typing import Any
 from .._core import files, paths
 from .._core.errors import KubeopsError, Refusal
 from .._core.module_call import Call
-from .._core.plan import Plan
+from .._core.plan import Plan, Step
 from .._core.runner import Runner
 from .._host.parse import runtime_endpoint
 from .._kube import api, static_pod
 from .._kubeadm import (
+    addons,
     argspec,
     by_hand,
     config,
@@ -96,8 +97,17 @@ def _control_plane(module: Call, cluster: config.Cluster, node: config.Node) -> 
         planned = revived = _revive(module, cluster, node) if reconfigure.is_down(client) else Plan()
         if not (revived.changed and (module.check_mode or module.params["revive_only"])):
             planned = _settings(module, client, cluster, node)
-            planned = replace(planned, steps=(*revived.steps, *planned.steps))
+            planned = replace(planned, steps=(*revived.steps, *planned.steps, *_addons(module, client, cluster, node)))
         return {**_result(module, planned), "kubelet_config_changed": drift.changes_kubelet_config(planned)}
+
+
+def _addons(module: Call, client: api.ApiClient, cluster: config.Cluster, node: config.Node) -> tuple[Step, ...]:
+    """Recreate deleted objects of CoreDNS and kube-proxy."""
+    missing = addons.missing(client, cluster.addons)
+    if missing and not module.check_mode:
+        addons.recreate(Runner(module), client, missing, config.init_documents(cluster, node))
+        _verify(Plan(addons.steps(addons.missing(client, cluster.addons))))
+    return addons.steps(missing)
 
 
 def _revive(module: Call, cluster: config.Cluster, node: config.Node) -> Plan:

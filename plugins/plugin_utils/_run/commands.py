@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible import context
 
-from ...module_utils._core.commands import Commands
+from .._rules.commands import Commands
 
 # By their names in Ansible's parsed command line.
 LISTS = {"inventory": "-i", "vault_password_files": "--vault-password-file", "vault_ids": "--vault-id"}
@@ -30,6 +30,11 @@ SWITCHES = {"become": "-b", "ask_pass": "-k", "become_ask_pass": "-K", "ask_vaul
 def of_run() -> Commands:
     """Commands with this run's inventory, login and files of extra variables."""
     return Commands(tuple(options(context.CLIARGS)))
+
+
+def omitted(own_prefix: str) -> bool:
+    """Whether this run has inline extra variables, other than the running playbook's own."""
+    return any(not value.startswith(("@", own_prefix)) for value in context.CLIARGS.get("extra_vars") or ())
 
 
 def options(given: Mapping[str, Any]) -> Iterator[str]:

@@ -4,37 +4,25 @@
   kubeops.cluster.node_facts:
   when: not ansible_facts | kubeops.cluster.observed_node
 
-- name: Check whether the only observed API server is down
+- name: Find control plane nodes that are incomplete or down
   kubeops.cluster.role_plan:
     role: control_plane_revival
   register: __control_plane_revival
 
+- name: Recreate what they are missing
+  ansible.builtin.include_tasks: repair.yml
+  when: __control_plane_revival.damaged | length > 0
+
 - name: Repair the API server if a setting is the cause
   ansible.builtin.include_tasks: revive.yml
-  when: __control_plane_revival.due
+  when:
+    - __control_plane_revival.due
+    - not ansible_facts.kubeops_node.kubernetes.api_ready
 
 - name: Refuse to create a second cluster, or to change one without a healthy control plane
   kubeops.cluster.role_plan:
     role: control_plane
   register: __control_plane
-
-- name: Recreate missing files and objects of a working control plane
-  kubeops.cluster.kubeadm_repair:
-    cluster: "{{ __control_plane_options.cluster }}"
-    node: "{{ __control_plane_options.node }}"
-  vars:
-    __control_plane_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
-  when:
-    - ansible_facts.kubeops_node.kubernetes.state == 'complete'
-    - ansible_facts.kubeops_node.kubernetes.evidence | length > 0
-  register: __control_plane_repaired
-
-# Without its admin.conf, the only control plane could not be asked for them.
-- name: Read settings that the inventory does not have
-  ansible.builtin.include_role:
-    name: kubeops.cluster.preflight
-    tasks_from: live_settings
-  when: __control_plane_repaired is changed and not ansible_check_mode
 
 - name: Files that kubeadm and the API server read
   ansible.builtin.import_tasks: files.yml

@@ -16,6 +16,7 @@ from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._host.hardening import profiles
 from ....module_utils._host.runtime.model import merge
+from ....module_utils._kubeadm.lost_manifests import established
 from ....module_utils._operations.endpoint.plan import with_hosts
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.etcd_members import etcd_members
@@ -309,14 +310,25 @@ def unsettled(host: Host, init_host: str) -> list[str]:
 
 
 def revival(host: Host) -> dict[str, Any]:
-    """Whether the API server is down of the only control plane that this run has seen.
+    """What has to be repaired before the cluster can be changed.
 
-    Beside others, it is repaired first, and may come back by that.
+    damaged: the control plane nodes that may lack files or objects. due: whether the API server is down on the only one
+    that this run has seen. Beside others, it is repaired first, and may come back by that.
     """
     facts = {name: host.node_of(name) for name in host.group("control_plane")}
     own = host.node["kubernetes"]
     down = own["state"] == "complete" and own["api_ready"] is False
-    return {"due": down and [name for name, node in facts.items() if node] == [host.name]}
+    resume = host["control_plane_on_partial"] == "resume"
+    return {
+        "due": down and [name for name, node in facts.items() if node] == [host.name],
+        "damaged": [name for name, node in facts.items() if _is_damaged(node.get("kubernetes") or {}, resume)],
+    }
+
+
+def _is_damaged(seen: Mapping[str, Any], resume: bool) -> bool:
+    if seen.get("state") == "partial":
+        return resume and established(seen)
+    return seen.get("state") == "complete" and bool(seen["evidence"] or not seen["api_ready"])
 
 
 def plan(host: Host) -> dict[str, Any]:

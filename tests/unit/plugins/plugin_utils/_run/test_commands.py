@@ -7,7 +7,7 @@ import pytest
 from ansible.cli.adhoc import AdHocCLI
 from ansible.cli.playbook import PlaybookCLI
 from ansible.parsing.splitter import parse_kv
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.commands import Commands
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.commands import Commands
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import commands
 
 

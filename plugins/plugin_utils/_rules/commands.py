@@ -6,12 +6,13 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from . import paths
+from ...module_utils._core import paths
 
 
 @dataclass(frozen=True)
@@ -20,23 +21,24 @@ class Commands:
 
     options: tuple[str, ...] = ()
 
-    def playbook(self, name: str, *arguments: str, **variables: Any) -> str:
+    def playbook(self, name: str, /, *arguments: str, **variables: Any) -> str:
         """Run a playbook of this collection with extra variables."""
         extra = [word for key, value in variables.items() for word in ("-e", _extra_variable(key, value))]
         return shlex.join(["ansible-playbook", *self.options, f"kubeops.cluster.{name}", *arguments, *extra])
 
     def shell(self, hosts: Iterable[str], script: str) -> str:
         """Run a shell command on hosts. Ansible templates it, so it must not contain user text with braces."""
-        return shlex.join(["ansible", ",".join(hosts), *self.options, "-m", "shell", "-a", script])
+        readable = "'" in script and not re.search(r"[$`!\\]", script)
+        quoted = '"' + script.replace('"', '\\"') + '"' if readable else shlex.quote(script)
+        return f"{shlex.join(['ansible', ','.join(hosts), *self.options, '-m', 'shell', '-a'])} {quoted}"
 
-    def kubectl(self, host: str, *calls: str) -> str:
-        """Run kubectl on a control plane node, once for each call. The controller may have no kubeconfig."""
-        return self.shell([host], " && ".join(kubectl(call) for call in calls))
+    def kubectl(self, host: str, *calls: str, server: str = "") -> str:
+        """Run kubectl on a control plane node, once for each call. The controller may have no kubeconfig.
 
-
-def kubectl(arguments: str) -> str:
-    """kubectl as the administrator, for a shell on a control plane node."""
-    return f"kubectl --kubeconfig {paths.ADMIN_CONF} {arguments}"
+        server: an API server's URL, to bypass the load balancer.
+        """
+        kubectl = f"kubectl --kubeconfig {paths.ADMIN_CONF}" + (f" --server {shlex.quote(server)}" if server else "")
+        return self.shell([host], " && ".join(f"{kubectl} {call}" for call in calls))
 
 
 def _extra_variable(name: str, value: Any) -> str:

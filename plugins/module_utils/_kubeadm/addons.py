@@ -1,0 +1,92 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds and recreates deleted objects of kubeadm's add-ons. Objects that exist are never changed.
+
+The objects: cmd/kubeadm/app/phases/addons/dns/manifests.go and proxy/manifests.go.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from .._core import simple_yaml
+from .._core.plan import Step
+from .._core.runner import Runner
+from .._kube.api import AS_KUBEADM, ApiClient, object_path
+from . import command, config
+
+RECREATE = "recreate"
+COREDNS, KUBE_PROXY = config.ADDONS
+NAMESPACE = "kube-system"
+APPS = "apps/v1"
+RBAC = "rbac.authorization.k8s.io/v1"
+TIMEOUT_SECONDS = 60.0
+
+
+class Object(NamedTuple):
+    """An object of an add-on."""
+
+    addon: str
+    kind: str
+    name: str
+    group: str = ""
+
+    @property
+    def path(self) -> str:
+        """Its path in the API."""
+        namespace = "" if self.kind.startswith("Cluster") else NAMESPACE
+        return object_path(f"{self.kind.lower()}s", self.name, namespace, self.group)
+
+    def __str__(self) -> str:
+        return f"{self.kind} {self.name}"
+
+
+# What pods need comes before their workload. kube-proxy's ConfigMap is compared with the settings instead (drift.py).
+OBJECTS = (
+    Object(COREDNS, "ServiceAccount", "coredns"),
+    Object(COREDNS, "ClusterRole", "system:coredns", RBAC),
+    Object(COREDNS, "ClusterRoleBinding", "system:coredns", RBAC),
+    Object(COREDNS, "ConfigMap", "coredns"),
+    Object(COREDNS, "Service", "kube-dns"),
+    Object(COREDNS, "Deployment", "coredns", APPS),
+    Object(KUBE_PROXY, "ServiceAccount", "kube-proxy"),
+    Object(KUBE_PROXY, "ClusterRoleBinding", "kubeadm:node-proxier", RBAC),
+    Object(KUBE_PROXY, "DaemonSet", "kube-proxy", APPS),
+)
+PROXY_CONFIG = Object(KUBE_PROXY, "ConfigMap", "kube-proxy")
+
+
+def missing(api: ApiClient, addons: Collection[str], objects: Sequence[Object] = OBJECTS) -> list[Object]:
+    """The objects of these add-ons that the cluster lacks. Another tool's CoreDNS or kube-proxy may use other names."""
+    live = {one: api.get(one.path) for one in objects if one.addon in addons}
+    foreign = {one.addon for one, item in live.items() if one.group == APPS and item and not _by_kubeadm(item)}
+    return [one for one, item in live.items() if item is None and one.addon not in foreign]
+
+
+def _by_kubeadm(item: Mapping[str, Any]) -> bool:
+    return any(entry.get("manager") == "kubeadm" for entry in item["metadata"].get("managedFields", ()))
+
+
+def steps(objects: Sequence[Object]) -> tuple[Step, ...]:
+    """The steps that recreate them (pure)."""
+    return tuple(Step(RECREATE, str(one), f"the add-on {one.addon} needs it, and it is missing") for one in objects)
+
+
+def recreate(runner: Runner, api: ApiClient, objects: Sequence[Object], documents: Sequence[config.Document]) -> None:
+    """Create them as kubeadm would. Its own phase would also overwrite the objects that exist."""
+    with command.config_file(config.dump(documents)) as path:
+        for addon in dict.fromkeys(one.addon for one in objects):
+            argv = ["kubeadm", "init", "phase", "addon", addon, "--print-manifest", "--config", path]
+            printed = by_kind(runner.run(argv, timeout=TIMEOUT_SECONDS).stdout)
+            for one in (one for one in objects if one.addon == addon):
+                api.create(one.path.rpartition("/")[0] + AS_KUBEADM, printed[one.kind])
+
+
+def by_kind(manifest: str) -> dict[str, Any]:
+    """The objects in an add-on's manifest (pure). It has one of each kind."""
+    texts = (text for text in re.split(r"^---\s*$", manifest, flags=re.MULTILINE) if text.strip())
+    items: list[Any] = [simple_yaml.parse(text, simple_yaml.as_typed) for text in texts]
+    return {item["kind"]: item for item in items}

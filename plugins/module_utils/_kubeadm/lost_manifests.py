@@ -1,0 +1,85 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Regenerates static pod manifests that were deleted, or that the kubelet cannot read. It needs no API server."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from .._core import files, paths, simple_yaml
+from .._core.plan import Plan, Step, named_diff
+from .._core.runner import Runner
+from .._etcd import initial_flags
+from .._host import static_pods
+from .._kube import static_pod
+from . import component, config, containers, drift, generate, state
+from .local_health import ETCD
+
+MANIFEST = "manifest"
+
+
+def established(observed: Mapping[str, Any]) -> bool:
+    """Whether kubeadm once finished on this control plane node, and nothing has begun to remove it (pure)."""
+    markers = observed["markers"]
+    finished = all(markers[name] for name in ("ca", "kubelet_conf", "kubelet_config"))
+    undone = markers["unfinished"] or markers["bootstrap_conf"] or markers["etcd_member"] is False
+    return bool(observed["role"] == state.CONTROL_PLANE and finished and not undone)
+
+
+def is_pod(text: str) -> bool:
+    """Whether a manifest is a Pod with containers (pure). One with rare YAML features is not recognised."""
+    try:
+        found: Any = simple_yaml.parse(text)
+        head = (found["apiVersion"], found["kind"]) == ("v1", "Pod") and found["metadata"]["name"]
+        return bool(head and found["spec"]["containers"][0]["image"])
+    except (simple_yaml.NotRead, LookupError, TypeError):
+        return False
+
+
+def observe(runner: Runner, observed: Mapping[str, Any], cluster: config.Cluster, node: config.Node) -> Plan:
+    """Plan the manifests to write. One that an operation has moved aside, or whose component runs, is left alone."""
+    names = [name for name in generate.MANIFESTS if name != ETCD or not cluster.external_etcd]
+    texts = {name: files.read_text(str(static_pods.manifest(name))) for name in names}
+    lost = [name for name, text in texts.items() if text is None or not (is_pod(text) or containers.running(name))]
+    if not lost or not established(observed) or static_pods.set_aside(names):
+        return Plan()
+    wanted = generate.static_pods(runner, config.dump(config.init_documents(cluster, node)))
+    data = static_pod.parse(wanted.get(ETCD, "")).argument("data-dir", paths.ETCD_DATA)
+    if ETCD in lost and not Path(data, "member").is_dir():
+        return Plan()  # the node has to join etcd again, or has never joined it
+    return plan(wanted, texts, lost, cluster.version)
+
+
+def plan(wanted: Mapping[str, str], live: Mapping[str, str | None], lost: Collection[str], version: str) -> Plan:
+    """The steps (pure). The remaining manifests must agree with the settings that cannot change."""
+    intact = {name: text or "" for name, text in live.items() if name not in lost}
+    versions = [static_pod.parse(intact[name]).version for name in static_pod.KUBERNETES if name in intact]
+    refusals = (
+        *drift.refuse_version(version, next(iter(versions), "")),
+        *drift.refuse_remaking(generate.Generated(wanted), drift.Live(intact)),
+    )
+    # With kubeadm's own flags, etcd would bootstrap a new cluster if it ever lost its data.
+    texts = {name: initial_flags.settled(wanted[name]) if name == ETCD else wanted[name] for name in lost}
+    steps = tuple(
+        Step(
+            MANIFEST,
+            str(static_pods.manifest(name)),
+            "the manifest is missing" if live[name] is None else "the manifest is invalid",
+            {"name": name, "text": text},
+        )
+        for name, text in texts.items()
+    )
+    diffs = tuple(named_diff(step.target, live[step.data["name"]] or "", step.data["text"]) for step in steps)
+    return Plan(refusals=refusals) if refusals else Plan(steps, diffs=diffs)
+
+
+def act(runner: Runner, steps: Sequence[Step]) -> None:
+    """Write all of them before waiting for any, because the components need each other."""
+    for step in steps:
+        files.write_atomic(step.target, step.data["text"], mode=0o600, backup=True)
+    component.Kubelet(runner).reload()  # its back-off would hold back components that exited meanwhile
+    for step in steps:
+        component.StaticPod(runner, step.data["name"]).require_healthy()
