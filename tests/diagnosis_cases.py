@@ -10,7 +10,8 @@ from typing import Any
 from unittest import mock
 
 import yaml
-from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import containers, logs
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import containers
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import logs
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import diagnosis
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
@@ -57,7 +58,10 @@ def mistakes(case: Data) -> list[str]:
     checks = {
         f"first rule is {first['rule']}": first["rule"] == expect["rule"],
         "evidence lacks the quote": expect.get("quotes", "") in " ".join(first["evidence"]),
-        "fix lacks the advice": expect.get("advises", "") in first["fix"],
+        "fix lacks the advice": expect.get("advises", "") in " ".join((first["fix"], *first.get("commands", ()))),
+        "a cause has no command": all(
+            one["commands"] or one["inspect"] or "effect of finding" in one["fix"] for one in found["causes"]
+        ),
         **{f"output mentions {word}": word not in output for word in never},
     }
     return [mistake for mistake, passed in checks.items() if not passed]

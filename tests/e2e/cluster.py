@@ -208,9 +208,8 @@ class Cluster:
         wanted = {name: {"ready": "True", "version": f"v{self.version}"} for name in names}
         assert self.nodes(via) == wanted
 
-    def command(
-        self, *options: str, playbook: str = "create_cluster", extra: Mapping[str, object] | None = None
-    ) -> list[str]:
+    def variables(self, extra: Mapping[str, object] | None = None) -> dict[str, object]:
+        """The extra variables of every run."""
         variables: dict[str, object] = {
             "kubeops_version": self.version,
             "kubeops_package_source": "bundle",
@@ -222,6 +221,12 @@ class Cluster:
         if KUBEADM_EXTRA in variables and self.inventory.exists():
             # The inventory pins the version of etcd if the bundle needs that.
             variables[KUBEADM_EXTRA] = merged(self.inventory_vars().get(KUBEADM_EXTRA), variables[KUBEADM_EXTRA])
+        return variables
+
+    def command(
+        self, *options: str, playbook: str = "create_cluster", extra: Mapping[str, object] | None = None
+    ) -> list[str]:
+        variables = self.variables(extra)
         ansible = Path(sys.executable).with_name("ansible-playbook")
         inventories = [f"--inventory={file}" for file in (self.inventory, *self.extra_inventories)]
         return [

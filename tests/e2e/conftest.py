@@ -56,6 +56,7 @@ ORDER = (
     "test_job_templates",
     "test_diagnose",
     "test_outage",
+    "test_outages",
     "test_restore_and_removal",
 )
 

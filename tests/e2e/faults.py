@@ -259,7 +259,7 @@ def expired_certificates(cluster: Cluster) -> Iterator[float]:
     everywhere(cluster, CONTROL_PLANES, f"cp -p {ASIDE}/apiserver.crt {file}")
 
 
-@fault("api.etcd_quorum")
+@fault("start.manifest")
 def no_quorum(cluster: Cluster) -> Iterator[float]:
     for node in CONTROL_PLANES[1:]:
         away(cluster, node, "etcd")
@@ -299,7 +299,7 @@ def wrong_flag(cluster: Cluster) -> Iterator[float]:
 # A node is not Ready, or its kubelet gets no new certificate
 
 
-@fault("kubelet.controller_manager")
+@fault("start.manifest")
 def no_controller_manager(cluster: Cluster) -> Iterator[float]:
     for node in CONTROL_PLANES:
         away(cluster, node, "kube-controller-manager")
@@ -497,7 +497,7 @@ def selector_of_nobody(cluster: Cluster) -> Iterator[float]:
 # leaves in the journal still count as evidence for 90 seconds.
 
 
-@two_node_fault("unhealthy.control_plane", quotes="kube-scheduler.yaml is missing")
+@two_node_fault("start.manifest", quotes="kube-scheduler.yaml is missing")
 def no_scheduler(cluster: Cluster) -> Iterator[float]:
     away(cluster, "cp1", "kube-scheduler")
     yield 8

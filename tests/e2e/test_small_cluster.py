@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One control plane and one worker: created by a run that was killed, upgraded by one minor version, and restored.
+"""One control plane and one worker: created by a run that was killed, upgraded, repaired and restored.
 
 The long tests of interruptions and upgrades have five nodes: test_interruption.py, test_upgrade_cluster.py.
 """
@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from . import outages, repairs
 from .cluster import Cluster
 from .conftest import KEEP, bundle_versions, own_lab
 from .replicas import deployment
@@ -30,6 +31,7 @@ def small(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Ite
     """At the minor version before `version`, if the bundle has it."""
     before = [each for each in bundle_versions() if minor(each) == minor(version) - 1]
     cluster = make_cluster(own_lab("small"), before[-1] if before else version, "cp1:control_plane,w1:workers")
+    cluster.extra_vars["kubeops_etcd_extra_args"] = outages.QUOTA
     finished = cluster.run_killed_in("Initialise the cluster", 2.0, "create_cluster")
     assert finished is None, f"The run ended before it could be killed:\n{finished.tail()}"
     yield cluster.created()
@@ -58,6 +60,10 @@ def test_upgrade_by_one_minor_version(small: Cluster, version: str) -> None:
     small.kubectl("cp1", "rollout status deployment/web --timeout=120s")
     again = small.run(playbook="upgrade_cluster")
     assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
+
+
+def test_the_printed_command_repairs_a_full_etcd(small: Cluster, tmp_path: Path) -> None:
+    repairs.end(small, outages.OUTAGES["etcd_full_of_history"], tmp_path)
 
 
 def test_a_restore_brings_back_the_state_of_the_snapshot(small: Cluster, tmp_path: Path) -> None:

@@ -44,7 +44,7 @@ PLUGINS = ROOT / "plugins"
         ),
         # Refused and Cause say why they are not a Finding. A Failure is a failed task in a report.
         pytest.param(
-            r"(?m)^    rule: str.*\n(    \w.*\n)*    fix: str|^    fix: str.*\n(    \w.*\n)*    rule: str",
+            r"(?m)^    rule: str.*\n(    \w.*\n)*    fix: (str|Fix)|^    fix: str.*\n(    \w.*\n)*    rule: str",
             {
                 "module_utils/_core/finding.py",
                 "module_utils/_core/plan.py",

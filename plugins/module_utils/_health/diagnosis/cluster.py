@@ -5,32 +5,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime
 from functools import partial
 from typing import Any
 
-from ..._core import clock, files, side_by_side
+from ..._core import clock, files, side_by_side, simple_yaml
 from ..._core.errors import KubeopsError
 from ..._kube.api import API_SERVER_MANIFEST, ApiClient, object_path
+from ..._kubeadm import addons, cluster_configuration, config, logs, stored_configuration
+from ..._kubeadm.probe import own_node_name
 from .. import state
 from ..verify import probe
 from ..verify.model import SeenNode, node_from_api, pod_condition
-from . import logs
+from . import extensions, services
 from .containers import NAMESPACES
 
-# Services without endpoints that are examined. More are not needed to find a cause.
-MAX_IDLE = 20
 KUBELET_SIGNER = "kubernetes.io/kube-apiserver-client-kubelet"
 SIGNED_TOKEN = "jws-kubeconfig-"
-DISCOVERY = "discovery.k8s.io/v1"
-APPS = "apps/v1"
-SERVICE_OF = "kubernetes.io/service-name"
 
 
 def collect() -> dict[str, Any]:
-    """Nodes, system pods, certificate signing requests and Services; empty on a host without an API server.
+    """Nodes, system pods, CSRs, Services and API extensions; empty on a host without an API server.
 
     If the API server is not ready, only ready and seen (the reason) are returned. A part that cannot be read is left
     out, with the reason in notes.
@@ -41,12 +37,15 @@ def collect() -> dict[str, Any]:
         reason = _why_not_ready(api)
         if reason:
             return {"ready": False, "seen": reason}
-        parts = {
+        parts: dict[str, Callable[[ApiClient], Any]] = {
             "nodes": _nodes,
             "pods": _pods,
             "requests": _requests,
             "tokens": _tokens,
-            "idle_services": _idle_services,
+            "idle_services": services.idle,
+            "webhooks": partial(extensions.webhooks, node=own_node_name()),
+            "aggregated_apis": extensions.aggregated_apis,
+            "kubeadm": _kubeadm,
             "targets": targets,
         }
         found, missing = side_by_side.read({name: partial(part, api) for name, part in parts.items()})
@@ -54,6 +53,7 @@ def collect() -> dict[str, Any]:
         return {
             "ready": True,
             "seen": "",
+            "url": api.url,
             "notes": notes,
             **{name: found[name] for name in found if name not in missing},
         }
@@ -141,53 +141,20 @@ def _tokens(api: ApiClient) -> int:
     return sum(name.startswith(SIGNED_TOKEN) for name in found.get("data") or ())
 
 
-def _idle_services(api: ApiClient) -> list[dict[str, Any]]:
-    """Services whose pods are not ready, or are unexpectedly missing."""
-    slices = _items(api, f"/apis/{DISCOVERY}/endpointslices")
-    idle = without_endpoints(_items(api, object_path("services", "")), slices)
-    with ThreadPoolExecutor(MAX_IDLE) as pool:
-        return [found for found in pool.map(partial(_idle, api), idle[:MAX_IDLE]) if found]
-
-
-def without_endpoints(
-    services: Iterable[Mapping[str, Any]], slices: Iterable[Mapping[str, Any]]
-) -> list[Mapping[str, Any]]:
-    """Services with a selector and no ready endpoint."""
-    served = {
-        (part["metadata"]["namespace"], part["metadata"].get("labels", {}).get(SERVICE_OF))
-        for part in slices
-        if any((end.get("conditions") or {}).get("ready", True) for end in part.get("endpoints") or ())
-    }
-    return [
-        service
-        for service in services
-        if service["spec"].get("selector")
-        and service["spec"].get("type") != "ExternalName"
-        and (service["metadata"]["namespace"], service["metadata"]["name"]) not in served
-    ]
-
-
-def _idle(api: ApiClient, service: Mapping[str, Any]) -> dict[str, Any] | None:
-    """The pods that match the Service's selector; None if the workload was scaled to zero."""
-    namespace, selector = service["metadata"]["namespace"], service["spec"]["selector"]
-    query = "%2C".join(f"{key.replace('/', '%2F')}%3D{value}" for key, value in selector.items())
-    pods = _items(api, object_path("pods", "", namespace), f"labelSelector={query}")
-    if not pods and any(
-        _is_stopped(workload, selector)
-        for resource in ("deployments", "statefulsets")
-        for workload in _items(api, object_path(resource, "", namespace, APPS))
-    ):
-        return None
+def _kubeadm(api: ApiClient) -> dict[str, Any]:
+    """The add-ons that kubeadm manages, the objects that they lack, and the extra arguments of a stacked etcd."""
+    text = stored_configuration.read(api)
+    managed = [name for name in config.ADDONS if name not in cluster_configuration.disabled_addons(text)]
+    objects = (*addons.OBJECTS, addons.PROXY_CONFIG)
+    missing = addons.missing(api, managed, objects)
+    stored: Any = simple_yaml.parse(text)
+    flags = ((stored.get("etcd") or {}).get("local") or {}).get("extraArgs") or {}
     return {
-        "name": f"{namespace}/{service['metadata']['name']}",
-        "selector": ",".join(f"{key}={value}" for key, value in selector.items()),
-        "pods": [f"{pod['metadata']['name']}: {pod_condition(pod).reason}" for pod in pods[:3]],
+        "installed": [name for name in managed if any(one.addon == name and one not in missing for one in objects)],
+        "missing": [{"addon": one.addon, "kind": one.kind, "name": one.name} for one in missing],
+        # A list since kubeadm's v1beta4.
+        "etcd_args": flags if isinstance(flags, dict) else {flag["name"]: flag["value"] for flag in flags},
     }
-
-
-def _is_stopped(workload: Mapping[str, Any], selector: Mapping[str, str]) -> bool:
-    labels = workload["spec"]["template"]["metadata"].get("labels") or {}
-    return workload["spec"].get("replicas") == 0 and selector.items() <= labels.items()
 
 
 def targets(api: ApiClient) -> dict[str, Any]:

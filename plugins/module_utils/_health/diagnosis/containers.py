@@ -13,7 +13,7 @@ from typing import Any
 
 from ..._core.errors import KubeopsError
 from ..._host.runtime import cri
-from . import logs
+from ..._kubeadm import logs
 
 TIMEOUT = 5.0
 LOGS = "/var/log/pods"

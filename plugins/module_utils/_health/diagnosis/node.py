@@ -15,16 +15,19 @@ from typing import Any
 from ..._core import clock, files, side_by_side
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
+from ..._etcd import usage
+from ..._etcd.alarms import FULL
 from ..._etcd.gateway import first_answer
+from ..._host import static_pods
 from ..._host.runtime import cri
-from ..._kubeadm import journal, kubelet_settings, own_etcd
+from ..._kubeadm import generate, journal, kubelet_settings, logs, own_etcd
 from ..._kubeadm.output import redact
 from ..._network.reachability import probe_reachability
 from ..._pki import check, load, policy
 from ..node_facts import probe_node
 from ..upgrade.node import CERTIFICATES
 from ..upgrade.settings import yaml_scalar
-from . import cluster, containers, logs, network
+from . import cluster, containers, disk, network
 
 SECTIONS = (
     "hostname", "container", "time", "cgroup", "swap", "sysctls", "disk", "runtime", "services", "memory_mib",
@@ -51,6 +54,8 @@ def collect(runner: Runner, options: Mapping[str, Any]) -> dict[str, Any]:
         "containers": lambda: containers.collect(now),
         "certificates": _certificates,
         "etcd": _etcd,
+        "large_files": disk.collect,
+        "set_aside": lambda: static_pods.set_aside(generate.MANIFESTS),
         "cgroup_drivers": _cgroup_drivers,
         "network": lambda: network.collect(runner),
         "memory": lambda: memory(files.read_text("/proc/meminfo") or ""),
@@ -97,7 +102,7 @@ def _certificates() -> list[dict[str, str]]:
 
 
 def _etcd() -> dict[str, Any]:
-    """Members and alarms of the etcd that this node's API server uses, or the error; empty on workers."""
+    """Members, alarms and, if it is full, the usage of this API server's etcd, or the error; empty on workers."""
     own = own_etcd.local_etcd()
     gateways = [own] if own else own_etcd.external_etcd()
     if not gateways:
@@ -107,9 +112,11 @@ def _etcd() -> dict[str, Any]:
         members = client.members_with_health()
     except KubeopsError as error:
         return {"members": [], "alarms": [], "error": redact(error.seen or error.what).partition(" Fix: ")[0]}
-    found = {"members": [member.as_dict() for member in members], "alarms": [], "error": ""}
+    found: dict[str, Any] = {"members": [member.as_dict() for member in members], "alarms": [], "error": ""}
     with suppress(KubeopsError):  # alarms cannot be read without a quorum
         found["alarms"] = client.alarms()
+        if any(name == FULL for _member, name in found["alarms"]):
+            found["usage"] = usage.measure(client).as_dict()
     return found
 
 

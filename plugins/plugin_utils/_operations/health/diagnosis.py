@@ -15,6 +15,7 @@ from ....module_utils._network.load_balancer.model import LOOPBACK
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._rules.diagnosis import rank
 from ..._rules.diagnosis.model import ENDPOINT, Evidence, Node
+from ..._run import commands
 from ..._run.host import Host, unique
 from ..._run.output_path import as_json
 from ..._run.run_result import reported
@@ -23,6 +24,8 @@ from ..create.cluster import node_name
 from ..etcd import etcd
 
 EVIDENCE, PATHS = "__diagnose_cluster_evidence", "__diagnose_cluster_paths"
+OWN_PREFIX = "diagnose_cluster_"
+INLINE_VARIABLES = "Add this run's -e options to these commands. They are not repeated, because they can be secret."
 
 
 def evidence(host: Host) -> dict[str, Any]:
@@ -106,6 +109,17 @@ def _by_kubespray(host: Host, names: Collection[str]) -> bool:
     return any(node.get("kubespray") for node in nodes)
 
 
+def _for_commands(host: Host) -> dict[str, Any]:
+    """The variables that printed commands repeat or extend, from the hosts that use them."""
+    members, first = host.group("etcd"), host.hostvars[next(iter(host.group("control_plane")), host.name)]
+    given = {name: first.get(name) for name in ("kubeops_addons", "kubeops_etcd_extra_args")}
+    return {
+        "kubeops_cluster_name": host.setting("kubeops_cluster_name"),
+        **{name: value for name, value in given.items() if value is not None},
+        **({"etcd_settings": host.hostvars[members[0]].get("etcd_settings") or {}} if members else {}),
+    }
+
+
 def conclude(host: Host) -> dict[str, Any]:
     """The causes, as data and as lines of text."""
     inventory = unique(host.group("control_plane"), host.group("workers"), host.group("etcd"))
@@ -134,9 +148,11 @@ def conclude(host: Host) -> dict[str, Any]:
         manages_cni=host.setting("kubeops_cni") != "none" and not _by_kubespray(host, hosts),
         wants_kube_proxy="kube-proxy" in host.get("kubeops_addons", ["kube-proxy"]),
         partial=not set(skipped).isdisjoint(host.group("control_plane") + host.group("etcd")),
+        commands=commands.of_run(),
+        variables=_for_commands(host),
     )
     causes = rank.ranked(found)
-    plain = [rank.as_dict(cause) for cause in causes]
+    plain = [rank.as_dict(cause, found.access) for cause in causes]
     return {
         **reported(
             "diagnosis",
@@ -146,7 +162,11 @@ def conclude(host: Host) -> dict[str, Any]:
         ),
         "causes": plain,
         "written": {host["diagnose_cluster_dest"]: as_json(plain)},
-        "shown": [*rank.table(causes), *([f"Not inspected because of --limit: {some(skipped)}."] if skipped else [])],
+        "shown": [
+            *rank.table(causes, found.access),
+            *([f"Not inspected because of --limit: {some(skipped)}."] if skipped else []),
+            *([INLINE_VARIABLES] if any(one["commands"] for one in plain) and commands.omitted(OWN_PREFIX) else []),
+        ],
     }
 
 

@@ -29,7 +29,9 @@ _POD_NETWORK = (*_PODS, *_PRESSURE, "proxy.down", "pods.agent", "kubelet.pod_net
 _TRAFFIC = ("pods.forwarding", "pods.firewall", "pods.kube_proxy", "pods.services")
 _JOIN = ("join.clock", "join.endpoint", "join.token", "join.ca_hash", "join.certificate_key")
 _STORAGE = ("api.etcd_quorum", "api.etcd_space")
-_API = (*_STORAGE, "api.load_balancer")
+_WRITES = (*_STORAGE, "api.webhook")
+_API = (*_WRITES, "api.load_balancer")
+_ADDONS = ("addons.coredns", "addons.kube-proxy")
 
 # An effect, and its causes on the same host.
 SAME_HOST: Mapping[str, tuple[str, ...]] = {
@@ -54,7 +56,7 @@ SAME_HOST: Mapping[str, tuple[str, ...]] = {
     "pods.kube_proxy": _POD_NETWORK,
     "pods.services": _POD_NETWORK,
     "dns.failing": (*_POD_NETWORK, *_TRAFFIC, "pods.sandbox"),
-    "unhealthy.node": (*_API_SERVER, *_JOIN, "kubelet.not_ready"),
+    "unhealthy.node": (*_API_SERVER, *_JOIN, "kubelet.node_deleted", "kubelet.not_ready"),
     "unhealthy.etcd": _ETCD,
     "unhealthy.control_plane": _API_SERVER,
     "unhealthy.pod": (*_API_SERVER, *_OTHER_COMPONENTS, *_POD_NETWORK, "pods.sandbox", "dns.loop", "dns.failing"),
@@ -62,24 +64,28 @@ SAME_HOST: Mapping[str, tuple[str, ...]] = {
 # An effect, and its causes on any host.
 ANY_HOST: Mapping[str, tuple[str, ...]] = {
     "kube-apiserver.exited": _STORAGE,
-    "kube-controller-manager.exited": _STORAGE,
-    "kube-scheduler.exited": _STORAGE,
+    "kube-controller-manager.exited": _WRITES,
+    "kube-scheduler.exited": _WRITES,
+    "api.idle_webhook": (*_POD_NETWORK, *_TRAFFIC, *_API, "pods.sandbox"),
+    "api.aggregated_pods": (*_POD_NETWORK, *_TRAFFIC, *_API, *_ADDONS, "pods.sandbox"),
+    "pods.endpoints": _WRITES,
     "kubelet.controller_manager": _API,
     "kubelet.signer": _API,
     "kubelet.not_ready": _API,
     "join.endpoint": _API,
     "join.incomplete": _API,
-    "proxy.down": _API,
+    "proxy.down": (*_API, "addons.kube-proxy"),
     "pods.agent": (*_API, "kubelet.controller_manager"),
-    "pods.kube_proxy": _API,
+    "pods.kube_proxy": (*_API, "addons.kube-proxy"),
     "pods.services": _API,
     "pods.firewall": ("pods.forwarding",),
     "pods.unreachable": (*_POD_NETWORK, *_TRAFFIC, "pods.sandbox"),
-    "dns.failing": _API,
-    "dns.missing": (*_STORAGE, "kubelet.controller_manager"),
+    "dns.failing": (*_API, *_ADDONS),
+    "dns.missing": (*_WRITES, "addons.coredns", "kubelet.controller_manager"),
     "unhealthy.node": _API,
     "unhealthy.etcd": ("api.etcd_quorum",),
     "unhealthy.control_plane": _STORAGE,
+    "unhealthy.pod": (*_WRITES, *_ADDONS),
     "unhealthy.service": ("api.load_balancer",),
 }
 

@@ -11,8 +11,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from ....module_utils._core.errors import way_out
-from ....module_utils._health.diagnosis import logs
+from ....module_utils._kubeadm import logs
+from ..commands import Commands
+from .remedy import Access, Fix
 
 CERTAIN, LIKELY, POSSIBLE = "certain", "likely", "possible"
 CERTAINTY = (CERTAIN, LIKELY, POSSIBLE)
@@ -27,8 +28,6 @@ COMPONENTS = ETCD, API_SERVER, CONTROLLER_MANAGER, SCHEDULER = (
 CLUSTER = "cluster"
 # The name of the control plane endpoint among the peers of node_evidence.
 ENDPOINT = "endpoint"
-# In a fix, this is replaced with the hosts of the finding.
-HOSTS = "{hosts}"
 # The systemd units of each container runtime.
 RUNTIME_UNITS = {"containerd": ("containerd",), "crio": ("crio",), "docker": ("docker", "cri-docker")}
 NOT_STARTED = "its manifest exists, but the kubelet has not started its container"
@@ -56,12 +55,11 @@ class Cause:
     hosts: tuple[str, ...]
     what: str
     evidence: tuple[str, ...]
-    fix: str
+    fix: Fix
     certainty: str = CERTAIN
     kind: str = ""
 
     def __post_init__(self) -> None:
-        object.__setattr__(self, "fix", way_out(self.fix))
         object.__setattr__(self, "evidence", tuple(filter(None, self.evidence)))
         object.__setattr__(self, "kind", self.kind or self.rule)
 
@@ -204,6 +202,8 @@ class Evidence:
         manages_cni: whether this collection installs the CNI plugin.
         wants_kube_proxy: whether kubeops_addons includes kube-proxy.
         partial: whether --limit excluded a control plane node or an etcd host.
+        commands: how printed commands reach the hosts.
+        variables: those of the inventory that printed commands need, if they are set.
     """
 
     nodes: Sequence[Node]
@@ -214,6 +214,19 @@ class Evidence:
     manages_cni: bool = True
     wants_kube_proxy: bool = True
     partial: bool = False
+    commands: Commands = field(default_factory=Commands)
+    variables: Row = field(default_factory=dict)
+
+    @cached_property
+    def access(self) -> Access:
+        """How printed commands reach the cluster: through an API server that works, not through the load balancer."""
+        best = max(self.nodes, key=lambda node: (node.api_ready, node.control_plane))
+        return Access(self.commands, best.host, best.part("cluster").get("url", ""))
+
+    @property
+    def confirmation(self) -> dict[str, str]:
+        """The variable that a playbook needs before it replaces data."""
+        return {"kubeops_confirm": str(self.variables.get("kubeops_cluster_name", "kubernetes"))}
 
     @cached_property
     def reachable(self) -> list[Node]:

@@ -11,21 +11,35 @@ from dataclasses import replace
 from typing import Any
 
 from ....module_utils._core.finding import some
-from . import rules_api, rules_dns, rules_etcd, rules_join, rules_kubelet, rules_pods, rules_start, rules_unhealthy
+from . import (
+    rules_addons,
+    rules_api,
+    rules_disk,
+    rules_dns,
+    rules_etcd,
+    rules_extensions,
+    rules_join,
+    rules_kubelet,
+    rules_pods,
+    rules_start,
+    rules_unhealthy,
+)
 from .effects import Index
-from .model import CERTAINTY, CLUSTER, HOSTS, POSSIBLE, Cause, Evidence
+from .model import CERTAINTY, CLUSTER, POSSIBLE, Cause, Evidence
+from .remedy import Access, Fix
 
 EVIDENCE_SHOWN = 4
 WIDTH = 118
 # Unrelated findings of the same certainty are shown in this order.
 RULES: tuple[Callable[[Evidence], Iterator[Cause]], ...] = (
-    rules_start.full_disk,
+    rules_disk.full_disk,
     rules_join.clock,
     rules_api.expired_certificates,
     rules_kubelet.runtime,
     rules_start.cgroup_driver,
     rules_api.wrong_flag,
     rules_start.invalid_manifest,
+    rules_start.missing_manifest,
     rules_start.missing_image,
     rules_etcd.space,
     rules_etcd.lost_quorum,
@@ -33,6 +47,9 @@ RULES: tuple[Callable[[Evidence], Iterator[Cause]], ...] = (
     rules_start.failing_container,
     rules_api.load_balancer,
     rules_start.network,
+    rules_extensions.webhooks,
+    rules_addons.missing_objects,
+    rules_kubelet.deleted_node,
     rules_join.endpoint,
     rules_join.credentials,
     rules_join.leftovers,
@@ -52,6 +69,7 @@ RULES: tuple[Callable[[Evidence], Iterator[Cause]], ...] = (
     rules_dns.failing,
     rules_dns.missing,
     rules_pods.service_proxy,
+    rules_extensions.aggregated_apis,
     rules_pods.endpoints,
     rules_pods.unreachable,
     rules_start.no_cluster,
@@ -82,7 +100,7 @@ def _merged(causes: Sequence[Cause]) -> Iterator[Cause]:
     for group in groups.values():
         hosts = tuple(dict.fromkeys(host for cause in group for host in cause.hosts))
         lines = tuple(dict.fromkeys(line for cause in group for line in cause.evidence))
-        yield replace(group[0], hosts=hosts, evidence=lines, fix=group[0].fix.replace(HOSTS, ",".join(hosts)))
+        yield replace(group[0], hosts=hosts, evidence=lines)
 
 
 def _causes_first(causes: Sequence[Cause]) -> list[Cause]:
@@ -98,7 +116,7 @@ def _causes_first(causes: Sequence[Cause]) -> list[Cause]:
             numbers = [place(parent) for parent in index.causes_of(cause)]
             roots[position] = min(numbers, default=len(ordered) + 1)
             fix = f"this is probably an effect of finding {roots[position]}. Fix that, then run diagnose_cluster again"
-            ordered.append(replace(cause, fix=fix) if numbers else cause)
+            ordered.append(replace(cause, fix=Fix(fix, None)) if numbers else cause)
         return roots[position]
 
     for position in range(len(causes)):
@@ -106,31 +124,43 @@ def _causes_first(causes: Sequence[Cause]) -> list[Cause]:
     return ordered
 
 
-def as_dict(cause: Cause) -> dict[str, Any]:
-    """A finding as plain data for results."""
+def as_dict(cause: Cause, access: Access) -> dict[str, Any]:
+    """A finding as plain data for results. commands repair it; those in inspect only read."""
+    fix, hosts = cause.fix, [host for host in cause.hosts if host != CLUSTER]
+    commands = [command for command in (fix.command, fix.then) if command]
     return {
         "rule": cause.rule,
         "hosts": list(cause.hosts),
         "what": cause.what,
         "evidence": list(cause.evidence),
-        "fix": cause.fix,
+        "fix": fix.text,
+        "commands": [access.line(command, hosts) for command in commands if command.repairs],
+        "inspect": [access.line(command, hosts) for command in commands if not command.repairs],
+        "risk": fix.risk,
+        "undo": access.line(fix.undo, hosts) if fix.undo else "",
         "certainty": cause.certainty,
     }
 
 
-def table(causes: Sequence[Cause]) -> list[str]:
+def table(causes: Sequence[Cause], access: Access) -> list[str]:
     """The findings as a numbered list. It has no columns: an effect refers to its cause by number."""
     if not causes:
         return ["Nothing wrong was found."]
-    return [line for number, cause in enumerate(causes, 1) for line in _rows(number, cause)]
+    return [line for number, cause in enumerate(causes, 1) for line in _rows(number, cause, access)]
 
 
-def _rows(number: int, cause: Cause) -> Iterator[str]:
+def _rows(number: int, cause: Cause, access: Access) -> Iterator[str]:
     certainty = "cause unknown" if cause.rule.startswith("unhealthy.") else cause.certainty
     yield f"{number}. {some(cause.hosts) or CLUSTER}: {cause.what} ({certainty})"
     for line in cause.evidence[:EVIDENCE_SHOWN]:
         yield from _wrapped("Evidence: ", line)
-    yield from _wrapped("Fix: ", cause.fix)
+    plain = as_dict(cause, access)
+    yield from _wrapped("Fix: ", plain["fix"])
+    yield from _wrapped("Risk: ", plain["risk"])
+    # Commands are never wrapped, so that they can be pasted.
+    yield from (f"   Undo: {line}" for line in (plain["undo"],) if line)
+    yield from (f"   Inspect: {line}" for line in plain["inspect"])
+    yield from (f"   Run: {line}" for line in plain["commands"])
 
 
 def _wrapped(label: str, text: str) -> list[str]:

@@ -5,9 +5,10 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator
 
-from ....module_utils._core.paths import MANIFESTS
+from ....module_utils._core.paths import MANIFESTS, STATE
 from ....module_utils._operations.rehearsal import refused
 from . import known_errors, rules_etcd
 from .model import (
@@ -23,11 +24,27 @@ from .model import (
     quote_path,
     quote_peer,
 )
+from .remedy import (
+    CREATE_CLUSTER,
+    Fix,
+    container_log,
+    inspect,
+    limited,
+    playbook,
+    shell,
+)
 from .rules_join import unjoined
 
 BALANCER_UNITS = ("haproxy", "keepalived")
 # Load balancers that run as pods, by container name. nginx-proxy is Kubespray's.
 BALANCER_PODS = ("kube-vip", "haproxy", "keepalived", "nginx-proxy")
+# haproxy (src/haproxy.c, src/cfgparse.c) and keepalived (core/main.c) when they cannot use their configuration.
+CONFIGURATION_SIGNS = (
+    "errors found in configuration",
+    "error(s) found in configuration",
+    "Cannot open configuration",
+    "Config files missing",
+)
 EXTRA_ARGS = dict(zip(COMPONENTS, ("etcd", "api_server", "controller_manager", "scheduler")))
 
 
@@ -41,7 +58,10 @@ def expired_certificates(seen: Evidence) -> Iterator[Cause]:
             sign = "certificate has expired"
             logged = node.search(API_SERVER, sign) or node.search("kubelet", sign)
             what = f"certificates have expired: {', '.join(row['name'] for row in expired[:4])}"
-            yield Cause("api.expired_certificates", (node.host,), what, (*lines, logged), "run recover_certificates")
+            # Control plane nodes are recovered together, because etcd's members need each other.
+            run = limited if node.member and not node.control_plane else playbook
+            fix = Fix("run recover_certificates", run("recover_certificates"))
+            yield Cause("api.expired_certificates", (node.host,), what, (*lines, logged), fix)
 
 
 def rejected_flag(node: Node, component: str) -> str:
@@ -56,13 +76,25 @@ def wrong_flag(seen: Evidence) -> Iterator[Cause]:
         for component in COMPONENTS:
             if line := rejected_flag(node, component):
                 what = f"{component} does not start: {refused.read(line)[0].why}"
-                fix = (
-                    f"correct the flag in {MANIFESTS}/{component}.yaml. If it comes from the inventory "
-                    f"(kubeops_{EXTRA_ARGS[component]}_extra_args, kubeops_feature_gates), correct it there and run "
-                    "create_cluster"
-                )
+                fix = _without_flag(component, refused.read(line)[0])
                 lines = (node.quote(f"{component} log", line),)
                 yield Cause("api.wrong_flag", (node.host,), what, lines, fix, kind=f"{component}.flag")
+
+
+def _without_flag(component: str, rejected: refused.Refused) -> Fix:
+    """An unknown flag has no effect to lose. For a wrong value, the inventory has the right one, or needs it."""
+    manifest, variables = f"{MANIFESTS}/{component}.yaml", f"kubeops_{EXTRA_ARGS[component]}_extra_args"
+    if rejected.why == f"--{rejected.flag} is unknown":
+        # The kubelet ignores files whose names begin with a dot.
+        kept, new = f"{STATE}/{component}.yaml.rejected", f"{MANIFESTS}/.{component}.new"
+        edited = f"umask 077 && grep -Ev -e '--{rejected.flag}([^a-z0-9-]|$)' {kept} > {new} && mv {new} {manifest}"
+        text = f"remove the flag from {manifest}, and also from {variables} if it is there. The file is kept as {kept}"
+        return Fix(text, shell(f"mkdir -p {STATE} && cp -p {manifest} {kept} && {edited}"))
+    text = (
+        f"if the value comes from the inventory ({variables}, kubeops_feature_gates), correct it there first. "
+        f"create_cluster then generates {manifest} again"
+    )
+    return Fix(text, CREATE_CLUSTER)
 
 
 def load_balancer(seen: Evidence) -> Iterator[Cause]:
@@ -83,39 +115,46 @@ def load_balancer(seen: Evidence) -> Iterator[Cause]:
     hosts, lines, fix = _balancer(seen, stopped)
     if local and not stopped:
         hosts = tuple(sorted({*cut_off, *(host for host, _path in seen.failed_paths(ENDPOINT))}))
-        fix = "check journalctl -u haproxy on these nodes; create_cluster restores their load balancer's configuration"
+        fix = Fix("create_cluster restores the configuration of these nodes' haproxy", CREATE_CLUSTER)
     probes = [*(quote_peer(node, peer) for node, peer in closed[:2]), *errors[:2]]
     what = f"API servers are ready, but the control plane endpoint {seen.endpoint} is not responding"
     certainty = CERTAIN if everywhere or stopped else LIKELY
     yield Cause("api.load_balancer", hosts or (CLUSTER,), what, (*lines[:3], *probes[:2]), fix, certainty)
 
 
-def _balancer(seen: Evidence, stopped: list[tuple[Node, str]]) -> tuple[tuple[str, ...], list[str], str]:
+def _balancer(seen: Evidence, stopped: list[tuple[Node, str]]) -> tuple[tuple[str, ...], list[str], Fix]:
     """Hosts, evidence and fix for the load balancer that this cluster uses."""
     with_units = [node for node in seen.reachable if any(node.service(unit).get("enabled") for unit in BALANCER_UNITS)]
     logged = [line for node in with_units for unit in BALANCER_UNITS if (line := node.last_error(unit))]
-    repair = ". create_cluster restores the configuration" if seen.load_balancer in ("haproxy", "local") else ""
+    ours = seen.load_balancer in ("haproxy", "local")
+    restored = Fix("create_cluster restores the configuration of haproxy and keepalived", CREATE_CLUSTER)
     if stopped:
         units = " ".join(dict.fromkeys(unit for _node, unit in stopped))
         lines = [node.quote(f"service {unit}", "not running") for node, unit in stopped[:2]]
-        fix = f"run systemctl start {units} on these hosts, and check the journal for why it stopped{repair}"
+        fix = Fix("start the service, and check its journal for why it stopped", shell(f"systemctl start {units}"))
+        if ours and any(node.search(unit, *CONFIGURATION_SIGNS) for node, unit in stopped):
+            fix = restored
         return tuple(dict.fromkeys(node.host for node, _unit in stopped)), [*lines, *logged], fix
     for name in BALANCER_PODS:
         if nodes := [node for node in seen.reachable if node.container(name) or seen.pods_on(node, name)]:
             lines = [line for node in nodes if (line := node.last_error(name))]
-            fix = f"check the log and the manifest of {name} on these hosts, especially its address and interface"
+            text = f"check the log and the manifest of {name} on these hosts, especially its address and interface"
+            fix = Fix(text, container_log(name))
             fixes = known_errors.KUBE_VIP if name == "kube-vip" else ()
             return tuple(node.host for node in nodes), lines, known_errors.fix_for(" ".join(lines), fixes, fix)
     if with_units or seen.load_balancer == "haproxy":
-        fix = f"run systemctl status haproxy keepalived on the load balancers, and check who has the virtual IP{repair}"
-        return (), logged, fix
+        text = "check haproxy and keepalived on the load balancers, and who has the virtual IP"
+        status = inspect("systemctl status haproxy keepalived; ip -brief address", [node.host for node in with_units])
+        return (), logged, Fix(f"{text}. {restored.text}", status, restored.command) if ours else Fix(text, status)
+    reach = inspect(f"getent hosts {shlex.quote(seen.endpoint.rpartition(':')[0].strip('[]'))}; ss -tln")
     if seen.load_balancer == "none":
-        return (), [], "check that kubeops_endpoint resolves to the control plane node, and that its port is open"
-    fix = (
+        text = "check that kubeops_endpoint resolves to the control plane node, and that its port is open"
+        return (), [], Fix(text, reach)
+    text = (
         "check the load balancer in front of the API servers: its DNS name, its listener, its backends and their "
         "health checks, and the firewalls in between"
     )
-    return (), [], fix
+    return (), [], Fix(text, reach)
 
 
 def unreachable_hosts(seen: Evidence) -> Iterator[Cause]:
@@ -134,4 +173,10 @@ def unreachable_hosts(seen: Evidence) -> Iterator[Cause]:
         elif found:
             fix += ". Only if it is permanently lost, run remove_node"
         lines = (node.quote("Ansible", node.unreachable), f"Node {node.name}: {found['reason']}" if found else "")
-        yield Cause("node.silent", (node.host,), "the host is unreachable, or could not be inspected", lines, fix)
+        yield Cause(
+            "node.silent",
+            (node.host,),
+            "the host is unreachable, or could not be inspected",
+            lines,
+            Fix(fix, inspect("uptime")),
+        )

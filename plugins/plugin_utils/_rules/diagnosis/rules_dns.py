@@ -9,9 +9,15 @@ from collections.abc import Iterator
 
 from . import known_errors
 from .model import CLUSTER, LIKELY, Cause, Evidence, Row, quote_pod
+from .remedy import (
+    Fix,
+    kubectl,
+    query,
+)
 
 DNS, CONTAINER = "kube-dns", "coredns"
 LOOPBACK = ("127.", "::1")
+COREFILE = query("-n kube-system get configmap coredns -o yaml")
 LOOP_SIGN = "plugin/loop"
 # A pod in these states has no container yet, so a log on its node belongs to another pod.
 BEFORE_START = ("ContainerCreating", "PodInitializing", "phase Pending")
@@ -36,7 +42,7 @@ def loop(seen: Evidence) -> Iterator[Cause]:
                 "systemd-resolved: /run/systemd/resolve/resolv.conf), or correct forward in the ConfigMap coredns"
             )
             what = "CoreDNS is crash looping because it forwards queries to itself"
-            yield Cause("dns.loop", (node.host,), what, (line, servers), fix)
+            yield Cause("dns.loop", (node.host,), what, (line, servers), Fix(fix, COREFILE))
 
 
 def unscheduled(seen: Evidence) -> Iterator[Cause]:
@@ -50,7 +56,9 @@ def unscheduled(seen: Evidence) -> Iterator[Cause]:
     if "Insufficient" in pending[0]["unscheduled"] or "Too many pods" in pending[0]["unscheduled"]:
         fix = "free the resource that the scheduler names, or add a node"
     lines = (quote_pod(pending[0]), *cordoned[:2], *taints[:3])
-    yield Cause("dns.taints", (CLUSTER,), "CoreDNS cannot be scheduled on any node", lines, fix)
+    yield Cause(
+        "dns.taints", (CLUSTER,), "CoreDNS cannot be scheduled on any node", lines, Fix(fix, query("describe nodes"))
+    )
 
 
 def failing(seen: Evidence) -> Iterator[Cause]:
@@ -62,7 +70,7 @@ def failing(seen: Evidence) -> Iterator[Cause]:
         if not node.search(CONTAINER, LOOP_SIGN):
             line = node.last_error(CONTAINER)
             what = "CoreDNS is crash looping" if node.exited(CONTAINER) else "CoreDNS is running, but not ready"
-            default = "check its log and events: kubectl -n kube-system describe pods -l k8s-app=kube-dns"
+            default = Fix("check its log and events", query(f"-n kube-system describe pods -l k8s-app={DNS}"))
             fix = known_errors.fix_for(line, known_errors.COREDNS, default)
             yield Cause("dns.failing", (node.host,), what, (line, quote_pod(pods[0])), fix, LIKELY)
 
@@ -72,8 +80,5 @@ def missing(seen: Evidence) -> Iterator[Cause]:
     targets = seen.cluster.get("targets") or {}
     if targets.get("dns_address") and "pods" in seen.cluster and not seen.pods(DNS):
         line = "no pod in kube-system has the label k8s-app=kube-dns"
-        fix = (
-            "run kubectl -n kube-system scale deployment coredns --replicas=2. If the Deployment was deleted, run "
-            "create_cluster"
-        )
+        fix = Fix("scale its Deployment up", kubectl("-n kube-system scale deployment coredns --replicas=2"))
         yield Cause("dns.missing", (CLUSTER,), "CoreDNS has no pods, so cluster DNS does not work", (line,), fix)

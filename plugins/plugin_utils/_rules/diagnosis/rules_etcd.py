@@ -9,11 +9,20 @@ import re
 from collections.abc import Iterator
 
 from ....module_utils._core import paths
+from ....module_utils._etcd import usage
 from ....module_utils._etcd.alarms import FULL
 from ....module_utils._etcd.quorum import quorum
 from .model import API_SERVER, CLUSTER, ETCD, LIKELY, NOT_STARTED, Cause, Evidence, Node
+from .remedy import (
+    CERTIFICATES,
+    Fix,
+    check,
+    inspect,
+    playbook,
+)
 
 PEER_SIGNS = ("cluster ID mismatch", "tls: bad certificate", "x509: ")
+MEMBER_LOG = inspect("tail --lines 30 /var/log/pods/*/etcd/*.log || journalctl --no-pager --lines 30 -u etcd")
 SPACE_SIGN = "database space exceeded"
 # Reasons for which etcd exits when its data is damaged or lost: server/etcdserver, server/storage/wal, raft and bbolt.
 DAMAGED = re.compile(
@@ -54,26 +63,32 @@ def can_regain_quorum(seen: Evidence) -> bool:
     return len(found) - len(lost) >= quorum(max(len(found), 1))
 
 
-def fix_for_damage(seen: Evidence, node: Node) -> str:
+def fix_for_damage(seen: Evidence, node: Node) -> Fix:
     """The least invasive recovery for a member with damaged data."""
     if has_quorum(seen):
-        return (
-            f"the other members have a quorum, so replace this one: run rescue_etcd -e member={node.host} "
-            '(docs/etcd.md, "Replace one member")'
-        )
+        text = f"the other members have a quorum, so replace this one with rescue_etcd -e member={node.host}"
+        return Fix(f"{text}. Its data is kept", playbook("rescue_etcd", **seen.confirmation, member=node.host))
+    again = check("diagnose_cluster")
     if seen.partial:
-        return "run diagnose_cluster without --limit: the right recovery depends on the other etcd members"
+        return Fix("run diagnose_cluster without --limit: the right recovery depends on the other etcd members", again)
     if can_regain_quorum(seen):
-        return "bring the other etcd members back first, then run diagnose_cluster again"
+        return Fix("bring the other etcd members back first, then run diagnose_cluster again", again)
     if seen.unreachable_hosts.intersection(seen.by_name[name].host for name in members(seen) if name in seen.by_name):
-        return (
+        text = (
             'start the unreachable etcd hosts first. If they are permanently lost, see docs/etcd.md, "Quorum is lost"'
         )
+        return Fix(text, again)
     if all(name in seen.by_name and is_damaged(seen.by_name[name]) for name in members(seen)):
-        return (
+        text = (
             f"no member has intact data. Copy {paths.ETCD_DATA} to a safe place, then run restore_etcd with a snapshot"
         )
-    return 'too few members have intact data for a quorum: run rescue_etcd (docs/etcd.md, "Quorum is lost")'
+        return Fix(text, inspect(f"ls -lt {paths.STATE}/etcd-snapshots"))
+    return Fix(
+        'too few members have intact data for a quorum: run rescue_etcd (docs/etcd.md, "Quorum is lost")',
+        playbook("rescue_etcd", **seen.confirmation),
+        risk="every member is restored from the newest data that is left, so the last writes before the failure may be "
+        "lost. The run keeps each member's data directory",
+    )
 
 
 def lost_quorum(seen: Evidence) -> Iterator[Cause]:
@@ -88,10 +103,11 @@ def lost_quorum(seen: Evidence) -> Iterator[Cause]:
     down = [seen.by_name.get(name) or Node(name, name) for name, works in found.items() if not works]
     names = ", ".join(node.name for node in down)
     what = f"etcd has lost its quorum: {len(down)} of {len(found)} members are not responding ({names})"
-    fix = (
+    text = (
         "start etcd on these hosts: check its manifest or service, its log, and TCP ports 2379 and 2380. Do not delete "
         'its data. If the members are permanently lost, see docs/etcd.md, "Quorum is lost"'
     )
+    fix = Fix(text, MEMBER_LOG)
     hosts, lines = tuple(node.host for node in down), tuple(map(why_down, down))
     yield Cause("api.etcd_quorum", hosts, what if listed else "no etcd member is responding", lines, fix)
 
@@ -101,7 +117,7 @@ def _partitioned(seen: Evidence) -> Iterator[Cause]:
     rejecting = {node.host: line for node in seen.control_planes if (line := node.search(ETCD, *PEER_SIGNS))}
     if rejecting and not seen.api_available:
         what = "etcd is running, but rejects connections from its peers or clients"
-        fix = "run check_certificates, and compare the members' etcd CA and cluster ID. Do not delete any data"
+        fix = Fix("compare the members' etcd CA and cluster ID. Do not delete any data", CERTIFICATES)
         yield Cause("api.etcd_quorum", tuple(rejecting), what, tuple(rejecting.values()), fix, LIKELY)
 
 
@@ -126,13 +142,31 @@ def why_down(node: Node) -> str:
 
 def space(seen: Evidence) -> Iterator[Cause]:
     """A database over its quota rejects writes, but still serves reads."""
-    for node in seen.control_planes:
-        if any(name == FULL for _member, name in node.part("etcd").get("alarms") or ()):
-            logged = node.search(ETCD, SPACE_SIGN) or node.search(API_SERVER, SPACE_SIGN)
-            fix = (
-                "raise quota-backend-bytes in kubeops_etcd_extra_args, or reduce the data. Then run the module "
-                "etcd_member with state=defragmented on each control plane node, and once with state=disarmed"
-            )
-            what = "etcd has exceeded its storage quota and rejects all writes"
-            yield Cause("api.etcd_space", (CLUSTER,), what, (node.quote(ETCD, f"alarm {FULL}"), logged), fix)
-            return
+    full = [
+        node for node in seen.control_planes if any(name == FULL for __, name in node.part("etcd").get("alarms") or ())
+    ]
+    if not full:
+        return
+    measured = [usage.Usage.from_dict(found) for node in full if (found := node.part("etcd").get("usage"))]
+    # After an interrupted change, members have different quotas.
+    tightest = min(measured, key=lambda one: one.quota, default=None)
+    node, what = full[0], "etcd has exceeded its storage quota and rejects all writes"
+    logged = node.search(ETCD, SPACE_SIGN) or node.search(API_SERVER, SPACE_SIGN)
+    lines = (node.quote(ETCD, f"alarm {FULL}"), node.quote(ETCD, usage.describe(tightest)) if tightest else "", logged)
+    fix = Fix("old revisions fill it. Compact and defragment it, and clear the alarm", playbook("maintain_etcd"))
+    if tightest and usage.cause(tightest) == usage.LIVE:
+        fix = _higher_quota(seen, usage.suggested_quota(tightest))
+    yield Cause("api.etcd_space", (CLUSTER,), what, lines, fix)
+
+
+def _higher_quota(seen: Evidence, quota: int) -> Fix:
+    """An extra variable replaces the whole mapping, so it repeats the other settings."""
+    name, key = "kubeops_etcd_extra_args", "quota-backend-bytes"
+    others = seen.variables.get(name, (seen.cluster.get("kubeadm") or {}).get("etcd_args", {}))
+    if "etcd_settings" in seen.variables:
+        name, key, others = "etcd_settings", "ETCD_QUOTA_BACKEND_BYTES", seen.variables["etcd_settings"]
+    text = (
+        f"live objects fill it, so compaction frees too little. Raise the quota to {usage.in_words(quota)}, then clear "
+        f"the alarm. Put {key} into {name} in the inventory too, and delete the objects that you do not need"
+    )
+    return Fix(text, playbook("create_cluster", **{name: {**others, key: str(quota)}}), playbook("maintain_etcd"))

@@ -9,11 +9,21 @@ from collections.abc import Iterator
 from statistics import median
 
 from ....module_utils._core import paths
-from ....module_utils._health.diagnosis.logs import redacted
+from ....module_utils._kubeadm.logs import redacted
 from .model import CERTAIN, ENDPOINT, ETCD, LIKELY, POSSIBLE, Cause, Evidence, Node, quote_peer
+from .remedy import (
+    FIREWALL,
+    Fix,
+    check,
+    inspect,
+    playbook,
+)
 
 CLOCK_SECONDS = 60.0
-ADD = "run add_nodes, which creates new credentials. To join manually, use kubeadm token create --print-join-command"
+ADD = Fix(
+    "run add_nodes, which creates new credentials. To join manually, use kubeadm token create --print-join-command",
+    playbook("add_nodes"),
+)
 # cmd/kubeadm/app/discovery/token/token.go and phases/copycerts/copycerts.go.
 TOKEN_SIGNS = ("could not find a JWS signature", "invalid for this cluster or it has expired", "Unauthorized")
 KEY_SIGNS = (
@@ -46,10 +56,19 @@ def unjoined(seen: Evidence) -> Iterator[Node]:
     """
     limited = not any(node.control_plane for node in seen.nodes)
     for node in seen.reachable:
-        if node.member and not node.joined and node.name not in seen.node_objects:
+        if node.member and not node.joined and node.name not in seen.node_objects and not was_deleted(seen, node):
             cluster_exists = limited or any(other.api_ready for other in seen.control_planes if other is not node)
             if cluster_exists and (seen.cluster or node.kubeadm_failure or node.absent):
                 yield node
+
+
+def was_deleted(seen: Evidence, node: Node) -> bool:
+    """Whether the host's kubelet has working credentials of this cluster, which has no Node for it."""
+    markers, authority = node.kubernetes.get("markers") or {}, node.kubernetes.get("cluster_ca")
+    unfinished = markers.get("unfinished") or markers.get("bootstrap_conf") or node.kubeadm_failure
+    same = all(other.kubernetes.get("cluster_ca") == authority for other in seen.control_planes if other.joined)
+    running = node.kubernetes.get("kubelet_healthy") and node.kubernetes.get("node_name") == node.name
+    return bool(markers.get("node_registered") is False and running and same and not unfinished)
 
 
 def _kubeadm_line(node: Node, *signs: str) -> str:
@@ -64,7 +83,7 @@ def endpoint(seen: Evidence) -> Iterator[Cause]:
         for peer in node.observed.get("peers") or ():
             if peer["host"] == ENDPOINT and peer["result"] != "open":
                 what = "the host cannot join because it cannot reach the control plane endpoint"
-                fix = "check kubeops_endpoint, the load balancer, and the firewalls in between"
+                fix = Fix("check kubeops_endpoint, the load balancer, and the firewalls in between", FIREWALL)
                 yield Cause("join.endpoint", (node.host,), what, (quote_peer(node, peer),), fix)
 
 
@@ -79,7 +98,9 @@ def clock(seen: Evidence) -> Iterator[Cause]:
             service = (node.facts.get("time") or {}).get("service")
             fix = f"synchronize the clock: check timedatectl and {service or 'start a time service such as chrony'}"
             lines = (line, _kubeadm_line(node, "not yet valid"))
-            yield Cause("join.clock", (node.host,), "the system clock is wrong", lines, fix)
+            yield Cause(
+                "join.clock", (node.host,), "the system clock is wrong", lines, Fix(fix, inspect("date; timedatectl"))
+            )
 
 
 def leftovers(seen: Evidence) -> Iterator[Cause]:
@@ -97,9 +118,8 @@ def leftovers(seen: Evidence) -> Iterator[Cause]:
         what = "the host has files from another cluster or from an incomplete kubeadm join"
         # A failed join leaves files too. Unless kubeadm complained about them, they may be just an effect.
         certainty = LIKELY if node.part("unfinished") and not line else CERTAIN
-        yield Cause(
-            "join.leftovers", (node.host,), what, (line, *found), fix, certainty, "" if line else "join.incomplete"
-        )
+        kind, options = "" if line else "join.incomplete", Fix(fix, check("add_nodes", "--check"))
+        yield Cause("join.leftovers", (node.host,), what, (line, *found), options, certainty, kind)
 
 
 def credentials(seen: Evidence) -> Iterator[Cause]:

@@ -9,8 +9,20 @@ from collections.abc import Iterator
 
 from ....module_utils._core import paths
 from . import known_errors
-from .model import CLUSTER, CONTROLLER_MANAGER, HOSTS, LIKELY, POSSIBLE, Cause, Evidence, Node, quote_pod
-from .rules_join import unjoined
+from .model import CLUSTER, CONTROLLER_MANAGER, LIKELY, POSSIBLE, Cause, Evidence, Node, quote_pod
+from .remedy import (
+    CREATE_CLUSTER,
+    RESUME,
+    SYSTEM_PODS,
+    Fix,
+    container_log,
+    inspect,
+    journal,
+    limited,
+    query,
+    shell,
+)
+from .rules_join import unjoined, was_deleted
 
 # A certificate is normally issued within a second or two.
 PENDING_SECONDS = 30
@@ -33,9 +45,15 @@ LINK_SIGNS = ("unable to load bootstrap kubeconfig", LINK)
 # Why a running kubelet cannot post its status, the most specific first.
 API_SIGNS = ("x509: ", "modify node", "system:anonymous", "Unauthorized", "Unable to register", "updating node status")
 PRESSURE_FIXES = {
-    "MemoryPressure": "find what uses the memory (ps aux --sort=-rss), then set memory limits or add memory",
-    "DiskPressure": "free disk space (du -xh --max-depth=2 /var shows what uses it), or enlarge the disk",
-    "PIDPressure": "find what creates the processes (ps -eLf), then set podPidsLimit or raise kernel.pid_max",
+    "MemoryPressure": Fix(
+        "find what uses the memory, then set memory limits or add memory",
+        inspect("ps -eo rss,pid,comm --sort=-rss | head"),
+    ),
+    "DiskPressure": Fix("free disk space, or enlarge the disk", inspect("du -xh --max-depth=2 /var | sort -h | tail")),
+    "PIDPressure": Fix(
+        "find what creates the processes, then set podPidsLimit or raise kernel.pid_max",
+        inspect("ps -eo nlwp,pid,comm --sort=-nlwp | head"),
+    ),
 }
 
 
@@ -48,14 +66,15 @@ def runtime(seen: Evidence) -> Iterator[Cause]:
         logged = next(filter(None, map(node.last_error, units)), "")
         reason = (seen.node_objects.get(node.name) or {}).get("reason", "")
         what = f"the container runtime {node.runtime} is not responding"
-        fix = f"read journalctl -u {' -u '.join(units)}, fix the error, and run systemctl restart {' '.join(units)}"
+        text = f"restart it. If journalctl -u {' -u '.join(units)} shows an error, fix that first"
+        fix = Fix(text, shell(f"systemctl restart {' '.join(units)}"))
         if not found.get("live"):
             state = "running" if node.service(node.runtime).get("active") else "not running"
             line = node.quote(f"service {node.runtime}", f"{state}; cannot connect to {found.get('socket')}")
         elif seen.unhealthy(node) and (line := node.search("kubelet", NO_CRI_SIGN, within=RESTART_SECONDS)):
             what = f"the container runtime {node.runtime} does not serve the CRI v1 API"
             plugin = "remove cri from disabled_plugins in /etc/containerd/config.toml, or " * (units == ("containerd",))
-            fix = f"{plugin}upgrade {units[-1]} if it is too old. Check journalctl -u {units[-1]}, then restart it"
+            fix = Fix(f"{plugin}upgrade {units[-1]} if it is too old, then restart it", journal(units[-1]))
         elif any(sign in reason for sign in RUNTIME_REASONS):
             line = f"Node {node.name}: {reason}"
         else:
@@ -71,7 +90,19 @@ def client_link(seen: Evidence) -> Iterator[Cause]:
         if rows:
             lines = (node.quote(rows[0]["path"], rows[0]["reason"]), node.search("kubelet", *LINK_SIGNS))
             what = "the kubelet's client certificate is missing or unusable"
-            yield Cause("kubelet.client_link", (node.host,), what, lines, f"run recover_certificates --limit {HOSTS}")
+            fix = Fix("run recover_certificates for these hosts", limited("recover_certificates"))
+            yield Cause("kubelet.client_link", (node.host,), what, lines, fix)
+
+
+def deleted_node(seen: Evidence) -> Iterator[Cause]:
+    """A kubelet registers its Node only when it starts."""
+    for node in (node for node in seen.reachable if was_deleted(seen, node)):
+        lines = (
+            f"the cluster has no Node {node.name}",
+            node.search("kubelet", "not found", about=f"nodes? .{{1,2}}{node.name}"),
+        )
+        text = "register it again, with the inventory's labels and taints. If it was meant to leave, run remove_node"
+        yield Cause("kubelet.node_deleted", (node.host,), "the Node object was deleted", lines, Fix(text, RESUME))
 
 
 def pending_requests(seen: Evidence) -> Iterator[Cause]:
@@ -85,12 +116,16 @@ def pending_requests(seen: Evidence) -> Iterator[Cause]:
     lines += [node.search(CONTROLLER_MANAGER, "certificate", "signing", "csr") for node in managers]
     if pending[0]["state"] == "pending":
         what = "certificate signing requests (CSRs) of kubelets are not being approved"
-        fix = "verify that the request comes from your node, then run kubectl certificate approve NAME"
+        text = (
+            f"verify that the request comes from your node, then run kubectl certificate approve {pending[0]['name']}"
+        )
+        fix = Fix(text, query("describe csr"))
     else:
         what = "the controller manager does not sign approved certificate signing requests (CSRs) of kubelets"
-        fix = (
+        fix = Fix(
             "check /etc/kubernetes/pki/ca.key and the controller manager's --cluster-signing-* flags. With an external "
-            "CA, run external_ca"
+            "CA, run external_ca",
+            inspect(f"ls -l {paths.CA_KEY}; grep cluster-signing {paths.MANIFESTS}/{CONTROLLER_MANAGER}.yaml"),
         )
     yield Cause("kubelet.signer", (CLUSTER,), what, tuple(lines), fix, LIKELY)
 
@@ -107,7 +142,7 @@ def controller_manager(seen: Evidence) -> Iterator[Cause]:
         for node in nodes
     ]
     lines += map(quote_pod, seen.pods(CONTROLLER_MANAGER))
-    fix = "fix the error in its log. If its manifest is missing, run create_cluster"
+    fix = Fix("fix the error in its log", container_log(CONTROLLER_MANAGER))
     what = "no kube-controller-manager is ready, so pods are not created and certificates are not signed"
     yield Cause("kubelet.controller_manager", tuple(node.host for node in nodes), what, tuple(lines), fix)
 
@@ -123,12 +158,14 @@ def stopped(seen: Evidence) -> Iterator[Cause]:
             continue  # it is waiting for kubeadm
         active = node.service("kubelet").get("active")
         if error:
-            what, fix = "the kubelet is crash looping", "fix the error in its log (journalctl -u kubelet)"
+            what, fix = "the kubelet is crash looping", Fix("fix the error in its log", journal("kubelet"))
         elif active:
-            what, fix = "the kubelet fails its health check", "read journalctl -u kubelet, then restart the kubelet"
+            what, fix = "the kubelet fails its health check", Fix("restart it", shell("systemctl restart kubelet"))
         else:
             what = "the kubelet is not running"
-            fix = "run systemctl enable --now kubelet. If it stops again, read journalctl -u kubelet"
+            fix = Fix(
+                "start it. If it stops again, read journalctl -u kubelet", shell("systemctl enable --now kubelet")
+            )
         line = error or node.last_error("kubelet")
         state = node.quote("service kubelet", "running" if active else "not running")
         known = known_errors.fix_for(line, known_errors.KUBELET, fix) if error or _exited_with_error(node) else fix
@@ -147,11 +184,13 @@ def no_pod_network(seen: Evidence) -> Iterator[Cause]:
         files = ", ".join(node.part("network").get("configurations") or ())
         logged = next(filter(None, (node.search(unit, *CNI_SIGNS) for unit in (*node.runtime_units, "kubelet"))), "")
         lines = (f"Node {node.name}: {found['reason']}", node.quote("/etc/cni/net.d", files or "empty"), logged)
-        fix = "install your CNI plugin, or find out why its pod is not running on this node"
+        fix = Fix("install your CNI plugin, or find out why its pod is not running on this node", SYSTEM_PODS)
         if files:
-            fix = "a CNI configuration exists, so check it and /opt/cni/bin, then restart the container runtime"
+            text = "a CNI configuration exists, so check it and /opt/cni/bin, then restart the container runtime"
+            fix = Fix(text, known_errors.CNI_FILES)
         elif seen.manages_cni:
-            fix = "run create_cluster, which installs the CNI plugin. If it is installed, restart its pod on this node"
+            text = "run create_cluster, which installs the CNI plugin. If it is installed, restart its pod on this node"
+            fix = Fix(text, CREATE_CLUSTER)
         yield Cause("kubelet.pod_network", (node.host,), "the node has no pod network (CNI)", lines, fix)
 
 
@@ -170,7 +209,7 @@ def pressure(seen: Evidence) -> Iterator[Cause]:
             logged = node.search("kubelet", "attempting to reclaim", "eviction")
             lines = (f"Node {node.name}: {text}", node.quote("now", usage) if usage else "", logged)
             what = f"the node has {kind}, so it rejects new pods and may evict running ones"
-            fix = PRESSURE_FIXES.get(kind, "run kubectl describe node for details")
+            fix = PRESSURE_FIXES.get(kind, Fix("read the Node's conditions", query(f"describe node {node.name}")))
             yield Cause(f"kubelet.{kind.lower()}", (node.host,), what, lines, fix)
 
 
@@ -179,6 +218,6 @@ def not_ready(seen: Evidence) -> Iterator[Cause]:
     for node, found in seen.registered():
         if not found["ready"]:
             logged = node.search("kubelet", *API_SIGNS) or node.last_error("kubelet")
-            fix = known_errors.fix_for(logged, known_errors.KUBELET, "read journalctl -u kubelet on the node")
+            fix = known_errors.fix_for(logged, known_errors.KUBELET, Fix("read the kubelet's log", journal("kubelet")))
             lines = (f"Node {node.name}: {found['reason']}", logged)
             yield Cause("kubelet.not_ready", (node.host,), "the node is NotReady", lines, fix, POSSIBLE)

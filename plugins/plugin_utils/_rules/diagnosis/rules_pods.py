@@ -21,6 +21,16 @@ from .model import (
     quote_path,
     quote_pod,
 )
+from .remedy import (
+    CREATE_CLUSTER,
+    FIREWALL,
+    SYSTEM_PODS,
+    Fix,
+    container_log,
+    inspect,
+    journal,
+    query,
+)
 
 # By the app label of a CNI plugin's DaemonSet: its main container, and what it needs between nodes by default.
 AGENTS = {
@@ -51,6 +61,7 @@ SANDBOX_SECONDS = 30
 # The overhead of a tunnel: https://docs.tigera.io/calico/latest/networking/configuring/mtu
 VXLAN_BYTES = 50
 TUNNELS = ("flannel.", "vxlan.calico", "cilium_vxlan")
+LINKS = inspect("ip link")
 BRIDGES = ("cni0", "cbr0", "kubeops0")
 
 
@@ -70,7 +81,7 @@ def agent(seen: Evidence) -> Iterator[Cause]:
         for pod in seen.pods_on(node):
             if pod["app"] in AGENTS and not pod["ready"]:
                 line = node.pod_error(pod, AGENTS[pod["app"]][0])
-                default = "fix the error in the pod's log or events (kubectl logs, kubectl describe pod)"
+                default = Fix("fix the error in the pod's log or events", container_log(AGENTS[pod["app"]][0]))
                 fix = known_errors.fix_for(line, known_errors.CNI_AGENT, default)
                 what = f"the CNI plugin's pod ({pod['app']}) is not ready"
                 yield Cause("pods.agent", (node.host,), what, (quote_pod(pod), line), fix)
@@ -87,12 +98,14 @@ def sandbox(seen: Evidence) -> Iterator[Cause]:
         about = _not_about_system_pods(node) if "pods" in seen.cluster and not unhealthy else ""
         if line := _node_error(node, NETWORK_SIGNS, within, about):
             what = "pods are stuck in ContainerCreating because the CNI plugin cannot set up their network"
-            default = "fix the error in the message: check the CNI plugin's log, and its files in /etc/cni/net.d"
+            text = "fix the error in the message: check the CNI plugin's log, and its files in /etc/cni/net.d"
+            default = Fix(text, known_errors.CNI_FILES)
             fix = known_errors.fix_for(line, known_errors.SANDBOX, default)
             yield Cause("pods.sandbox", (node.host,), what, (line, *pods), fix, CERTAIN if stuck else LIKELY)
         elif unhealthy and (line := _node_error(node, START_SIGNS, within, SYSTEM_POD)):
             what = "the container runtime cannot start pods"
-            fix = known_errors.fix_for(line, (), "fix the error in the message, and check the runtime's journal")
+            default = Fix("fix the error in the message", journal(*node.runtime_units, "kubelet"))
+            fix = known_errors.fix_for(line, (), default)
             yield Cause("pods.sandbox", (node.host,), what, (line, *pods), fix, LIKELY, "sandbox.runtime")
 
 
@@ -116,7 +129,7 @@ def forwarding(seen: Evidence) -> Iterator[Cause]:
             line = node.quote("net.ipv4.ip_forward", "0")
             fix = "run create_cluster, which enables it, and check whether a file in /etc/sysctl.d disables it again"
             what = "IP forwarding is disabled, so pod traffic is dropped"
-            yield Cause("pods.forwarding", (node.host,), what, (line, *probes), fix)
+            yield Cause("pods.forwarding", (node.host,), what, (line, *probes), Fix(fix, CREATE_CLUSTER))
 
 
 def firewall(seen: Evidence) -> Iterator[Cause]:
@@ -129,7 +142,9 @@ def firewall(seen: Evidence) -> Iterator[Cause]:
         rejected = node.search("coredns", "no route to host") if dns_down else ""
         if rules and (probes or rejected):
             lines = (*(node.quote("firewall", rule) for rule in rules[:3]), rejected, *probes)
-            yield Cause("pods.firewall", (node.host,), "a firewall drops pod traffic", lines, fix, LIKELY)
+            yield Cause(
+                "pods.firewall", (node.host,), "a firewall drops pod traffic", lines, Fix(fix, FIREWALL), LIKELY
+            )
 
 
 def mtu(seen: Evidence) -> Iterator[Cause]:
@@ -147,13 +162,13 @@ def mtu(seen: Evidence) -> Iterator[Cause]:
         if smallest and too_large:
             line = node.quote("MTU", f"{', '.join(too_large)}; the node network has {smallest}")
             fix = f"set the CNI plugin's MTU to {limit} or less, then restart its pods"
-            yield Cause("pods.mtu", (node.host,), what, (line, *failed[:2]), fix)
+            yield Cause("pods.mtu", (node.host,), what, (line, *failed[:2]), Fix(fix, LINKS))
             return
     fix = "find the smallest MTU between the nodes (tracepath), and lower the CNI plugin's MTU to fit it"
-    yield Cause("pods.mtu", (CLUSTER,), what, tuple(failed[:3]), fix, LIKELY)
+    yield Cause("pods.mtu", (CLUSTER,), what, tuple(failed[:3]), Fix(fix, LINKS), LIKELY)
 
 
-def _proxy_replacement(seen: Evidence) -> str:
+def proxy_replacement(seen: Evidence) -> str:
     """What implements Services instead of kube-proxy; empty if the cluster should have kube-proxy."""
     if seen.pods(PROXY):
         return ""
@@ -162,7 +177,7 @@ def _proxy_replacement(seen: Evidence) -> str:
 
 def service_proxy(seen: Evidence) -> Iterator[Cause]:
     """Service addresses do not work: kube-proxy or its replacement is missing or failing."""
-    replacement, no_pod_paths = _proxy_replacement(seen), _failed_pod_paths(seen)
+    replacement, no_pod_paths = proxy_replacement(seen), _failed_pod_paths(seen)
     for node, found in seen.registered():
         # A Service without ready pods refuses connections by design.
         kinds = SERVICE_PATHS if seen.path_works(node.host, "dns_pod") else SERVICE_PATHS[1:]
@@ -177,16 +192,19 @@ def service_proxy(seen: Evidence) -> Iterator[Cause]:
             continue
         what = "Service addresses (ClusterIPs) are unreachable from this node or its pods"
         if replacement:
-            fix = f"{replacement} implements Services in this cluster: check its status and its log on this node"
+            text = f"{replacement} implements Services in this cluster: check its status and its log on this node"
+            fix = Fix(text, SYSTEM_PODS)
             logged = node.last_error(AGENTS[replacement][0]) if replacement in AGENTS else ""
             yield Cause("pods.services", (node.host,), what, (*probes, logged), fix, LIKELY)
             continue
         logged = node.last_error(PROXY)
-        default = f"check the log of {PROXY} on this node, and restart its pod"
+        default = Fix(f"check the log of {PROXY} on this node, and restart its pod", container_log(PROXY))
         if down and not proxies:
-            default = f"check kubectl -n kube-system describe daemonset {PROXY}. If it is missing, run create_cluster"
+            text = "check the node selector, tolerations and events of its DaemonSet"
+            default = Fix(text, query(f"-n kube-system describe daemonset {PROXY}"))
         if down and not seen.pods(PROXY) and seen.pods("calico-node"):
-            default = f"if Calico's eBPF mode replaces {PROXY}, check the log of calico-node. Otherwise {default}"
+            text = f"if Calico's eBPF mode replaces {PROXY}, check the log of calico-node. Otherwise {default.text}"
+            default = Fix(text, default.command)
         fix = known_errors.fix_for(logged, (), default)
         if down:
             what = f"{PROXY} is missing or not ready, so Services do not work on this node"
@@ -199,20 +217,29 @@ def unreachable(seen: Evidence) -> Iterator[Cause]:
     """Pod addresses are unreachable for a reason that no other rule knows."""
     fix = f"check the CNI plugin's log, and make sure that the network between nodes allows {_plugin_traffic(seen)}"
     for host, line in _failed_pod_paths(seen).items():
-        yield Cause("pods.unreachable", (host,), "the node cannot reach CoreDNS pods", (line,), fix, POSSIBLE)
+        yield Cause(
+            "pods.unreachable", (host,), "the node cannot reach CoreDNS pods", (line,), Fix(fix, FIREWALL), POSSIBLE
+        )
 
 
 def endpoints(seen: Evidence) -> Iterator[Cause]:
-    """Services without ready endpoints."""
-    for service in seen.cluster.get("idle_services") or ():
-        pods, name = service["pods"], service["name"]
-        if name == "kube-system/kube-dns" and not any(pod["ready"] for pod in seen.pods("kube-dns")):
-            continue  # the findings about CoreDNS say more
-        why = "its pods are not ready" if pods else "no pod matches its selector"
-        lines = pods or [f"Service {name}: selector {service['selector']}"]
-        fix = (
-            "run kubectl describe pod for these pods" if pods else "correct the Service's selector or the pods' labels"
-        )
+    """Services without ready endpoints. Those of webhooks and aggregated APIs have findings that say more."""
+    extensions = (*(seen.cluster.get("webhooks") or ()), *(seen.cluster.get("aggregated_apis") or ()))
+    named = {one["service"] for one in extensions}
+    if not any(pod.get("ready") for pod in seen.pods("kube-dns")):
+        named.add("kube-system/kube-dns")
+    for service in (one for one in seen.cluster.get("idle_services") or () if one["name"] not in named):
+        name, namespace = service["name"], service["name"].partition("/")[0]
+        why, lines = "its pods are not ready", service["pods"]
+        fix = Fix("read the events of these pods", query(f"-n {namespace} describe pods -l {service['selector']}"))
+        if service.get("failure"):
+            why, lines = "its pods cannot be created", [service["failure"]]
+            fix = Fix("fix the error in the message", query(f"-n {namespace} get events"))
+        elif not lines:
+            why, lines = "no pod matches its selector", [f"Service {name}: selector {service['selector']}"]
+            fix = Fix(
+                "correct the Service's selector or the pods' labels", query(f"-n {namespace} get pods --show-labels")
+            )
         yield Cause(
             "pods.endpoints", (CLUSTER,), f"the Service {name} has no endpoints: {why}", tuple(lines), fix, LIKELY
         )

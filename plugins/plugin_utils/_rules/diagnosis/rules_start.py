@@ -1,18 +1,20 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The control plane does not start: disk, cgroup driver, manifests, images, containers, network (pure)."""
+"""The control plane does not start: cgroup driver, manifests, images, containers, network (pure)."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....module_utils._core.paths import MANIFESTS
-from ....module_utils._health.diagnosis import containers, logs
+from ....module_utils._core.errors import way_out
+from ....module_utils._core.paths import BACKUPS, MANIFESTS
+from ....module_utils._health.diagnosis import containers
+from ....module_utils._host.static_pods import STOPPED
+from ....module_utils._kubeadm import logs
 from ....module_utils._kubeadm.output import error, likely_cause
 from . import known_errors, rules_etcd
 from .model import (
-    API_SERVER,
     CERTAIN,
     COMPONENTS,
     ENDPOINT,
@@ -25,11 +27,18 @@ from .model import (
     quote_peer,
     quote_pod,
 )
+from .remedy import (
+    CREATE_CLUSTER,
+    FIREWALL,
+    RESUME,
+    Fix,
+    container_log,
+    inspect,
+    journal,
+)
 from .rules_api import load_balancer, rejected_flag
 from .rules_join import unjoined
 
-MIN_FREE_MIB, MIN_FREE_SHARE = 50, 0.01
-FULL = "no space left on device"
 # runc and cri-dockerd, given a cgroup path in the other driver's format; and the kubelet's own check.
 CGROUP_SIGNS = (
     "expected cgroupsPath to be of format", "cgroup-parent for systemd cgroup should be a valid slice",
@@ -54,18 +63,6 @@ SYSTEM_IMAGE = rf"sandbox|pause|kube-|etcd|coredns|{'|'.join(containers.NAMESPAC
 MANIFEST_SIGN = "process manifest file"
 
 
-def full_disk(seen: Evidence) -> Iterator[Cause]:
-    """A file system is full now. Log lines alone do not count, since space may have been freed."""
-    for node in seen.reachable:
-        for path, disk in (node.facts.get("disk") or {}).items():
-            if disk["free_mib"] < max(MIN_FREE_MIB, disk["total_mib"] * MIN_FREE_SHARE):
-                free = node.quote(path, f"{disk['free_mib']} of {disk['total_mib']} MiB free")
-                lines = [node.search(source, FULL) for source in (ETCD, "kubelet", *node.runtime_units, API_SERVER)]
-                fix = f"free disk space (du -xh --max-depth=3 {path} shows what uses it), or enlarge the disk"
-                yield Cause("start.disk", (node.host,), f"the file system of {path} is full", (free, *lines), fix)
-                break
-
-
 def cgroup_driver(seen: Evidence) -> Iterator[Cause]:
     """The kubelet and the runtime disagree. With a cgroupfs runtime, pods are restarted and nothing logs why."""
     for node in (node for node in seen.reachable if node.member and not node.absent):
@@ -82,7 +79,8 @@ def cgroup_driver(seen: Evidence) -> Iterator[Cause]:
             "use the driver in kubeops_cgroup_driver, then restart both"
         )
         what = "the kubelet and the container runtime use different cgroup drivers"
-        yield Cause("start.cgroup_driver", (node.host,), what, (line, values), fix, CERTAIN if unhealthy else LIKELY)
+        shown = Fix(fix, inspect(f"grep -ri cgroup /var/lib/kubelet/config.yaml /etc/{node.runtime or 'containerd'}"))
+        yield Cause("start.cgroup_driver", (node.host,), what, (line, values), shown, CERTAIN if unhealthy else LIKELY)
 
 
 def invalid_manifest(seen: Evidence) -> Iterator[Cause]:
@@ -91,8 +89,28 @@ def invalid_manifest(seen: Evidence) -> Iterator[Cause]:
     for node in seen.control_planes:
         line = node.search("kubelet", MANIFEST_SIGN, within=RETRY_SECONDS, about=names)
         if line and seen.unhealthy(node):
-            fix = f"correct the file in {MANIFESTS} that the message names. The kubelet then starts the pod"
+            fix = Fix(f"generate it again from the inventory. The invalid file is kept in {BACKUPS}", RESUME)
+            if "/kube-vip.yaml" in line:
+                fix = Fix("correct the file. The kubelet then starts the pod", journal("kubelet"))
             yield Cause("start.manifest", (node.host,), "a static pod manifest is invalid", (line,), fix)
+
+
+def missing_manifest(seen: Evidence) -> Iterator[Cause]:
+    """A control plane node that kubeadm has set up lacks a static pod manifest."""
+    for node in seen.control_planes:
+        markers = node.kubernetes.get("markers") or {}
+        if not markers.get("kubelet_conf") or markers.get("unfinished") or "components" not in node.kubernetes:
+            continue
+        stacked = markers.get("etcd_data") and not markers.get("etcd_service")
+        missing = [name for name in COMPONENTS if not node.has_manifest(name) and (name != ETCD or stacked)]
+        if not missing or not (stacked or node.kubernetes["components"] or markers.get("admin_conf")):
+            continue
+        lines = tuple(node.quote(MANIFESTS, f"{name}.yaml is missing") for name in missing)
+        fix = Fix("generate it again from the inventory. If you moved the file away, move it back instead", RESUME)
+        if node.observed.get("set_aside"):
+            text = "a playbook that stops the control plane, such as a restore, has not finished. Wait, or run it again"
+            fix = Fix(text, inspect(f"ls -l {STOPPED}"))
+        yield Cause("start.manifest", (node.host,), "a static pod manifest is missing", lines, fix)
 
 
 def missing_image(seen: Evidence) -> Iterator[Cause]:
@@ -105,7 +123,13 @@ def missing_image(seen: Evidence) -> Iterator[Cause]:
                 "check the image name, and the node's access to the registry (kubeops_image_repository, "
                 "kubeops_registry_mirrors, proxy). With a bundle, check that it contains the image"
             )
-            yield Cause("start.image", (node.host,), "an image cannot be pulled", (*waiting[:2], line), fix)
+            yield Cause(
+                "start.image",
+                (node.host,),
+                "an image cannot be pulled",
+                (*waiting[:2], line),
+                Fix(fix, journal("kubelet")),
+            )
 
 
 def failing_container(seen: Evidence) -> Iterator[Cause]:
@@ -119,7 +143,7 @@ def failing_container(seen: Evidence) -> Iterator[Cause]:
             what, fix = "etcd does not start because its data is damaged or lost", rules_etcd.fix_for_damage(seen, node)
             yield Cause("start.container", (node.host,), what, (line,), fix, kind="etcd.data")
             continue
-        default = f"fix the error in its log: {containers.LOGS}/kube-system_{component}-*/{component}/*.log"
+        default = Fix("fix the error in its log", container_log(component))
         fix = known_errors.fix_for(line, known_errors.CONTROL_PLANE, default)
         what = f"{component} has exited or is crash looping"
         yield Cause("start.container", (node.host,), what, (line,), fix, LIKELY, f"{component}.exited")
@@ -141,7 +165,7 @@ def network(seen: Evidence) -> Iterator[Cause]:
         if blocked and node.host not in new:
             fix = "open these ports in the firewalls in between, or correct the addresses in the inventory"
             what = "the host cannot connect to control plane ports"
-            yield Cause("start.network", (node.host,), what, tuple(blocked[:3]), fix)
+            yield Cause("start.network", (node.host,), what, tuple(blocked[:3]), Fix(fix, FIREWALL))
 
 
 def no_cluster(seen: Evidence) -> Iterator[Cause]:
@@ -149,7 +173,8 @@ def no_cluster(seen: Evidence) -> Iterator[Cause]:
     if seen.control_planes and all(node.absent and not node.kubeadm_failure for node in seen.control_planes):
         hosts = tuple(node.host for node in seen.control_planes)
         lines = (seen.control_planes[0].quote(MANIFESTS, "no control plane manifests"),)
-        yield Cause("start.never", hosts, "the cluster has not been created", lines, "run create_cluster", POSSIBLE)
+        fix = Fix("run create_cluster", CREATE_CLUSTER)
+        yield Cause("start.never", hosts, "the cluster has not been created", lines, fix, POSSIBLE)
 
 
 def kubeadm_failed(seen: Evidence) -> Iterator[Cause]:
@@ -160,4 +185,4 @@ def kubeadm_failed(seen: Evidence) -> Iterator[Cause]:
         if message and node.member and not node.joined:
             line = node.quote("kubeadm output", logs.entry(0, " ".join(message.split()))["text"])
             what = "kubeadm failed" + (f", probably because {cause}" if cause else "")
-            yield Cause("start.kubeadm", (node.host,), what, (line,), fix, POSSIBLE)
+            yield Cause("start.kubeadm", (node.host,), what, (line,), Fix(way_out(fix), journal("kubelet")), POSSIBLE)

@@ -26,6 +26,18 @@ from .model import (
     quote_peer,
     quote_pod,
 )
+from .remedy import (
+    CERTIFICATES,
+    FIREWALL,
+    RESUME,
+    SYSTEM_PODS,
+    Fix,
+    check,
+    container_log,
+    journal,
+    query,
+    shell,
+)
 from .rules_api import BALANCER_UNITS
 from .rules_join import unjoined
 from .rules_kubelet import LINK
@@ -36,11 +48,11 @@ FACTS = ("disk", "runtime", "services", "kubernetes")
 
 def observations(seen: Evidence) -> Iterator[Cause]:
     """Everything but the network probes."""
-    for check in (_etcd, _control_planes, _nodes, _services, _certificates, _pods, _not_inspected):
-        yield from check(seen)
+    for subject in (_etcd, _control_planes, _nodes, _services, _certificates, _pods, _not_inspected):
+        yield from subject(seen)
 
 
-def _finding(subject: str, host: str, what: str, fix: str, *evidence: str) -> Cause:
+def _finding(subject: str, host: str, what: str, fix: Fix, *evidence: str) -> Cause:
     return Cause(f"unhealthy.{subject}", (host,), what, evidence, fix, POSSIBLE)
 
 
@@ -51,13 +63,14 @@ def _etcd(seen: Evidence) -> Iterator[Cause]:
         down.update(one["name"] or one["id"] for one in state.get("members") or () if not one["works"])
         for member, alarm in state.get("alarms") or ():
             if alarm != FULL:
-                fix = "take a backup with backup_etcd, then read the member's log and docs/etcd.md"
+                fix = Fix("take a backup with backup_etcd, then read the member's log", rules_etcd.MEMBER_LOG)
                 line = node.quote(ETCD, f"member {member}")
                 yield _finding("etcd_alarm", CLUSTER, f"etcd has raised the alarm {alarm}", fix, line)
     for name in sorted(down):
         host = seen.by_name.get(name)
         lines = (rules_etcd.why_down(host), host.last_error(ETCD)) if host else (f"member {name} is not responding",)
-        fix = known_errors.fix_for(" ".join(lines), (), "check the member's log, and TCP ports 2379 and 2380")
+        log = rules_etcd.MEMBER_LOG if host else check("check_cluster")
+        fix = known_errors.fix_for(" ".join(lines), (), Fix("check the member's log, and TCP ports 2379 and 2380", log))
         yield _finding("etcd", host.host if host else name, "an etcd member is unhealthy", fix, *lines)
 
 
@@ -67,16 +80,17 @@ def _control_planes(seen: Evidence) -> Iterator[Cause]:
         known = "components" in node.kubernetes
         for name in (name for name in COMPONENTS[1:] if known and not node.has_manifest(name)):
             line = node.quote(MANIFESTS, f"{name}.yaml is missing")
-            fix = "restore the file, or run create_cluster"
+            fix = Fix("restore the file, or run create_cluster", RESUME)
             yield _finding("control_plane", node.host, f"{name} has no static pod manifest", fix, line)
         for name in filter(node.not_started, COMPONENTS[1:]):
-            fix = f"read journalctl -u kubelet, and check {MANIFESTS}/{name}.yaml and the kubelet's staticPodPath"
+            fix = Fix(f"check {MANIFESTS}/{name}.yaml and the kubelet's staticPodPath", journal("kubelet"))
             evidence = (node.quote(name, NOT_STARTED), node.search("kubelet", name))
             yield _finding("control_plane", node.host, f"{name} is not running", fix, *evidence)
         if not node.api_ready and node.has_manifest(API_SERVER) and not node.not_started(API_SERVER):
             state = node.quote(API_SERVER, node.part("cluster").get("seen") or "/readyz fails")
             lines = (state, node.last_error(API_SERVER) or node.last_error("kubelet"), node.last_error(ETCD))
-            fix = known_errors.fix_for(" ".join(lines), (), "read the logs of kube-apiserver and etcd in /var/log/pods")
+            default = Fix("read the logs of kube-apiserver and etcd", container_log(API_SERVER), rules_etcd.MEMBER_LOG)
+            fix = known_errors.fix_for(" ".join(lines), (), default)
             yield _finding("control_plane", node.host, "the API server is not ready", fix, *lines)
 
 
@@ -84,19 +98,19 @@ def _nodes(seen: Evidence) -> Iterator[Cause]:
     new = {node.host for node in unjoined(seen)}
     for node in (node for node in seen.reachable if node.member and node.kubernetes and node.host not in new):
         if node.joined and seen.node_objects and node.name not in seen.node_objects:
-            fix = "if the Node was deleted, restart the kubelet. If it has another name, set kubeops_node_name"
+            fix = Fix("if the Node has another name, set kubeops_node_name", query("get nodes -o wide"))
             lines = (f"the cluster has no Node {node.name}", node.last_error("kubelet"))
             yield _finding("node", node.host, "the host has joined, but is not registered as a Node", fix, *lines)
         elif not node.joined and not node.kubeadm_failure and (not node.absent or node.name in seen.node_objects):
             found = [node.quote("on disk", text) for text in node.kubernetes.get("evidence") or ("no kubeadm files",)]
-            fix = "run create_cluster --check to see what is missing and how to complete it"
+            fix = Fix("a dry run shows what is missing and how to complete it", check("create_cluster", "--check"))
             yield _finding("node", node.host, "the node's kubeadm setup is incomplete", fix, *found)
     # Windows workers, hosts outside --limit, and Nodes that are not in the inventory.
     for name, state in seen.node_objects.items():
         reasons = [*state.get("pressures", ()), *(() if state.get("ready", True) else (state["reason"],))]
         if reasons and name not in seen.by_name:
             what = "the Node is unhealthy, and its host was not inspected"
-            fix = "run kubectl describe node, and read the kubelet's log on the host"
+            fix = Fix("read its conditions, and the kubelet's log on the host", query(f"describe node {name}"))
             yield _finding("node", name, what, fix, *(f"Node {name}: {reason}" for reason in reasons))
 
 
@@ -104,7 +118,7 @@ def _services(seen: Evidence) -> Iterator[Cause]:
     for node in seen.reachable:
         for unit in filter(node.stopped, BALANCER_UNITS):
             lines = (node.quote(f"service {unit}", "enabled, but not running"), node.last_error(unit))
-            fix = f"read journalctl -u {unit}, then run systemctl start {unit}"
+            fix = Fix("start it, and check its journal for why it stopped", shell(f"systemctl start {unit}"))
             yield _finding("service", node.host, f"{unit} is not running", fix, *lines)
 
 
@@ -120,7 +134,13 @@ def _certificates(seen: Evidence) -> Iterator[Cause]:
         ]
         if lines:
             what = "certificates are invalid or about to expire"
-            yield _finding("certificate", node.host, what, "run check_certificates for details and fixes", *lines)
+            yield _finding(
+                "certificate",
+                node.host,
+                what,
+                Fix("run check_certificates for details and fixes", CERTIFICATES),
+                *lines,
+            )
 
 
 def _pods(seen: Evidence) -> Iterator[Cause]:
@@ -130,7 +150,7 @@ def _pods(seen: Evidence) -> Iterator[Cause]:
         node = seen.by_name.get(pod["node"])
         logged = node.pod_error(pod) or node.search("kubelet", pod.get("name") or pod["app"]) if node else ""
         what = f"system pods are not ready ({pod['app']})" if pod["app"] else "system pods are not ready"
-        fix = known_errors.fix_for(logged, (), "run kubectl describe pod and kubectl logs for these pods")
+        fix = known_errors.fix_for(logged, (), Fix("read the events and logs of these pods", SYSTEM_PODS))
         host = node.host if node else pod["node"] or CLUSTER
         yield _finding("pod", host, what, fix, quote_pod({"name": pod["app"], **pod}), logged)
 
@@ -142,7 +162,7 @@ def _not_inspected(seen: Evidence) -> Iterator[Cause]:
         notes = {**node.part("notes"), **facts, **(node.part("cluster").get("notes") or {})}
         if notes:
             lines = [node.quote(name, note) for name, note in notes.items()]
-            fix = "fix these errors, then run diagnose_cluster again"
+            fix = Fix("fix these errors, then run diagnose_cluster again", check("diagnose_cluster"))
             yield _finding("not_inspected", node.host, "some checks could not be run", fix, *lines)
 
 
@@ -152,5 +172,5 @@ def failed_probes(seen: Evidence) -> Iterator[Cause]:
         lines = [quote_peer(node, peer) for peer in node.observed.get("peers") or () if peer["result"] != "open"]
         lines += [quote_path(node.host, path) for path in seen.paths.get(node.host, ()) if path["seen"]]
         if lines:
-            fix = "check that the targets are running, and the firewalls and routes in between"
+            fix = Fix("check that the targets are running, and the firewalls and routes in between", FIREWALL)
             yield _finding("network", node.host, "network probes failed", fix, *lines)

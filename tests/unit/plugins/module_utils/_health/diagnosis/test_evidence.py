@@ -19,6 +19,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis 
     network,
     node,
 )
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis.services import without_endpoints
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.firewall import netlink
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime import cri
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import ApiClient
@@ -113,6 +114,8 @@ def part(name: str, ready: bool | None) -> dict[str, Any]:
 class Api:
     """Answers of an API server by the beginning of the path; it refuses all others."""
 
+    url = "https://127.0.0.1:6443"
+
     items = ApiClient.items
 
     def __init__(self, **answers: list[dict[str, Any]]) -> None:
@@ -143,7 +146,7 @@ def test_services_without_endpoints() -> None:
         service("kubernetes", None),
         service("outside", {"app": "c"}, type="ExternalName"),
     ]
-    found = cluster.without_endpoints(services, [part("served", True), part("idle", False)])
+    found = without_endpoints(services, [part("served", True), part("idle", False)])
     assert [one["metadata"]["name"] for one in found] == ["idle"]
 
 

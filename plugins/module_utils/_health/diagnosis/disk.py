@@ -1,0 +1,83 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds the largest files on a full file system that are not the data of a service. Read-only."""
+
+from __future__ import annotations
+
+import os
+import re
+import stat
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from ..._core import clock, paths
+from ..node_facts import DISKS, disk_space
+
+MIN_FREE_MIB, MIN_FREE_SHARE = 50, 0.01
+# Where logs, dumps, downloads and copies pile up. Volumes, images and programs are never offered.
+SEARCHED = (
+    paths.ETCD_DATA, "/var/log", "/var/tmp", "/tmp", "/var/cache", "/var/crash", "/var/backups",
+    "/var/lib/systemd/coredump", paths.STATE, "/root", "/home",
+)  # fmt: skip
+SKIPPED = (f"{paths.ETCD_DATA}/member", f"{paths.STATE}/bundle")
+DESTINATIONS = ("/var/tmp", "/root", "/home", "/srv", "/mnt")
+SEARCH_SECONDS = 5.0
+MIN_FILE_MIB, SPARE_MIB, SHOWN = 10, 1024, 3
+MIB = 1024 * 1024
+# Ansible would evaluate other names in a command as templates.
+_PLAIN = re.compile(r"[\w/.,:@+-]+")
+
+
+def is_full(space: dict[str, int]) -> bool:
+    """Whether so little is free that writes fail (pure)."""
+    return space["free_mib"] < max(MIN_FREE_MIB, space["total_mib"] * MIN_FREE_SHARE)
+
+
+def collect() -> dict[str, list[dict[str, Any]]]:
+    """By full path: files with path, mib, open (by a process) and room (a directory on another disk, or empty)."""
+    full = {
+        Path(path).stat().st_dev: path for path in reversed(DISKS) if Path(path).is_dir() and is_full(disk_space(path))
+    }
+    return {path: _largest(path, device) for device, path in full.items()}
+
+
+def _largest(full: str, device: int) -> list[dict[str, Any]]:
+    deadline = clock.monotonic() + SEARCH_SECONDS
+    # Files directly in the full directory count too, such as /filler.
+    found = {*_files(full, device, deadline, deep=False)}
+    found.update(one for root in SEARCHED for one in _files(root, device, deadline))
+    swap, held = Path("/proc/swaps").read_text(encoding="utf-8").split(), _open_files()
+    return [
+        {"path": path, "mib": mib, "open": path in held, "room": _room(device, mib)}
+        for mib, path in sorted((one for one in found if one[1] not in swap), reverse=True)[:SHOWN]
+    ]
+
+
+def _files(directory: str, device: int, deadline: float, *, deep: bool = True) -> Iterator[tuple[int, str]]:
+    with suppress(OSError), os.scandir(directory) as entries:  # files come and go, and not every directory exists
+        for entry in entries:
+            if clock.monotonic() > deadline:
+                return
+            found = entry.stat(follow_symlinks=False)
+            if found.st_dev != device or entry.path in SKIPPED or not _PLAIN.fullmatch(entry.path):
+                continue
+            if stat.S_ISDIR(found.st_mode) and deep:
+                yield from _files(entry.path, device, deadline)
+            elif stat.S_ISREG(found.st_mode) and (mib := found.st_blocks * 512 // MIB) >= MIN_FILE_MIB:
+                yield mib, entry.path
+
+
+def _open_files() -> set[str]:
+    found = set()
+    for process in Path("/proc").glob("[0-9]*"):
+        with suppress(OSError):  # the process has ended
+            found |= {os.path.realpath(link) for link in (process / "fd").iterdir()}
+    return found
+
+
+def _room(device: int, mib: int) -> str:
+    usable = (path for path in DESTINATIONS if Path(path).is_dir() and Path(path).stat().st_dev != device)
+    return next((path for path in usable if disk_space(path)["free_mib"] > mib + SPARE_MIB), "")

@@ -1,0 +1,87 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Services without endpoints, and the pods and workloads behind them. Read-only."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from typing import Any
+from urllib.parse import quote
+
+from ..._kube.api import ApiClient, object_path
+from ..._kubeadm import logs
+from ..verify.model import pod_condition
+
+# Services without endpoints that are examined. More are not needed to find a cause.
+MAX_IDLE = 20
+DISCOVERY = "discovery.k8s.io/v1"
+APPS = "apps/v1"
+SERVICE_OF = "kubernetes.io/service-name"
+
+
+def idle(api: ApiClient) -> list[dict[str, Any]]:
+    """Services whose pods are not ready, or are missing although no workload was scaled to zero."""
+    slices = api.items(f"/apis/{DISCOVERY}/endpointslices")
+    found = without_endpoints(api.items(object_path("services", "")), slices)
+    with ThreadPoolExecutor(MAX_IDLE) as pool:
+        return [one for one in pool.map(partial(_behind, api), found[:MAX_IDLE]) if not one["stopped"]]
+
+
+def without_endpoints(
+    services: Iterable[Mapping[str, Any]], slices: Iterable[Mapping[str, Any]]
+) -> list[Mapping[str, Any]]:
+    """Services with a selector and no ready endpoint."""
+    served = {
+        (part["metadata"]["namespace"], part["metadata"].get("labels", {}).get(SERVICE_OF))
+        for part in slices
+        if any((end.get("conditions") or {}).get("ready", True) for end in part.get("endpoints") or ())
+    }
+    return [
+        service
+        for service in services
+        if service["spec"].get("selector")
+        and service["spec"].get("type") != "ExternalName"
+        and (service["metadata"]["namespace"], service["metadata"]["name"]) not in served
+    ]
+
+
+def backend(api: ApiClient, name: str) -> dict[str, Any]:
+    """What is behind the Service NAMESPACE/NAME. serving: whether it has a ready endpoint, or needs none."""
+    namespace, _slash, own = name.partition("/")
+    service = api.get(object_path("services", own, namespace))
+    if service is None:
+        return {"name": name, "exists": False, "serving": False}
+    query = quote(f"{SERVICE_OF}={own}", safe="")
+    slices = api.items(f"{object_path('endpointslices', '', namespace, DISCOVERY)}?labelSelector={query}")
+    if not without_endpoints([service], slices):
+        return {"name": name, "exists": True, "serving": True}
+    return {**_behind(api, service), "exists": True, "serving": False}
+
+
+def _behind(api: ApiClient, service: Mapping[str, Any]) -> dict[str, Any]:
+    """The pods that match its selector. Without any, the workload that has no replicas, or that cannot create them."""
+    namespace, selector = service["metadata"]["namespace"], service["spec"]["selector"]
+    text = ",".join(f"{key}={value}" for key, value in selector.items())
+    pods = api.items(f"{object_path('pods', '', namespace)}?labelSelector={quote(text, safe='')}")
+    workloads = {
+        f"{kind}/{item['metadata']['name']}": item
+        for kind in (() if pods else ("deployment", "statefulset"))
+        for item in api.items(object_path(f"{kind}s", "", namespace, APPS))
+        if selector.items() <= (item["spec"]["template"]["metadata"].get("labels") or {}).items()
+    }
+    return {
+        "name": f"{namespace}/{service['metadata']['name']}",
+        "selector": text,
+        "pods": [f"{pod['metadata']['name']}: {pod_condition(pod).reason}" for pod in pods[:3]],
+        "stopped": next((name for name, item in workloads.items() if item["spec"].get("replicas") == 0), ""),
+        "failure": next(filter(None, (_failure(name, item) for name, item in workloads.items())), ""),
+    }
+
+
+def _failure(name: str, workload: Mapping[str, Any]) -> str:
+    """Why a Deployment's pods cannot be created, such as a quota or an admission error."""
+    found = [one for one in workload.get("status", {}).get("conditions", ()) if one["type"] == "ReplicaFailure"]
+    return str(logs.entry(0, f"{name}: {found[0].get('message')}")["text"]) if found else ""

@@ -1,0 +1,107 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The API server cannot reach an admission webhook or an aggregated API (pure)."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Callable, Iterator, Sequence
+
+from ....module_utils._core import paths
+from .model import CLUSTER, LIKELY, Cause, Evidence, Row
+from .remedy import Command, Fix, kubectl, query
+
+
+def webhooks(seen: Evidence) -> Iterator[Cause]:
+    """A webhook with failurePolicy Fail is down. If it blocks pods or Leases, it may never come back by itself."""
+    hooks = seen.cluster.get("webhooks") or ()
+    if blocked := list(dict.fromkeys(write for hook in hooks for write in hook["blocks"])):
+        names = ", ".join(hook["name"] for hook in hooks if hook["blocks"])
+        what = f"the admission webhook {names} is not responding, and blocks {', '.join(blocked)}"
+        lines = [line for hook in hooks for line in _about(hook)]
+        yield Cause("api.webhook", (CLUSTER,), what, tuple(lines), _bypass(hooks))
+        return
+    for hook in hooks:
+        what = f"the admission webhook {hook['name']} is not responding, and blocks writes to {_resources([hook])}"
+        fix = _scale_up(hook["backend"]) or _bypass([hook])
+        yield Cause("api.webhook", (CLUSTER,), what, _about(hook), fix, LIKELY, "api.idle_webhook")
+
+
+def _about(hook: Row) -> tuple[str, ...]:
+    about = f"{hook['kind']} {hook['configuration']}, webhook {hook['name']}"
+    return (f"{about}: {hook['error'] or 'failurePolicy is Fail'}", *_about_service(hook["backend"]))
+
+
+def _about_service(backend: Row) -> tuple[str, ...]:
+    if backend.get("serving", True):
+        return ()
+    if not backend["exists"]:
+        return (f"the Service {backend['name']} does not exist",)
+    stopped = backend["stopped"] and f"{backend['stopped']} has no replicas"
+    why = "; ".join(backend["pods"]) or stopped or backend["failure"] or "no pod matches its selector"
+    return (f"the Service {backend['name']} has no endpoints: {why}",)
+
+
+def _resources(hooks: Sequence[Row]) -> str:
+    return ", ".join(sorted({name for hook in hooks for name in hook["resources"]}))
+
+
+def _scale_up(backend: Row) -> Fix | None:
+    if not backend.get("stopped"):
+        return None
+    scale = f"-n {backend['name'].partition('/')[0]} scale {backend['stopped']} --replicas="
+    return Fix(
+        f"scale {backend['stopped']} up again",
+        kubectl(f"{scale}1"),
+        risk="someone may have stopped it on purpose",
+        undo=kubectl(f"{scale}0"),
+    )
+
+
+def _bypass(hooks: Sequence[Row]) -> Fix:
+    """Webhooks cannot intercept their own configuration. An ignored one still delays each request by its timeout."""
+    return Fix(
+        "let requests pass while the webhook is down. Repair its pods, then undo this",
+        _patched(hooks, lambda _hook: ("Ignore", 1)),
+        risk=f"until you undo it, {_resources(hooks)} are admitted without the webhook's checks and changes whenever "
+        "it does not respond within a second. If it enforces a security policy, review what was created meanwhile",
+        undo=_patched(hooks, lambda hook: ("Fail", hook["timeout"])),
+    )
+
+
+def _patched(hooks: Sequence[Row], settings: Callable[[Row], tuple[str, int]]) -> Command:
+    """One strategic merge patch for each configuration; its webhooks are merged by name."""
+    patches: dict[str, list[Row]] = {}
+    for hook in hooks:
+        policy, seconds = settings(hook)
+        entry = {"name": hook["name"], "failurePolicy": policy, "timeoutSeconds": seconds}
+        patches.setdefault(f"{hook['kind']} {hook['configuration']}", []).append(entry)
+    return kubectl(*(f"patch {name} -p {shlex.quote(json.dumps({'webhooks': own}))}" for name, own in patches.items()))
+
+
+def aggregated_apis(seen: Evidence) -> Iterator[Cause]:
+    """Discovery is incomplete for every client, and namespaces cannot be deleted (pkg/controller/namespace/deletion)."""
+    for api in seen.cluster.get("aggregated_apis") or ():
+        what = f"the aggregated API {api['name']} is unavailable, so deleted namespaces stay Terminating"
+        lines = (f"APIService {api['name']}: {api['reason']}", *_about_service(api["backend"]))
+        if api["backend"]["serving"]:
+            text = "its pods are ready, so check their logs, and that the control plane nodes can reach pods"
+            fix = Fix(text, query(f"describe apiservice {api['name']}"))
+        else:
+            fix = _scale_up(api["backend"]) or _unregister(api["name"])
+        kind = "api.aggregated_pods" if api["backend"]["serving"] or api["backend"].get("pods") else ""
+        yield Cause("api.aggregated", (CLUSTER,), what, lines, fix, kind=kind)
+
+
+def _unregister(name: str) -> Fix:
+    """The first call keeps a repeated command from emptying the copy."""
+    kept = f"{paths.KUBERNETES}/apiservice-{name}.yaml"
+    return Fix(
+        f"repair its pods, or unregister the API. Its definition is kept in {kept}",
+        kubectl(f"get apiservice {name}", f"get apiservice {name} -o yaml > {kept}", f"delete apiservice {name}"),
+        risk="namespaces that are being deleted then go without this API's objects being cleaned up, and its clients, "
+        "such as autoscalers, keep failing until you repair its pods and undo this",
+        undo=kubectl(f"create -f {kept}"),
+    )

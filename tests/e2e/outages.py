@@ -1,0 +1,338 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Outages of a real cluster. Unlike those in faults.py, they are ended by the commands that diagnose_cluster prints.
+
+A function yields once the outage is in place, with the seconds that it takes to show. After the repair it checks what
+is particular to it, and removes what it has added.
+"""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
+
+from .cluster import Cluster
+from .faults import CONTROL_PLANES, DATA, EVERYBODY, KUBECTL, MANIFESTS, SYSTEM, everywhere, wait_for_log
+
+AGNHOST = "registry.k8s.io/e2e-test-images/agnhost:2.53"
+QUOTA = {"quota-backend-bytes": str(32 * 1024 * 1024)}
+ETCD_LOG = "tail -n 50 /var/log/pods/kube-system_etcd-*/etcd/*.log"
+
+Steps = Callable[[Cluster], Iterator[float]]
+
+
+@dataclass(frozen=True)
+class Outage:
+    """rules: the causes that must come first. names: text that the diagnosis must have."""
+
+    name: str
+    rules: tuple[str, ...]
+    steps: Steps
+    names: str = ""
+
+
+OUTAGES: dict[str, Outage] = {}
+
+
+def outage(*rules: str, names: str = "") -> Callable[[Steps], Steps]:
+    """Add an outage to the table."""
+
+    def added(steps: Steps) -> Steps:
+        OUTAGES[steps.__name__] = Outage(steps.__name__, rules, steps, names)
+        return steps
+
+    return added
+
+
+def create(cluster: Cluster, item: Mapping[str, object]) -> None:
+    cluster.sh("cp1", f"echo {shlex.quote(json.dumps(item))} | {KUBECTL} create -f -")
+
+
+def until(cluster: Cluster, node: str, condition: str, seconds: int = 90) -> None:
+    cluster.sh(node, f"timeout {seconds} bash -c {shlex.quote(f'until {condition}; do sleep 1; done')}")
+
+
+# etcd
+
+
+def fill_etcd(cluster: Cluster, name: str) -> None:
+    """Write ConfigMaps of 800 kB until etcd refuses. name may use the number of the round, $i."""
+    if cluster.extra_vars.get("kubeops_etcd_extra_args") != QUOTA:
+        cluster.created(kubeops_etcd_extra_args=QUOTA)
+    cluster.kubectl("cp1", "create namespace bulk")
+    write = f"{KUBECTL} -n bulk create configmap {name} --from-file=/tmp/bulk -o json --dry-run=client"
+    apply = f"{KUBECTL} apply --server-side -f -"
+    text = "base64 /dev/urandom | head -c 800000 > /tmp/bulk"
+    said = cluster.sh("cp1", f"for i in $(seq 200); do {text}; {write} | {apply} 2>&1 || break; done")
+    assert "database space exceeded" in said, said
+
+
+@outage("api.etcd_space", names="old revisions")
+def etcd_full_of_history(cluster: Cluster) -> Iterator[float]:
+    fill_etcd(cluster, "rewritten")
+    yield 20
+    assert "rewritten" in cluster.kubectl("cp1", "-n bulk get configmaps")
+    cluster.kubectl("cp1", "delete namespace bulk")
+
+
+@outage("api.etcd_space", names="configmaps in namespace bulk")
+def etcd_full_of_live_objects(cluster: Cluster) -> Iterator[float]:
+    fill_etcd(cluster, "kept-$i")
+    yield 20
+    assert "kept-1" in cluster.kubectl("cp1", "-n bulk get configmaps")
+    # As the fix says.
+    cluster.extra_vars["kubeops_etcd_extra_args"] = {"quota-backend-bytes": str(2 * 1024**3)}
+    cluster.kubectl("cp1", "delete namespace bulk")
+
+
+def with_etcd_stopped(cluster: Cluster, node: str, script: str) -> None:
+    """The kubelet starts etcd again afterwards."""
+    cluster.sh(node, "systemctl stop kubelet")
+    cluster.stop_container(node, "etcd")
+    cluster.sh(node, f"set -e; {script}; systemctl start kubelet")
+
+
+@outage("start.disk", names=f"{DATA}/dump.sql")
+def full_disk_under_etcd(cluster: Cluster) -> Iterator[float]:
+    copy = f"rm -rf /root/etcd; cp -a {DATA} /root/etcd"
+    small = f"mount -t tmpfs -o size=$(( $(du -sm /root/etcd | cut -f1) + 300 ))m,mode=700 tmpfs {DATA}"
+    fill = f"cat /dev/zero > {DATA}/dump.sql || true"
+    with_etcd_stopped(
+        cluster, "cp3", f"{copy}; {small}; cp -a /root/etcd/. {DATA}; rm -f {DATA}/member/wal/*.tmp; {fill}"
+    )
+    wait_for_log(cluster, ("cp3",), ETCD_LOG, "no space left on device")
+    yield 0
+    cluster.sh("cp3", f"rm /var/tmp/kubeops-moved{DATA}/dump.sql")
+    until(cluster, "cp3", f"{KUBECTL} --server https://{cluster.address('cp3')}:6443 get --raw /readyz")
+    with_etcd_stopped(cluster, "cp3", f"{copy}; umount -l {DATA}; rm -rf {DATA}/*; cp -a /root/etcd/. {DATA}")
+
+
+def corrupt(cluster: Cluster, node: str) -> None:
+    cluster.sh(node, f"head -c 65536 /dev/urandom > {DATA}/db && mv {DATA}/db {DATA}/member/snap/db")
+    cluster.stop_container(node, "etcd")
+
+
+@outage("start.container", names="member=cp2")
+def corrupt_database_on_one_member(cluster: Cluster) -> Iterator[float]:
+    corrupt(cluster, "cp2")
+    wait_for_log(cluster, ("cp2",), ETCD_LOG, "invalid database")
+    yield 0
+
+
+@outage("start.container", names="too few members")
+def lost_quorum(cluster: Cluster) -> Iterator[float]:
+    cluster.kubectl("cp1", "create configmap before-the-loss")
+    for node in ("cp1", "cp3"):
+        corrupt(cluster, node)
+    for node in ("cp1", "cp3"):
+        wait_for_log(cluster, (node,), ETCD_LOG, "invalid database")
+    yield 5
+    cluster.kubectl("cp1", "delete configmap before-the-loss")
+
+
+# Extensions of the API server
+
+
+def webhook(cluster: Cluster, group: str, resource: str) -> None:
+    """A policy engine without pods, in its own namespace, which its webhook does not exempt."""
+    cluster.kubectl("cp1", "create namespace policy")
+    cluster.kubectl("cp1", f"-n policy create deployment policy --image={AGNHOST} --replicas=0 -- /agnhost pause")
+    cluster.kubectl("cp1", "-n policy expose deployment policy --port=443")
+    rules = [
+        {"apiGroups": [name], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"], "resources": [kind]}
+        for name, kind in dict.fromkeys([("", "pods"), (group, resource)])
+    ]
+    hook = {
+        "name": "check.policy.example.org",
+        "admissionReviewVersions": ["v1"],
+        "sideEffects": "None",
+        "failurePolicy": "Fail",
+        "clientConfig": {"service": {"namespace": "policy", "name": "policy"}},
+        "rules": rules,
+    }
+    head = {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration"}
+    create(cluster, {**head, "metadata": {"name": "policy"}, "webhooks": [hook]})
+    until(cluster, "cp1", f"! {KUBECTL} run blocked --image={AGNHOST} --dry-run=server")
+    cluster.kubectl("cp1", "-n policy scale deployment policy --replicas=1")
+
+
+def remove_webhook(cluster: Cluster) -> None:
+    cluster.kubectl("cp1", "delete validatingwebhookconfiguration policy")
+    cluster.kubectl("cp1", "delete namespace policy")
+
+
+@outage("api.webhook", names="new pods in policy")
+def webhook_blocks_its_own_pods(cluster: Cluster) -> Iterator[float]:
+    webhook(cluster, "", "pods")
+    yield 2
+    remove_webhook(cluster)
+
+
+@outage("api.webhook", names="Lease")
+def webhook_blocks_leases_after_a_power_cut(cluster: Cluster) -> Iterator[float]:
+    webhook(cluster, "coordination.k8s.io", "leases")
+    for switch in ("stop", "start"):
+        cluster.lab(switch, "--id", cluster.lab_id, "--all")
+    until(cluster, "cp1", f"{KUBECTL} get namespace default")
+    yield 20
+    remove_webhook(cluster)
+
+
+@outage("api.aggregated", names="v1beta1.metrics.k8s.io")
+def aggregated_api_without_endpoints(cluster: Cluster) -> Iterator[float]:
+    cluster.kubectl("cp1", f"{SYSTEM} create service clusterip metrics --tcp=443")
+    spec = {
+        "group": "metrics.k8s.io",
+        "version": "v1beta1",
+        "groupPriorityMinimum": 100,
+        "versionPriority": 100,
+        "insecureSkipTLSVerify": True,
+        "service": {"namespace": "kube-system", "name": "metrics"},
+    }
+    head = {"apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService"}
+    create(cluster, {**head, "metadata": {"name": "v1beta1.metrics.k8s.io"}, "spec": spec})
+    cluster.kubectl("cp1", "wait --for=condition=Available=false apiservice/v1beta1.metrics.k8s.io")
+    cluster.kubectl("cp1", "create namespace stuck")
+    cluster.kubectl("cp1", "delete namespace stuck --wait=false")
+    cluster.kubectl("cp1", "wait --for=condition=NamespaceDeletionDiscoveryFailure namespace/stuck")
+    yield 0
+    cluster.kubectl("cp1", "wait --for=delete namespace/stuck --timeout=120s")
+    cluster.kubectl("cp1", f"{SYSTEM} delete service metrics")
+
+
+# Static pods
+
+
+@outage("start.manifest", names="kube-apiserver.yaml")
+def broken_manifest(cluster: Cluster) -> Iterator[float]:
+    cluster.sh("cp1", f"sed -i 's/^    - --allow-privileged/\\t- --allow-privileged/' {MANIFESTS}/kube-apiserver.yaml")
+    until(cluster, "cp1", "! pgrep -x kube-apiserver")
+    yield 0
+    assert "\t" in cluster.sh("cp1", f"cat $(ls /var/lib/kubeops/backups{MANIFESTS}/kube-apiserver.* | tail -n 1)")
+
+
+@outage("start.manifest", names="kube-scheduler.yaml is missing")
+def deleted_manifests(cluster: Cluster) -> Iterator[float]:
+    cluster.sh("cp2", f"rm {MANIFESTS}/*.yaml")
+    until(cluster, "cp2", "! pgrep -x 'etcd|kube-apiserver'")
+    yield 0
+
+
+@outage("start.manifest", names="etcd.yaml is missing")
+def quorum_lost_with_two_manifests(cluster: Cluster) -> Iterator[float]:
+    everywhere(cluster, ("cp1", "cp2"), f"rm {MANIFESTS}/etcd.yaml")
+    for node in ("cp1", "cp2"):
+        until(cluster, node, "! pgrep -x etcd")
+    yield 10
+
+
+@outage("api.wrong_flag", names="--no-such-flag")
+def unknown_flag(cluster: Cluster) -> Iterator[float]:
+    cluster.sh("cp3", f"sed -i 's/- --leader-elect=true/&\\n    - --no-such-flag=1/' {MANIFESTS}/kube-scheduler.yaml")
+    wait_for_log(cluster, ("cp3",), "cat /var/log/pods/*kube-scheduler*/*/*.log", "unknown flag")
+    yield 2
+
+
+# Deleted objects
+
+
+@outage("addons.missing", names="DaemonSet kube-proxy")
+def deleted_kube_proxy(cluster: Cluster) -> Iterator[float]:
+    cluster.kubectl("cp1", f"{SYSTEM} delete daemonset kube-proxy --cascade=foreground")
+    everywhere(cluster, EVERYBODY, "iptables -w -t nat -F KUBE-SERVICES")  # as after a reboot
+    yield 0
+
+
+@outage("addons.missing", names="ConfigMap coredns")
+def deleted_corefile(cluster: Cluster) -> Iterator[float]:
+    cluster.kubectl("cp1", f"{SYSTEM} delete configmap coredns")
+    cluster.kubectl("cp1", f"{SYSTEM} delete pods -l k8s-app=kube-dns")
+    yield 0
+
+
+@outage("dns.missing")
+def dns_scaled_to_zero(cluster: Cluster) -> Iterator[float]:
+    cluster.kubectl("cp1", f"{SYSTEM} scale deployment coredns --replicas=0")
+    yield 3
+
+
+@outage("kubelet.node_deleted", names="no Node w1")
+def deleted_nodes(cluster: Cluster) -> Iterator[float]:
+    cluster.kubectl("cp1", "delete node w1 cp3")
+    yield 5
+    assert set(cluster.nodes()) == set(EVERYBODY)
+
+
+# Nodes
+
+EXPIRE_CLIENT = """
+import datetime as d, sys
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization as s
+text = sys.stdin.buffer.read()
+old = x509.load_pem_x509_certificate(text)
+key = s.load_pem_private_key(open("/etc/kubernetes/pki/ca.key", "rb").read(), None)
+now = d.datetime.utcnow()
+made = x509.CertificateBuilder(old.issuer, old.subject, old.public_key(), old.serial_number,
+    now - d.timedelta(days=366), now - d.timedelta(days=1))
+for one in old.extensions:
+    made = made.add_extension(one.value, one.critical)
+print(made.sign(key, hashes.SHA256()).public_bytes(s.Encoding.PEM).decode(), end="")
+"""
+CLIENT = "/var/lib/kubelet/pki/kubelet-client-current.pem"
+
+
+@outage("api.expired_certificates", names="--limit w2")
+def expired_kubelet_certificate(cluster: Cluster) -> Iterator[float]:
+    valid = cluster.sh("w2", f"sed -n '/BEGIN CERT/,/END CERT/p' {CLIENT}")
+    expired = cluster.sh("cp1", f"echo '{valid}' | python3 -c {shlex.quote(EXPIRE_CLIENT)}")
+    key = f"sed -n '/BEGIN.*KEY/,/END.*KEY/p' {CLIENT}"
+    cluster.sh("w2", f"key=$({key}); printf '%s%s\\n' '{expired}' \"$key\" > {CLIENT}; systemctl restart kubelet")
+    yield 5
+
+
+@outage("kubelet.runtime", "kubelet.stopped")
+def stopped_runtime_and_kubelet(cluster: Cluster) -> Iterator[float]:
+    cluster.sh("w1", "systemctl stop containerd")
+    cluster.sh("w2", "systemctl stop kubelet")
+    yield 5
+
+
+@outage("pods.forwarding")
+def forwarding_disabled(cluster: Cluster) -> Iterator[float]:
+    everywhere(cluster, ("w1", "w2"), "sysctl -w net.ipv4.ip_forward=0")
+    yield 0
+
+
+@outage("api.load_balancer", names="systemctl start haproxy")
+def stopped_load_balancer(cluster: Cluster) -> Iterator[float]:
+    everywhere(cluster, CONTROL_PLANES, "systemctl stop haproxy")
+    yield 5
+
+
+@outage("api.load_balancer", names="create_cluster")
+def broken_load_balancer_configuration(cluster: Cluster) -> Iterator[float]:
+    everywhere(
+        cluster, CONTROL_PLANES, "echo 'no such keyword' >> /etc/haproxy/haproxy.cfg; ! systemctl restart haproxy"
+    )
+    yield 5
+
+
+# Two at once
+
+
+@outage("api.load_balancer", "api.webhook")
+def stopped_load_balancer_and_a_webhook(cluster: Cluster) -> Iterator[float]:
+    webhook(cluster, "", "pods")
+    everywhere(cluster, CONTROL_PLANES, "systemctl stop haproxy")
+    yield 5
+    remove_webhook(cluster)
+
+
+@outage("start.container", "addons.missing")
+def corrupt_member_and_deleted_dns(cluster: Cluster) -> Iterator[float]:
+    cluster.kubectl("cp1", f"{SYSTEM} delete deployment coredns")
+    corrupt(cluster, "cp1")
+    wait_for_log(cluster, ("cp1",), ETCD_LOG, "invalid database")
+    yield 0
