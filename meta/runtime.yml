@@ -38,6 +38,7 @@ action_groups:
     - etcd_ship
     - etcd_snapshot
     - etcd_verify
+    - fleet_check
     - kube_apply
     - kube_proxy_mode
     - kubeadm_init
