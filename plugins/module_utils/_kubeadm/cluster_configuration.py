@@ -7,7 +7,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from typing import Any
 from urllib.parse import urlsplit
+
+from .._core import simple_yaml
 
 _ENDPOINT = re.compile(r"^controlPlaneEndpoint:[ \t]*(.*)\n?", re.MULTILINE)
 _CLUSTER_NAME = re.compile(r"^clusterName:[ \t]*(.*)", re.MULTILINE)
@@ -57,6 +60,13 @@ def disabled_addons(text: str) -> list[str]:
     """Return the add-ons that kubeadm neither installs nor upgrades, although the cluster may have them."""
     parts = {"coredns": "dns", "kube-proxy": "proxy"}
     return [name for name, part in parts.items() if re.search(_DISABLED.format(part=part), text, re.MULTILINE)]
+
+
+def etcd_extra_args(text: str) -> dict[str, Any]:
+    """Return the extra arguments of a stacked etcd. They are a mapping before kubeadm's v1beta4, and a list since."""
+    stored: Any = simple_yaml.parse(text) if text.strip() else {}
+    flags = ((stored.get("etcd") or {}).get("local") or {}).get("extraArgs") or {}
+    return flags if isinstance(flags, dict) else {flag["name"]: flag["value"] for flag in flags}
 
 
 def names(text: str) -> list[str]:

@@ -10,15 +10,21 @@ from pathlib import Path
 from typing import Any
 
 from .._core import files, paths, simple_yaml
-from .._core.plan import Plan, Step, named_diff
+from .._core.plan import Plan, Refused, Step, named_diff
 from .._core.runner import Runner
-from .._etcd import initial_flags
+from .._etcd import initial_flags, service_data
 from .._host import static_pods
 from .._kube import static_pod
 from . import component, config, containers, drift, generate, state
-from .local_health import ETCD
+from .local_health import API_SERVER, ETCD
 
 MANIFEST = "manifest"
+UNENCRYPTED = Refused(
+    "made_with",
+    f"the node has the encryption keys {paths.ENCRYPTION}, and the regenerated API server would not use them",
+    "kubeops_encryption_at_rest",
+    "set kubeops_encryption_at_rest to true. If no Secret is encrypted any more, move the file away instead",
+)
 
 
 def established(observed: Mapping[str, Any]) -> bool:
@@ -48,8 +54,10 @@ def observe(runner: Runner, observed: Mapping[str, Any], cluster: config.Cluster
         return Plan()
     wanted = generate.static_pods(runner, config.dump(config.init_documents(cluster, node)))
     data = static_pod.parse(wanted.get(ETCD, "")).argument("data-dir", paths.ETCD_DATA)
-    if ETCD in lost and not Path(data, "member").is_dir():
-        return Plan()  # the node has to join etcd again, or has never joined it
+    if ETCD in lost and (not Path(data, "member").is_dir() or service_data.belongs_to_service(data)):
+        return Plan()  # the node has to join etcd again, or its etcd is no static pod
+    if API_SERVER in lost and not cluster.encryption_file and Path(paths.ENCRYPTION).exists():
+        return Plan(refusals=(UNENCRYPTED,))
     return plan(wanted, texts, lost, cluster.version)
 
 

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 from ipaddress import ip_network
 
+from .._core import paths
 from .._core.plan import Refused
 from .._kube.static_pod import StaticPod, local_url, uses_local_etcd
 from . import cluster_configuration
@@ -83,7 +84,7 @@ def observe(manifests: Mapping[str, StaticPod], kubelet_config: str, configurati
     if apiserver is None:
         return MadeWith()
     return MadeWith(
-        etcd=STACKED if "etcd" in manifests and uses_local_etcd(apiserver) else EXTERNAL,
+        etcd=_etcd(apiserver, "etcd" in manifests, configuration),
         service_subnet=apiserver.argument("service-cluster-ip-range"),
         pod_subnet=manifests.get("kube-controller-manager", StaticPod()).argument("cluster-cidr"),
         dns_domain=_kubelet_scalar(kubelet_config, "clusterDomain"),
@@ -95,6 +96,15 @@ def observe(manifests: Mapping[str, StaticPod], kubelet_config: str, configurati
         address=apiserver.argument("advertise-address"),
         etcd_servers=apiserver.argument("etcd-servers"),
     )
+
+
+def _etcd(apiserver: StaticPod, has_manifest: bool, configuration: str) -> str:
+    """Without its manifest, a stacked etcd looks like an external one on this host that has kubeadm's file names."""
+    if not uses_local_etcd(apiserver) or "\n  external:" in configuration:
+        return EXTERNAL
+    if has_manifest:
+        return STACKED
+    return "" if apiserver.argument("etcd-cafile") == paths.ETCD_CA else EXTERNAL
 
 
 def _endpoint(configuration: str, apiserver: StaticPod) -> str:

@@ -49,7 +49,7 @@ def _save(dest: Path, admin_conf: str, *, dry: bool) -> dict[str, Any]:
         "diff": {"prepared": "".join(f"{dest}: {change}\n" for change in changes)},
     }
     if f"add context {merged.context}" in changes and merged.context != merged.current_context:
-        command = shlex.join(["kubectl", "--kubeconfig", str(dest), "config", "use-context", merged.context])
+        command = f"kubectl --kubeconfig {shlex.quote(str(dest))} config use-context {shlex.quote(merged.context)}"
         result["warnings"] = [f"{dest} keeps its current context, {merged.current_context}. To switch: {command}"]
     if dry or not changes:
         return result

@@ -10,7 +10,7 @@ from datetime import datetime
 from functools import partial
 from typing import Any
 
-from ..._core import clock, files, side_by_side, simple_yaml
+from ..._core import clock, files, side_by_side
 from ..._core.errors import KubeopsError
 from ..._kube.api import API_SERVER_MANIFEST, ApiClient, object_path
 from ..._kubeadm import addons, cluster_configuration, config, logs, stored_configuration
@@ -147,13 +147,10 @@ def _kubeadm(api: ApiClient) -> dict[str, Any]:
     managed = [name for name in config.ADDONS if name not in cluster_configuration.disabled_addons(text)]
     objects = (*addons.OBJECTS, addons.PROXY_CONFIG)
     missing = addons.missing(api, managed, objects)
-    stored: Any = simple_yaml.parse(text)
-    flags = ((stored.get("etcd") or {}).get("local") or {}).get("extraArgs") or {}
     return {
         "installed": [name for name in managed if any(one.addon == name and one not in missing for one in objects)],
         "missing": [{"addon": one.addon, "kind": one.kind, "name": one.name} for one in missing],
-        # A list since kubeadm's v1beta4.
-        "etcd_args": flags if isinstance(flags, dict) else {flag["name"]: flag["value"] for flag in flags},
+        "etcd_args": cluster_configuration.etcd_extra_args(text),
     }
 
 

@@ -9,7 +9,6 @@ from typing import Any
 
 from ..._inventory.proxy_environment import proxy_environment
 from ..._run.host import Host
-from ..._run.step import Steps, on_demand
 from . import signing_keys
 
 KUBERNETES, CONTAINER_RUNTIME = "kubeops-kubernetes", "kubeops-container-runtime"
@@ -47,5 +46,3 @@ def newest(host: Host) -> dict[str, Any]:
 def keyring(repository: str, key: str) -> str:
     """The path of a repository's apt key. apt expects a binary key only with this file extension."""
     return f"/etc/apt/keyrings/{repository}.{'gpg' if key.endswith('.gpg') else 'asc'}"
-
-

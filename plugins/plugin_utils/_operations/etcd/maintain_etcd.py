@@ -10,7 +10,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any
 
-import yaml
 from ansible.utils.display import Display
 
 from ....module_utils._core import paths
@@ -18,7 +17,7 @@ from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._etcd import usage
 from ....module_utils._etcd.alarms import CORRUPT, FULL
 from ....module_utils._etcd.members import COMPACT, DEFRAGMENT, LIVE_DATA
-from ....module_utils._kubeadm import api_storage, lock_record
+from ....module_utils._kubeadm import api_storage, cluster_configuration, lock_record
 from ..._plan.decide import CLUSTER
 from ..._run import cluster_lock, commands, maintenance
 from ..._run.control_plane import GROUP, TRY_NEXT, ControlPlanes
@@ -229,9 +228,8 @@ def _etcd_flags(nodes: ControlPlanes, host: Host) -> Mapping[str, Any]:
     if host.get("kubeops_etcd_extra_args") is not None:
         return dict(host["kubeops_etcd_extra_args"])
     __, result = nodes.run("kubeops.cluster.cluster_facts", {})
-    stored = yaml.safe_load(result.get("ansible_facts", {}).get("kubeops_cluster", {}).get("kubeadm_config", "")) or {}
-    flags = ((stored.get("etcd") or {}).get("local") or {}).get("extraArgs") or {}
-    return flags if isinstance(flags, dict) else {flag["name"]: flag["value"] for flag in flags}
+    stored = result.get("ansible_facts", {}).get("kubeops_cluster", {}).get("kubeadm_config", "")
+    return cluster_configuration.etcd_extra_args(stored)
 
 
 def _turns(host: Host, found: Result, asker: str) -> tuple[list[dict[str, str]], list[str]]:

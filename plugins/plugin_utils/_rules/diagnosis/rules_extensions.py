@@ -82,7 +82,7 @@ def _patched(hooks: Sequence[Row], settings: Callable[[Row], tuple[str, int]]) -
 
 
 def aggregated_apis(seen: Evidence) -> Iterator[Cause]:
-    """Discovery is incomplete for every client, and namespaces cannot be deleted (pkg/controller/namespace/deletion)."""
+    """Discovery is incomplete, and namespaces cannot be deleted (pkg/controller/namespace/deletion)."""
     for api in seen.cluster.get("aggregated_apis") or ():
         what = f"the aggregated API {api['name']} is unavailable, so deleted namespaces stay Terminating"
         lines = (f"APIService {api['name']}: {api['reason']}", *_about_service(api["backend"]))

@@ -7,14 +7,14 @@ from pathlib import Path
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import initial_flags
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import static_pod
-from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import generate, lost_manifests
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import lost_manifests
 
 from .test_repair import observed
 from .test_state import CONTROL_PLANE, WORKER
 
-FIXTURES = Path(__file__).parents[3] / "fixtures" / "kubeadm" / "1.36.3"
-WANTED = {name: (FIXTURES / f"{name}.yaml").read_text() for name in generate.MANIFESTS[:2]}
-API_SERVER = WANTED["kube-apiserver"]
+FIXTURES = Path(__file__).parents[3] / "fixtures" / "kubeadm"
+API_SERVER = (FIXTURES / "1.33.4" / "kube-apiserver.yaml").read_text()
+WANTED = {"etcd": (FIXTURES / "1.36.3" / "etcd.yaml").read_text(), "kube-apiserver": API_SERVER}
 
 
 @pytest.mark.parametrize(
@@ -50,10 +50,10 @@ def test_only_a_finished_control_plane_is_repaired(markers, established):
 
 def test_a_regenerated_etcd_cannot_bootstrap_a_new_cluster():
     assert initial_flags.begins_a_cluster(static_pod.parse(WANTED["etcd"]))
-    (step,) = lost_manifests.plan(WANTED, {**WANTED, "etcd": None}, ["etcd"], "v1.36.3").steps
+    (step,) = lost_manifests.plan(WANTED, {**WANTED, "etcd": None}, ["etcd"], "v1.33.4").steps
     assert not initial_flags.begins_a_cluster(static_pod.parse(step.data["text"]))
 
 
 def test_a_repair_is_no_upgrade():
-    planned = lost_manifests.plan(WANTED, {**WANTED, "etcd": None}, ["etcd"], "v1.37.0")
+    planned = lost_manifests.plan(WANTED, {**WANTED, "etcd": None}, ["etcd"], "v1.34.3")
     assert (planned.steps, [refused.rule for refused in planned.refusals]) == ((), ["version_change"])

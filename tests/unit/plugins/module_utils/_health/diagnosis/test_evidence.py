@@ -15,7 +15,6 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import (
     cluster,
     containers,
-    logs,
     network,
     node,
 )
@@ -23,6 +22,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis.
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.firewall import netlink
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime import cri
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import ApiClient
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import logs
 
 JOURNAL = """\
 1798001600.100000 w1 kubelet[293]: I1223 04:53:20.1 1 server.go:1] "Started kubelet"

@@ -193,8 +193,11 @@ def test_the_host_of_etcds_ca_signs_for_the_api_servers(given: dict[str, str], s
 def test_an_api_server_is_brought_back_before_repairs_only_where_no_other_was_seen(
     others: list[str], ready: bool, due: bool
 ) -> None:
-    facts = {"kubeops_node": observed.stamped({"kubernetes": {"state": "complete", "api_ready": ready}})}
+    facts = {
+        "kubeops_node": observed.stamped({"kubernetes": {"state": "complete", "api_ready": ready, "evidence": []}})
+    }
     hostvars = {name: {"ansible_facts": facts if name in ("cp1", *others) else {}} for name in ("cp1", "cp2")}
     # Of a play for hosts with something to do, it may be the only one all the same.
     run = {"ansible_play_hosts": ["cp1"], "ansible_facts": facts}
-    assert control_plane.revival(host("control_plane", hostvars=hostvars, **run)) == {"due": due}
+    found = control_plane.revival(host("control_plane", hostvars=hostvars, **run))
+    assert found == {"due": due, "damaged": [] if ready else ["cp1", *others]}
