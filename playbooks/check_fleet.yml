@@ -12,7 +12,8 @@
     playbook_needs: []
 
 - name: Fleet - read every cluster
-  hosts: localhost
+  # No host is contacted. With localhost alone, any --limit would skip the check and end without an error.
+  hosts: localhost:all
   connection: local
   gather_facts: false
   roles:

@@ -7,6 +7,7 @@ import json
 import subprocess
 import tempfile
 import time
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
@@ -17,7 +18,7 @@ from tests.fleet import Data, Server
 from . import table
 
 CONTEXTS, RATIO = 50, 5
-NODES, MIB = 5000, 400
+FEW, NODES, MIB = 5, 5000, 400
 ROUNDS, WRITERS = 3, 4
 
 
@@ -50,7 +51,7 @@ def verify(directory: Path, contexts: int, nodes: int) -> None:
 def seconds(directory: Path, kubeconfig: Path, contexts: int) -> float:
     run = fleet.check(directory, [kubeconfig], dest="fleet.json", report="fleet.html")
     assert run.rc == 0, run.tail()
-    verify(directory, contexts, 5)
+    verify(directory, contexts, FEW)
     return run.seconds
 
 
@@ -84,23 +85,28 @@ def peak(directory: Path, kubeconfig: Path) -> tuple[float, float]:
     return most, time.monotonic() - started
 
 
-def main() -> None:
+def kubeconfig_of(directory: Path, server: Server, count: int) -> Path:
+    access = (server.cluster(), server.user("admin", "system:masters"))
+    return fleet.kubeconfig(directory / f"config-{count}", {f"c{number}": access for number in range(count)})
+
+
+def speed(directory: Path, server: Server) -> None:
     """The API server shares the processors with the controller, and serves all 50 contexts."""
-    with tempfile.TemporaryDirectory() as name, fleet.server(Path(name, "api"), fleet.versions()[-1]) as server:
-        directory, access = Path(name), (server.cluster(), server.user("admin", "system:masters"))
-        one, many = (
-            fleet.kubeconfig(directory / f"config-{count}", {f"c{number}": access for number in range(count)})
-            for count in (1, CONTEXTS)
-        )
-        add_nodes(server, range(5))
-        seconds(directory, one, 1)  # fills Ansible's caches
-        rounds = [(seconds(directory, one, 1), seconds(directory, many, CONTEXTS)) for __ in range(ROUNDS)]
-        alone, together = zip(*rounds)
-        print(
-            table.render(
-                "check_fleet", [table.Row("1 context", alone), table.Row(f"{CONTEXTS} contexts", together, RATIO)]
-            )
-        )
-        add_nodes(server, range(5, NODES))
-        mib, took = peak(directory, one)
-        print(table.verdict(f"MiB of all processes for {NODES:,} Nodes, read in {took:.1f} s", mib, MIB))
+    one, many = (kubeconfig_of(directory, server, count) for count in (1, CONTEXTS))
+    add_nodes(server, range(FEW))
+    seconds(directory, one, 1)  # fills Ansible's caches
+    alone, together = zip(*((seconds(directory, one, 1), seconds(directory, many, CONTEXTS)) for __ in range(ROUNDS)))
+    rows = [table.Row("1 context", alone), table.Row(f"{CONTEXTS} contexts", together, RATIO)]
+    print(table.render("check_fleet", rows))
+
+
+def memory(directory: Path, server: Server) -> None:
+    add_nodes(server, range(NODES))
+    mib, took = peak(directory, kubeconfig_of(directory, server, 1))
+    print(table.verdict(f"MiB of all processes for {NODES:,} Nodes, read in {took:.1f} s", mib, MIB))
+
+
+def main(parts: Sequence[Callable[[Path, Server], None]] = (speed, memory)) -> None:
+    for part in parts:
+        with tempfile.TemporaryDirectory() as name, fleet.server(Path(name, "api"), fleet.versions()[-1]) as server:
+            part(Path(name), server)

@@ -10,12 +10,14 @@
     timeout: "{{ check_fleet_timeout }}"
     certificate_days: "{{ check_fleet_certificate_days }}"
     support_days: "{{ check_fleet_support_days }}"
-    end_of_life: "{{ check_fleet_end_of_life }}"
+    # Before ansible-core 2.19, a template turns a mapping with dates into text.
+    end_of_life: "{{ check_fleet_end_of_life | to_json }}"
     columns: "{{ check_fleet_columns }}"
     fail_on: "{{ check_fleet_fail_on }}"
     dest: "{{ check_fleet_dest }}"
     report: "{{ check_fleet_report }}"
     metrics: "{{ check_fleet_metrics }}"
+  run_once: true
   register: __check_fleet
 
 - name: Fail if a cluster reaches check_fleet_fail_on

@@ -170,7 +170,7 @@ def clusters(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fleet]:
             "old-login": (well.cluster(), well.user("reader", lifetime=EXPIRED)),
             "old-server": (well.cluster(server=expired), {"token": OPAQUE_TOKEN}),
             "sso": (well.cluster(), plugin("exit('The SSO session has expired')")),
-            "browser": (well.cluster(), plugin(f"import time; time.sleep(600)  # {directory}")),
+            "browser": (well.cluster(), plugin(f"open('hung', 'a'); import time; time.sleep(600)  # {directory}")),
             "no-file": (well.cluster(), {"client-certificate": "gone.crt", "client-key": "gone.key"}),
             "no-server": ({}, reader),
         }
@@ -251,6 +251,13 @@ def test_a_failure_is_a_row_with_its_reason(rows: dict[str, Data], name: str, ex
     assert rows[name]["nodes"] is None and rows[name]["checks"]["nodes"]["status"] == "unknown"
 
 
+@pytest.mark.usefixtures("rows")
+def test_a_cluster_that_hangs_does_not_hold_up_the_next(clusters: Fleet) -> None:
+    """kubectl lists the context browser before exec."""
+    hung, following = ((clusters.directory / name).stat().st_mtime for name in ("hung", "calls"))
+    assert following - hung < TIMEOUT / 2
+
+
 def test_missing_permissions_are_unknown(rows: dict[str, Data]) -> None:
     checks = rows[MARKUP]["checks"]
     for name in ("nodes", "skew", "deprecated_apis", "extensions", "budgets"):
@@ -301,7 +308,7 @@ def test_no_credential_is_shown_and_no_process_is_left(clusters: Fleet, run: Pla
 def test_an_interrupted_run_leaves_no_proxy(clusters: Fleet) -> None:
     command = [*fleet.PLAYBOOK, "-e", "check_fleet_contexts=browser", "-e", "check_fleet_timeout=600"]
     own = fleet.environment(clusters.directory, *clusters.kubeconfigs)
-    with subprocess.Popen(command, env=own, stdin=subprocess.DEVNULL) as process:
+    with subprocess.Popen(command, cwd=clusters.directory, env=own, stdin=subprocess.DEVNULL) as process:
         started = clock.until(lambda: "time.sleep" in "".join(running(clusters.directory)), 120, 0.2)
         process.send_signal(signal.SIGINT)
     assert started and clock.until(lambda: not running(clusters.directory), 30, 0.2)
@@ -335,6 +342,16 @@ def test_files_with_the_same_names_and_a_broken_one(clusters: Fleet) -> None:
         f"default ({directory}/well)": clusters.well.version,
         f"{directory}/broken": None,
     }
+
+
+def test_a_vendors_date_in_yaml_and_a_run_with_a_limit(clusters: Fleet) -> None:
+    minor = clusters.sick.version.rpartition(".")[0]
+    (clusters.directory / "dates.yml").write_text(f"check_fleet_end_of_life: {{k3s: {{{minor}: 2099-01-31}}}}")
+    options = ("-e", "@dates.yml", "-i", "localhost,other", "--limit", "other")
+    done = fleet.check(clusters.directory, clusters.kubeconfigs, *options, contexts=["sic*"], dest="dated.json")
+    assert done.rc == 2, done.tail()
+    [row] = json.loads((clusters.directory / "dated.json").read_text())["clusters"]
+    assert (row["end_of_life"], row["checks"]["support"]["status"]) == ("2099-01-31", "ok")
 
 
 def test_a_kubeconfig_is_never_overwritten(clusters: Fleet) -> None:

@@ -139,7 +139,7 @@ def _dates(given: Mapping[str, Any]) -> Iterator[tuple[tuple[str, Minor], date]]
         if str(name).lower() not in known:
             raise ValueError(f"{name!r} is not one of {', '.join(known.values())}")
         # YAML reads 1.30 as the number 1.3.
-        if not (isinstance(dates, Mapping) and all(isinstance(minor, str) for minor in dates)):
+        if not isinstance(dates, Mapping) or any(Minor.parse(str(minor)).minor < 10 for minor in dates):
             raise ValueError(f"{name}: {dates}")
         for minor, day in dates.items():
-            yield (known[name.lower()], Minor.parse(minor)), date.fromisoformat(str(day))
+            yield (known[name.lower()], Minor.parse(str(minor))), date.fromisoformat(str(day))
