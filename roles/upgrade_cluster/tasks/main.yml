@@ -105,7 +105,8 @@
             state: started
             server: "{{ upgrade_cluster_endpoint }}"
             hours: 72
-          delegate_to: "{{ __upgrade_cluster_run.probe_host }}"
+          # Ansible evaluates this even if it skips the task, as in a rollback, which has no participants.
+          delegate_to: "{{ __upgrade_cluster_run.probe_host | default(omit) }}"
           run_once: true
 
         - name: Upgrade one minor version after the other
@@ -130,7 +131,7 @@
         - name: Stop measuring API availability
           kubeops.cluster.api_probe:
             state: stopped
-          delegate_to: "{{ __upgrade_cluster_run.probe_host }}"
+          delegate_to: "{{ __upgrade_cluster_run.probe_host | default(omit) }}"
           run_once: true
           register: __upgrade_cluster_probe
 

@@ -50,3 +50,17 @@ def test_a_failed_trial_is_rolled_back(tmp_path: Path, fails: str, tried: list[s
     changes = [(call.host, call.asked["state"]) for call in stage.calls if call.asked.get("state") in STATES][::2]
     assert changes == [*((name, "trial") for name in tried), ("cp1", "rolled_back"), ("cp2", "rolled_back")]
     assert stage.calls[-1] == ("cluster_lock", "controller", {"state": "released"})
+
+
+@pytest.mark.oldest_core
+def test_a_rollback_on_request_needs_no_plan_of_an_upgrade(tmp_path: Path) -> None:
+    """The API may be down, so nothing else comes before the rollback."""
+    stage = Rehearsal(tmp_path, {"control_plane": ["cp1"]}, answers={"control_plane_version": IN_TRIAL})
+    run = stage.run([role("upgrade_cluster")], upgrade_cluster_mode="rollback", kubeops_bundle=str(tmp_path))
+    assert run.returncode == 0, run.stdout
+    calls = [call for call in stage.calls if call.module not in ("cluster_lock", "static_pods", "load_balancer_server")]
+    rolled_back = ["control_plane_version"] * 2
+    assert [call.module for call in calls] == [
+        "control_plane_version", "submit_plan", *rolled_back, "preflight", "cluster_verify",
+    ]  # fmt: skip
+    assert stage.calls[-1] == ("cluster_lock", "controller", {"state": "released"})
