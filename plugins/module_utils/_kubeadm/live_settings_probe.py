@@ -53,14 +53,14 @@ def probe(runner: Runner) -> dict[str, Any]:
     disabled = cluster_configuration.disabled_addons(cluster)
     proxy = any(item["metadata"]["name"] == "kube-proxy" for item in daemon_sets)
     # An add-on whose ConfigMap was deleted is damaged, not uninstalled.
-    installed = {"coredns": texts["coredns"] or coredns, "kube-proxy": texts["kube-proxy"] or proxy}
+    addons = {"coredns": texts["coredns"] or coredns, "kube-proxy": texts["kube-proxy"] or proxy}
     return {
         "cluster": cluster,
         "kubelet": texts["kubelet-config"].get("kubelet", ""),
         "kube_proxy": texts["kube-proxy"].get("config.conf", ""),
         "proxy_server": kubeconfig.server(texts["kube-proxy"].get("kubeconfig.conf", "")),
         "defaults": _defaults(runner),
-        "addons": [name for name, found in installed.items() if found and name not in disabled],
+        "addons": [name for name, found in addons.items() if found and name not in disabled],
         "api_port": int(apiserver.argument("secure-port", "6443")),
         "runtime_version": node["runtime_version"],
         "runtime_repository": _runtime_repository(),
