@@ -76,8 +76,8 @@ def peak(directory: Path, kubeconfig: Path) -> tuple[float, float]:
     """MiB of Ansible, its worker and kubectl together, and seconds."""
     command = [*fleet.PLAYBOOK, "-e", "check_fleet_dest=fleet.json check_fleet_report=fleet.html"]
     most, started, own = 0.0, time.monotonic(), fleet.environment(directory, kubeconfig)
-    quiet = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.DEVNULL)
-    with subprocess.Popen(command, cwd=directory, env=own, **quiet) as process:
+    none = subprocess.DEVNULL
+    with subprocess.Popen(command, cwd=directory, env=own, stdin=none, stdout=none, stderr=none) as process:
         while process.poll() is None:
             most = max(most, tree_mib(process.pid))
             time.sleep(0.02)

@@ -27,7 +27,7 @@ PACKAGE = Path("plugins/plugin_utils/_ansible")
 INHERITED = {
     "_task", "_execute_module", "_display", "_loader",  # the developer guide, "Developing plugins"
     "_templar",  # the porting guide of ansible-core 2.19, for plugin authors
-    "_requires_connection", "_supports_check_mode",  # flags that a subclass declares, like BYPASS_HOST_LOOP
+    "_requires_connection", "_supports_async", "_supports_check_mode",  # flags that a subclass declares
 }  # fmt: skip
 # The base classes that plugins extend, and the files that define them.
 BASES = {

@@ -17,7 +17,7 @@ from .._host.hardening import probe as hardening
 from .._host.packages.repositories import of_apt
 from .._kube import api_object, kubeconfig, static_pod
 from .._kube.api import ApiClient, admin, object_path
-from .._network.cni import bridge, calico, vxlan, windows_manifest
+from .._network.cni import bridge, calico, installed, vxlan, windows_manifest
 from . import by_hand, cluster_configuration, generate, journal
 from .cluster_probe import STATIC_PODS, node_summary
 from .probe import own_node_name

@@ -4,7 +4,7 @@
 - name: Install or download packages
   kubeops.cluster.packages:
     packages: "{{ __container_runtime_options.packages }}"
-    replace: "{{ __container_runtime_options.replace }}"
+    replace: "{{ __container_runtime_options['replace'] }}"
     advice: "{{ __container_runtime_options.advice }}"
     repository: "{{ __container_runtime_options.repository | default(omit) }}"
     fallback: "{{ __container_runtime_options.fallback | default(omit) }}"

@@ -4,7 +4,7 @@
   kubeops.cluster.packages:
     packages: "{{ __kubernetes_packages_options.packages }}"
     hold: "{{ __kubernetes_packages_options.hold }}"
-    replace: "{{ __kubernetes_packages_options.replace }}"
+    replace: "{{ __kubernetes_packages_options['replace'] }}"
     advice: "{{ __kubernetes_packages_options.advice }}"
     repository: "{{ __kubernetes_packages_options.repository }}"
     read_lists: "{{ __kubernetes_packages_options.read_lists }}"

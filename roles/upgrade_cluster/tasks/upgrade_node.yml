@@ -52,7 +52,7 @@
           ansible.builtin.replace:
             path: "{{ __upgrade_cluster_options.path }}"
             regexp: "{{ __upgrade_cluster_options.regexp }}"
-            replace: "{{ __upgrade_cluster_options.replace }}"
+            replace: "{{ __upgrade_cluster_options['replace'] }}"
           vars:
             __upgrade_cluster_options: >-
               {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:sandbox') }}

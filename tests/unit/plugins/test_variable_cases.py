@@ -11,7 +11,6 @@ from typing import Any
 import pytest
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
-from ansible_collections.kubeops.cluster.plugins.action import preflight
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import service_data
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import metadata
@@ -21,6 +20,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.identity 
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import extra_vars, groups
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model import Inventory, Surroundings
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory import rules, rules_numbers
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import inventory_sources
 
 from tools import paths
 
@@ -179,5 +179,6 @@ def test_an_integer_that_yaml_changes_is_refused(line: str, fix: str, tmp_path: 
     file.parent.mkdir()
     file.write_text(line)
     given = Inventory({"workers": ["w1"]}, {"w1": loader.load_from_file(str(file))})
-    found = rules_numbers.check(given, preflight.inventory_texts([str(tmp_path / "hosts.yml")], loader))
+    files = inventory_sources.files({"ansible_inventory_sources": [str(tmp_path)]})
+    found = rules_numbers.check(given, (path.read_bytes().decode() for path in files))
     assert [one.fix for one in found] == [fix] * bool(fix)
