@@ -15,7 +15,7 @@ from .._run.host import Host
 from .._run.step import WINDOWS_ROLE, Plans, RoleStep, Steps
 
 # Modules that run on a control plane, or that support Windows.
-ANY_SYSTEM = ("node_drain", "nodes_ready", "upgrade_node_facts", "upgrade_plan")
+ANY_SYSTEM = ("nodes_ready",)
 
 
 def collect(files: Iterable[ModuleType], table: str) -> dict[str, Any]:
