@@ -53,6 +53,16 @@ def _rows(task: Task) -> Iterator[tuple[str, ...]]:
             yield link, markdown.code(name), _module(step.module), _where(step), function
 
 
+def comments(task: Task) -> list[str]:
+    """The comments with which such a task says, in its own file, what it runs."""
+    found = []
+    for __, __, module, where, function in _rows(task):
+        source = "/".join(function.rstrip(")").split("/")[-2:]) + "".join(function.split("`")[1].partition(":")[1:])
+        runs = f"Runs {module.split('`')[1]}" if module else "Runs" if "calls nodes" in where else "Decides"
+        found.append(f"# {runs} {where}: {source}")
+    return found
+
+
 def section(role: roles.Role) -> str:
     """Empty for a role without such tasks."""
     rows = [row for task in role_tasks.below(f"roles/{role.name}/tasks/**/*.yml") for row in _rows(task)]

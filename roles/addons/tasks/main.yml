@@ -4,6 +4,7 @@
   ansible.builtin.ping:
 
 - name: Load and verify the add-ons
+  # Decides on the controller: create/addons.py:plan
   kubeops.cluster.role_plan: {role: addons}
   register: __addons
   run_once: true

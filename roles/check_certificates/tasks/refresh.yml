@@ -9,6 +9,7 @@
   when: check_certificates_metric_directory | length > 0
 
 - name: Collect the results of all hosts, for kubeops_report
+  # Decides on the controller: certificates/certificates.py:checked
   kubeops.cluster.role_plan:
     role: check_certificates
     per_host:

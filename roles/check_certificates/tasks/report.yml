@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Collect the results of all hosts
+  # Decides on the controller: certificates/certificates.py:checked
   kubeops.cluster.role_plan:
     role: check_certificates
     per_host:

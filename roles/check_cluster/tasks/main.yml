@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Validate the thresholds
+  # Decides on the controller: health/check.py:begin
   kubeops.cluster.role_plan:
     role: check_cluster_begin
   run_once: true
@@ -13,6 +14,7 @@
   when: kubeops_version is not defined
   block:
     - name: Read the version of the control planes
+      # Decides on the controller: health/check.py:running_version
       kubeops.cluster.role_plan: {role: check_cluster_version}
       run_once: true
       register: __check_cluster_version
@@ -23,6 +25,7 @@
         kubeops_version: "{{ __check_cluster_version.version }}"
 
 - name: Check whether Kubespray manages the cluster
+  # Decides on the controller: health/check.py:ownership
   kubeops.cluster.role_plan: {role: check_cluster_owner}
   run_once: true
   register: __check_cluster_owner
@@ -36,6 +39,7 @@
   when: not __check_cluster_owner.kubespray
 
 - name: Check the cluster as a whole
+  # Runs cluster_health on any control plane node that responds: health/check.py:whole
   kubeops.cluster.node_step:
     name: cluster_health
   run_once: true
@@ -44,6 +48,7 @@
   failed_when: false
 
 - name: Check the node
+  # Runs node_health on the host: health/check.py:node
   kubeops.cluster.node_step:
     name: node_health
   register: __check_cluster_node
@@ -51,6 +56,7 @@
   failed_when: false
 
 - name: Show the result of each check, and what is wrong
+  # Decides on the controller: health/check.py:report
   kubeops.cluster.role_plan: {role: check_cluster}
   run_once: true
   register: __check_cluster

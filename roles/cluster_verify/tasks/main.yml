@@ -5,17 +5,20 @@
   run_once: true
 
 - name: Wait for flannel and kube-proxy on Windows nodes
+  # Runs windows_verify on any control plane node that responds: windows/windows_verify.py:network
   kubeops.cluster.node_step:
     name: windows_network
   run_once: true
 
 - name: Check the cluster as a whole
+  # Runs cluster_verify on any control plane node that responds: create/cluster.py:verification
   kubeops.cluster.node_step:
     name: verification
   run_once: true
   register: __cluster_verify_cluster
 
 - name: Decide whether pods are tested
+  # Decides on the controller: create/cluster.py:verification_plan
   kubeops.cluster.role_plan:
     role: cluster_verify
   run_once: true
@@ -28,6 +31,7 @@
     - not ansible_check_mode
 
 - name: Check the components of this control plane
+  # Runs node_verify on the host: create/cluster.py:components
   kubeops.cluster.node_step:
     name: components
   when: not __cluster_verify.pods or ansible_check_mode

@@ -5,6 +5,7 @@
   when: not ansible_facts | kubeops.cluster.observed_node
 
 - name: Check the installed container runtime
+  # Decides on the controller: create/container_runtime_program.py:plan
   kubeops.cluster.role_plan:
     role: container_runtime
   register: __container_runtime
@@ -26,6 +27,7 @@
     - __container_runtime_options | length > 0
 
 - name: Plan the rolling restart
+  # Decides on the controller: create/container_runtime.py:restarts
   kubeops.cluster.role_plan:
     role: container_runtime_restarts
     per_host:

@@ -5,6 +5,7 @@
   when: not ansible_facts | kubeops.cluster.observed_node
 
 - name: Find control plane nodes that are incomplete or down
+  # Decides on the controller: create/control_plane.py:revival
   kubeops.cluster.role_plan:
     role: control_plane_revival
   register: __control_plane_revival
@@ -20,6 +21,7 @@
     - not ansible_facts.kubeops_node.kubernetes.api_ready
 
 - name: Refuse to create a second cluster, or to change one without a healthy control plane
+  # Decides on the controller: create/control_plane.py:plan
   kubeops.cluster.role_plan:
     role: control_plane
   register: __control_plane
@@ -57,6 +59,7 @@
   any_errors_fatal: true
 
 - name: Start the DNS cache before kubelets use it
+  # Runs cluster_dns on any control plane node that responds: create/dns.py:before_kubelets
   kubeops.cluster.node_step:
     name: dns_cache
   run_once: true
@@ -103,6 +106,7 @@
   when: __control_plane_options | length > 0
 
 - name: Labels and taints
+  # Runs node_metadata on any control plane node that responds: create/cluster.py:metadata
   kubeops.cluster.node_step:
     name: metadata
     inputs:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Apply changed settings
+  # Runs kubeadm_reconfigure on the host, in maintenance if necessary: create/control_plane.py:settings
   kubeops.cluster.node_step:
     name: control_plane_settings
     options: {revive_only: "{{ __control_plane_revive_only | default(false) }}"}

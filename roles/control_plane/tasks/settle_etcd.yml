@@ -6,6 +6,7 @@
   when: inventory_hostname == __control_plane_turn
   block:
     - name: Prevent etcd from bootstrapping a new cluster
+      # Runs etcd_instance on the host, in maintenance if necessary: create/control_plane.py:settle_etcd
       kubeops.cluster.node_step:
         name: settle_etcd
       any_errors_fatal: true

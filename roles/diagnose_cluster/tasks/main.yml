@@ -2,6 +2,7 @@
 # An unreachable host is a finding, so it does not fail the run.
 ---
 - name: Collect evidence on every host
+  # Runs node_evidence on the host: health/diagnosis.py:evidence
   kubeops.cluster.node_step:
     name: evidence
   register: __diagnose_cluster_evidence
@@ -12,6 +13,7 @@
   failed_when: false
 
 - name: Test DNS, Service and pod connectivity
+  # Runs node_paths on the host: health/diagnosis.py:paths
   kubeops.cluster.node_step:
     name: pod_paths
   register: __diagnose_cluster_paths
@@ -22,6 +24,7 @@
   failed_when: false
 
 - name: Show the causes
+  # Decides on the controller: health/diagnosis.py:conclude
   kubeops.cluster.role_plan:
     role: diagnose_cluster
   run_once: true

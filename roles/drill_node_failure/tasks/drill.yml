@@ -49,5 +49,6 @@
       kubeops.cluster.recovery_time: {state: absent}
 
 - name: Compare with the targets
+  # Decides on the controller: health/drill.py:result
   kubeops.cluster.role_plan: {role: drill_node_failure_result}
   register: drill_node_failure_result

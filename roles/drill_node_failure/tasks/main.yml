@@ -9,6 +9,7 @@
   run_once: true
 
 - name: Select the node and an observing control plane
+  # Decides on the controller: health/drill.py:chosen
   kubeops.cluster.role_plan: {role: drill_node_failure}
   register: __drill_node_failure
   run_once: true

@@ -15,6 +15,7 @@
   register: __drill_restore_found
 
 - name: Choose the hosts and the snapshot
+  # Decides on the controller: health/drill_restore.py:chosen
   kubeops.cluster.role_plan: {role: drill_restore}
   run_once: true
   register: __drill_restore

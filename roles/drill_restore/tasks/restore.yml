@@ -32,6 +32,7 @@
       register: __drill_restore_done
 
     - name: Compare with the targets
+      # Decides on the controller: health/drill_restore.py:result
       kubeops.cluster.role_plan: {role: drill_restore_result}
       register: drill_restore_result
   always:

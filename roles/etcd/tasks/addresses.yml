@@ -21,6 +21,7 @@
   check_mode: false
 
 - name: Refuse to move members that hold data
+  # Decides on the controller: etcd/etcd.py:refuse_moves
   kubeops.cluster.role_plan: {role: etcd_addresses}
   any_errors_fatal: true
 

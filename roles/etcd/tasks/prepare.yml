@@ -5,6 +5,7 @@
   when: not ansible_facts | kubeops.cluster.observed_node
 
 - name: Open the firewall
+  # Runs node_firewall on the host: create/firewall.py:rules
   kubeops.cluster.node_step: {name: firewall}
 
 - name: Install the Python library for certificates
@@ -16,6 +17,7 @@
   when: not ansible_facts.kubeops_node.python.cryptography
 
 - name: Install binaries from the bundle
+  # Runs bundle_install on the host: etcd/etcd.py
   kubeops.cluster.node_step: {name: etcd_bundle}
   register: __etcd_bundled
 
@@ -40,7 +42,9 @@
   register: __etcd_ca_key
 
 - name: Ensure that the etcd CA exists
+  # Runs cert_authority on the host: etcd/etcd.py:authority
   kubeops.cluster.node_step: {name: etcd_authority}
 
 - name: Issue certificates
+  # Runs cert_issue on the host: etcd/etcd.py:certificates
   kubeops.cluster.node_step: {name: etcd_certificates}

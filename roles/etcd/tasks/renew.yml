@@ -6,12 +6,14 @@
 
 # Also works if the members serve expired certificates. They load new files without a restart.
 - name: Issue certificates
+  # Runs cert_issue on the host: etcd/etcd.py:certificates
   kubeops.cluster.node_step: {name: etcd_certificates}
 
 - name: Check that the new certificates are in use
   when: not ansible_check_mode
   block:
     - name: Compare served certificates with those on disk
+      # Runs cert_check on the host: etcd/etcd.py
       kubeops.cluster.node_step: {name: etcd_served}
       register: __etcd_served
       until: __etcd_served is not failed
@@ -19,6 +21,7 @@
       delay: 2
 
     - name: Check the member's health
+      # Runs etcd_member on the host: etcd/etcd.py:health
       kubeops.cluster.node_step: {name: etcd_health}
       register: __etcd_health
       until: __etcd_health is not failed

@@ -2,6 +2,7 @@
 ---
 # create_cluster runs this role even with an empty plan, for which it takes no lock.
 - name: Take the cluster lock for a change that the plan did not have
+  # Runs on the controller, which calls nodes: nodes/maintenance.py:lock
   kubeops.cluster.node_step: {name: lock}
   run_once: true
   any_errors_fatal: true
@@ -9,6 +10,7 @@
 
 # A failure on one host stops the rollout.
 - name: Configure, then start, join, restart or replace the member
+  # Runs etcd_instance on the host: etcd/etcd.py:member
   kubeops.cluster.node_step:
     name: etcd_member
     options: {first: "{{ __etcd.first }}"}

@@ -5,6 +5,7 @@
   ansible.builtin.ping:
 
 - name: Select the nodes that must reconnect
+  # Decides on the controller: etcd/etcd_aftermath.py:awaited
   kubeops.cluster.role_plan: {role: etcd_aftermath_awaited}
   register: __etcd_aftermath
   run_once: true
@@ -28,6 +29,7 @@
   register: __etcd_aftermath_pods
 
 - name: Collect the findings of all hosts
+  # Decides on the controller: etcd/etcd_aftermath.py:left
   kubeops.cluster.role_plan: {role: etcd_aftermath_left}
   register: __etcd_aftermath_left
   run_once: true
@@ -44,6 +46,7 @@
   run_once: true
 
 - name: Warn if the data is from another Kubernetes version
+  # Decides on the controller: etcd/etcd_aftermath.py:versions
   kubeops.cluster.role_plan: {role: etcd_aftermath_versions}
   run_once: true
 
@@ -58,5 +61,6 @@
   run_once: true
 
 - name: Wait until every node is Ready
+  # Runs nodes_ready on the host: etcd/etcd_aftermath.py:readiness
   kubeops.cluster.node_step: {name: etcd_aftermath_readiness}
   run_once: true

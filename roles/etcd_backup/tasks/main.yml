@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Validate the timer settings and the controller directory
+  # Decides on the controller: etcd/etcd_backup.py:refuse
   kubeops.cluster.role_plan: {role: etcd_backup_request}
 
 # Unreachable hosts leave the play here, so that another host can take the snapshot. Pruning first frees space if the
@@ -48,6 +49,7 @@
   failed_when: false
 
 - name: Choose the host, or fail if none reaches etcd
+  # Decides on the controller: etcd/etcd_backup.py:taker
   kubeops.cluster.role_plan:
     role: etcd_backup_taker
     per_host:
@@ -90,6 +92,7 @@
   when: inventory_hostname == __etcd_backup_taker.host
 
 - name: Plan the remaining steps
+  # Decides on the controller: etcd/etcd_backup.py:parts
   kubeops.cluster.role_plan:
     role: etcd_backup_parts
     inputs:
@@ -115,6 +118,7 @@
   when: __etcd_backup.line | length > 0 and __etcd_backup_failed | length == 0
 
 - name: Report the result to workflows
+  # Decides on the controller: etcd/etcd_backup.py:outcome
   kubeops.cluster.role_plan:
     role: etcd_backup_outcome
     inputs:

@@ -2,6 +2,7 @@
 # Uploads an existing snapshot.
 ---
 - name: Validate the backup settings
+  # Decides on the controller: etcd/etcd_backup.py:refuse
   kubeops.cluster.role_plan: {role: etcd_backup_request}
 
 # The snapshot of the previous job in a workflow, or else this host's newest.
@@ -13,6 +14,7 @@
   register: __etcd_backup_taken
 
 - name: Select the destinations
+  # Decides on the controller: etcd/etcd_backup.py:places
   kubeops.cluster.role_plan: {role: etcd_backup_places}
   register: __etcd_backup
 
@@ -27,6 +29,7 @@
     loop_var: __etcd_backup_part
 
 - name: Report the result to workflows
+  # Decides on the controller: etcd/etcd_backup.py:outcome
   kubeops.cluster.role_plan:
     role: etcd_backup_outcome
     inputs:

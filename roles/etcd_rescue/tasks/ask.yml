@@ -20,6 +20,7 @@
   failed_when: false
 
 - name: Decide whether there is a quorum
+  # Decides on the controller: etcd/etcd_rescue.py:quorum
   kubeops.cluster.role_plan:
     role: etcd_rescue_quorum
     per_host:

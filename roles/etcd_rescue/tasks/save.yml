@@ -40,6 +40,7 @@
   failed_when: false
 
 - name: Refuse to stop a running member without a snapshot
+  # Decides on the controller: etcd/etcd_rescue.py:refuse_unsaved
   kubeops.cluster.role_plan:
     role: etcd_rescue_saved
     per_host:
@@ -82,6 +83,7 @@
   failed_when: false
 
 - name: Choose the newest data, and refuse to lose unreadable newer data
+  # Decides on the controller: etcd/etcd_rescue.py:choose
   kubeops.cluster.role_plan:
     role: etcd_rescue_choice
     per_host:

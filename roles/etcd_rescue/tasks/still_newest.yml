@@ -6,6 +6,7 @@
   ansible.builtin.include_tasks: ask.yml
 
 - name: Refuse to lose data written in the meantime
+  # Decides on the controller: etcd/etcd_rescue.py:refuse_older
   kubeops.cluster.role_plan:
     role: etcd_rescue_newest
     per_host:

@@ -14,6 +14,7 @@
   run_once: true
 
 - name: Require the cluster's name and every host
+  # Decides on the controller: etcd/etcd_rescue.py:refuse_request
   kubeops.cluster.role_plan:
     role: etcd_rescue_request
     inputs:
@@ -23,6 +24,7 @@
   ansible.builtin.include_tasks: ask.yml
 
 - name: Compare names and addresses with those of the members
+  # Decides on the controller: etcd/etcd_restore.py:refuse_settings
   kubeops.cluster.role_plan:
     role: etcd_rescue_settings
     inputs:
@@ -60,6 +62,7 @@
   when: "'etcd' in group_names and __etcd_rescue_disk.data.has_data | default(false)"
 
 - name: Refuse if there is a quorum, or may be one
+  # Decides on the controller: etcd/etcd_rescue.py:refuse_quorum
   kubeops.cluster.role_plan:
     role: etcd_rescue_permission
     per_host:

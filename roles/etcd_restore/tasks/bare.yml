@@ -11,6 +11,7 @@
   when: "'etcd' in group_names"
 
 - name: Decide which hosts can start a member
+  # Decides on the controller: etcd/etcd_restore.py:roles
   kubeops.cluster.role_plan:
     role: etcd_restore_roles
     inputs:

@@ -12,6 +12,7 @@
   run_once: true
 
 - name: Require the cluster's name, a snapshot and every host
+  # Decides on the controller: etcd/etcd_restore.py:refuse_request
   kubeops.cluster.role_plan:
     role: etcd_restore_request
     inputs:
@@ -28,6 +29,7 @@
   register: __etcd_restore_disk
 
 - name: Compare names, addresses and directories with those of the members
+  # Decides on the controller: etcd/etcd_restore.py:refuse_data_dir
   kubeops.cluster.role_plan:
     role: etcd_restore_settings
     inputs:
@@ -48,6 +50,7 @@
   register: __etcd_restore_checked
 
 - name: Refuse unusable certificates
+  # Decides on the controller: etcd/etcd_restore.py:refuse_unfit
   kubeops.cluster.role_plan:
     role: etcd_restore_certificates
     inputs:
@@ -87,6 +90,7 @@
   run_once: true
 
 - name: Refuse a snapshot of another cluster, or one that is not the newest
+  # Decides on the controller: etcd/etcd_restore.py:refuse_snapshot
   kubeops.cluster.role_plan:
     role: etcd_restore_snapshot
     inputs:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Decide which hosts can start a member
+  # Decides on the controller: etcd/etcd_restore.py:roles
   kubeops.cluster.role_plan:
     role: etcd_restore_roles
     inputs:

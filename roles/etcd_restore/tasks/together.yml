@@ -2,5 +2,6 @@
 ---
 # In a block with `always`, ansible-core 2.16 lets other hosts go on after any_errors_fatal; a failed run_once stops all.
 - name: Continue only if every host succeeded
+  # Decides on the controller: etcd/etcd_restore.py:refuse_partial
   kubeops.cluster.role_plan: {role: etcd_restore_together}
   run_once: true

@@ -14,6 +14,7 @@
   ignore_unreachable: true
 
 - name: Fail if no host is reachable
+  # Decides on the controller: etcd/maintain_etcd.py:require_hosts
   kubeops.cluster.role_plan:
     role: maintain_etcd_hosts
     per_host: {locks: __maintain_etcd_lock}
@@ -52,6 +53,7 @@
   failed_when: false
 
 - name: Plan the maintenance
+  # Runs on the controller, which calls nodes: etcd/maintain_etcd.py:plan
   kubeops.cluster.node_step:
     name: maintain_etcd_plan
     per_host: {seen: __maintain_etcd_seen, disks: __maintain_etcd_disk, locks: __maintain_etcd_lock}
@@ -69,6 +71,7 @@
   when: __maintain_etcd.locks and not ansible_check_mode
 
 - name: Show the databases
+  # Decides on the controller: etcd/maintain_etcd.py:summary
   kubeops.cluster.role_plan:
     role: maintain_etcd_summary
     inputs: {before: "{{ __maintain_etcd_seen }}", after: "{{ __maintain_etcd_cleared }}"}

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Refuse a missing package source and unreadable files
+  # Decides on the controller: upgrade/upgrade_steps.py:refuse_request
   kubeops.cluster.role_plan: {role: plan_upgrade_request}
   run_once: true
 
@@ -52,10 +53,12 @@
   register: plan_upgrade_result
 
 - name: Verify the signatures of what will be installed
+  # Decides on the controller: create/signatures.py:of_upgrade
   kubeops.cluster.role_plan: {role: upgrade_signatures}
   run_once: true
   when: kubeops_signatures is defined or kubeops_bundle_signers is defined
 
 - name: Write the plan as JSON
+  # Decides on the controller: upgrade/upgrade_steps.py:plan_file
   kubeops.cluster.role_plan: {role: plan_upgrade}
   run_once: true

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Refuse unknown kinds of work and unreadable files
+  # Decides on the controller: upgrade/patch.py:refuse_request
   kubeops.cluster.role_plan: {role: patch_nodes_request}
   run_once: true
 
@@ -18,6 +19,7 @@
   register: __plan_upgrade_pending
 
 - name: Decide what the node needs
+  # Decides on the controller: upgrade/patch.py:needs
   kubeops.cluster.role_plan:
     role: patch_nodes
     inputs:
@@ -26,6 +28,7 @@
   register: __plan_upgrade_needs
 
 - name: Refuse reboots that would turn swap on
+  # Decides on the controller: upgrade/patch.py:refuse_swap
   kubeops.cluster.role_plan:
     role: patch_nodes_swap
     per_host: {needed: __plan_upgrade_needs, pending: __plan_upgrade_pending}

@@ -5,6 +5,7 @@
   ansible.builtin.ping:
 
 - name: Choose a control plane
+  # Decides on the controller: upgrade/rehearsal.py:chosen
   kubeops.cluster.role_plan: {role: rehearse_upgrade}
   register: __rehearse_upgrade
   run_once: true
@@ -14,6 +15,7 @@
   when: inventory_hostname == __rehearse_upgrade.host
 
 - name: Report
+  # Decides on the controller: upgrade/rehearsal.py:result
   kubeops.cluster.role_plan: {role: rehearse_upgrade_result}
   register: rehearse_upgrade_result
   run_once: true

@@ -10,6 +10,7 @@
   run_once: true
 
 - name: Require the cluster's name, and a control plane that stays
+  # Decides on the controller: nodes/remove_node.py:request
   kubeops.cluster.role_plan: {role: remove_node_request}
   run_once: true
 
@@ -44,6 +45,7 @@
   when: inventory_hostname in __remove_node.turns | map(attribute='host')
 
 - name: Take the removed nodes out of haproxy's configuration
+  # Runs load_balancer on the host: create/load_balancer.py:balancer
   kubeops.cluster.node_step: {name: load_balancer}
   when: inventory_hostname in __remove_node.balancers
 
@@ -61,6 +63,7 @@
   when: not ansible_check_mode
 
 - name: List the remaining manual steps
+  # Decides on the controller: nodes/remove_node.py:left
   kubeops.cluster.role_plan: {role: remove_node_left}
   register: __remove_node_left
   run_once: true

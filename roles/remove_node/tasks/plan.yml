@@ -31,6 +31,7 @@
   failed_when: false
 
 - name: Find Ready nodes whose kubelet could not be checked
+  # Decides on the controller: nodes/remove_node.py:doubts
   kubeops.cluster.role_plan: {role: remove_node_doubts}
   register: __remove_node_doubts
   run_once: true
@@ -46,6 +47,7 @@
   when: __remove_node_doubts.names | length > 0
 
 - name: Decide the order, and refuse unsafe removals
+  # Decides on the controller: nodes/remove_node.py:plan
   kubeops.cluster.role_plan: {role: remove_node}
   register: __remove_node
   run_once: true
@@ -67,6 +69,7 @@
   run_once: true
 
 - name: Find the nodes in haproxy's configuration
+  # Runs load_balancer on the host: create/load_balancer.py:balancer
   kubeops.cluster.node_step: {name: load_balancer}
   register: __remove_node_haproxy
   check_mode: true

@@ -8,6 +8,7 @@
     - name: Take the node out of service
       block:
         - name: Take the API server out of the load balancers
+          # Runs on the controller, which calls nodes: nodes/maintenance.py:run
           kubeops.cluster.node_step: {name: removal_begin}
 
         - name: Drain the node

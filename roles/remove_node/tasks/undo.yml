@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Record the failure
+  # Decides on the controller: upgrade/upgrade.py:last_failure
   kubeops.cluster.role_plan: {role: remove_node_failure}
   register: __remove_node_failure
 
@@ -15,6 +16,7 @@
       when: __remove_node_turn.restartable
 
     - name: Return the API server to the load balancers
+      # Runs on the controller, which calls nodes: nodes/maintenance.py:run
       kubeops.cluster.node_step: {name: removal_abort}
 
     - name: Uncordon the nodes that were to be removed

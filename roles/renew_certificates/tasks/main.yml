@@ -12,6 +12,7 @@
 
 # kubeadm writes super-admin.conf on only one control plane, so each node skips what it does not have.
 - name: Find requested certificates that no control plane has
+  # Decides on the controller: certificates/certificates.py:renewed
   kubeops.cluster.role_plan:
     role: renew_certificates
     per_host:

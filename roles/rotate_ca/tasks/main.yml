@@ -5,6 +5,7 @@
   when: rotate_ca_stage == 'observed'
 
 - name: Find out what this stage does
+  # Decides on the controller: certificates/rotate_ca.py:stage
   kubeops.cluster.role_plan:
     role: rotate_ca_stage
     inputs: {started: "{{ __rotate_ca_started }}"}

@@ -2,6 +2,7 @@
 ---
 # Runs the module ca_rotation, in maintenance if it restarts etcd or the API server.
 - name: "Stage {{ rotate_ca_stage }}"
+  # Runs ca_rotation on the host, in maintenance if necessary: certificates/rotate_ca.py:node_stage
   kubeops.cluster.node_step:
     name: ca_rotation_stage
     inputs: {started: "{{ __rotate_ca_started }}"}

@@ -10,6 +10,7 @@
   when: inventory_hostname in groups['control_plane']
 
 - name: Choose the CAs and the host with the new ones
+  # Decides on the controller: certificates/rotate_ca.py:start
   kubeops.cluster.role_plan:
     role: rotate_ca_start
     per_host: {found: __rotate_ca_found}
@@ -30,6 +31,7 @@
   run_once: true
 
 - name: Compare the stages of all nodes
+  # Decides on the controller: certificates/rotate_ca.py:progress
   kubeops.cluster.role_plan:
     role: rotate_ca_progress
     inputs: {started: "{{ __rotate_ca_started }}", cluster: "{{ __rotate_ca_cluster }}"}

@@ -8,6 +8,7 @@
   register: __rotate_ca_probe
 
 - name: Summarize the measurement
+  # Decides on the controller: certificates/rotate_ca.py:clients
   kubeops.cluster.role_plan:
     role: rotate_ca_clients
     inputs: {probe: "{{ __rotate_ca_probe }}"}

@@ -27,9 +27,11 @@
 #     roll_back_node.yml               for each control plane node
 ---
 - name: Refuse unusable hooks and maintenance windows
+  # Decides on the controller: upgrade/upgrade.py:refuse_request
   kubeops.cluster.role_plan: {role: upgrade_cluster_request}
 
 - name: Take the cluster lock
+  # Runs on the controller, which calls nodes: nodes/maintenance.py:lock
   kubeops.cluster.node_step: {name: lock}
   run_once: true
 
@@ -62,6 +64,7 @@
 
     # A refusal has ended the run by now. With nothing to upgrade, or with gate.observed skipped, hosts may be absent.
     - name: Choose the hosts that take part
+      # Decides on the controller: upgrade/upgrade.py:participants
       kubeops.cluster.role_plan:
         role: upgrade_cluster_participants
         inputs: {seen: "{{ __plan_upgrade_seen }}"}
@@ -76,6 +79,7 @@
   when: __upgrade_cluster_mode != 'rollback'
   block:
     - name: Return API servers that an interrupted run left out of the load balancers
+      # Runs on the controller, which calls nodes: nodes/maintenance.py:resume
       kubeops.cluster.node_step: {name: resume_maintenance}
       run_once: true
 
@@ -92,6 +96,7 @@
       when: inventory_hostname in groups['control_plane']
 
     - name: Remove the etcd image tag from the cluster's configuration
+      # Runs control_plane_version on any control plane node that responds: upgrade/upgrade_steps.py
       kubeops.cluster.node_step: {name: upgrade_unpin_etcd}
       run_once: true
       when: upgrade_cluster_unpin_etcd | bool and __upgrade_cluster_playbook == 'upgrade_cluster'
@@ -122,6 +127,7 @@
           when: __upgrade_cluster_mode == 'trial'
 
         - name: Check that the target was reached
+          # Decides on the controller: upgrade/upgrade.py:refuse_short
           kubeops.cluster.role_plan: {role: upgrade_cluster_target}
           run_once: true
 
@@ -136,6 +142,7 @@
           register: __upgrade_cluster_probe
 
         - name: Summarize the measurement
+          # Decides on the controller: upgrade/upgrade.py:api_seen
           kubeops.cluster.role_plan:
             role: upgrade_cluster_clients
             inputs:
@@ -158,6 +165,7 @@
       when: plan_upgrade_result.road.hops | length == 0
   always:
     - name: Release the cluster lock
+      # Runs on the controller, which calls nodes: nodes/maintenance.py:unlock
       kubeops.cluster.node_step: {name: unlock}
       run_once: true
 
@@ -182,5 +190,6 @@
         cluster_verify_depth: "{{ upgrade_cluster_verify_depth }}"
   always:
     - name: Release the cluster lock
+      # Runs on the controller, which calls nodes: nodes/maintenance.py:unlock
       kubeops.cluster.node_step: {name: unlock}
       run_once: true

@@ -17,6 +17,7 @@
 
 # The same module, in maintenance.
 - name: Replace the static pods
+  # Runs control_plane_version on the host, in maintenance if necessary: upgrade/upgrade_steps.py:static_pods
   kubeops.cluster.node_step:
     name: upgrade_static_pods
     inputs:

@@ -6,6 +6,7 @@
   when: inventory_hostname in groups['control_plane']
 
 - name: Plan the rollback
+  # Decides on the controller: upgrade/upgrade_trial.py:rollback
   kubeops.cluster.role_plan:
     role: upgrade_cluster_rollback
     per_host: {versions: __upgrade_cluster_versions}
@@ -21,6 +22,7 @@
   when: __upgrade_cluster_mode == 'rollback'
 
 - name: Return API servers that an interrupted run left out of the load balancers
+  # Runs on the controller, which calls nodes: nodes/maintenance.py:resume
   kubeops.cluster.node_step: {name: resume_maintenance}
   run_once: true
 

@@ -18,6 +18,7 @@
   register: __upgrade_cluster_choice
 
 - name: Find the member's host
+  # Decides on the controller: upgrade/upgrade_steps.py:snapshot_host
   kubeops.cluster.role_plan:
     role: upgrade_cluster_snapshot
     inputs: {choice: "{{ __upgrade_cluster_choice }}"}

@@ -6,6 +6,7 @@
     __upgrade_cluster_hop_begun: false
 
 - name: Refuse a trial without every control plane
+  # Decides on the controller: upgrade/upgrade_trial.py:require_control_planes
   kubeops.cluster.role_plan: {role: upgrade_cluster_control_planes}
   run_once: true
 
@@ -38,12 +39,14 @@
         cluster_verify_depth: "{{ upgrade_cluster_verify_depth }}"
   rescue:
     - name: Record the failed verification
+      # Decides on the controller: upgrade/upgrade.py:last_failure
       kubeops.cluster.role_plan:
         role: upgrade_cluster_failure
         inputs: {task: "{{ __upgrade_cluster_failed_task }}"}
       register: __upgrade_cluster_trial_failure
 
 - name: Check whether the trial has failed
+  # Decides on the controller: upgrade/upgrade_trial.py:failure
   kubeops.cluster.role_plan:
     role: upgrade_cluster_trial_failure
     inputs:
@@ -58,6 +61,7 @@
   when: __upgrade_cluster_trial.cause | length > 0
 
 - name: Report the result of the trial
+  # Decides on the controller: upgrade/upgrade_trial.py:conclude
   kubeops.cluster.role_plan:
     role: upgrade_cluster_trial_result
     inputs: {trial: "{{ __upgrade_cluster_trial }}"}

@@ -10,6 +10,7 @@
         __upgrade_cluster_pods: {state: trial, version: "{{ upgrade_cluster_hop.to }}"}
   rescue:
     - name: Note the failure of the control plane
+      # Decides on the controller: upgrade/upgrade.py:last_failure
       kubeops.cluster.role_plan:
         role: upgrade_cluster_failure
         inputs: {task: "{{ __upgrade_cluster_failed_task }}"}
@@ -26,6 +27,7 @@
   failed_when: false
 
 - name: Check whether the trial has failed
+  # Decides on the controller: upgrade/upgrade_trial.py:failure
   kubeops.cluster.role_plan:
     role: upgrade_cluster_trial_failure
     inputs:

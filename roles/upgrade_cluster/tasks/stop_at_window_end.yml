@@ -28,6 +28,7 @@
   register: __upgrade_cluster_probe
 
 - name: Summarize the measurement
+  # Decides on the controller: upgrade/upgrade.py:api_seen
   kubeops.cluster.role_plan:
     role: upgrade_cluster_clients
     inputs:
@@ -42,6 +43,7 @@
   run_once: true
 
 - name: Release the cluster lock
+  # Runs on the controller, which calls nodes: nodes/maintenance.py:unlock
   kubeops.cluster.node_step: {name: unlock}
   run_once: true
 

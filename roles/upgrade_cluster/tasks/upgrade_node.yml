@@ -6,6 +6,7 @@
   when: upgrade_cluster_hooks.before_node is defined
 
 - name: Take the API server out of service
+  # Runs on the controller, which calls nodes: nodes/maintenance.py:run
   kubeops.cluster.node_step:
     name: upgrade_begin
     inputs: {load_balancers: "{{ __upgrade_cluster_run.load_balancers }}"}
@@ -30,6 +31,7 @@
       when: upgrade_cluster_drain | bool
 
     - name: Check again that the cluster can spare this node, since the drain may have taken minutes
+      # Runs on the controller, which calls nodes: nodes/maintenance.py:run
       kubeops.cluster.node_step:
         name: upgrade_guard
         inputs: {load_balancers: "{{ __upgrade_cluster_run.load_balancers }}"}
@@ -135,6 +137,7 @@
           when: upgrade_cluster_reboot_if_required | bool
 
         - name: Hand over etcd leadership and the virtual address
+          # Runs on the controller, which calls nodes: nodes/maintenance.py:run
           kubeops.cluster.node_step:
             name: upgrade_shutdown
             inputs: {load_balancers: "{{ __upgrade_cluster_run.load_balancers }}"}
@@ -167,12 +170,14 @@
       when: __upgrade_cluster_windows
   rescue:
     - name: Record the failure
+      # Decides on the controller: upgrade/upgrade.py:last_failure
       kubeops.cluster.role_plan:
         role: upgrade_cluster_failure
         inputs: {task: "{{ __upgrade_cluster_failed_task }}"}
       register: __upgrade_cluster_failure
 
     - name: Return the API server to the load balancers
+      # Runs on the controller, which calls nodes: nodes/maintenance.py:run
       kubeops.cluster.node_step:
         name: upgrade_abort
         options: {virtual_address: "{{ __upgrade_cluster_shutdown.changed | default(false) }}"}
@@ -184,6 +189,7 @@
         msg: "{{ __upgrade_cluster_failure.cause }}"
 
 - name: Verify the API server, and return it to the load balancers
+  # Runs on the controller, which calls nodes: nodes/maintenance.py:run
   kubeops.cluster.node_step:
     name: upgrade_end
     inputs: {load_balancers: "{{ __upgrade_cluster_run.load_balancers }}"}

@@ -11,6 +11,7 @@
   when: __upgrade_cluster_index > 0
 
 - name: Find nodes that this run skips
+  # Decides on the controller: upgrade/upgrade.py:hop
   kubeops.cluster.role_plan:
     role: upgrade_cluster_hop
     inputs: {index: "{{ __upgrade_cluster_index }}"}
@@ -123,6 +124,7 @@
         __upgrade_cluster_ends_group: "{{ __upgrade_cluster_batch == __upgrade_cluster_workers[0].batches | last }}"
 
 - name: Check whether all nodes were upgraded
+  # Decides on the controller: upgrade/upgrade.py:hop_end
   kubeops.cluster.role_plan:
     role: upgrade_cluster_hop_end
     inputs: {run: "{{ __upgrade_cluster_run }}"}
@@ -130,11 +132,13 @@
   register: __upgrade_cluster_done
 
 - name: Update the image of the DNS cache
+  # Runs cluster_dns on any control plane node that responds: create/dns.py:only_cache
   kubeops.cluster.node_step: {name: upgrade_dns_cache}
   run_once: true
   when: __upgrade_cluster_done.all
 
 - name: Rebalance the CoreDNS replicas
+  # Runs coredns_spread on any control plane node that responds: create/cluster.py:dns_after_drains
   kubeops.cluster.node_step: {name: upgrade_dns}
   run_once: true
   when: __upgrade_cluster_done.all

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Plan the changes
+  # Decides on the controller: windows/windows_worker.py:decided
   kubeops.cluster.role_plan:
     role: windows_worker
     per_host:

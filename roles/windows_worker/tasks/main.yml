@@ -8,6 +8,7 @@
   ansible.builtin.import_tasks: converge.yml
 
 - name: Set labels and taints
+  # Runs node_metadata on any control plane node that responds: create/cluster.py:metadata
   kubeops.cluster.node_step:
     name: metadata
     inputs:

@@ -5,6 +5,7 @@
   kubeops.cluster.node_facts:
 
 - name: Plan the downloads
+  # Decides on the controller: windows/windows_worker.py:prefetched
   kubeops.cluster.role_plan: {role: windows_worker_prefetch}
   register: __windows_worker
 

@@ -10,6 +10,7 @@
   when: inventory_hostname in groups['windows_workers'] | default([])
 
 - name: Run a test pod on each Windows node
+  # Runs windows_verify on any control plane node that responds: windows/windows_verify.py:workload
   kubeops.cluster.node_step: {name: windows_test_pods}
   register: __windows_worker_checks
   run_once: true
@@ -17,6 +18,7 @@
   failed_when: false
 
 - name: Write the report
+  # Decides on the controller: windows/windows_verify.py:make_report
   kubeops.cluster.role_plan:
     role: verify_windows
     inputs:

@@ -46,6 +46,7 @@
     __worker_options: "{{ lookup('kubeops.cluster.module_options', 'create/hardening.py:node') }}"
 
 - name: Labels and taints
+  # Runs node_metadata on any control plane node that responds: create/cluster.py:metadata
   kubeops.cluster.node_step:
     name: metadata
     inputs:
