@@ -7,5 +7,6 @@ minor_changes:
   - A run stops before any change if its ansible-core lacks something that the cluster lock or the masking of secrets
     needs, and names what is missing.
 bugfixes:
-  - With ansible-core 2.22, an error of ``managed_files`` could quote a line of a secret file, and public paths, addresses
+  - With ansible-core 2.22, ``managed_files`` did not mask lines of secret files in errors, and public paths, addresses
     and file contents were shown as ``$REDACTED$``.
+  - A task that asked a control plane outside of ``--limit`` gave its own host the Python that was discovered there.

@@ -31,7 +31,11 @@ class Delegate(ActionBase):  # type: ignore[misc]  # ansible-core has no types
 
     def module(self, name: str, options: Mapping[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
         """Run a module, and return its result."""
-        return dict(self._execute_module(module_name=name, module_args=dict(options), task_vars=task_vars))
+        result = dict(self._execute_module(module_name=name, module_args=dict(options), task_vars=task_vars))
+        # As part of the task's result, this host's Python would replace that of the task's host.
+        facts = result.pop("ansible_facts", None) or {}
+        facts = {fact: value for fact, value in facts.items() if not fact.startswith("discovered_interpreter_")}
+        return {**result, "ansible_facts": facts} if facts else result
 
     def shell(self, command: str) -> dict[str, Any]:
         """Run a command with the host's become settings, and return rc, stdout and stderr."""

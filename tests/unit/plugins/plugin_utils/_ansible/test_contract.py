@@ -79,11 +79,12 @@ def prepare(directory: Path) -> None:
     }
     remote = {"ansible_ssh_executable": str(directory / "ssh"), "ansible_become_exe": str(directory / "sudo")}
     other = {"ansible_host": "other-address", "ansible_port": 2202, "ansible_become": True}
-    python = {"ansible_python_interpreter": sys.executable, "ansible_pipelining": True}
+    python = {"ansible_python_interpreter": "auto_silent", "ansible_pipelining": True}
     planes = {"hosts": {"down": {}, "other": other}, "vars": {**remote, **python, "ansible_connection": "ssh"}}
+    everybody = {"hosts": hosts, "vars": {"ansible_interpreter_python_fallback": [sys.executable]}}
     (directory / "files").mkdir()
     for name, text in {
-        "inventory.yml": yaml.safe_dump({"all": {"hosts": hosts}, "control_plane": planes}),
+        "inventory.yml": yaml.safe_dump({"all": everybody, "control_plane": planes}),
         "play.yml": PLAYBOOK,
         "included.yml": "- {name: identity, probe: {what: identity}}",
         "files/sealed": VaultLib([("default", VaultSecret(b"phrase"))]).encrypt("a key").decode(),
@@ -154,8 +155,8 @@ def test_another_host_is_reached_with_its_own_address_port_and_become(run: dict[
     assert (found["module"], found["shell"], found["down"]) == (["other", "other root"], "other root", "unreachable")
 
 
-def test_the_task_keeps_its_own_connection(run: dict[str, Any]) -> None:
-    assert seen(run, "delegated")["own"] == ["", True]
+def test_the_task_keeps_its_own_connection_and_python(run: dict[str, Any]) -> None:
+    assert (seen(run, "delegated")["own"], seen(run, "delegated")["facts"]) == (["", True], [])
 
 
 def test_an_ssh_command_carries_standard_input_and_output(run: dict[str, Any]) -> None:
