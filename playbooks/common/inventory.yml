@@ -4,7 +4,9 @@
 ---
 - name: Inventory - select the hosts
   # With kubeops_joining, the importing playbook has already run this play.
-  hosts: "{{ ([] if kubeops_joining is defined else 'all' if groups['all'] else 'localhost') | kubeops.cluster.read_extra_vars }}"
+  hosts: >-
+    {{ ([] if kubeops_joining is defined else 'all' if groups['all'] else 'localhost')
+       | kubeops.cluster.read_extra_vars(windows=groups['windows_workers'] | default([]) | length > 0) }}
   gather_facts: false
   tags: always
   tasks:
@@ -29,6 +31,13 @@
       loop: "{{ __inventory.joining }}"
       loop_control:
         label: "{{ item.host }} joins {{ item.group }}"
+      changed_when: false
+
+    - name: Give each host the extra variable ansible_become, so that tasks on Windows can turn it off
+      ansible.builtin.add_host:
+        name: "{{ item }}"
+        ansible_become: "{{ __extra_become }}"
+      loop: "{{ groups['all'] if __extra_become is defined else [] }}"
       changed_when: false
 
     - name: Keep SSH connections from hanging

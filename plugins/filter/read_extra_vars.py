@@ -20,6 +20,11 @@ options:
     description: The hosts of the play.
     type: raw
     required: true
+  windows:
+    description: Whether the inventory has Windows workers. Only for the collection's own playbooks.
+    type: bool
+    default: false
+    version_added: 1.2.0
 """
 
 EXAMPLES = r"""
@@ -35,12 +40,17 @@ _value:
 
 from typing import Any, Callable
 
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.extra_vars import convert_extra_vars
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.extra_vars import (
+    convert_extra_vars,
+    demote_become,
+)
 
 
-def read_extra_vars(hosts: Any) -> Any:
+def read_extra_vars(hosts: Any, windows: bool = False) -> Any:
     """Apply the rule; see DOCUMENTATION."""
     convert_extra_vars()
+    if windows:
+        demote_become()
     return hosts
 
 

@@ -58,6 +58,16 @@ def convert_extra_vars() -> None:
             given[name] = converted(name, value)
 
 
+def demote_become() -> None:
+    """Rename the extra variable ansible_become, which tasks on Windows could not override, although it has no sudo.
+
+    playbooks/common/inventory.yml makes it a variable of each host instead.
+    """
+    given = current()
+    if "ansible_become" in given:
+        given["__extra_become"] = given.pop("ansible_become")
+
+
 def in_awx(given: Mapping[str, Any]) -> bool:
     """Whether these are the extra variables of an AWX job."""
     return any(name in given for name in AWX_JOB)
