@@ -7,3 +7,4 @@ minor_changes:
   - >-
     In an inventory with Windows workers, the extra variable ``ansible_become`` counts as a variable of each host, so a
     value in ``host_vars`` now overrides it.
+  - windows_worker - to use ``runas``, set both ``ansible_become`` and ``ansible_become_method`` in the inventory.

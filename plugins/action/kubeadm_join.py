@@ -16,6 +16,7 @@ from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..module_utils._kubeadm.plan import NOTHING
 from ..plugin_utils._run.control_plane import PATIENCE_SECONDS, ControlPlanes
+from ..plugin_utils._run.several_lines import shown
 from ..plugin_utils._run.turns import Turns
 
 MODULE = "kubeops.cluster.kubeadm_join"
@@ -148,4 +149,4 @@ def _random(length: int) -> str:
 
 
 def _public(result: dict[str, Any]) -> dict[str, Any]:
-    return {key: value for key, value in result.items() if key not in INTERNAL}
+    return shown({key: value for key, value in result.items() if key not in INTERNAL})

@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from ansible import constants
+from ansible.plugins.action import ActionBase
 from ansible.release import __version__
 from ansible.utils.display import Display
 
@@ -29,3 +30,16 @@ def shown(result: dict[str, Any]) -> dict[str, Any]:
         display.display(message, color=constants.COLOR_ERROR)
         result["msg"] = " | ".join(" ".join(line.split()) for line in message.splitlines() if line.strip())
     return result
+
+
+class ShownAction(ActionBase):
+    """The action of a module whose failures quote a log. A subclass names the module."""
+
+    MODULE = ""
+    _supports_async = True
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        """Run the module on the node."""
+        super().run(tmp, task_vars)
+        later = bool(self._task.async_val)
+        return shown(self._execute_module(module_name=self.MODULE, task_vars=task_vars, wrap_async=later))

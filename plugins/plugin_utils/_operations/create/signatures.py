@@ -148,6 +148,8 @@ def verified_checksum(host: Host, url: str) -> str:
                 download.write_bytes(fetch(url))
                 _cosign(host).verify_binary(str(download), url)
                 files.write_atomic(str(known), files.sha256(str(download)) or "")
+            if not known.exists():  # with a warning, the lookup would try again for each option of a task
+                files.write_atomic(str(known), "")
         finally:
             download.unlink(missing_ok=True)
     return files.read_text(str(known)) or ""
