@@ -8,7 +8,7 @@ minor_changes:
   - create_cluster - regenerates static pod manifests that are invalid or were deleted, also without an API server. If the
     node has stopped working, this needs ``kubeops_on_partial=resume``.
 bugfixes:
-  - create_cluster - recreates deleted objects of kubeadm's CoreDNS and kube-proxy. If you removed kube-proxy's DaemonSet on
-    purpose and kept its ConfigMap, set ``kubeops_addons`` to ``[coredns]``.
+  - create_cluster - recreates deleted objects of kubeadm's CoreDNS and kube-proxy. A deleted Deployment or DaemonSet is
+    recreated only if ``kubeops_addons`` is set and lists its add-on.
   - create_cluster - no longer records CoreDNS as uninstalled after its ConfigMap was deleted.
   - diagnose_cluster - no longer advises to reset a worker whose Node object was deleted.

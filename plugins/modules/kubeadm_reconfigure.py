@@ -65,6 +65,13 @@ options:
       - Whether to keep flags of the live kubelet that O(node) does not have.
     type: bool
     default: false
+  recreate_addons:
+    description:
+      - Control plane nodes only. Whether to recreate a deleted Deployment or DaemonSet of an add-on in O(cluster).
+        Other deleted objects of an add-on that still runs are always recreated.
+    type: bool
+    default: false
+    version_added: 1.2.0
   manual:
     description:
       - Control plane nodes only. Settings that were added manually to the static pod manifests, as found by

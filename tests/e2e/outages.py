@@ -24,22 +24,26 @@ Steps = Callable[[Cluster], Iterator[float]]
 
 @dataclass(frozen=True)
 class Outage:
-    """rules: the causes that must come first. names: text that the diagnosis must have."""
+    """rules: the causes that must come first. names: text that the diagnosis must have.
+
+    before_undo: a node and a script that let the printed Undo command succeed.
+    """
 
     name: str
     rules: tuple[str, ...]
     steps: Steps
     names: str = ""
+    before_undo: tuple[str, str] = ("cp1", "true")
 
 
 OUTAGES: dict[str, Outage] = {}
 
 
-def outage(*rules: str, names: str = "") -> Callable[[Steps], Steps]:
+def outage(*rules: str, names: str = "", before_undo: tuple[str, str] = ("cp1", "true")) -> Callable[[Steps], Steps]:
     """Add an outage to the table."""
 
     def added(steps: Steps) -> Steps:
-        OUTAGES[steps.__name__] = Outage(steps.__name__, rules, steps, names)
+        OUTAGES[steps.__name__] = Outage(steps.__name__, rules, steps, names, before_undo)
         return steps
 
     return added
@@ -93,7 +97,7 @@ def with_etcd_stopped(cluster: Cluster, node: str, script: str) -> None:
     cluster.sh(node, f"set -e; {script}; systemctl start kubelet")
 
 
-@outage("start.disk", names=f"{DATA}/dump.sql")
+@outage("start.disk", names=f"{DATA}/dump.sql", before_undo=("cp3", f"mount -o remount,size=2g {DATA}"))
 def full_disk_under_etcd(cluster: Cluster) -> Iterator[float]:
     copy = f"rm -rf /root/etcd; cp -a {DATA} /root/etcd"
     small = f"mount -t tmpfs -o size=$(( $(du -sm /root/etcd | cut -f1) + 300 ))m,mode=700 tmpfs {DATA}"

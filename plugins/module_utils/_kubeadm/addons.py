@@ -59,11 +59,16 @@ OBJECTS = (
 PROXY_CONFIG = Object(KUBE_PROXY, "ConfigMap", "kube-proxy")
 
 
-def missing(api: ApiClient, addons: Collection[str], objects: Sequence[Object] = OBJECTS) -> list[Object]:
-    """The objects of these add-ons that the cluster lacks. Another tool's CoreDNS or kube-proxy may use other names."""
+def missing(
+    api: ApiClient, addons: Collection[str], objects: Sequence[Object] = OBJECTS, *, workloads: bool = True
+) -> list[Object]:
+    """The objects of these add-ons that the cluster lacks. Another tool's CoreDNS or kube-proxy may use other names.
+
+    workloads: if False, an add-on without its Deployment or DaemonSet was removed on purpose, and lacks nothing.
+    """
     live = {one: api.get(one.path) for one in objects if one.addon in addons}
-    foreign = {one.addon for one, item in live.items() if one.group == APPS and item and not _by_kubeadm(item)}
-    return [one for one, item in live.items() if item is None and one.addon not in foreign]
+    ours = {one.addon for one, item in live.items() if one.group == APPS and (_by_kubeadm(item) if item else workloads)}
+    return [one for one, item in live.items() if item is None and one.addon in ours]
 
 
 def _by_kubeadm(item: Mapping[str, Any]) -> bool:

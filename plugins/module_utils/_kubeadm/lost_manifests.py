@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -15,6 +16,7 @@ from .._core.runner import Runner
 from .._etcd import initial_flags, service_data
 from .._host import static_pods
 from .._kube import static_pod
+from .._pki import load
 from . import component, config, containers, drift, generate, state
 from .local_health import API_SERVER, ETCD
 
@@ -58,7 +60,18 @@ def observe(runner: Runner, observed: Mapping[str, Any], cluster: config.Cluster
         return Plan()  # the node has to join etcd again, or its etcd is no static pod
     if API_SERVER in lost and not cluster.encryption_file and Path(paths.ENCRYPTION).exists():
         return Plan(refusals=(UNENCRYPTED,))
+    if API_SERVER in lost and (refusals := _other_subnet(cluster.service_subnet)):
+        return Plan(refusals=refusals)
     return plan(wanted, texts, lost, cluster.version)
+
+
+def _other_subnet(subnets: str) -> tuple[Refused, ...]:
+    """Without the manifest, only the certificate knows the Service subnet: it has the subnet's first address."""
+    address = str(ipaddress.ip_network(subnets.split(",", maxsplit=1)[0].strip(), strict=False)[1])
+    found = load.certificates(files.read_bytes(paths.API_SERVER_CERT) or b"")[0].ip_addresses
+    evidence = f"the Service subnet would be {subnets}, but the API server's certificate is for {', '.join(found)}"
+    fix = "set kubeops_service_subnet, and all other settings of the cluster that the inventory lacks"
+    return () if address in found else (Refused("made_with", evidence, "kubeops_service_subnet", fix),)
 
 
 def plan(wanted: Mapping[str, str], live: Mapping[str, str | None], lost: Collection[str], version: str) -> Plan:

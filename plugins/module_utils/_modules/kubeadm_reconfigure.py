@@ -43,6 +43,7 @@ OPTIONS: dict[str, Any] = {
     "kubelet_config_pending": {"type": "bool", "default": False},
     "revive_only": {"type": "bool", "default": False},
     "keep_kubelet_flags": {"type": "bool", "default": False},
+    "recreate_addons": {"type": "bool", "default": False},
     "manual": {"type": "dict", "default": {}},
     "lock_timeout": argspec.LOCK_TIMEOUT,
 }
@@ -103,10 +104,11 @@ def _control_plane(module: Call, cluster: config.Cluster, node: config.Node) -> 
 
 def _addons(module: Call, client: api.ApiClient, cluster: config.Cluster, node: config.Node) -> tuple[Step, ...]:
     """Recreate deleted objects of CoreDNS and kube-proxy."""
-    missing = addons.missing(client, cluster.addons)
+    workloads = module.params["recreate_addons"]
+    missing = addons.missing(client, cluster.addons, workloads=workloads)
     if missing and not module.check_mode:
         addons.recreate(Runner(module), client, missing, config.init_documents(cluster, node))
-        _verify(Plan(addons.steps(addons.missing(client, cluster.addons))))
+        _verify(Plan(addons.steps(addons.missing(client, cluster.addons, workloads=workloads))))
     return addons.steps(missing)
 
 

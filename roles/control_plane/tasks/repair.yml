@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # On all damaged nodes at once, because etcd may need several of them for its quorum.
 ---
+- name: Files that kubeadm and the API server read
+  ansible.builtin.import_tasks: files.yml
+  when: inventory_hostname in __control_plane_revival.damaged
+
 - name: Recreate missing files and objects of a working control plane
   kubeops.cluster.kubeadm_repair:
     cluster: "{{ __control_plane_options.cluster }}"

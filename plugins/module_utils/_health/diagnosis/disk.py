@@ -17,7 +17,7 @@ from ..._core import clock, paths
 from ..node_facts import DISKS, disk_space
 
 MIN_FREE_MIB, MIN_FREE_SHARE = 50, 0.01
-# Where logs, dumps, downloads and copies pile up. Volumes, images and programs are never offered.
+# Where logs, dumps, downloads and copies pile up. The directories of the kubelet and of images are left out.
 SEARCHED = (
     paths.ETCD_DATA, "/var/log", "/var/tmp", "/tmp", "/var/cache", "/var/crash", "/var/backups",
     "/var/lib/systemd/coredump", paths.STATE, "/root", "/home",
@@ -28,7 +28,7 @@ SEARCH_SECONDS = 5.0
 MIN_FILE_MIB, SPARE_MIB, SHOWN = 10, 1024, 3
 MIB = 1024 * 1024
 # Ansible would evaluate other names in a command as templates.
-_PLAIN = re.compile(r"[\w/.,:@+-]+")
+PLAIN = re.compile(r"[\w/.,:@+-]+")
 
 
 def is_full(space: dict[str, int]) -> bool:
@@ -49,9 +49,9 @@ def _largest(full: str, device: int) -> list[dict[str, Any]]:
     # Files directly in the full directory count too, such as /filler.
     found = {*_files(full, device, deadline, deep=False)}
     found.update(one for root in SEARCHED for one in _files(root, device, deadline))
-    swap, held = Path("/proc/swaps").read_text(encoding="utf-8").split(), _open_files()
+    swap, held = Path("/proc/swaps").read_text(encoding="utf-8").split(), _open_files(device)
     return [
-        {"path": path, "mib": mib, "open": path in held, "room": _room(device, mib)}
+        {"path": path, "mib": mib, "open": Path(path).stat().st_ino in held, "room": _room(device, mib)}
         for mib, path in sorted((one for one in found if one[1] not in swap), reverse=True)[:SHOWN]
     ]
 
@@ -62,7 +62,7 @@ def _files(directory: str, device: int, deadline: float, *, deep: bool = True) -
             if clock.monotonic() > deadline:
                 return
             found = entry.stat(follow_symlinks=False)
-            if found.st_dev != device or entry.path in SKIPPED or not _PLAIN.fullmatch(entry.path):
+            if found.st_dev != device or entry.path in SKIPPED or not PLAIN.fullmatch(entry.path):
                 continue
             if stat.S_ISDIR(found.st_mode) and deep:
                 yield from _files(entry.path, device, deadline)
@@ -70,11 +70,15 @@ def _files(directory: str, device: int, deadline: float, *, deep: bool = True) -
                 yield mib, entry.path
 
 
-def _open_files() -> set[str]:
+def _open_files(device: int) -> set[int]:
+    """Their inodes. A container has other paths for the files of its volumes."""
     found = set()
     for process in Path("/proc").glob("[0-9]*"):
         with suppress(OSError):  # the process has ended
-            found |= {os.path.realpath(link) for link in (process / "fd").iterdir()}
+            for link in list((process / "fd").iterdir()):
+                with suppress(OSError):  # the file was closed
+                    opened = link.stat()
+                    found |= {opened.st_ino} if opened.st_dev == device else set()
     return found
 
 

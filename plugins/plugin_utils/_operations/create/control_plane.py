@@ -350,8 +350,15 @@ def settings(host: Host) -> dict[str, Any]:
         **documents(host),
         "role": "control_plane",
         "keep_kubelet_flags": not host.in_inventory("control_plane_kubelet_extra_args"),
+        "recreate_addons": _lists_addons(host),
         "manual": (host.get("__preflight_live") or {}).get("manual") or {},
     }
+
+
+def _lists_addons(host: Host) -> bool:
+    """Whether the user has named the add-ons. The value that a run keeps from the cluster is a variable too."""
+    kept = ((host.get("__preflight_live") or {}).get("kept") or {}).get(host.name) or {}
+    return any(host.in_inventory(name) and name not in kept for name in ("kubeops_addons", "control_plane_addons"))
 
 
 def settings_disruption(host: Host, dry_run: DryRun) -> Disruption | None:

@@ -25,6 +25,7 @@ from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import ETCD, Disruption, Maintenance, error_of
 from ..._run.step import SHOWN, Plans, Steps, procedure
+from ..._run.vault import Vault
 from . import etcd
 
 ROLE, MODULE = "maintain_etcd", "kubeops.cluster.etcd_member"
@@ -213,7 +214,9 @@ def _live_data(nodes: ControlPlanes, host: Host, found: Result) -> Refusal:
     space = usage.Usage.from_dict(found["usage"])
     quota, run = usage.suggested_quota(space), commands.of_run()
     fix = f"delete objects that you do not need, then run again; or raise etcd's quota-backend-bytes to {quota}"
-    if etcd.external(host):
+    if ("etcd_settings" if etcd.external(host) else "kubeops_etcd_extra_args") in Vault(host):
+        fix += f" in the inventory, then run {run.playbook('create_cluster')}"
+    elif etcd.external(host):
         settings = {**(host.get("etcd_settings") or {}), "ETCD_QUOTA_BACKEND_BYTES": str(quota)}
         fix += f", in the inventory too: {run.playbook('create_cluster', etcd_settings=settings)}"
     elif etcd.stacked(host):

@@ -20,6 +20,7 @@ from ..._run.host import Host, unique
 from ..._run.output_path import as_json
 from ..._run.run_result import reported
 from ..._run.step import Plans, Steps, on_demand
+from ..._run.vault import Vault
 from ..create.cluster import node_name
 from ..etcd import etcd
 
@@ -113,7 +114,12 @@ def _for_commands(host: Host) -> dict[str, Any]:
     """The variables that printed commands repeat or extend, from the hosts that use them."""
     members, first = host.group("etcd"), host.hostvars[next(iter(host.group("control_plane")), host.name)]
     given = {name: first.get(name) for name in ("kubeops_addons", "kubeops_etcd_extra_args")}
+    vault, mappings = (
+        Vault(host),
+        {"kubeops_etcd_extra_args": given["kubeops_etcd_extra_args"], "etcd_settings": members},
+    )
     return {
+        "encrypted": [name for name, used in mappings.items() if used and name in vault],
         "kubeops_cluster_name": host.setting("kubeops_cluster_name"),
         **{name: value for name, value in given.items() if value is not None},
         **({"etcd_settings": host.hostvars[members[0]].get("etcd_settings") or {}} if members else {}),

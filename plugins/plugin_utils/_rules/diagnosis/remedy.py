@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any
@@ -13,6 +14,7 @@ from typing import Any
 from ..commands import Commands
 
 PLAYBOOK, SHELL, KUBECTL = "playbook", "shell", "kubectl"
+_TEMPLATE = re.compile(r"\{[{%#]")
 
 
 @dataclass(frozen=True)
@@ -54,7 +56,11 @@ class Access:
     api_url: str = ""
 
     def line(self, command: Command, hosts: Sequence[str]) -> str:
-        """The command line for a cause on these hosts."""
+        """The command line for a cause on these hosts. Ansible would evaluate a template in text from the cluster."""
+        found = self._line(command, hosts)
+        return "# withheld, because it would contain a template from the cluster" if _TEMPLATE.search(found) else found
+
+    def _line(self, command: Command, hosts: Sequence[str]) -> str:
         hosts = command.on or hosts or (self.api_host,)
         if command.kind == PLAYBOOK:
             limit = ("--limit", ",".join(hosts)) if command.limit else ()

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from ....module_utils._kubeadm.config import ADDONS
 from .model import CLUSTER, Cause, Evidence
@@ -21,7 +22,7 @@ def missing_objects(seen: Evidence) -> Iterator[Cause]:
     wanted = list(seen.variables.get("kubeops_addons", found.get("installed", ())))
     if proxy_replacement(seen):
         wanted = [name for name in wanted if name != PROXY]
-    # Unless the inventory lists them, create_cluster keeps the add-ons that it finds, and it may not find this one.
+    # Unless the inventory lists them, create_cluster takes a deleted workload for one that was removed on purpose.
     command = (
         CREATE_CLUSTER if "kubeops_addons" in seen.variables else playbook("create_cluster", kubeops_addons=wanted)
     )
@@ -29,6 +30,10 @@ def missing_objects(seen: Evidence) -> Iterator[Cause]:
         objects = [f"{one['kind']} {one['name']}" for one in found.get("missing", ()) if one["addon"] == addon]
         if objects:
             fix = Fix("create_cluster recreates what is missing. Manual changes to these objects are lost", command)
+            if addon == PROXY and seen.pods("calico-node"):
+                fix = replace(
+                    fix, risk="if Calico's eBPF mode replaces kube-proxy, set kubeops_addons: [coredns] instead"
+                )
             what = f"objects of {addon} were deleted, which {HARM[addon]} cannot work without"
             lines = tuple(f"the {name} does not exist" for name in objects)
             yield Cause("addons.missing", (CLUSTER,), what, lines, fix, kind=f"addons.{addon}")

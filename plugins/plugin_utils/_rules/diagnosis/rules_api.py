@@ -17,6 +17,7 @@ from .model import (
     CLUSTER,
     COMPONENTS,
     ENDPOINT,
+    ETCD,
     LIKELY,
     Cause,
     Evidence,
@@ -24,15 +25,7 @@ from .model import (
     quote_path,
     quote_peer,
 )
-from .remedy import (
-    CREATE_CLUSTER,
-    Fix,
-    container_log,
-    inspect,
-    limited,
-    playbook,
-    shell,
-)
+from .remedy import CREATE_CLUSTER, Fix, container_log, inspect, limited, playbook, shell
 from .rules_join import unjoined
 
 BALANCER_UNITS = ("haproxy", "keepalived")
@@ -45,6 +38,7 @@ CONFIGURATION_SIGNS = (
     "Cannot open configuration",
     "Config files missing",
 )
+MISSPELT = "if it is a misspelling of a flag that you need, correct it instead"
 EXTRA_ARGS = dict(zip(COMPONENTS, ("etcd", "api_server", "controller_manager", "scheduler")))
 
 
@@ -82,16 +76,16 @@ def wrong_flag(seen: Evidence) -> Iterator[Cause]:
 
 
 def _without_flag(component: str, rejected: refused.Refused) -> Fix:
-    """An unknown flag has no effect to lose. For a wrong value, the inventory has the right one, or needs it."""
+    """An unknown flag may be a misspelt one, without which the API server or etcd would let everyone in."""
     manifest, variables = f"{MANIFESTS}/{component}.yaml", f"kubeops_{EXTRA_ARGS[component]}_extra_args"
-    if rejected.why == f"--{rejected.flag} is unknown":
+    if rejected.why == f"--{rejected.flag} is unknown" and component not in (API_SERVER, ETCD):
         # The kubelet ignores files whose names begin with a dot.
         kept, new = f"{STATE}/{component}.yaml.rejected", f"{MANIFESTS}/.{component}.new"
         edited = f"umask 077 && grep -Ev -e '--{rejected.flag}([^a-z0-9-]|$)' {kept} > {new} && mv {new} {manifest}"
         text = f"remove the flag from {manifest}, and also from {variables} if it is there. The file is kept as {kept}"
-        return Fix(text, shell(f"mkdir -p {STATE} && cp -p {manifest} {kept} && {edited}"))
+        return Fix(text, shell(f"mkdir -p {STATE} && cp -p {manifest} {kept} && {edited}"), risk=MISSPELT)
     text = (
-        f"if the value comes from the inventory ({variables}, kubeops_feature_gates), correct it there first. "
+        f"if it comes from the inventory ({variables}, kubeops_feature_gates), correct it there first. "
         f"create_cluster then generates {manifest} again"
     )
     return Fix(text, CREATE_CLUSTER)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ....module_utils._health.diagnosis.disk import is_full
+from ....module_utils._health.diagnosis.disk import PLAIN, is_full
 from .model import API_SERVER, ETCD, Cause, Evidence, Node, Row
 from .remedy import Fix, inspect, shell
 
@@ -34,6 +34,8 @@ def full_disk(seen: Evidence) -> Iterator[Cause]:
 def _freed(node: Node, file: Row) -> Fix | None:
     """Move a file to another disk, or empty a log. Nothing else is ever offered for deletion."""
     path = file["path"]
+    if not PLAIN.fullmatch(path + file["room"]):
+        return None
     # A component that has exited waits for up to five minutes, unless the kubelet forgets its back-off.
     restart = " && systemctl restart kubelet" if node.crashed(ETCD) or node.crashed(API_SERVER) else ""
     if file["room"] and not file["open"]:

@@ -9,11 +9,7 @@ from collections.abc import Iterator
 
 from . import known_errors
 from .model import CLUSTER, LIKELY, Cause, Evidence, Row, quote_pod
-from .remedy import (
-    Fix,
-    kubectl,
-    query,
-)
+from .remedy import Fix, kubectl, query
 
 DNS, CONTAINER = "kube-dns", "coredns"
 LOOPBACK = ("127.", "::1")
@@ -80,5 +76,8 @@ def missing(seen: Evidence) -> Iterator[Cause]:
     targets = seen.cluster.get("targets") or {}
     if targets.get("dns_address") and "pods" in seen.cluster and not seen.pods(DNS):
         line = "no pod in kube-system has the label k8s-app=kube-dns"
-        fix = Fix("scale its Deployment up", kubectl("-n kube-system scale deployment coredns --replicas=2"))
+        fix = Fix(
+            "scale its Deployment up",
+            kubectl("-n kube-system scale deployment coredns --current-replicas=0 --replicas=2"),
+        )
         yield Cause("dns.missing", (CLUSTER,), "CoreDNS has no pods, so cluster DNS does not work", (line,), fix)

@@ -13,13 +13,7 @@ from ....module_utils._etcd import usage
 from ....module_utils._etcd.alarms import FULL
 from ....module_utils._etcd.quorum import quorum
 from .model import API_SERVER, CLUSTER, ETCD, LIKELY, NOT_STARTED, Cause, Evidence, Node
-from .remedy import (
-    CERTIFICATES,
-    Fix,
-    check,
-    inspect,
-    playbook,
-)
+from .remedy import CERTIFICATES, CREATE_CLUSTER, Fix, check, inspect, playbook
 
 PEER_SIGNS = ("cluster ID mismatch", "tls: bad certificate", "x509: ")
 MEMBER_LOG = inspect("tail --lines 30 /var/log/pods/*/etcd/*.log || journalctl --no-pager --lines 30 -u etcd")
@@ -169,4 +163,7 @@ def _higher_quota(seen: Evidence, quota: int) -> Fix:
         f"live objects fill it, so compaction frees too little. Raise the quota to {usage.in_words(quota)}, then clear "
         f"the alarm. Put {key} into {name} in the inventory too, and delete the objects that you do not need"
     )
+    if name in seen.variables.get("encrypted", ()):
+        text = f"live objects fill it, so compaction frees too little. First set {key} to {quota} in {name}"
+        return Fix(text, CREATE_CLUSTER, playbook("maintain_etcd"))
     return Fix(text, playbook("create_cluster", **{name: {**others, key: str(quota)}}), playbook("maintain_etcd"))

@@ -11,13 +11,7 @@ from statistics import median
 from ....module_utils._core import paths
 from ....module_utils._kubeadm.logs import redacted
 from .model import CERTAIN, ENDPOINT, ETCD, LIKELY, POSSIBLE, Cause, Evidence, Node, quote_peer
-from .remedy import (
-    FIREWALL,
-    Fix,
-    check,
-    inspect,
-    playbook,
-)
+from .remedy import FIREWALL, Fix, check, inspect, playbook
 
 CLOCK_SECONDS = 60.0
 ADD = Fix(

@@ -10,18 +10,7 @@ from collections.abc import Iterator
 from ....module_utils._core import paths
 from . import known_errors
 from .model import CLUSTER, CONTROLLER_MANAGER, LIKELY, POSSIBLE, Cause, Evidence, Node, quote_pod
-from .remedy import (
-    CREATE_CLUSTER,
-    RESUME,
-    SYSTEM_PODS,
-    Fix,
-    container_log,
-    inspect,
-    journal,
-    limited,
-    query,
-    shell,
-)
+from .remedy import CREATE_CLUSTER, RESUME, SYSTEM_PODS, Fix, container_log, inspect, journal, limited, query, shell
 from .rules_join import unjoined, was_deleted
 
 # A certificate is normally issued within a second or two.

@@ -21,16 +21,7 @@ from .model import (
     quote_path,
     quote_pod,
 )
-from .remedy import (
-    CREATE_CLUSTER,
-    FIREWALL,
-    SYSTEM_PODS,
-    Fix,
-    container_log,
-    inspect,
-    journal,
-    query,
-)
+from .remedy import CREATE_CLUSTER, FIREWALL, SYSTEM_PODS, Fix, container_log, inspect, journal, query
 
 # By the app label of a CNI plugin's DaemonSet: its main container, and what it needs between nodes by default.
 AGENTS = {

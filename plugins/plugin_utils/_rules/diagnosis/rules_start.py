@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from ....module_utils._core.errors import way_out
-from ....module_utils._core.paths import BACKUPS, MANIFESTS
+from ....module_utils._core.paths import BACKUPS, ETCD_DATA, MANIFESTS, STATE
 from ....module_utils._health.diagnosis import containers
 from ....module_utils._host.static_pods import STOPPED
 from ....module_utils._kubeadm import logs
@@ -27,15 +28,7 @@ from .model import (
     quote_peer,
     quote_pod,
 )
-from .remedy import (
-    CREATE_CLUSTER,
-    FIREWALL,
-    RESUME,
-    Fix,
-    container_log,
-    inspect,
-    journal,
-)
+from .remedy import CREATE_CLUSTER, FIREWALL, RESUME, Fix, container_log, inspect, journal
 from .rules_api import load_balancer, rejected_flag
 from .rules_join import unjoined
 
@@ -61,6 +54,10 @@ IMAGE_SIGNS = (
 SYSTEM_IMAGE = rf"sandbox|pause|kube-|etcd|coredns|{'|'.join(containers.NAMESPACES)}"
 # pkg/kubelet/config/file.go.
 MANIFEST_SIGN = "process manifest file"
+FROM_INVENTORY = (
+    "the cluster's own settings cannot be read while no API server responds. Flags that are not in the inventory are "
+    "missing until the same run has read them from the repaired cluster"
+)
 
 
 def cgroup_driver(seen: Evidence) -> Iterator[Cause]:
@@ -90,6 +87,8 @@ def invalid_manifest(seen: Evidence) -> Iterator[Cause]:
         line = node.search("kubelet", MANIFEST_SIGN, within=RETRY_SECONDS, about=names)
         if line and seen.unhealthy(node):
             fix = Fix(f"generate it again from the inventory. The invalid file is kept in {BACKUPS}", RESUME)
+            if not seen.api_available:
+                fix = replace(fix, risk=FROM_INVENTORY)
             if "/kube-vip.yaml" in line:
                 fix = Fix("correct the file. The kubelet then starts the pod", journal("kubelet"))
             yield Cause("start.manifest", (node.host,), "a static pod manifest is invalid", (line,), fix)
@@ -107,6 +106,14 @@ def missing_manifest(seen: Evidence) -> Iterator[Cause]:
             continue
         lines = tuple(node.quote(MANIFESTS, f"{name}.yaml is missing") for name in missing)
         fix = Fix("generate it again from the inventory. If you moved the file away, move it back instead", RESUME)
+        if not seen.api_available:
+            fix = replace(fix, risk=FROM_INVENTORY)
+        if not (seen.api_available or stacked or node.part("etcd").get("members")):
+            text = (
+                "no etcd data was found, and a resumed kubeadm init would start an empty cluster. Mount or move back "
+                "the data, or restore a snapshot with restore_etcd"
+            )
+            fix = Fix(text, inspect(f"findmnt {ETCD_DATA}; ls -l {ETCD_DATA}* {STATE}/etcd-snapshots"))
         if node.observed.get("set_aside"):
             text = "a playbook that stops the control plane, such as a restore, has not finished. Wait, or run it again"
             fix = Fix(text, inspect(f"ls -l {STOPPED}"))

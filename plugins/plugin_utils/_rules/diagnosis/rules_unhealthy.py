@@ -26,18 +26,7 @@ from .model import (
     quote_peer,
     quote_pod,
 )
-from .remedy import (
-    CERTIFICATES,
-    FIREWALL,
-    RESUME,
-    SYSTEM_PODS,
-    Fix,
-    check,
-    container_log,
-    journal,
-    query,
-    shell,
-)
+from .remedy import CERTIFICATES, FIREWALL, RESUME, SYSTEM_PODS, Fix, check, container_log, journal, query, shell
 from .rules_api import BALANCER_UNITS
 from .rules_join import unjoined
 from .rules_kubelet import LINK

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Commands that must not be printed. tests/e2e/test_outages.py runs those that must."""
+
+import pytest
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import rank
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import Evidence, Node
+
+USAGE = {
+    "quota": 100, "size": 100, "in_use": 100, "live": 100, "keys": 1, "resources": [], "namespaces": [], "places": [],
+    "complete": True,
+}  # fmt: skip
+JOINED = {"state": "complete", "api_ready": True, "kubelet_healthy": True}
+
+
+def first(observed, **more):
+    seen = Evidence([Node("cp1", "cp1", control_plane=True, observed=observed)], **more)
+    return rank.as_dict(rank.ranked(seen)[0], seen.access)
+
+
+@pytest.mark.parametrize("data", [True, False])
+def test_no_resume_without_etcd_data(data):
+    markers = {"kubelet_conf": True, "admin_conf": True, "etcd_data": data}
+    found = first({"facts": {"kubernetes": {"state": "partial", "components": {}, "markers": markers}}})
+    assert (found["rule"], bool(found["commands"])) == ("start.manifest", data)
+
+
+@pytest.mark.parametrize(("component", "edits"), [("kube-apiserver", False), ("kube-scheduler", True)])
+def test_a_misspelt_flag_of_the_api_server_is_not_just_removed(component, edits):
+    log = [{"age": 1, "text": "Error: unknown flag: --authorization-mod"}]
+    found = first({"facts": {"kubernetes": JOINED}, "containers": {component: {"running": False, "log": log}}})
+    assert (found["rule"], "grep" in found["commands"][0]) == ("api.wrong_flag", edits)
+
+
+@pytest.mark.parametrize(
+    ("flags", "variables", "repeated"),
+    [
+        ({"a": "b"}, {}, True),
+        ({"a": "{{ b }}"}, {}, False),
+        ({}, {"kubeops_etcd_extra_args": {"a": "b"}, "encrypted": ["kubeops_etcd_extra_args"]}, False),
+    ],
+)
+def test_other_flags_of_etcd_are_repeated_unless_they_are_templates_or_secret(flags, variables, repeated):
+    observed = {"facts": {"kubernetes": JOINED}, "etcd": {"alarms": [("1", "NOSPACE")], "usage": USAGE}}
+    found = first(observed, cluster={"kubeadm": {"etcd_args": flags}}, variables=variables)
+    assert len(found["commands"]) == 2 and ('"a": ' in found["commands"][0]) == repeated
+
+
+@pytest.mark.parametrize(
+    ("path", "held", "room", "verb"),
+    [
+        ("/root/dump", False, "/srv", "mv"),
+        ("/root/dump", True, "/srv", None),
+        ("/root/dump", False, "", None),
+        ("/var/log/big.log", True, "/srv", "truncate"),
+        ("/var/log/journal/a/system.journal", True, "", None),
+        ("/var/log/a;reboot", False, "/srv", None),
+    ],
+)
+def test_only_unused_files_are_moved_and_only_logs_are_emptied(path, held, room, verb):
+    facts = {"kubernetes": JOINED, "disk": {"/": {"free_mib": 0, "total_mib": 9000}}}
+    found = first({"facts": facts, "large_files": {"/": [{"path": path, "mib": 99, "open": held, "room": room}]}})
+    assert [f"{verb} " in line for line in found["commands"]] == ([True] if verb else [])
+    assert bool(found["risk"]) == bool(verb)
