@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 import ssl
 import time
 from pathlib import Path
@@ -135,7 +136,7 @@ def test_a_setting_that_does_not_work_stops_at_the_first_node_and_is_taken_back(
 
     assert run.rc != 0
     assert "it exited 3 times with the new settings; it was rolled back to the old settings" in run.output, run.tail()
-    assert f'"msg": "{reader}: ' in run.output and "recent_log" not in run.output, run.tail()
+    assert re.search(rf"msg\W+{reader}: ", run.output) and "recent_log" not in run.output, run.tail()
     assert [host for host, row in run.recap.items() if row["failed"]] == ["cp1"], run.tail()
     assert probe.failed_in_a_row < 2, probe.failures
     assert Probe(cluster.address("cp1"), 6443, of=cluster).once() is None
