@@ -17,7 +17,7 @@ from jinja2.nativetypes import NativeEnvironment
 from tools import paths
 
 # They work on the controller, whatever the inventory has.
-WITHOUT_HOSTS = ("build_bundle", "configure_awx")
+WITHOUT_HOSTS = ("build_bundle", "check_fleet", "configure_awx")
 PLAYBOOKS = [path for path in sorted((paths.ROOT / "playbooks").glob("*.yml")) if path.stem not in WITHOUT_HOSTS]
 CONTROL_PLANES, NODES = ["node1", "node2", "node3"], ["node4", "node5"]
 KUBESPRAY = {
