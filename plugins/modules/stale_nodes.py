@@ -16,6 +16,7 @@ description:
   - After a restore, node status, including the C(Ready) condition, is as old as the snapshot. So this module checks
     which kubelets renew their leases now. See U(https://kubernetes.io/docs/concepts/architecture/leases/).
   - Waits for the expected nodes, and fails unless every kubelet in O(required) renews its lease.
+  - If a full etcd or an admission webhook rejects all leases, it warns, and reports and deletes no node.
   - Run it on one control plane.
 extends_documentation_fragment:
   - kubeops.cluster.attributes.reads
@@ -65,9 +66,10 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock
-from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.errors import KubeopsError, LastingError
 from ..module_utils._core.module_call import run_module
 from ..module_utils._kube.api import ApiClient, admin, object_path
+from ..module_utils._kubeadm import api_storage
 from ..module_utils._operations import restore_leftovers
 
 LEASES = object_path("leases", "", "kube-node-lease", "coordination.k8s.io/v1")
@@ -76,7 +78,13 @@ LOOK_SECONDS = 25.0
 POLL_SECONDS = 2.0
 
 
-def look(client: ApiClient, wanted: list[str], required: list[str], timeout: float) -> restore_leftovers.Nodes:
+class LeasesBlockedError(LastingError):
+    """No kubelet can renew its lease, so a node that does not may still be alive."""
+
+
+def look(
+    client: ApiClient, wanted: list[str], required: list[str], timeout: float, *, may_write: bool = False
+) -> restore_leftovers.Nodes:
     """Watch the leases until all required nodes have renewed theirs. Other nodes get two renewal periods."""
     started = clock.monotonic()
     before = restore_leftovers.renewals(client.items(LEASES))
@@ -88,6 +96,8 @@ def look(client: ApiClient, wanted: list[str], required: list[str], timeout: flo
     def told(found: restore_leftovers.Nodes) -> bool:
         open_questions = set(required) & {*found.silent, *found.missing}
         waited = clock.monotonic() - started > LOOK_SECONDS
+        if may_write and waited and not found.alive and (reason := api_storage.why_no_node_lease(client.url)):
+            raise LeasesBlockedError("the cluster rejects the Leases of all nodes", reason)
         return not open_questions and (waited or not (found.stale or found.silent))
 
     return clock.watch(judged, told, timeout, POLL_SECONDS)
@@ -97,7 +107,13 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     """Find stale nodes, and delete them if requested."""
     params = module.params
     with admin() as client:
-        found = look(client, params["nodes"], params["required"], params["timeout"])
+        try:
+            found = look(
+                client, params["nodes"], params["required"], params["timeout"], may_write=not module.check_mode
+            )
+        except LeasesBlockedError as error:
+            warning = f"Kubelets were not checked, because {error} Run diagnose_cluster."
+            return {"changed": False, "nodes": asdict(restore_leftovers.Nodes((), (), (), ())), "warnings": [warning]}
         if params["clear"] and not module.check_mode:
             for name in found.stale:
                 client.delete(object_path("nodes", name))

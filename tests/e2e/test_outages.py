@@ -9,7 +9,7 @@ import pytest
 
 from . import repairs
 from .cluster import FULL_ONLY, Cluster
-from .outages import OUTAGES
+from .outages import OUTAGES, webhook
 
 pytestmark = FULL_ONLY
 
@@ -17,3 +17,20 @@ pytestmark = FULL_ONLY
 @pytest.mark.parametrize("name", OUTAGES)
 def test_the_printed_commands_end_the_outage(cluster: Cluster, name: str, tmp_path: Path) -> None:
     repairs.end(cluster, OUTAGES[name], tmp_path)
+
+
+def test_maintenance_needs_no_leases_no_new_pods_and_no_dns(cluster: Cluster, tmp_path: Path) -> None:
+    cluster.kubectl("cp1", "-n kube-system scale deployment coredns --replicas=0")
+    webhook(cluster, "coordination.k8s.io", "leases")
+    try:
+        # What a restore waits for. Without a renewed Lease, the unlisted nodes would be deleted as stale.
+        module = "-m kubeops.cluster.stale_nodes -a 'nodes=cp1 required=cp1 clear=true'"
+        said = repairs.pasted(cluster, f"ansible cp1 -i {cluster.inventory} {module}", tmp_path / "stale.log")
+        assert "rejects the Leases of all nodes" in " ".join(said.split()) and "w1" in cluster.nodes()
+        run = cluster.run(playbook="maintain_etcd", extra={"maintain_etcd_free_mib": 0, "maintain_etcd_free_share": 0})
+        assert run.rc == 0 and set(run.changed_hosts) == {"cp1", "cp2", "cp3"}, run.tail()
+    finally:
+        cluster.kubectl("cp1", "delete validatingwebhookconfiguration policy")
+        cluster.kubectl("cp1", "delete namespace policy --wait=false")
+        cluster.kubectl("cp1", "-n kube-system scale deployment coredns --replicas=2")
+    repairs.require_new_pod(cluster)
