@@ -69,15 +69,17 @@ def locked(path: Path) -> Iterator[None]:
 
 
 def _kind(text: str) -> object:
-    """The keys of a JSON object, the prefixes of metrics, the labels of PEM blocks, or else the text itself."""
+    """The keys of a JSON object, a list of findings, the prefixes of metrics, the labels of PEM blocks, or the text."""
     try:
         document = json.loads(text)
     except ValueError:
         document = None
     if isinstance(document, dict):
         return sorted(document)
+    if isinstance(document, list) and all(isinstance(one, dict) and "rule" in one for one in document):
+        return "findings"
     lines = text.splitlines()
-    if text.startswith(("# HELP ", "# TYPE ")):
+    if any(line.startswith(("# HELP ", "# TYPE ")) for line in lines[:2]):
         return {line.partition("_")[0] for line in lines if line and not line.startswith("#")}
     if text.startswith("-----BEGIN "):
         return [line for line in lines if line.startswith("-----")]

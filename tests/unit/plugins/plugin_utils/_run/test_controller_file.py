@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import controller_file
 
 REPORT = '{"cluster": "a", "findings": []}'
-METRICS = "# HELP kubeops_drift_changes Changes.\nkubeops_drift_changes 0\n"
+METRICS = "# Managed by kubeops.cluster\n# HELP kubeops_drift_changes Changes.\nkubeops_drift_changes 0\n"
 CSR = "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n"
 
 
@@ -43,3 +43,8 @@ def test_git_ignores_backups(tmp_path: Path) -> None:
     controller_file.back_up(tmp_path / "kubeconfig")
     subprocess.run(["git", "init", "--quiet"], cwd=tmp_path, check=True)
     assert subprocess.check_output(["git", "status", "--short"], cwd=tmp_path, text=True) == "?? kubeconfig\n"
+
+
+def test_a_diagnosis_replaces_an_earlier_one_but_no_other_list():
+    assert controller_file.same_kind('[{"rule": "a"}]', "[]")
+    assert not controller_file.same_kind('[{"name": "mine"}]', "[]")
