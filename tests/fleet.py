@@ -109,10 +109,10 @@ def environment(directory: Path, *kubeconfigs: Path) -> dict[str, str]:
     }
 
 
-def check(directory: Path, kubeconfigs: list[Path], /, *options: str, **variables: Any) -> PlaybookRun:
+def check(directory: Path, in_environment: list[Path], /, *options: str, **variables: Any) -> PlaybookRun:
     """Run the playbook in the directory. variables: without the prefix check_fleet_."""
     extra = json.dumps({f"check_fleet_{name}": value for name, value in variables.items()}, default=str)
-    own, started = environment(directory, *kubeconfigs), time.monotonic()
+    own, started = environment(directory, *in_environment), time.monotonic()
     done = subprocess.run(
         [*PLAYBOOK, "-e", extra, *options], cwd=directory, env=own, text=True, check=False, stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT,

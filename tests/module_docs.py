@@ -79,4 +79,6 @@ def _compare_value(value: Any, entry: Mapping[str, Any], path: str, promised: se
         for element in value:
             yield from _compare_value(element, {**entry, "type": entry["elements"]}, f"{path}[]", promised)
     elif isinstance(value, dict) and "contains" in entry:
-        yield from _compare(value, entry["contains"], f"{path}.", promised)
+        # ansible-test rejects a key in contains that Jinja takes for a method, so the description names it.
+        listed = {name: one for name, one in value.items() if f"C(['{name}'])" not in entry["description"]}
+        yield from _compare(listed, entry["contains"], f"{path}.", promised)

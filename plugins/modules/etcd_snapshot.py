@@ -166,7 +166,9 @@ snapshot:
   type: str
   sample: /var/lib/kubeops/etcd-snapshots/etcd-prod-20261120T010000Z-daily.db
 manifest:
-  description: Content of the snapshot's manifest; empty if a verified snapshot has none.
+  description: >-
+    Content of the snapshot's manifest; empty if a verified snapshot has none. If it was taken with O(prove), C(['keys'])
+    has the source member's C(count) of keys, their C(hash) and its C(compact_revision).
   returned: state is taken (not in check mode), verified or stored
   type: dict
   contains:
@@ -241,20 +243,6 @@ manifest:
       returned: with encryption at rest
       type: list
       elements: str
-    keys:
-      description: The source member's data at this revision, for comparison with a test restore.
-      returned: if it was taken with O(prove)
-      type: dict
-      contains:
-        count:
-          description: Number of keys.
-          type: int
-        hash:
-          description: etcd's hash of the keys.
-          type: int
-        compact_revision:
-          description: The revision up to which the member was compacted.
-          type: int
     proof:
       description: Result of the test restore, like RV(proof).
       returned: if it was taken with O(prove)
@@ -295,7 +283,8 @@ members:
   elements: str
   sample: [cp1, cp2, cp3]
 proof:
-  description: Result of the test restore; V(null) if that of a new snapshot could not run.
+  description: >-
+    Result of the test restore; V(null) if that of a new snapshot could not run. C(['keys']) is its number of keys.
   returned: O(prove) is true, not in check mode
   type: dict
   contains:
@@ -314,9 +303,6 @@ proof:
       type: str
     revision:
       description: Its revision.
-      type: int
-    keys:
-      description: Its number of keys.
       type: int
     hash:
       description: Its hash of the keys.

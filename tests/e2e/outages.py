@@ -105,10 +105,17 @@ def full_disk_under_etcd(cluster: Cluster) -> Iterator[float]:
     with_etcd_stopped(
         cluster, "cp3", f"{copy}; {small}; cp -a /root/etcd/. {DATA}; rm -f {DATA}/member/wal/*.tmp; {fill}"
     )
-    wait_for_log(cluster, ("cp3",), ETCD_LOG, "no space left on device")
-    yield 0
+    # etcd runs until its database has to grow.
+    until(cluster, "cp3", "pgrep -x etcd")
+    grow = (
+        f"{KUBECTL} --server https://{cluster.address('cp1')}:6443 create configmap grow-$RANDOM --from-file=/tmp/bulk"
+    )
+    cluster.sh("cp3", "base64 /dev/urandom | head -c 800000 > /tmp/bulk")
+    until(cluster, "cp3", f"grep -q 'no space left' /var/log/pods/*_etcd-*/etcd/*.log || {{ {grow}; false; }}")
+    yield 5
+    cluster.sh("cp1", f"{KUBECTL} get configmaps -o name | grep /grow- | xargs -r {KUBECTL} delete")
     cluster.sh("cp3", f"rm /var/tmp/kubeops-moved{DATA}/dump.sql")
-    until(cluster, "cp3", f"{KUBECTL} --server https://{cluster.address('cp3')}:6443 get --raw /readyz")
+    until(cluster, "cp3", f"{KUBECTL} --server https://{cluster.address('cp3')}:6443 get --raw /readyz", 180)
     with_etcd_stopped(cluster, "cp3", f"{copy}; umount -l {DATA}; rm -rf {DATA}/*; cp -a /root/etcd/. {DATA}")
 
 

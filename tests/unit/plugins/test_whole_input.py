@@ -51,8 +51,9 @@ def changed(value: Any, place: Place) -> Any:
     )
 
 
-def translated(theirs: dict[str, Any], groups: dict[str, list[str]] = GROUPS, **ours: Any) -> tuple[Any, str]:
+def translated(theirs: dict[str, Any], groups: dict[str, list[str]] | None = None, **ours: Any) -> tuple[Any, str]:
     """The hosts and variables, and the comments."""
+    groups = groups or GROUPS
     hosts = {host: theirs.get(host, {}) for host in groups["all"]}
     found = from_kubespray.adopted(groups, hosts, {host: ours.get(host, {}) for host in hosts})
     values = {one.name: one.value for one in found.settings if one.name}

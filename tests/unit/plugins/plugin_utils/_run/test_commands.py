@@ -40,8 +40,8 @@ def test_inline_variables_and_what_narrows_a_run_are_not_repeated():
 
 
 def test_values_stay_text():
-    line = Commands().playbook("rescue_etcd", member="cp1", name="a b", args={"quota": "1"})
-    assert parsed(line)["extra_vars"] == ["member=cp1", '{"name": "a b"}', '{"args": {"quota": "1"}}']
+    line = Commands().playbook("rescue_etcd", member="cp1", text="a b", args={"quota": "1"})
+    assert parsed(line)["extra_vars"] == ["member=cp1", '{"text": "a b"}', '{"args": {"quota": "1"}}']
 
 
 def test_the_shell_module_gets_the_script_as_written():
