@@ -167,7 +167,7 @@ snapshot:
   sample: /var/lib/kubeops/etcd-snapshots/etcd-prod-20261120T010000Z-daily.db
 manifest:
   description: >-
-    Content of the snapshot's manifest; empty if a verified snapshot has none. If it was taken with O(prove), C(['keys'])
+    Content of the snapshot's manifest; empty if a verified snapshot has none. If taken with O(prove), C(['keys'])
     has the source member's C(count) of keys, their C(hash) and its C(compact_revision).
   returned: state is taken (not in check mode), verified or stored
   type: dict
