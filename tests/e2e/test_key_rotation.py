@@ -133,7 +133,8 @@ def test_the_key_alone_through_a_kill(busy: Cluster, tmp_path: Path) -> None:
     cluster, wanted = busy, rotation("sa")
     old_token, old_legacy = cluster.kubectl("cp1", "create token default --duration=24h").strip(), legacy_token(cluster)
     assert statuses(cluster, old_token) == statuses(cluster, old_legacy) == {200}
-    untouched = cluster.containers("cp1", "etcd", "kube-scheduler")
+    # Not the scheduler: a leader exits if it loses its Lease while its API server restarts.
+    untouched = cluster.containers("cp1", "etcd")
 
     predicted = cluster.run("--check", playbook="rotate_ca", extra=wanted, log=tmp_path / "check.log")
     assert (predicted.rc, predicted.changed_hosts) == (0, {}), predicted.tail()
@@ -154,7 +155,7 @@ def test_the_key_alone_through_a_kill(busy: Cluster, tmp_path: Path) -> None:
     assert run.rc == 0, run.tail()
     assert_rotated(cluster, old_token)
     assert (statuses(cluster, old_legacy), statuses(cluster, legacy_token(cluster))) == ({401}, {200})
-    assert cluster.containers("cp1", "etcd", "kube-scheduler") == untouched
+    assert cluster.containers("cp1", "etcd") == untouched
     again = cluster.run(playbook="rotate_ca", extra=wanted)
     assert (again.rc, again.changed_hosts) == (0, {}), again.tail()
 
