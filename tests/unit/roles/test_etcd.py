@@ -83,7 +83,7 @@ def test_a_backup_makes_room_on_every_host_before_the_snapshot(tmp_path: Path) -
     """Any host may be chosen. The timer writes metrics, so their directory comes first."""
     answers: dict[str, dict[str, Any]] = {
         "etcd_backup_taker": {"host": "e2", "beside_leader": False},
-        "etcd_backup_snapshot": {"snapshot": SNAPSHOT},
+        "etcd_snapshot": {"snapshot": SNAPSHOT},
         "etcd_backup_parts": {"parts": ["timer_present"], "program": "/programs/backup", "line": "", "unproven": []},
         "etcd_backup_parts e2": {"parts": ["controller"]},
     }
@@ -91,11 +91,11 @@ def test_a_backup_makes_room_on_every_host_before_the_snapshot(tmp_path: Path) -
     directories = {"etcd_backup_metric_directory": "/metrics", "etcd_backup_controller_directory": "/controller"}
     done = scene.run_plays([play("etcd", role("etcd_backup"))], **directories)
     assert done.returncode == 0, done.stdout + done.stderr
-    first = ["etcd_backup_retention", "find /var/tmp", "etcd_backup_question"]
-    timer = ["file /metrics", "etcd_backup_timer"]
-    steps = [*first, "etcd_backup_snapshot", *timer]
+    first = ["etcd_snapshot pruned", "find /var/tmp", "etcd_snapshot"]
+    timer = ["file /metrics", "managed_files"]
+    steps = [*first, "etcd_snapshot taken", *timer]
     assert course(scene, steps, "e1") == [*first, *timer]
-    assert course(scene, steps, "e2") == [*first, "etcd_backup_snapshot"]
+    assert course(scene, steps, "e2") == [*first, "etcd_snapshot taken"]
     assert fetched(scene) == ["/private/one.db", "/private/one.db.json"]
 
 
@@ -104,17 +104,19 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
     """A reinstalled host gets its unit last, because the next run does not set up a host that has one."""
     has = {"member": True, "stacked": False, "unit": True, "first": False, "directory": "/restore", "api": "api"}
     answers: dict[str, dict[str, Any]] = {
-        "etcd_restore_roles": {**has, "bare": ["e1"]},
+        "etcd_restore_roles": {**has, "bare": ["e1"], "bin_dir": "/bin"},
         "etcd_rescue_saved": {"salvageable": ["e1"]},
         "etcd_rescue_choice": {"host": "e1", "snapshot": SNAPSHOT, "line": ""},
         "etcd_restore_snapshot": {"files": [SNAPSHOT]},
+        "etcd_data_facts": {"kubernetes_cas": [], "newest_snapshot": None, "postdated_snapshots": [], "data": {}},
+        "etcd_snapshot": {"verification": {"sha256": "0" * 64, "revision": 1}},
     }
     scene = stage(tmp_path, {"etcd": ["e1"], "control_plane": ["e1"]}, answers)
     done = scene.run_plays([play("etcd", role("etcd_rescue", "save"), role("etcd_restore"))], **SETTINGS)
     assert done.returncode == 0, done.stdout + done.stderr
     look = "stat /etc/systemd/system/etcd.service"
     set_up = [look, "etcd_certificates", "control_plane", "etcd_unit", look]
-    save = ["etcd_rescue_snapshot", "etcd_rescue_saved", "systemd_service stopped", "etcd_rescue_salvage"]
+    save = ["etcd_rescue_saved", "systemd_service stopped", "etcd_salvage"]
     stop = ["etcd_rescue_newest", "static_pods stopped", "systemd_service stopped", "etcd_rescue_newest"]
     restore = ["etcd_restore restored", "systemd_service started", "static_pods started", "static_pods verified"]
     steps = [*set_up, *save, *set_up, *stop, *restore]
