@@ -4,7 +4,8 @@
 - name: Install or download packages
   kubeops.cluster.packages:
     packages: "{{ __container_runtime_options.packages }}"
-    replace: "{{ __container_runtime_options['replace'] }}"
+    # ansible-lint takes the lookup's result for a string, which has a method of this name.
+    replace: "{{ __container_runtime_options.replace }}"  # noqa: jinja[invalid]
     advice: "{{ __container_runtime_options.advice }}"
     repository: "{{ __container_runtime_options.repository | default(omit) }}"
     fallback: "{{ __container_runtime_options.fallback | default(omit) }}"

@@ -4,7 +4,8 @@
   kubeops.cluster.packages:
     packages: "{{ __kubernetes_packages_options.packages }}"
     hold: "{{ __kubernetes_packages_options.hold }}"
-    replace: "{{ __kubernetes_packages_options['replace'] }}"
+    # ansible-lint takes the lookup's result for a string, which has a method of this name.
+    replace: "{{ __kubernetes_packages_options.replace }}"  # noqa: jinja[invalid]
     advice: "{{ __kubernetes_packages_options.advice }}"
     repository: "{{ __kubernetes_packages_options.repository }}"
     read_lists: "{{ __kubernetes_packages_options.read_lists }}"

@@ -54,7 +54,8 @@
           ansible.builtin.replace:
             path: "{{ __upgrade_cluster_options.path }}"
             regexp: "{{ __upgrade_cluster_options.regexp }}"
-            replace: "{{ __upgrade_cluster_options['replace'] }}"
+            # ansible-lint takes the lookup's result for a string, which has a method of this name.
+            replace: "{{ __upgrade_cluster_options.replace }}"  # noqa: jinja[invalid]
           vars:
             __upgrade_cluster_options: >-
               {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:sandbox') }}

@@ -43,8 +43,8 @@ def wrong_options(task: Task, lookup: Lookup) -> Iterable[str]:
     # A command takes single values as its arguments.
     for key, always in () if task.module == "ansible.builtin.command" else keys.items():
         filters = r"( \| (string|default\(omit\)))?" if always else r" \| default\(omit\)"
-        # For Jinja, options.keys is a method. So is options.replace for ansible-lint, which sees a string.
-        value = f"{lookup.variable}[{key!r}]" if hasattr(dict, key) or key == "replace" else f"{lookup.variable}.{key}"
+        # For Jinja, options.keys is the method of a dictionary.
+        value = f"{lookup.variable}[{key!r}]" if hasattr(dict, key) else f"{lookup.variable}.{key}"
         if not re.fullmatch(rf"\{{\{{ {re.escape(value)}{filters} \}}\}}", str(task.options.get(key)).strip()):
             yield f"{key} must be {{{{ {value}{'' if always else ' | default(omit)'} }}}}"
     used = set(re.findall(rf"{lookup.variable}\.(\w+)", str(task.options)))

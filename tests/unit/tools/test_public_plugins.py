@@ -8,7 +8,7 @@ import re
 import pytest
 
 from tools import paths
-from tools.docs.reference_page import INTERNAL
+from tools.docs.reference_page import COMPATIBILITY, INTERNAL
 
 PUBLIC = {
     "modules": {
@@ -25,5 +25,5 @@ PUBLIC = {
 def test_all_other_plugins_are_marked_as_internal(kind: str) -> None:
     texts = {path.stem: path.read_text() for path in (paths.ROOT / "plugins" / kind).glob("[a-z]*.py")}
     texts.update({path.stem: path.read_text() for path in (paths.ROOT / "plugins" / kind).glob("*.yml")})
-    marked = re.compile(rf"^ *short_description: .*{re.escape(INTERNAL)}$", re.MULTILINE)
+    marked = re.compile(rf"^ *short_description: .*({re.escape(INTERNAL)}|{re.escape(COMPATIBILITY)})$", re.MULTILINE)
     assert {name for name, text in texts.items() if not marked.search(text)} == PUBLIC[kind]
