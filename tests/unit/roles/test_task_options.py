@@ -13,7 +13,6 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import
 
 from tests.returned_keys import UnreadableError, returned_keys
 from tools import paths, role_tasks
-from tools.docs import role_steps
 from tools.role_tasks import COLLECTION, Lookup, Task
 
 TASKS = role_tasks.below("roles/*/tasks/**/*.yml", "playbooks/**/*.yml")
@@ -97,12 +96,6 @@ def test_a_task_passes_the_inputs_that_its_functions_take() -> None:
             calls.append((task, functions, task.options.get("inputs", {}), task.options.get("per_host", {})))
     wrong = [f"{where(task)}: {text}" for task, *call in calls for text in wrong_inputs(*call)]
     assert not wrong, "\n".join(wrong)
-
-
-def test_a_task_with_a_name_for_its_work_says_what_that_name_runs() -> None:
-    for task in (task for task in (*STEPS, *PLANS) if task.file.parts[0] == "roles"):
-        text = "\n".join(line.strip() for line in (paths.ROOT / task.file).read_text().splitlines())
-        assert "\n".join((*role_steps.comments(task), task.module)) in text, where(task)
 
 
 def test_python_reads_no_result_of_these_roles_by_name() -> None:

@@ -31,7 +31,7 @@ TEMPLATE_FIXES = (
     ),
     ("unexpected|expected|syntax", "if the braces are for Helm or another program, write !unsafe before the string"),
 )
-EXAMPLES = {"kubeops_extra_addons": "[metrics-server]"}
+SAMPLE_VALUES = {"kubeops_extra_addons": "[metrics-server]"}
 
 
 @dataclass(frozen=True)
@@ -165,7 +165,7 @@ def _unset(inventory: Inventory, run: Run) -> Iterator[Finding]:
     """A required variable is missing."""
     if run.variables and not any(inventory.is_given(name) for name in run.variables):
         name = run.variables[0]
-        example = EXAMPLES.get(name, f"{NEWEST}.0")
+        example = SAMPLE_VALUES.get(name, f"{NEWEST}.0")
         fix = f"write {name}: {example} in the inventory, or pass -e {name}={example.strip('[]')}"
         yield Finding("playbook.variable", ERROR, "is required but not set", fix, variable=name)
 
