@@ -174,7 +174,7 @@ def test_text_stays_text(typed: str) -> None:
 def test_the_files_of_add_ons() -> None:
     (window,) = pod_network_manifest.parse((CASES / "addon-time-manifest/window.yml").read_bytes(), "")
     assert window["data"] == {"start": "22:00"}
-    assert values((CASES / "addon-bare-equals/values.yml").read_text())["matchers"][0]["matchType"] == "="
+    assert values((CASES / "addon-bare-equals/values.txt").read_text())["matchers"][0]["matchType"] == "="
     with pytest.raises(Refusal, match="not valid YAML in line 2") as refusal:
         values("a: 1\npassword: hush: hush")
     assert "hush" not in str(refusal.value)
