@@ -64,7 +64,7 @@ def fill_etcd(cluster: Cluster, name: str) -> None:
     """Write ConfigMaps of 800 kB until etcd refuses. name may use the number of the round, $i."""
     if cluster.extra_vars.get("kubeops_etcd_extra_args") != QUOTA:
         cluster.created(kubeops_etcd_extra_args=QUOTA)
-    cluster.kubectl("cp1", "create namespace bulk")
+    cluster.sh("cp1", f"{KUBECTL} get namespace bulk || {KUBECTL} create namespace bulk")
     write = f"{KUBECTL} -n bulk create configmap {name} --from-file=/tmp/bulk -o json --dry-run=client"
     apply = f"{KUBECTL} apply --server-side -f -"
     text = "base64 /dev/urandom | head -c 800000 > /tmp/bulk"
@@ -80,11 +80,15 @@ def etcd_full_of_history(cluster: Cluster) -> Iterator[float]:
     cluster.kubectl("cp1", "delete namespace bulk")
 
 
-@outage("api.etcd_space", names="configmaps in namespace bulk")
+@outage("api.etcd_space", names="live objects fill it")
 def etcd_full_of_live_objects(cluster: Cluster) -> Iterator[float]:
-    fill_etcd(cluster, "kept-$i")
+    # The alarm comes before live objects fill the quota, because the database also has unused pages.
+    for round_ in range(4):
+        fill_etcd(cluster, f"kept-{round_}-$i")
+        if cluster.run(playbook="maintain_etcd").rc:
+            break
     yield 20
-    assert "kept-1" in cluster.kubectl("cp1", "-n bulk get configmaps")
+    assert "kept-0-1" in cluster.kubectl("cp1", "-n bulk get configmaps")
     # As the fix says.
     cluster.extra_vars["kubeops_etcd_extra_args"] = {"quota-backend-bytes": str(2 * 1024**3)}
     cluster.kubectl("cp1", "delete namespace bulk")

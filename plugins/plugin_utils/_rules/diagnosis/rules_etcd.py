@@ -147,7 +147,7 @@ def space(seen: Evidence) -> Iterator[Cause]:
     node, what = full[0], "etcd has exceeded its storage quota and rejects all writes"
     logged = node.search(ETCD, SPACE_SIGN) or node.search(API_SERVER, SPACE_SIGN)
     lines = (node.quote(ETCD, f"alarm {FULL}"), node.quote(ETCD, usage.describe(tightest)) if tightest else "", logged)
-    fix = Fix("old revisions fill it. Compact and defragment it, and clear the alarm", playbook("maintain_etcd"))
+    fix = Fix("remove old revisions and unused pages, and clear the alarm", playbook("maintain_etcd"))
     if tightest and usage.cause(tightest) == usage.LIVE:
         fix = _higher_quota(seen, usage.suggested_quota(tightest))
     yield Cause("api.etcd_space", (CLUSTER,), what, lines, fix)
