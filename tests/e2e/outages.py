@@ -9,11 +9,12 @@ from __future__ import annotations
 
 import json
 import shlex
+import time
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 
 from .cluster import Cluster
-from .faults import CONTROL_PLANES, DATA, EVERYBODY, KUBECTL, MANIFESTS, SYSTEM, everywhere, wait_for_log
+from .faults import CONTROL_PLANES, DATA, EVERYBODY, KUBECTL, MANIFESTS, SYSTEM, away, back, everywhere, wait_for_log
 
 AGNHOST = "registry.k8s.io/e2e-test-images/agnhost:2.53"
 QUOTA = {"quota-backend-bytes": str(32 * 1024 * 1024)}
@@ -95,10 +96,11 @@ def etcd_full_of_live_objects(cluster: Cluster) -> Iterator[float]:
 
 
 def with_etcd_stopped(cluster: Cluster, node: str, script: str) -> None:
-    """The kubelet starts etcd again afterwards."""
-    cluster.sh(node, "systemctl stop kubelet")
-    cluster.stop_container(node, "etcd")
-    cluster.sh(node, f"set -e; {script}; systemctl start kubelet")
+    """The kubelet keeps running, because a new one waits for minutes before it starts etcd."""
+    away(cluster, node, "etcd")
+    until(cluster, node, "! pgrep -x etcd")
+    cluster.sh(node, f"set -e; {script}")
+    back(cluster, node, "etcd")
 
 
 @outage("start.disk", names=f"{DATA}/dump.sql", before_undo=("cp3", f"mount -o remount,size=2g {DATA}"))
@@ -110,7 +112,7 @@ def full_disk_under_etcd(cluster: Cluster) -> Iterator[float]:
         cluster, "cp3", f"{copy}; {small}; cp -a /root/etcd/. {DATA}; rm -f {DATA}/member/wal/*.tmp; {fill}"
     )
     # etcd runs until its database has to grow.
-    until(cluster, "cp3", "pgrep -x etcd")
+    time.sleep(10)
     grow = (
         f"{KUBECTL} --server https://{cluster.address('cp1')}:6443 create configmap grow-$RANDOM --from-file=/tmp/bulk"
     )
