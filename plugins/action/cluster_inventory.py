@@ -41,6 +41,7 @@ OPTIONS = {
 CONNECTION = (
     "ansible_connection", "ansible_port", "ansible_user", "ansible_ssh_private_key_file", "ansible_ssh_common_args",
     "ansible_ssh_extra_args", "ansible_python_interpreter", "ansible_become", "ansible_become_method",
+    "ansible_become_exe",
 )  # fmt: skip
 # Other names of those variables. The connection plugin ssh prefers them.
 ALIASES = {

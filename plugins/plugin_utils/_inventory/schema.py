@@ -494,6 +494,13 @@ VARIABLES: tuple[Variable, ...] = (
         choices=("open", "ignore"),
         per_host=True,
     ),
+    Variable(
+        "kubeops_firewall_ports",
+        "list",
+        [],
+        "More ports that a node's firewall opens to the cluster's hosts, such as C(7946/tcp).",
+        per_host=True,
+    ),
     # Safety
     Variable(
         "kubeops_environment",

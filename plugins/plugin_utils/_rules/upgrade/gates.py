@@ -287,7 +287,7 @@ def _disk(seen: Seen, limits: Limits, etcd_copies: int) -> Iterator[Finding]:
 def _certificates(seen: Seen, limits: Limits) -> Iterator[Finding]:
     for name, facts in seen.nodes.items():
         if facts["certificates_note"]:
-            fix = "install python3-cryptography on the node"
+            fix = "install python3-cryptography on the node; if it is there, set ansible_python_interpreter"
             yield Finding(
                 "gate.certificates",
                 WARNING,
