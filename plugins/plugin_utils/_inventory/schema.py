@@ -35,6 +35,7 @@ PLAN_VARIABLES = (
     "kubeops_fail_on_drift",
     "kubeops_drift_metrics",
     "kubeops_approvers",
+    "kubeops_approval_scope",
     "kubeops_approved_plan",
     "kubeops_plan_fingerprint",
     "kubeops_run_by",
@@ -559,6 +560,15 @@ VARIABLES: tuple[Variable, ...] = (
         "",
         "Allowed signers file (see ssh-keygen) on the controller, with the SSH keys of those who may approve plans. If "
         "set, nothing is changed without O(kubeops_approved_plan).",
+        same=True,
+    ),
+    Variable(
+        "kubeops_approval_scope",
+        "str",
+        "standard",
+        "With C(all), O(kubeops_approvers) also applies to C(rotate_ca), C(issue_kubeconfig), C(install_addons), "
+        "C(external_ca), C(rescue_etcd) and C(recover_certificates).",
+        choices=("standard", "all"),
         same=True,
     ),
     Variable(

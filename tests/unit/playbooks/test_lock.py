@@ -15,7 +15,7 @@ from tools import paths
 UNLOCKED = {
     "adopt_cluster", "approve_kubelet_certificates", "backup_etcd", "build_bundle", "check_certificates",
     "check_cluster", "check_fleet", "configure_awx", "diagnose_cluster", "drill_restore", "issue_kubeconfig",
-    "plan_upgrade", "ship_backup", "verify_windows",
+    "list_backups", "plan_upgrade", "ship_backup", "verify_windows",
 }  # fmt: skip
 # Through create_cluster, or the role upgrade_cluster; the role maintain_etcd locks only if something is due.
 INDIRECT = {"add_nodes", "maintain_etcd", "patch_nodes", "upgrade_cluster"}
