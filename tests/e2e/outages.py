@@ -81,7 +81,7 @@ def etcd_full_of_history(cluster: Cluster) -> Iterator[float]:
     cluster.kubectl("cp1", "delete namespace bulk")
 
 
-@outage("api.etcd_space", names="live objects fill it")
+@outage("api.etcd_space", names="configmaps in namespace bulk")
 def etcd_full_of_live_objects(cluster: Cluster) -> Iterator[float]:
     # The alarm comes before live objects fill the quota, because the database also has unused pages.
     for round_ in range(4):
@@ -345,6 +345,27 @@ def stopped_load_balancer_and_a_webhook(cluster: Cluster) -> Iterator[float]:
     everywhere(cluster, CONTROL_PLANES, "systemctl stop haproxy")
     yield 5
     remove_webhook(cluster)
+
+
+@outage("start.container", "api.etcd_space")
+def corrupt_member_and_a_full_etcd(cluster: Cluster) -> Iterator[float]:
+    fill_etcd(cluster, "rewritten")
+    corrupt(cluster, "cp2")
+    wait_for_log(cluster, ("cp2",), ETCD_LOG, "invalid database")
+    yield 5
+    cluster.kubectl("cp1", "delete namespace bulk")
+
+
+@outage("node.silent", "api.etcd_space", names="name=cp3")
+def dead_control_plane_and_a_full_etcd(cluster: Cluster) -> Iterator[float]:
+    fill_etcd(cluster, "rewritten")
+    cluster.lab("stop", "--id", cluster.lab_id, "cp3")
+    yield 10
+    cluster.kubectl("cp1", "delete namespace bulk")
+    cluster.lab("start", "--id", cluster.lab_id, "cp3")
+    # As the risk says.
+    run = cluster.run(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes", "member": "cp3"})
+    assert run.rc == 0, run.tail()
 
 
 @outage("start.container", "addons.missing")

@@ -26,6 +26,11 @@ class Commands:
         extra = [word for key, value in variables.items() for word in ("-e", _extra_variable(key, value))]
         return shlex.join(["ansible-playbook", *self.options, f"kubeops.cluster.{name}", *arguments, *extra])
 
+    def module(self, host: str, module: str, /, **options: str) -> str:
+        """Run a module of this collection on a host."""
+        arguments = " ".join(f"{name}={shlex.quote(value)}" for name, value in options.items())
+        return shlex.join(["ansible", host, *self.options, "-m", f"kubeops.cluster.{module}", "-a", arguments])
+
     def shell(self, hosts: Iterable[str], script: str) -> str:
         """Run a shell command on hosts. Ansible templates it, so it must not contain user text with braces."""
         readable = "'" in script and not re.search(r"[$`!\\]", script)

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any
@@ -29,7 +28,7 @@ from ..._run.vault import Vault
 from . import etcd
 
 ROLE, MODULE = "maintain_etcd", "kubeops.cluster.etcd_member"
-API_SECONDS = 30
+API_SECONDS = 120
 
 display = Display()
 
@@ -105,7 +104,7 @@ def defragment(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *,
 
 
 def verify(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[str, Any]:
-    """Write through an API server. Its faults that have nothing to do with etcd's space are warnings."""
+    """Write through an API server. A write that admission control rejects is only a warning."""
     if not host.group(GROUP):
         return {}
     options = {"state": "verified", "names": [], "timeout": API_SECONDS}
@@ -114,8 +113,10 @@ def verify(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dic
     if api_storage.NO_SPACE in problem:
         fix = f"something fills it quickly; this names what takes the space: {commands.of_run().playbook(ROLE)}"
         raise KubeopsError("etcd is full again", problem, fix)
+    diagnose = commands.of_run().playbook("diagnose_cluster")
+    if result.get("failed"):
+        raise KubeopsError("etcd has room, but no API server works", problem, f"find the cause: {diagnose}")
     if problem:
-        diagnose = commands.of_run().playbook("diagnose_cluster")
         display.warning(f"etcd has room, but the Kubernetes API accepts no write: {problem}. Run: {diagnose}")
     return {"written": not problem}
 
@@ -201,9 +202,7 @@ def _without_member(host: Host, down: Sequence[str]) -> str:
     """Removing a node needs writes. Removing only its etcd member does not."""
     options = {**connection(host), "state": "absent"}
     options["endpoints"] = ",".join(options["endpoints"])
-    ad_hoc = ["ansible", host.name, *commands.of_run().options, "-m", MODULE, "-a"]
-    arguments = " ".join(f"{name}={shlex.quote(value)}" for name, value in options.items())
-    removals = [shlex.join([*ad_hoc, f"{arguments} name={shlex.quote(name)}"]) for name in down]
+    removals = [commands.of_run().module(host.name, "etcd_member", **options, name=name) for name in down]
     return (
         f"start {', '.join(down)}, then run again. If the machine is lost, remove its member instead, run again, and "
         f"then replace or remove the node: {' && '.join(removals)}"

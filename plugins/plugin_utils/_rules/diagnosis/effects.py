@@ -88,6 +88,8 @@ ANY_HOST: Mapping[str, tuple[str, ...]] = {
     "unhealthy.pod": (*_WRITES, *_ADDONS),
     "unhealthy.service": ("api.load_balancer",),
 }
+# A cause, and unrelated ones that its repair needs to be repaired first.
+REPAIRED_AFTER: Mapping[str, tuple[str, ...]] = {"api.etcd_space": _ETCD}
 
 
 class Index:
@@ -103,4 +105,11 @@ class Index:
         """The positions of the findings that explain this one, in ascending order."""
         keys = [(kind, host) for kind in SAME_HOST.get(effect.kind, ()) for host in effect.hosts]
         keys += [(kind, "") for kind in ANY_HOST.get(effect.kind, ())]
+        return self._positions(keys)
+
+    def repaired_before(self, cause: Cause) -> list[int]:
+        """The positions of the findings whose commands must run before the commands of this one."""
+        return self._positions((kind, "") for kind in REPAIRED_AFTER.get(cause.kind, ()))
+
+    def _positions(self, keys: Iterable[tuple[str, str]]) -> list[int]:
         return sorted({position for key in keys for position in self._places.get(key, ())})

@@ -113,6 +113,8 @@ def _causes_first(causes: Sequence[Cause]) -> list[Cause]:
     def place(position: int) -> int:
         if position not in roots:
             cause = causes[position]
+            for earlier in index.repaired_before(cause):
+                place(earlier)
             numbers = [place(parent) for parent in index.causes_of(cause)]
             roots[position] = min(numbers, default=len(ordered) + 1)
             fix = f"this is probably an effect of finding {roots[position]}. Fix that, then run diagnose_cluster again"

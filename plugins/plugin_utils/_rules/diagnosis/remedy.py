@@ -13,7 +13,7 @@ from typing import Any
 
 from ..commands import Commands
 
-PLAYBOOK, SHELL, KUBECTL = "playbook", "shell", "kubectl"
+PLAYBOOK, MODULE, SHELL, KUBECTL = "playbook", "module", "shell", "kubectl"
 _TEMPLATE = re.compile(r"\{[{%#]")
 
 
@@ -21,7 +21,8 @@ _TEMPLATE = re.compile(r"\{[{%#]")
 class Command:
     """A command before it is known on which hosts its cause was found.
 
-    words: a playbook and its options, a script, or the calls of kubectl. variables: extra variables as JSON.
+    words: a playbook and its options, a module, a script, or the calls of kubectl.
+    variables: extra variables or the module's options, as JSON.
     repairs: False if it only reads. limit: whether a playbook is limited to the hosts. on: other hosts for a script.
     """
 
@@ -65,6 +66,8 @@ class Access:
         if command.kind == PLAYBOOK:
             limit = ("--limit", ",".join(hosts)) if command.limit else ()
             return self.commands.playbook(*command.words, *limit, **json.loads(command.variables))
+        if command.kind == MODULE:
+            return self.commands.module(hosts[0], *command.words, **json.loads(command.variables))
         if command.kind == KUBECTL:
             return self.commands.kubectl(self.api_host, *command.words, server=self.api_url)
         return self.commands.shell(hosts, *command.words)
@@ -83,6 +86,11 @@ def limited(name: str) -> Command:
 def check(name: str, *options: str) -> Command:
     """A playbook that only reads."""
     return replace(playbook(name, *options), repairs=False)
+
+
+def module(name: str, host: str, /, **options: str) -> Command:
+    """A module that repairs from this host."""
+    return Command(MODULE, (name,), json.dumps(options), on=(host,))
 
 
 def shell(script: str) -> Command:

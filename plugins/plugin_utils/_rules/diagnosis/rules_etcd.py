@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 
 from ....module_utils._core import paths
 from ....module_utils._etcd import usage
 from ....module_utils._etcd.alarms import FULL
 from ....module_utils._etcd.quorum import quorum
 from .model import API_SERVER, CLUSTER, ETCD, LIKELY, NOT_STARTED, Cause, Evidence, Node
-from .remedy import CERTIFICATES, CREATE_CLUSTER, Fix, check, inspect, playbook
+from .remedy import CERTIFICATES, CREATE_CLUSTER, Fix, check, inspect, module, playbook
 
 PEER_SIGNS = ("cluster ID mismatch", "tls: bad certificate", "x509: ")
 MEMBER_LOG = inspect("tail --lines 30 /var/log/pods/*/etcd/*.log || journalctl --no-pager --lines 30 -u etcd")
@@ -150,7 +151,25 @@ def space(seen: Evidence) -> Iterator[Cause]:
     fix = Fix("remove old revisions and unused pages, and clear the alarm", playbook("maintain_etcd"))
     if tightest and usage.cause(tightest) == usage.LIVE:
         fix = _higher_quota(seen, usage.suggested_quota(tightest))
-    yield Cause("api.etcd_space", (CLUSTER,), what, lines, fix)
+    yield Cause("api.etcd_space", (CLUSTER,), what, lines, _with_lost_member(seen, node, fix))
+
+
+def _with_lost_member(seen: Evidence, asker: Node, fix: Fix) -> Fix:
+    """No member is defragmented or restarted while another is down, and remove_node needs writes."""
+    down = [name for name, works in members(seen).items() if not works]
+    lost = [name for name in down if name in seen.by_name and seen.by_name[name].unreachable]
+    if not lost:
+        return fix
+    start = f"the repair needs every etcd member, so start {', '.join(lost)}"
+    if len(down) > 1 or fix.then or not has_quorum(seen):
+        return replace(fix, text=f"{start} first. Then: {fix.text}")
+    return Fix(
+        f"{start} and run only the second command. If that is not possible, the first one removes its member",
+        module("etcd_member", asker.host, state="absent", name=lost[0]),
+        fix.command,
+        risk=f"{lost[0]} cannot rejoin etcd by itself. If it comes back, run rescue_etcd -e "
+        f"member={seen.by_name[lost[0]].host}; otherwise replace or remove the node",
+    )
 
 
 def _higher_quota(seen: Evidence, quota: int) -> Fix:
