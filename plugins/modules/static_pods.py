@@ -46,6 +46,11 @@ options:
     type: str
     default: ''
     version_added: 1.1.0
+  webhooks:
+    description: For V(verified), also require that the API server reaches the admission webhooks for Leases.
+    type: bool
+    default: false
+    version_added: 1.2.0
 """
 
 EXAMPLES = r"""
@@ -72,6 +77,11 @@ others:
   returned: state is prepared
   type: int
   version_added: 1.1.0
+webhooks:
+  description: Whether this node's API server reaches the admission webhooks for Leases.
+  returned: state is prepared
+  type: bool
+  version_added: 1.2.0
 no_writes:
   description: Why the cluster rejects a Lease, such as a full etcd or an admission webhook. Empty if it accepts one.
   returned: state is verified, except in check mode
@@ -113,7 +123,7 @@ def prepared(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
     others = guard.require_spare(names)
     if local_health.ETCD in names and not module.check_mode:
         component.transfer_leadership()
-    return {**observed(module, names), "others": others}
+    return {**observed(module, names), "others": others, "webhooks": api_storage.reaches_webhooks()}
 
 
 def observed(_module: AnsibleModule, _names: list[str]) -> dict[str, Any]:
@@ -126,9 +136,9 @@ def verified(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
     """A controller manager or scheduler exits when it cannot renew its leader lease, and may be in back-off by now."""
     if module.check_mode:
         return {"changed": False, "names": []}
-    runner = Runner(module)
+    runner, params = Runner(module), module.params
     with journal.exclusive(LOCK_SECONDS):  # a module of a killed run may still be restarting them
-        no_writes = api_storage.require_working(module.params["timeout"], module.params["url"])
+        no_writes = api_storage.require_working(params["timeout"], params["url"], webhooks=params["webhooks"])
         kubelet_server.settle(runner)
         pods = [component.StaticPod(runner, name) for name in names]
         down = [pod.name for pod in pods if not containers.running(pod.name)]
@@ -156,6 +166,7 @@ def main() -> None:
             "names": {"type": "list", "elements": "str", "required": True},
             "timeout": {"type": "int", "default": 120},
             "url": {"type": "str", "default": ""},
+            "webhooks": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )

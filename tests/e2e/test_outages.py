@@ -27,6 +27,10 @@ def test_maintenance_needs_no_leases_no_new_pods_and_no_dns(cluster: Cluster, tm
         module = "-m kubeops.cluster.stale_nodes -a 'nodes=cp1 required=cp1 clear=true'"
         said = repairs.pasted(cluster, f"ansible cp1 -i {cluster.inventory} {module}", tmp_path / "stale.log")
         assert "rejects the Leases of all nodes" in " ".join(said.split()) and "w1" in cluster.nodes()
+        # An API server that had reached the webhook before its maintenance would not pass.
+        pods = f"ansible cp1 -i {cluster.inventory} -m kubeops.cluster.static_pods -a"
+        line = f"! {pods} 'state=verified names=etcd timeout=1 webhooks=true'"
+        assert "failed calling webhook" in " ".join(repairs.pasted(cluster, line, tmp_path / "pods.log").split())
         run = cluster.run(playbook="maintain_etcd", extra={"maintain_etcd_free_mib": 0, "maintain_etcd_free_share": 0})
         assert run.rc == 0 and set(run.changed_hosts) == {"cp1", "cp2", "cp3"}, run.tail()
     finally:

@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from .._core import clock, http
@@ -29,7 +30,8 @@ LEASES = object_path("leases", "", "kube-system", "coordination.k8s.io/v1")
 LEASE = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": NAME}}
 # The same on every API server, and the change under way may be the fix.
 NO_SPACE = "database space exceeded"
-CLUSTER_WIDE = (NO_SPACE, "failed calling webhook")
+NO_WEBHOOK = "failed calling webhook"
+CLUSTER_WIDE = (NO_SPACE, NO_WEBHOOK)
 # How an admission webhook and a ValidatingAdmissionPolicy reject a request.
 DENIED = ("denied the request", "denied request")
 REQUEST_SECONDS = 5.0
@@ -39,16 +41,18 @@ THREADS = 8
 UNAUTHORIZED, SERVER_ERROR = 401, 500
 
 
-def require_working(seconds: float, url: str = "") -> str:
+def require_working(seconds: float, url: str = "", *, webhooks: bool = False) -> str:
     """Wait until reads and a write succeed. Raises Refusal with RULE if only /readyz does, else KubeopsError.
 
     url: of this node's API server, instead of the one in its manifest.
+    webhooks: it reached the admission webhooks before a change, so it must reach them now.
     Returns why the write was rejected, if every API server would reject it; such a write is not required.
     """
     with admin() as client:
         # A server that still throttles is not ready for clients, so HTTP 429 must not be hidden by a retry.
         api, passed = replace(client, url=url or client.url, timeout=REQUEST_SECONDS, retries=False), set[str]()
-        failures, blocked = clock.watch(lambda: _attempt(api, passed), lambda seen: not seen[0], seconds, 0.5)
+        attempt = partial(_attempt, api, passed, webhooks=webhooks)
+        failures, blocked = clock.watch(attempt, lambda seen: not seen[0], seconds, 0.5)
         if not failures:
             return blocked
         if not api.ready():
@@ -64,6 +68,15 @@ def require_working(seconds: float, url: str = "") -> str:
             "of the load balancers, it stays out until then",
             rule=RULE,
         )
+
+
+def reaches_webhooks() -> bool:
+    """Whether this node's API server admits a Lease, in a dry run."""
+    try:
+        with admin() as client:
+            return not any(_send(client.within(REQUEST_SECONDS), "POST", f"{LEASES}?dryRun=All", LEASE))
+    except KubeopsError:
+        return False
 
 
 def why_no_node_lease(server: str) -> str:
@@ -106,10 +119,11 @@ def is_failure(status: int, text: str) -> bool:
     return broken and not any(cause in text for cause in CLUSTER_WIDE)
 
 
-def _attempt(api: ApiClient, passed: set[str]) -> tuple[Sequence[str], str]:
+def _attempt(api: ApiClient, passed: set[str], *, webhooks: bool) -> tuple[Sequence[str], str]:
     """The failures, and the cluster-wide cause of a rejected write."""
     failures = _read(api, passed)
-    return (failures, "") if failures else _write(api.within(WRITE_SECONDS))
+    failures, blocked = (failures, "") if failures else _write(api.within(WRITE_SECONDS))
+    return ([blocked], "") if webhooks and NO_WEBHOOK in blocked else (failures, blocked)
 
 
 def _read(api: ApiClient, passed: set[str]) -> Sequence[str]:

@@ -11,7 +11,8 @@
 6. Return it to the load balancers, also after a failure.
 
 A repair must not need what is broken. Step 5 requires only the components that were healthy before, and no write that
-a full etcd or an admission webhook rejects on every API server.
+a full etcd rejects, or a webhook that was failing already. Work of several tasks requires no webhook: its drain may
+have evicted one.
 
 A step that declares `disrupts` gets all of this from node_step. Work of several tasks stands between the steps
 in _operations/nodes/maintenance.py.
@@ -100,6 +101,7 @@ class Maintenance:
     """The maintenance of the host `name`, with the variables of `host`.
 
     running: its components that were healthy before, and must be healthy afterwards.
+    webhooks: the same for its API server's calls to admission webhooks.
     """
 
     nodes: ControlPlanes
@@ -107,6 +109,7 @@ class Maintenance:
     name: str
     disruption: Disruption
     running: Sequence[str] = field(default=(), init=False)
+    webhooks: bool = field(default=False, init=False)
 
     def around(self, act: Callable[[], Result]) -> Result:
         """Run one step in maintenance, and return its result. Its own failure is never hidden by a later one."""
@@ -131,7 +134,7 @@ class Maintenance:
     def prepare(self) -> bool:
         """Step 2. Returns whether the cluster has other control planes."""
         result = self._require(self.name, "static_pods", state="prepared", names=list(self.disruption.components))
-        self.running = result.get("running", ())
+        self.running, self.webhooks = result.get("running", ()), bool(result.get("webhooks"))
         return bool(result.get("others", True))
 
     def hand_over_address(self) -> Result:
@@ -165,7 +168,8 @@ class Maintenance:
 
     def _verify(self, names: Sequence[str], seconds: int) -> Result:
         """Raises only if haproxy would send clients to a broken API server. Its health checks find all other faults."""
-        result = self._call(self.name, "static_pods", state="verified", names=list(names), timeout=seconds)
+        options = {"names": list(names), "timeout": seconds, "webhooks": self.webhooks}
+        result = self._call(self.name, "static_pods", state="verified", **options)
         if result.get("rule") == WITHOUT_STORAGE:
             raise error_of(result, self.name)
         return result
