@@ -38,12 +38,12 @@ import json
 import time
 from collections import Counter
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 from ansible.plugins.callback import CallbackBase
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import columns
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.files import write_atomic
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import output
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import controller_file, output
 
 CONTROLLER_ONLY = frozenset(
     [
@@ -153,7 +153,7 @@ class CallbackModule(CallbackBase):
             self._display.display(line)
         path = self.get_option("json_path")
         if path:
-            write_atomic(path, json.dumps(summary, indent=2) + "\n")
+            controller_file.write_output(Path(path), json.dumps(summary, indent=2) + "\n")
 
     def _count(self, result: Any, outcome: str, changed: bool = False) -> None:
         self._times.count(part(result, "host").get_name(), part(result, "task").action, outcome, changed)
