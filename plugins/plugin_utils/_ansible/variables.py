@@ -11,7 +11,20 @@ from typing import Any
 from ansible.utils.vars import load_extra_vars
 
 
-def extra_vars() -> MutableMapping[str, Any]:
+def extra_vars() -> Mapping[str, Any]:
+    """The extra variables of this run, apart from all other variables."""
+    return _stored()
+
+
+def replace_extra_vars(values: Mapping[str, Any]) -> None:
+    """Make these the extra variables of all later tasks."""
+    stored = _stored()
+    stored.update(values)
+    for name in stored.keys() - values.keys():
+        del stored[name]
+
+
+def _stored() -> MutableMapping[str, Any]:
     """The mapping in which Ansible keeps the extra variables. A change in the main process holds for all later tasks.
 
     Nothing outranks an extra variable, so neither set_fact nor a vars plugin can convert or drop an answer of an AWX

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, MutableMapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -19,7 +19,7 @@ from ansible.parsing.splitter import parse_kv
 
 from ...module_utils._core import forms
 from ...module_utils._core.finding import ERROR, WARNING, Finding, shown
-from .._ansible.variables import extra_vars
+from .._ansible.variables import extra_vars, replace_extra_vars
 from . import playbook_inputs, playbook_variables, reading
 from .schema import BY_NAME
 
@@ -39,7 +39,7 @@ class Kind:
     elements: str = ""
 
 
-def current() -> MutableMapping[str, Any]:
+def current() -> Mapping[str, Any]:
     """The extra variables of this run."""
     return extra_vars()
 
@@ -49,13 +49,14 @@ def convert_extra_vars() -> None:
 
     A value that cannot be converted stays as it is; preflight or the role's argument specs report it.
     """
-    given = current()
+    given = dict(current())
     for name in blank_answers(given, context.CLIARGS.get("extra_vars") or ()):
         del given[name]
         dropped.extend(() if in_awx(given) else (name,))
     for name, value in list(given.items()):
         if isinstance(value, str) and "{{" not in value and "{%" not in value:
             given[name] = converted(name, value)
+    replace_extra_vars(given)
 
 
 def demote_become() -> None:
@@ -63,9 +64,10 @@ def demote_become() -> None:
 
     playbooks/common/inventory.yml makes it a variable of each host instead.
     """
-    given = current()
+    given = dict(current())
     if "ansible_become" in given:
         given["__extra_become"] = given.pop("ansible_become")
+        replace_extra_vars(given)
 
 
 def in_awx(given: Mapping[str, Any]) -> bool:
