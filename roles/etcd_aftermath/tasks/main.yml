@@ -30,7 +30,12 @@
 
 - name: Collect the findings of all hosts
   # Decides on the controller: etcd/etcd_aftermath.py:left
-  kubeops.cluster.role_plan: {role: etcd_aftermath_left}
+  kubeops.cluster.role_plan:
+    role: etcd_aftermath_left
+    inputs:
+      nodes: "{{ __etcd_aftermath_nodes.nodes }}"
+      wanted: "{{ __etcd_aftermath.awaited }}"
+    per_host: {pods: __etcd_aftermath_pods}
   register: __etcd_aftermath_left
   run_once: true
 
@@ -47,7 +52,9 @@
 
 - name: Warn if the data is from another Kubernetes version
   # Decides on the controller: etcd/etcd_aftermath.py:versions
-  kubeops.cluster.role_plan: {role: etcd_aftermath_versions}
+  kubeops.cluster.role_plan:
+    role: etcd_aftermath_versions
+    inputs: {seen: "{{ __etcd_aftermath_versions }}"}
   run_once: true
 
 - name: Fail if a kubelet is not reporting
@@ -62,5 +69,7 @@
 
 - name: Wait until every node is Ready
   # Runs nodes_ready on the host: etcd/etcd_aftermath.py:readiness
-  kubeops.cluster.node_step: {name: etcd_aftermath_readiness}
+  kubeops.cluster.node_step:
+    name: etcd_aftermath_readiness
+    inputs: {wanted: "{{ __etcd_aftermath.awaited }}"}
   run_once: true

@@ -104,6 +104,16 @@ def test_python_reads_no_result_of_these_roles_by_name() -> None:
         assert not re.findall(rf"""["']__(?:{prefixes})\w*["']""", file.read_text()), file
 
 
+def test_every_private_variable_that_python_names_is_set_somewhere() -> None:
+    def names(pattern: str, *globs: str) -> set[str]:
+        files = (file for glob in globs for file in paths.ROOT.glob(glob))
+        return {name for file in files for name in re.findall(pattern, file.read_text())}
+
+    read = names(r"""["'](__[a-z]\w*[a-z])["']""", "plugins/plugin_utils/**/*.py", "plugins/action/*.py")
+    assert "__preflight_live" in read
+    assert read - names(r"__\w+", "roles/**/*.yml", "playbooks/**/*.yml", "tests/integration/etcd/*.py") == set()
+
+
 def test_these_roles_use_node_step_only_for_what_a_plain_task_cannot_do() -> None:
     for task in STEPS:
         if task.file.parts[0] == "roles" and task.file.parts[1] in READABLE:

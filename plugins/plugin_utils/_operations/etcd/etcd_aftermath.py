@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....module_utils._core.errors import KubeopsError
@@ -13,8 +13,9 @@ from ....module_utils._version.version import KubeVersion
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.schema import LEFT_ALONE
 from ..._run.host import WINDOWS, Host, unique
+from ..._run.inputs import PerHost, Result
 from ..._run.step import SHOWN, Plans, Steps, on_demand
-from .etcd import listed, result
+from .etcd import listed
 
 
 def awaited(host: Host) -> dict[str, Any]:
@@ -33,23 +34,20 @@ def awaited(host: Host) -> dict[str, Any]:
     }
 
 
-def left(host: Host) -> dict[str, Any]:
+def left(host: Host, *, nodes: Result, wanted: Sequence[str], pods: PerHost) -> dict[str, Any]:
     """Return the summary line, and the nodes that have not reconnected."""
-    nodes = host["__etcd_aftermath_nodes"]["nodes"]
-    pods = [result(host, "__etcd_aftermath_pods", name)["phantoms"] for name in host["ansible_play_hosts"]]
-    phantoms = listed(pod["name"] for found in pods for pod in found)
+    phantoms = listed(pod["name"] for name in host["ansible_play_hosts"] for pod in pods[name]["phantoms"])
     line = (
         f"nodes: {len(nodes['alive'])} alive, not reporting: {listed(nodes['silent'])}, "
         f"without a Node object: {listed(nodes['missing'])}, stale: {listed(nodes['stale'])}; phantom pods: {phantoms}"
         f"{' (cleared)' if host.yes('etcd_aftermath_clear') else ''}"
     )
-    wanted = host["__etcd_aftermath"]["awaited"]
     return {"line": line, "absent": [name for name in nodes["silent"] + nodes["missing"] if name in wanted]}
 
 
-def readiness(host: Host) -> dict[str, Any]:
+def readiness(host: Host, *, wanted: Sequence[str]) -> dict[str, Any]:
     """Options of nodes_ready."""
-    return {"nodes": host["__etcd_aftermath"]["awaited"], "timeout": host["etcd_aftermath_timeout"]}
+    return {"nodes": wanted, "timeout": host["etcd_aftermath_timeout"]}
 
 
 def require_ready(host: Host, found: Mapping[str, Any]) -> None:
@@ -62,9 +60,8 @@ def require_ready(host: Host, found: Mapping[str, Any]) -> None:
         )
 
 
-def versions(host: Host) -> dict[str, list[str]]:
+def versions(_host: Host, *, seen: Result) -> dict[str, list[str]]:
     """Compare the restored ClusterConfiguration with the API server. In a trial, its previous version counts."""
-    seen = host["__etcd_aftermath_versions"]
     server = seen.get("components", {}).get("kube-apiserver", {})
     return {SHOWN: version_warning(seen.get("configured", ""), server.get("previous") or server.get("version", ""))}
 

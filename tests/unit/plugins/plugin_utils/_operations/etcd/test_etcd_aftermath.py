@@ -24,14 +24,13 @@ from tests.etcd_hosts import refused, seen_by
 def test_nodes_of_windows_have_to_be_back(
     windows: dict[str, Any], limit: dict[str, str], awaited: list[str], absent: list[str]
 ) -> None:
-    pods = {"__etcd_aftermath_pods": {"phantoms": [{"name": "lost"}]}}
+    pods = {"cp1": {"phantoms": [{"name": "lost"}]}, "w1": {"phantoms": []}}
     given: dict[str, Any] = {"ansible_play_hosts": ["cp1", "w1"], **limit}
-    hosts = {"cp1": pods, "w1": {"__etcd_aftermath_pods": {"phantoms": []}}, "w2": {}, **windows}
+    hosts = {"cp1": {}, "w1": {}, "w2": {}, **windows}
     found = etcd_aftermath.awaited(seen_by("etcd_aftermath", hosts, **given))
     assert (found["awaited"], found["asked"]) == (awaited, "cp1")
     nodes = {"alive": ["cp1", "w1"], "silent": ["node-win1"], "missing": ["w2"], "stale": []}
-    given |= {"__etcd_aftermath": found, "__etcd_aftermath_nodes": {"nodes": nodes}}
-    left = etcd_aftermath.left(seen_by("etcd_aftermath", hosts, **given))
+    left = etcd_aftermath.left(seen_by("etcd_aftermath", hosts, **given), nodes=nodes, wanted=awaited, pods=pods)
     assert left["absent"] == absent and "stale: none; phantom pods: lost" in left["line"]
 
 
@@ -40,8 +39,8 @@ def test_nodes_of_windows_have_to_be_back(
     [({}, ""), ({"w1": "Ready is False: KubeletNotReady"}, "not Ready after 180 s.*w1: Ready is False")],
 )
 def test_every_awaited_node_must_become_ready(not_ready: dict[str, str], message: str) -> None:
-    here = seen_by("etcd_aftermath", {"cp1": {}}, __etcd_aftermath={"awaited": ["cp1", "w1"]})
-    step = etcd_aftermath.STEPS["etcd_aftermath_readiness"]
+    here = seen_by("etcd_aftermath", {"cp1": {}})
+    step = etcd_aftermath.STEPS["etcd_aftermath_readiness"].given({"wanted": ["cp1", "w1"]})
     assert step.options(here) == {"nodes": ["cp1", "w1"], "timeout": 180} and step.refuse
     with refused(message):
         step.refuse(here, {"not_ready": not_ready})
