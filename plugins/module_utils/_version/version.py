@@ -85,6 +85,11 @@ def numbers(text: str) -> tuple[int, ...]:
     return tuple(int(part) for part in match[1].split(".")) if match else ()
 
 
+def minor_of(text: str) -> str:
+    """The minor release of any version text: "v1.36.3" is "1.36"."""
+    return ".".join(map(str, numbers(text)[:2]))
+
+
 def sort_key(text: str) -> tuple[int, ...]:
     """All numbers of a version, which also order the builds of a release: "6.1.0-18-amd64" is (6, 1, 0, 18, 64)."""
     return tuple(map(int, re.findall(r"\d+", text)))

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..._core import paths
-from ..._version.version import numbers
+from ..._version.version import minor_of, numbers
 
 # PauseVersion in cmd/kubeadm/app/constants/constants.go of each release branch, as of 2026-08.
 # What `kubeadm config images list` prints; later minors take the newest known one.
@@ -67,7 +67,7 @@ class Settings:
 
 def sandbox_image(repository: str, kubernetes_version: str) -> str:
     """The pause image that this Kubernetes version's kubeadm lists."""
-    minor = ".".join(kubernetes_version.lstrip("v").split(".")[:2])
+    minor = minor_of(kubernetes_version)
     newest = max(PAUSE, key=numbers)
     oldest = min(PAUSE, key=numbers)
     fallback = PAUSE[oldest] if numbers(minor) < numbers(oldest) else PAUSE[newest]

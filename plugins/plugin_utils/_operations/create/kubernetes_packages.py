@@ -9,6 +9,7 @@ from typing import Any
 
 from ....module_utils._host.hardening.profiles import NONE
 from ....module_utils._host.runtime.model import RUNTIMES
+from ....module_utils._version.version import minor_of
 from ..._run.host import Host
 from ..._run.step import RoleStep, Steps
 from . import hardening
@@ -56,7 +57,7 @@ def packages(host: Host) -> dict[str, Any] | None:
 
 def repository(host: Host) -> dict[str, str]:
     """The repository of this minor version."""
-    minor = "v" + ".".join(version(host).split(".")[:2])
+    minor = f"v{minor_of(version(host))}"
     base = host["kubernetes_packages_repository_url"]
     return {
         "name": KUBERNETES,

@@ -10,7 +10,7 @@ from typing import Any
 
 from ....module_utils._host.runtime.model import PAUSE, sandbox_image
 from ....module_utils._network.cni.windows_manifest import TAINT
-from ....module_utils._version.version import numbers
+from ....module_utils._version.version import minor_of, numbers
 from ..._inventory.node_metadata import node_metadata
 from ..._run.host import Host
 from ..._run.inputs import NO_RESULTS, PerHost
@@ -65,7 +65,7 @@ def worker(host: Host, reconfigured: PerHost = NO_RESULTS) -> Worker:
 def _sandbox(host: Host, version: str) -> str:
     """kubeadm's pause image, but at least the first version that runs on all supported servers."""
     repository = host.setting("kubeops_image_repository")
-    tag = max(PAUSE.get(".".join(version.split(".")[:2]), support.PAUSE), support.PAUSE, key=numbers)
+    tag = max(PAUSE.get(minor_of(version), support.PAUSE), support.PAUSE, key=numbers)
     return sandbox_image(repository, version).rpartition(":")[0] + f":{tag}"
 
 
