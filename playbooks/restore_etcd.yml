@@ -4,6 +4,8 @@
 #   ansible-playbook -i inventory/ha kubeops.cluster.restore_etcd -e kubeops_confirm=production \
 #     -e etcd_restore_snapshot=~/backups/production/etcd-production-20261121T010000Z-daily.db
 #
+# To restore from the backup targets: -e etcd_restore_snapshot=newest
+#
 # Variables for a single run: etcd_restore_older.
 ---
 - name: Inventory

@@ -33,6 +33,7 @@ DEBIAN = {
     "rpmbuild": "rpm",
     "skopeo": "skopeo",
     "sshd": "openssh-server",
+    "tinyproxy": "tinyproxy-bin",
     "zstd": "zstd",
 }
 # While this file exists, Debian's units do not start sshd. The tests start their own, on loopback.
@@ -45,6 +46,7 @@ POWERSHELL = {
     "powershell-7.6.6-hfc2019e_0.conda": "16d4f1c76bfb085a4671962883d5e0758d6e7bc89dfe5aeac6ca3d7382d1c763",
 }
 HELM = {"kubernetes-helm-4.2.0-h519d9b9_0.conda": "3ffe57d53a8e727ac8c896efad0c2cd334bda2aa9d79332a0b63beccbbff693b"}
+SEAWEEDFS = {"seaweedfs-4.18-hfc2019e_0.conda": "9267bfd6eaa3b3c0fd8278f28cca98b8f63c8593b1ab02b309aad26043445288"}
 
 
 def installed(program: str) -> bool:
@@ -102,6 +104,11 @@ def cosign(directory: Path) -> Path:
     return packages.from_conda_forge(COSIGN, directory / "root") / "bin/cosign"
 
 
+def weed(directory: Path) -> Path:
+    """SeaweedFS, an S3 server. From conda-forge."""
+    return packages.from_conda_forge(SEAWEEDFS, directory / "root") / "bin/weed"
+
+
 def local_program(name: str, install: Callable[[Path], Path]) -> None:
     """Install a missing program into .build/tools. The launcher comes last: an interrupted run is repeated."""
     if installed(name):
@@ -126,6 +133,7 @@ def install_all() -> bool:
         "cosign": lambda: local_program("cosign", cosign),
         "pwsh": lambda: local_program("pwsh", pwsh),
         "helm": lambda: local_program("helm", helm),
+        "weed": lambda: local_program("weed", weed),
     }
     failed = [what for what, step in steps.items() if not attempt(what, step)]
     return not failed

@@ -87,7 +87,7 @@ options:
         type: str
         default: us-east-1
       bucket:
-        description: Name of an existing bucket.
+        description: Name of an existing bucket. A folder after it, as in V(backups/production), goes before the prefix.
         type: str
       prefix:
         description: Prefix of the object keys.
@@ -102,6 +102,38 @@ options:
       ca_file:
         description: The endpoint's CA certificate, a PEM file on the node. Defaults to the system trust store.
         type: path
+      ca:
+        description: The same as PEM text, so that no file is needed on the nodes or the controller.
+        type: str
+        version_added: 1.1.0
+      session_token:
+        description: The session token of temporary credentials.
+        type: str
+        version_added: 1.1.0
+      addressing:
+        description: Whether the bucket is in the URL's path, or in its host name (virtual-hosted style).
+        type: str
+        choices: [path, virtual]
+        default: path
+        version_added: 1.1.0
+      proxy:
+        description:
+          - The HTTP proxy for this bucket, such as C(http://proxy.example.com:3128), with a user and password if
+            needed. An empty string means a direct connection. If it is not set, O(https_proxy) applies.
+        type: str
+        version_added: 1.1.0
+  https_proxy:
+    description:
+      - The HTTP proxy for buckets without O(targets[].proxy). If it cannot reach one, the node connects directly.
+      - Defaults to the environment variable of this name.
+    type: str
+    version_added: 1.1.0
+  no_proxy:
+    description:
+      - Comma-separated hosts, domains and networks that bypass O(https_proxy).
+      - Defaults to the environment variable of this name.
+    type: str
+    version_added: 1.1.0
 """
 
 EXAMPLES = r"""
@@ -144,13 +176,16 @@ from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._etcd.argspec import RETENTION
 from ..module_utils._etcd.ship import argspec, ship
+from ..module_utils._etcd.ship.proxy import Proxy
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
     """Ship to every target."""
     params = module.params
-    places = ship.places(params["targets"], params["retention"], "", Runner(module))
+    places = ship.places(params["targets"], params["retention"], "", Runner(module), Proxy.of(params))
     if module.check_mode:
+        for place in places:
+            place.target.check()
         return {"changed": bool(places)}
     return {"changed": bool(places), "shipped": ship.ship(params["path"], places)}
 
@@ -161,6 +196,8 @@ def main() -> None:
         "path": {"type": "path", "required": True},
         "targets": argspec.TARGETS,
         "retention": RETENTION,
+        "https_proxy": {"type": "str", "no_log": True},
+        "no_proxy": {"type": "str"},
     }
     run_module(PrivateModule(options, supports_check_mode=True), run)
 

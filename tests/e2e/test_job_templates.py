@@ -77,6 +77,7 @@ JOBS = {
     "issue_kubeconfig": Job(
         {"issue_kubeconfig_user": "jane", "issue_kubeconfig_lifetime": "1h"}, writes="kubeconfigs/jane.conf"
     ),
+    "list_backups": Job(refusal="No backup target is configured"),
     "maintain_etcd": Job({"maintain_etcd_free_mib": "50"}),
     "move_endpoint": Job(options=CHECK),
     "patch_nodes": Job({"patch_nodes_only": "runtime,reboots"}, CHECK),

@@ -5,12 +5,15 @@
 
 from __future__ import annotations
 
+import base64
 import http.client
+import ipaddress
 import json
+import shutil
 import socket
 import ssl
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from typing import IO, Any
 from urllib.parse import SplitResult, unquote, urlsplit
@@ -19,6 +22,7 @@ from .errors import KubeopsError
 
 # A URL whose host is the percent-encoded path of a socket.
 SOCKET_SCHEME = "http+unix"
+PROXY_SECONDS = 15.0
 _FAILURES = (OSError, http.client.HTTPException, ValueError)
 
 
@@ -56,6 +60,9 @@ def request(
     server_name: str | None = None,
     timeout: float = 5.0,
     insecure: bool = False,
+    ca: str | None = None,
+    proxy: str = "",
+    into: IO[bytes] | None = None,
 ) -> Response:
     """One request on one connection; proxies of the environment are not used.
 
@@ -63,6 +70,9 @@ def request(
     the url's host. timeout: seconds for each network operation. insecure: do not
     verify the certificate. Any HTTP status is a Response; KubeopsError is raised when
     no answer came.
+
+    ca: like ca_file, as PEM text. proxy: URL of an HTTP proxy that tunnels an https
+    request. into: receives the body of a response with status 200.
     """
     parts = urlsplit(url)
     sent = dict(headers or {})
@@ -73,14 +83,14 @@ def request(
         payload = body
     target = parts.path + (f"?{parts.query}" if parts.query else "")
     try:
-        context = tls_context(ca_file, cert_file, key_file, insecure)
-        connection = _connection(parts, context, server_name, timeout)
+        context = tls_context(ca_file, cert_file, key_file, insecure, ca)
+        connection = _connection(parts, context, server_name, timeout, proxy)
         try:
             connection.connect()
             # A server that rejects an upload early has already sent the reason.
-            with suppress(BrokenPipeError, ConnectionResetError):
+            with suppress(BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
                 connection.request(method, target or "/", body=payload, headers=sent)
-            return _response(connection)
+            return _response(connection, into)
         finally:
             connection.close()
     except _FAILURES as error:
@@ -121,8 +131,12 @@ class KeptConnection:
         self._connection.close()
 
 
-def _response(connection: http.client.HTTPConnection) -> Response:
+def _response(connection: http.client.HTTPConnection, into: IO[bytes] | None = None) -> Response:
     answer = connection.getresponse()
+    if into and answer.status == 200:
+        shutil.copyfileobj(answer, into)
+        if answer.length:
+            raise http.client.IncompleteRead(b"", answer.length)
     return Response(answer.status, {name.lower(): value for name, value in answer.getheaders()}, answer.read())
 
 
@@ -197,19 +211,55 @@ class _NamedHTTPSConnection(http.client.HTTPSConnection):
         timeout: float,
         context: ssl.SSLContext,
         server_name: str,
+        proxy: str,
     ) -> None:
         super().__init__(host, port, timeout=timeout, context=context)
         self._tls = context
         self._server_name = server_name
+        self._proxy = proxy
 
     def connect(self) -> None:
-        plain = socket.create_connection((self.host, self.port), self.timeout)
+        if self._proxy:
+            plain = tunnel(urlsplit(self._proxy), self.host, self.port, PROXY_SECONDS)
+            plain.settimeout(self.timeout)
+        else:
+            plain = socket.create_connection((self.host, self.port), self.timeout)
         try:
             plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # as http.client does
             self.sock = self._tls.wrap_socket(plain, server_hostname=self._server_name)
         except BaseException:
             plain.close()
             raise
+
+
+def bypasses(no_proxy: str, host: str, port: int) -> bool:
+    """Whether a list of hosts, domains and networks includes this host; see golang.org/x/net/http/httpproxy."""
+    return any(_exempts(entry.removesuffix(f":{port}"), host) for entry in no_proxy.lower().replace(",", " ").split())
+
+
+def _exempts(entry: str, host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host) in ipaddress.ip_network(entry.strip("[]"), strict=False)
+    except ValueError:  # one of them is a name
+        return entry in ("*", host) or host.endswith("." + entry.lstrip("*."))
+
+
+def tunnel(proxy: SplitResult, host: str, port: int, timeout: float) -> socket.socket:
+    """Connect to a host through an HTTP proxy. Raises OSError or HTTPException."""
+    authority = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+    lines = [f"CONNECT {authority} HTTP/1.1", f"Host: {authority}"]
+    if proxy.username:
+        login = unquote(f"{proxy.username}:{proxy.password or ''}")
+        lines.append(f"Proxy-Authorization: Basic {base64.b64encode(login.encode()).decode()}")
+    with ExitStack() as on_error:
+        connection = on_error.enter_context(socket.create_connection((proxy.hostname, proxy.port or 80), timeout))
+        connection.sendall("\r\n".join([*lines, "", ""]).encode())
+        with http.client.HTTPResponse(connection, method="CONNECT") as answer:
+            answer.begin()
+        if answer.status != 200:
+            raise ConnectionError(f"the proxy returned HTTP {answer.status} {answer.reason}")
+        on_error.pop_all()
+    return connection
 
 
 def open_socket(parts: SplitResult, timeout: float | None) -> socket.socket:
@@ -232,7 +282,7 @@ class _SocketConnection(http.client.HTTPConnection):
 
 
 def _connection(
-    parts: SplitResult, context: ssl.SSLContext, server_name: str | None, timeout: float
+    parts: SplitResult, context: ssl.SSLContext, server_name: str | None, timeout: float, proxy: str = ""
 ) -> http.client.HTTPConnection:
     if parts.scheme == SOCKET_SCHEME:
         return _SocketConnection(parts, timeout)
@@ -240,10 +290,12 @@ def _connection(
     host = parts.hostname or ""
     if parts.scheme == "http":
         return http.client.HTTPConnection(host, parts.port or 80, timeout=timeout)
-    return _NamedHTTPSConnection(host, parts.port or 443, timeout, context, server_name or host)
+    return _NamedHTTPSConnection(host, parts.port or 443, timeout, context, server_name or host, proxy)
 
 
-def tls_context(ca_file: str | None, cert_file: str | None, key_file: str | None, insecure: bool) -> ssl.SSLContext:
+def tls_context(
+    ca_file: str | None, cert_file: str | None, key_file: str | None, insecure: bool, ca: str | None = None
+) -> ssl.SSLContext:
     """Return a context that verifies the server and presents the client certificate; files are PEM."""
     if insecure:
         # Not the default context: that one reads all CAs of the system first, which takes longer than the handshake.
@@ -251,8 +303,8 @@ def tls_context(ca_file: str | None, cert_file: str | None, key_file: str | None
         context.check_hostname = False
         context.verify_mode = ssl.CERT_NONE
     else:
-        context = ssl.create_default_context(cafile=ca_file)
-        if ca_file:
+        context = ssl.create_default_context(cafile=ca_file, cadata=ca)
+        if ca_file or ca:
             # Python 3.13 rejects a CA without the keyUsage extension, such as Kubespray's for etcd. Go accepts it.
             context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     if cert_file:

@@ -25,6 +25,7 @@ MAIN_ROLES = {
     "backup_etcd": "etcd_backup",
     "build_bundle": "bundle",
     "install_addons": "addons",
+    "list_backups": "etcd_fetch",
     "recover_certificates": "renew_certificates",
     "replace_control_plane": "remove_node",
     "rescue_etcd": "etcd_rescue",

@@ -27,7 +27,9 @@ argument_specs:
       etcd_restore_snapshot:
         type: path
         default: ""
-        description: Snapshot on the controller, an absolute path or one that begins with C(~/).
+        description: >-
+          Snapshot on the controller, an absolute path or one that begins with C(~/). For one on the backup targets,
+          V(newest), V(before:2026-11-21T10:00Z) or its file name.
       etcd_restore_decryption_file:
         type: str
         default: ""

@@ -11,7 +11,7 @@
       - stage: etcd_restore
         host: cluster
         change: >-
-          replace all data with {{ etcd_restore_snapshot | basename }}, SHA-256 {{ __etcd_restore_verified.verification.sha256 }}
+          replace all data with {{ etcd_fetch_result.path | basename }}, SHA-256 {{ __etcd_restore_verified.verification.sha256 }}
         reason: etcd_restore_snapshot names it
   run_once: true
   when: __etcd_rescue_snapshot is undefined
@@ -44,7 +44,7 @@
       vars: &member
         __etcd_restore_options: >-
           {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_restore.py:restore',
-                    verified=__etcd_restore_verified, controller=__etcd_restore_controller.results,
+                    fetched=etcd_fetch_result, verified=__etcd_restore_verified, controller=__etcd_restore_controller.results,
                     copied=[__etcd_restore_brought | default({}), __etcd_restore_programs | default({})],
                     per_host={'disks': '__etcd_restore_disk', 'stopped': '__etcd_restore_stopped'}) }}
       when: __etcd_restore_options | length > 0
@@ -106,7 +106,7 @@
     - name: Print the result
       ansible.builtin.debug:
         msg: >-
-          etcd {{ etcd_restore_cluster_name }}: restored from {{ etcd_restore_snapshot | basename }}, taken at
+          etcd {{ etcd_restore_cluster_name }}: restored from {{ etcd_fetch_result.path | basename }}, taken at
           {{ __etcd_restore_snapshot.taken_at }}; {{ __etcd_restore.members }} members agree at revision
           {{ __etcd_restore_cluster.cluster.revision | default('unknown') }}
       when: not ansible_check_mode and __etcd_restore.first

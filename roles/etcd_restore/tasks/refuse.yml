@@ -57,13 +57,18 @@
       checked: "{{ __etcd_restore_checked }}"
   when: __etcd_restore_checked is not skipped
 
+- name: Get the snapshot
+  ansible.builtin.include_role: {name: kubeops.cluster.etcd_fetch}
+  vars:
+    etcd_fetch_snapshot: "{{ etcd_restore_snapshot }}"
+
 - name: Find other snapshots on the controller
   kubeops.cluster.etcd_data_facts:
     data_dir: ""
     directory: "{{ item }}"
     cluster_name: "{{ etcd_restore_cluster_name }}"
   loop: >-
-    {{ [etcd_restore_snapshot | dirname,
+    {{ [etcd_fetch_result.path | dirname,
         etcd_backup_controller_directory | default(lookup('kubeops.cluster.output_path', 'snapshots'))] | select | unique }}
   register: __etcd_restore_controller
   delegate_to: localhost
@@ -74,7 +79,7 @@
 - name: Verify the snapshot and its cluster
   kubeops.cluster.etcd_snapshot:
     state: verified
-    path: "{{ etcd_restore_snapshot }}"
+    path: "{{ etcd_fetch_result.path }}"
     decryption_file: "{{ etcd_restore_decryption_file }}"
     without_hash: "{{ etcd_restore_without_hash }}"
     expect_kubernetes_uid: "{{ __etcd_restore_options.expect_kubernetes_uid }}"
@@ -94,6 +99,7 @@
   kubeops.cluster.role_plan:
     role: etcd_restore_snapshot
     inputs:
+      fetched: "{{ etcd_fetch_result }}"
       verified: "{{ __etcd_restore_verified }}"
       identity: "{{ __etcd_restore_identity }}"
       controller: "{{ __etcd_restore_controller.results }}"

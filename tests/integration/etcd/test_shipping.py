@@ -27,6 +27,8 @@ from botocore.auth import S3SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
+from tests.backup_files import backup, fetched, uploaded
+
 SSHD = shutil.which("sshd", path="/usr/sbin:/usr/local/sbin")
 ACCESS_KEY, SECRET_KEY, REGION = "AKIAIOSFODNN7EXAMPLE", "secret", "eu-central-1"
 RETENTION = {"daily": {"count": 2}}
@@ -126,6 +128,17 @@ def test_no_value_becomes_a_command_or_an_option(sshd: Sshd, tmp_path: Path, wro
     with pytest.raises(KubeopsError, match=r"must be a single word|has a line break"):
         send(snapshots(tmp_path / "here", 1), {**sshd.target(tmp_path / "there"), **wrong})
     assert not (tmp_path / "there").exists()
+
+
+@pytest.mark.parametrize("name", ["etcd", 'it\'s "a" größe a*[b]?'])
+def test_the_controller_downloads_over_ssh_with_its_own_key(sshd: Sshd, tmp_path: Path, name: str) -> None:
+    target = sshd.target(tmp_path / name)
+    made = [uploaded(backup(tmp_path, day), target, host) for day, host in ((1, ""), (2, "cp2"), (3, "old cp"))]
+    of_nodes = [{**target, "key_file": str(tmp_path / "only-on-nodes")}]
+    with pytest.raises(Refusal, match="set etcd_fetch_key_file"):
+        fetched(tmp_path, of_nodes)
+    path = fetched(tmp_path, of_nodes, key_file=str(sshd.key_file))
+    assert (path.read_bytes(), path.stat().st_mode & 0o777) == (made[-1].read_bytes(), 0o600)
 
 
 def test_another_host_key_is_refused(sshd: Sshd, tmp_path: Path) -> None:
@@ -300,15 +313,16 @@ def test_a_name_that_tells_nothing_makes_nothing_surplus(storage: Storage, tmp_p
     assert set(storage.objects) == {"a&b/prod/cp1/copy.db", "a&b/prod/cp1/copy.db.json"}
 
 
-def test_secrets_travel_over_tls_only(tmp_path: Path) -> None:
-    target = {**Storage().target(), "endpoint": "http://192.0.2.1:9000"}
+def test_secrets_travel_over_tls_only(storage: Storage, tmp_path: Path) -> None:
+    """127.1 reaches this server too, but is not one of the names that count as local."""
+    target = {**storage.target(), "endpoint": f"http://127.1:{storage.port}"}
     with pytest.raises(Refusal, match="must use TLS"):
         send(snapshots(tmp_path / "here", 1), target)
 
 
 def test_one_place_that_fails_keeps_no_other_from_its_copy(storage: Storage, tmp_path: Path) -> None:
     made = snapshots(tmp_path / "here", 1)
-    dead = {**storage.target(), "endpoint": "http://127.0.0.1:1"}
+    dead = {**storage.target(), "endpoint": f"https://127.0.0.1:{storage.port}", "ca_file": str(tmp_path / "missing")}
     places = ship.places(
         [argspec.with_defaults(target) for target in (dead, storage.target())], {}, "", Runner(Programs())
     )

@@ -25,7 +25,11 @@ TARGET: dict[str, Any] = {
     "prefix": {"type": "str", "default": ""},
     "access_key": {"type": "str", "no_log": False},
     "secret_key": {"type": "str", "no_log": True},
+    "session_token": {"type": "str", "no_log": True},
+    "addressing": {"type": "str", "choices": ["path", "virtual"], "default": "path"},
+    "proxy": {"type": "str", "no_log": True},
     "ca_file": {"type": "path"},
+    "ca": {"type": "str"},
 }
 TARGETS: dict[str, Any] = {
     "type": "list",

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import tempfile
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ..._core.errors import KubeopsError
@@ -88,11 +88,21 @@ class Account:
         listing = self._batch([f"ls -1 {_quoted(self.directory)}"])
         return [line.rpartition("/")[2] for line in listing]
 
+    def folders(self) -> list[Account]:
+        """Return the subdirectories. Only root can read lost+found."""
+        listing = self._batch([f"ls -ln {_quoted(self.directory + '/')}"])
+        names = (line.rpartition("/")[2] for line in listing if line.startswith("d"))
+        return [replace(self, directory=f"{self.directory}/{name}") for name in names if name != "lost+found"]
+
+    def get(self, name: str, path: str) -> None:
+        """Download a file."""
+        self._batch([f"get {_quoted(f'{self.directory}/{name}')} {_quoted(path)}"])
+
     def read(self, name: str) -> bytes:
         """Return the content of a small file."""
         with tempfile.TemporaryDirectory(prefix="kubeops-read-") as private:
             copy = Path(private, "file")
-            self._batch([f"get {_quoted(f'{self.directory}/{name}')} {_quoted(str(copy))}"])
+            self.get(name, str(copy))
             return copy.read_bytes()
 
     def remove(self, name: str) -> None:

@@ -14,7 +14,9 @@ from ..._core import clock, files
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from .. import retention, snapshot, snapshot_store
+from .proxy import Proxy
 from .s3 import Bucket
+from .s3_client import Client
 from .sftp import Account
 from .sigv4 import Credentials
 
@@ -50,26 +52,52 @@ class Place:
     rules: Mapping[str, retention.Rule]
 
 
-def places(entries: Sequence[Mapping[str, Any]], defaults: Mapping[str, Any], host: str, runner: Runner) -> list[Place]:
+def places(
+    entries: Sequence[Mapping[str, Any]],
+    defaults: Mapping[str, Any],
+    host: str,
+    runner: Runner,
+    proxy: Proxy | None = None,
+) -> list[Place]:
     """Build the targets from a list of options (see ``argspec.TARGETS``).
 
     defaults: retention for targets without their own. host: subdirectory to use on each target, so that hosts never
-    prune each other's snapshots; empty for none.
+    prune each other's snapshots; empty for none. proxy: by default, that of the environment.
     """
     # Ansible fills an omitted retention with classes that have no rule.
     return [
-        Place(_target(entry, host, runner), retention.rules(entry["retention"]) or retention.rules(defaults))
+        Place(
+            target_of(entry, host, runner, proxy or Proxy.of({})),
+            retention.rules(entry["retention"]) or retention.rules(defaults),
+        )
         for entry in entries
     ]
 
 
-def _target(entry: Mapping[str, Any], host: str, runner: Runner) -> Target:
+def target_of(entry: Mapping[str, Any], host: str, runner: Runner, proxy: Proxy) -> Bucket | Account:
+    """Build one target; see places."""
     if entry["type"] == "s3":
-        credentials = Credentials(entry["access_key"], entry["secret_key"], entry["region"])
-        prefix = "/".join(part for part in (entry["prefix"].strip("/"), host) if part)
-        return Bucket(entry["endpoint"], entry["bucket"], prefix, credentials, entry.get("ca_file") or "")
+        return _bucket(entry, host, proxy)
     directory = f"{entry['directory'].rstrip('/')}/{host}".rstrip("/")
     return Account(runner, entry["host"], entry["port"], entry["user"], directory, entry["key_file"], entry["host_key"])
+
+
+def _bucket(entry: Mapping[str, Any], host: str, proxy: Proxy) -> Bucket:
+    """A bucket's name has no slash, so whatever follows one is a folder."""
+    name, __, folder = entry["bucket"].removeprefix("s3://").strip("/").partition("/")
+    token = entry["session_token"] or ""
+    client = Client(
+        endpoint=entry["endpoint"],
+        bucket=name,
+        virtual=entry["addressing"] == "virtual",
+        credentials=Credentials(entry["access_key"], entry["secret_key"], entry["region"], session_token=token),
+        ca_file=entry["ca_file"] or None,
+        # The ssl module takes only ASCII, and CA bundles have comments in any language.
+        ca=(entry["ca"] or "").encode("ascii", "ignore").decode() or None,
+        own_proxy=entry["proxy"],
+        machine_proxy=proxy,
+    )
+    return Bucket(client, "/".join(part for part in (folder, entry["prefix"].strip("/"), host) if part))
 
 
 def ship(path: str, to: Sequence[Place]) -> list[dict[str, Any]]:

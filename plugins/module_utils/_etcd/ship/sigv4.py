@@ -26,6 +26,7 @@ class Credentials:
     secret_key: str = field(repr=False)
     region: str = "us-east-1"
     service: str = "s3"
+    session_token: str = field(default="", repr=False)
 
 
 def query_string(query: Mapping[str, str]) -> str:
@@ -49,6 +50,8 @@ def signed_headers(
     """
     stamp = now.strftime("%Y%m%dT%H%M%SZ")
     complete = {**headers, "x-amz-content-sha256": payload_sha256, "x-amz-date": stamp}
+    if credentials.session_token:
+        complete["x-amz-security-token"] = credentials.session_token
     canonical = {name.lower(): value.strip() for name, value in complete.items()}
     names = ";".join(sorted(canonical))
     lines = "".join(f"{name}:{canonical[name]}\n" for name in sorted(canonical))

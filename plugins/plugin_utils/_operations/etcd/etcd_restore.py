@@ -12,13 +12,14 @@ from typing import Any
 
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError, Refusal
-from ....module_utils._etcd import access, envelope
+from ....module_utils._etcd import access, envelope, snapshot_store
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost, Result
 from ..._run.step import SHOWN, Plans
 from .etcd import bundle, connection, external, hosts, left_out, listed, members, own
 from .etcd_aftermath import version_warning
+from .etcd_fetch import Selector, selector
 from .etcd_newer_snapshots import etcd_newer_snapshots
 
 # Holds the snapshot and its key during the restore.
@@ -48,13 +49,10 @@ def refuse_request(host: Host, *, identity: Result) -> None:
             "plane hosts",
             f"this is {identity['text']}; " + "; ".join(text for text, failed in problems.items() if failed),
             f"run without --limit, with every host up, with -e kubeops_confirm={name} and -e "
-            "etcd_restore_snapshot=FILE (a file on the controller). Remove permanently lost hosts from the inventory. "
-            "Restore an externally managed etcd with its own tools",
+            "etcd_restore_snapshot=FILE (a file on the controller, or newest for the backup targets). Remove "
+            "permanently lost hosts from the inventory. Restore an externally managed etcd with its own tools",
         )
-    # Ansible modules resolve relative paths against different directories.
-    if not snapshot.startswith(("/", "~")):
-        seen = f"etcd_restore_snapshot is {json.dumps(snapshot)}"
-        raise Refusal("The snapshot path must be absolute", seen, "start it with / or ~/")
+    selector(snapshot)
 
 
 def refuse_partial(host: Host) -> None:
@@ -197,13 +195,19 @@ def known(host: Host, disks: PerHost, controller: Sequence[Result]) -> list[Mapp
 
 
 def refuse_snapshot(
-    host: Host, *, verified: Result, identity: Result, controller: Sequence[Result], disks: PerHost
+    host: Host,
+    *,
+    verified: Result,
+    identity: Result,
+    controller: Sequence[Result],
+    disks: PerHost,
+    fetched: Result | None = None,
 ) -> dict[str, Any]:
     """Refuse a snapshot that is from another cluster, is not the newest, or is of unknown origin.
 
-    files: the files to copy to the members.
+    fetched: the result of the role etcd_fetch. files: the files to copy to the members.
     """
-    path, name = host["etcd_restore_snapshot"], host["etcd_restore_cluster_name"]
+    path, name = _path(host, fetched), host["etcd_restore_cluster_name"]
     origin, revision = verified["origin"], verified["verification"]["revision"]
     # A file without a cluster name is accepted if its data was compared with this cluster's identity.
     names = [name, ""] if any(identifiers(host, identity, disks)) else [name]
@@ -218,12 +222,18 @@ def refuse_snapshot(
         )
     taken_at = origin["taken_at"] or "an unknown time"
     newer = etcd_newer_snapshots(known(host, disks, controller), origin["taken_at"], revision, origin["postdated"])
+    newer += [
+        {"path": name, "manifest": {"revision": "unknown"}} for name in (fetched["newer"][-1:] if fetched else ())
+    ]
+    # Whoever names a time does not want the snapshots after it.
+    in_time = Selector(before=(selector(host["etcd_restore_snapshot"]) or Selector()).before)
+    newer = [one for one in newer if all(map(in_time.matches, snapshot_store.named([one["path"]])))]
     if not host.yes("etcd_restore_older") and (newer or not origin["taken_at"]):
         raise Refusal(
             f"Refused by rule older_snapshot (variable etcd_restore_older): {path} is not the newest snapshot, or its "
             "age is unknown",
-            f"it was taken at {taken_at} and has revision {revision}; newer snapshots on the members or the "
-            f"controller: {listed((one['path'] for one in newer), 'none known')} (revision "
+            f"it was taken at {taken_at} and has revision {revision}; newer snapshots on the members, the targets "
+            f"or the controller: {listed((one['path'] for one in newer), 'none known')} (revision "
             f"{listed((str(one['manifest']['revision']) for one in newer), 'unknown')}). Future-dated snapshots are "
             "compared by revision",
             "use the newest snapshot, with its manifest next to it, or run with -e etcd_restore_older=true",
@@ -237,6 +247,10 @@ def refuse_snapshot(
         "taken_at": taken_at,
         **({SHOWN: warning} if warning else {}),
     }
+
+
+def _path(host: Host, fetched: Result | None) -> str:
+    return str(fetched["path"] if fetched else host["etcd_restore_snapshot"])
 
 
 def refuse_missing_keys(host: Host, verified: Result, disks: PerHost) -> None:
@@ -271,6 +285,7 @@ def restore(
     copied: Sequence[Result],
     disks: PerHost,
     stopped: PerHost,
+    fetched: Result | None = None,
 ) -> dict[str, Any] | None:
     """Return etcd_restore options; None in check mode if the member does not have the snapshot or binaries yet."""
     member = own(host)
@@ -278,7 +293,7 @@ def restore(
         return None
     digest, revision = verified["verification"]["sha256"], above(host, disks, stopped, controller)
     return {
-        "snapshot": f"{DIRECTORY}/{PurePosixPath(host['etcd_restore_snapshot']).name}",
+        "snapshot": f"{DIRECTORY}/{PurePosixPath(_path(host, fetched)).name}",
         "expect_sha256": digest,
         "name": member["name"],
         "initial_cluster": {one["name"]: one["peer_url"] for one in members(host)},

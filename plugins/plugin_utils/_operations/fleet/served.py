@@ -5,13 +5,10 @@
 
 from __future__ import annotations
 
-import base64
-import ipaddress
 import socket
 import struct
 from collections.abc import Mapping
-from http.client import HTTPConnection
-from urllib.parse import SplitResult, unquote, urlsplit
+from urllib.parse import SplitResult, urlsplit
 
 from ....module_utils._core import http
 from ....module_utils._core.errors import KubeopsError
@@ -44,25 +41,12 @@ def _url(text: str, scheme: str) -> SplitResult:
 def proxy_of(host: str, port: int, environment: Mapping[str, str]) -> str:
     """The proxy that kubectl takes from the environment; see golang.org/x/net/http/httpproxy (pure)."""
     proxy, exempt = (environment.get(name) or environment.get(name.lower(), "") for name in ("HTTPS_PROXY", "NO_PROXY"))
-    entries = ["localhost", "127.0.0.0/8", "::1", *filter(None, exempt.lower().replace(" ", "").split(","))]
-    return "" if any(_exempts(entry.removesuffix(f":{port}"), host) for entry in entries) else proxy
-
-
-def _exempts(entry: str, host: str) -> bool:
-    try:
-        return ipaddress.ip_address(host) in ipaddress.ip_network(entry.strip("[]"), strict=False)
-    except ValueError:  # one of them is a name
-        return entry in ("*", host) or host.endswith("." + entry.lstrip("*."))
+    return "" if http.bypasses(f"localhost,127.0.0.0/8,::1,{exempt.replace(' ', '')}", host, port) else proxy
 
 
 def _tunnel(proxy: SplitResult, host: str, port: int, timeout: float) -> socket.socket:
     if proxy.scheme == "http":
-        login = base64.b64encode(f"{unquote(proxy.username or '')}:{unquote(proxy.password or '')}".encode()).decode()
-        connection = HTTPConnection(proxy.hostname or "", proxy.port or 80, timeout)
-        connection.set_tunnel(host, port, {"Proxy-Authorization": f"Basic {login}"} if proxy.username else {})
-        connection.connect()
-        opened: socket.socket = connection.sock
-        return opened
+        return http.tunnel(proxy, host, port, timeout)
     if proxy.scheme == "socks5" and not proxy.username:
         return _socks(socket.create_connection((proxy.hostname, proxy.port or SOCKS_PORT), timeout), host, port)
     raise KubeopsError("a certificate cannot be fetched through an HTTPS proxy, or a SOCKS proxy with a login")

@@ -6,7 +6,7 @@ from __future__ import annotations
 from datetime import datetime, timezone
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship.s3 import NOTHING_SHA256
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship.s3_client import NOTHING_SHA256
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship.sigv4 import (
     Credentials,
     query_string,

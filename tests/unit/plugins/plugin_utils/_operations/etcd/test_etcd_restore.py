@@ -169,6 +169,32 @@ def test_a_snapshot_has_to_be_the_newest_of_this_cluster(
         assert found["files"] == ["/a.db"]
 
 
+@pytest.mark.parametrize("place", ["member", "target"])
+@pytest.mark.parametrize(
+    ("wanted", "message"),
+    [
+        ("before:2026-11-25", ""),
+        ("before:2026-12-01", "older_snapshot"),
+        ("etcd-prod-20261120T010000Z-daily.db", "older_snapshot"),
+    ],
+)
+def test_only_a_time_excuses_later_snapshots(place: str, wanted: str, message: str) -> None:
+    later = "etcd-prod-20261130T010000Z-daily.db"
+    disk = {**snapshots([(2026, 60 if place == "member" else 50)]), "kubernetes_cas": [], "data": {}}
+    disk["newest_snapshot"]["path"] = later
+    origin = {"cluster_name": "prod", "taken_at": "2026-11-20T01:00:00+00:00", "postdated": False}
+    with refused(message):
+        found = etcd_restore.refuse_snapshot(
+            seen_by(ROLE, {"cp1": {}}, **{**ASKED, "etcd_restore_snapshot": wanted}),
+            verified={"origin": origin, "verification": {"revision": 50}, "manifest": {}},
+            fetched={"path": "/downloaded.db", "newer": [later] if place == "target" else []},
+            identity={},
+            controller=[],
+            disks={"cp1": disk},
+        )
+        assert found["files"] == ["/downloaded.db"]
+
+
 def test_every_restore_makes_another_cluster_above_all_that_clients_have_seen() -> None:
     disk = {**snapshots([(2026, 60)]), "data": {"served_revision": 70}, "kubernetes_cas": []}
     verified = {"verification": {"sha256": "0123456789abcdef"}}

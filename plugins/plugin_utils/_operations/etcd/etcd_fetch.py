@@ -1,0 +1,164 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The role etcd_fetch: lists the snapshots on the backup targets, and brings one to the controller."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Mapping
+from dataclasses import dataclass
+from datetime import datetime, timezone
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from ansible.errors import AnsibleFilterError
+
+from ....module_utils._core import clock, columns, side_by_side
+from ....module_utils._core.errors import KubeopsError, Refusal
+from ....module_utils._core.runner import Programs, Runner
+from ....module_utils._etcd import snapshot_store
+from ....module_utils._etcd.retention import Entry, is_postdated
+from ....module_utils._etcd.ship import catalog, ship
+from ....module_utils._etcd.ship.proxy import Proxy
+from ..._run.host import Host
+from ..._run.step import SHOWN, Plans
+from .etcd_backup_settings import etcd_backup_settings
+
+NEWEST, BEFORE = "newest", "before:"
+FORMS = (
+    "start a path with / or ~/; for a snapshot on the backup targets, write newest, before:2026-11-21T10:00Z, or a "
+    "file name that the playbook list_backups prints"
+)
+HEADINGS = ("SNAPSHOT", "SIZE", "REVISION", "TESTED", "KEYS", "LOCATION")
+# By default, sshd drops connections if ten are logging in.
+THREADS = 4
+
+
+@dataclass(frozen=True)
+class Selector:
+    """Selects the newest snapshot that has this name, or was taken before this time, if either is given."""
+
+    name: str = ""
+    before: datetime | None = None
+
+    def matches(self, entry: Entry) -> bool:
+        """Whether the snapshot is a candidate."""
+        return self.name in ("", entry.path) and (self.before is None or entry.taken_at < self.before)
+
+
+def selector(text: str) -> Selector | None:
+    """Parse a snapshot variable; None for a path. Ansible would resolve a relative one against several directories."""
+    if text.startswith(("/", "~")):
+        return None
+    if text == NEWEST:
+        return Selector()
+    try:
+        if text.startswith(BEFORE):
+            time = datetime.fromisoformat(text.removeprefix(BEFORE).strip().replace("Z", "+00:00"))
+            return Selector(before=time.replace(tzinfo=time.tzinfo or timezone.utc))
+        if "/" not in text and snapshot_store.named([text]):
+            return Selector(name=text)
+    except ValueError as error:
+        raise Refusal("The snapshot's time is invalid", json.dumps(text), FORMS) from error
+    raise Refusal("The snapshot path must be absolute", json.dumps(text), FORMS)
+
+
+def choose(found: catalog.Catalog, wanted: Selector, now: datetime) -> Entry:
+    """Return the selected snapshot. Refuses to guess: a restore from the wrong one loses data."""
+    matching = [entry for entry in found.entries if wanted.matches(entry)]
+    if found.failed and not (wanted.name and matching):
+        instead = f", or name the newest match on the other targets, {matching[-1].path}" if matching else ""
+        what = "A backup target cannot be listed, and it may have the requested snapshot"
+        raise Refusal(what, " ".join(found.failed), f"fix the target{instead}", rule="target_unreadable")
+    if not matching:
+        fix = "run list_backups, and check kubeops_cluster_name and the target's prefix or directory"
+        raise Refusal("No backup target has the requested snapshot", _summary(found), fix, rule="no_snapshot")
+    if not wanted.name and is_postdated(matching[-1].taken_at, now):
+        seen = f"{matching[-1].path} is dated in the future; it is now {now:%Y-%m-%dT%H:%MZ}"
+        fix = "compare the revisions that list_backups prints, and name a snapshot"
+        raise Refusal("Cannot tell which snapshot is the newest", seen, fix, rule="postdated_snapshot")
+    return matching[-1]
+
+
+def fetch(host: Host) -> dict[str, Any]:
+    """Download the snapshot, unless it is a path. newer: the names of later snapshots on the targets."""
+    text = str(host["etcd_fetch_snapshot"])
+    wanted = selector(text)
+    if wanted is None:
+        return {"path": text, "newer": []}
+    found = _catalog(host)
+    entry = choose(found, wanted, clock.now())
+    directory = Path(host["etcd_fetch_directory"]).expanduser().absolute()
+    try:
+        source = found.download(entry, str(directory))
+    except OSError as error:
+        raise KubeopsError(f"{directory} cannot be written", str(error), "set etcd_fetch_directory") from error
+    return {
+        "path": str(directory / entry.path),
+        "newer": [one.path for one in found.entries if one.taken_at > entry.taken_at],
+        SHOWN: [f"Using {entry.path} from {source.label}. Delete its copy in {directory} when you are done."],
+    }
+
+
+def listing(host: Host) -> dict[str, Any]:
+    """The snapshots as a table, oldest first. unreadable: the errors of targets."""
+    found = _catalog(host)
+    manifests = side_by_side.read({one.path: partial(found.manifest, one) for one in found.entries}, THREADS)[0]
+    rows = [
+        (one.path, *_cells(manifests[one.path] or {}), ", ".join(folder.label for folder in found.copies[one]))
+        for one in found.entries
+    ]
+    table = columns.aligned([HEADINGS, *rows]) if rows else []
+    return {SHOWN: [*table, f"{host['etcd_fetch_cluster_name']}: {_summary(found)}"], "unreadable": found.failed}
+
+
+def _cells(manifest: Mapping[str, Any]) -> tuple[str, ...]:
+    if not manifest.get("stored"):
+        return ("no manifest", "", "", "")
+    keys = "no" if "rebuild" not in manifest else "incomplete" if manifest["rebuild"]["missing"] else "yes"
+    size = f"{manifest['stored']['size'] / 2**20:.1f} MiB"
+    return size, str(manifest.get("revision", "")), "yes" if manifest.get("proof") else "no", keys
+
+
+def _summary(found: catalog.Catalog) -> str:
+    times = [f"{entry.taken_at:%Y-%m-%dT%H:%M:%SZ}" for entry in found.entries]
+    if times:
+        return f"the oldest snapshot is from {times[0]}, the newest from {times[-1]}"
+    return "found no snapshot of this cluster" + (f", only of {', '.join(sorted(found.others))}" * bool(found.others))
+
+
+def _catalog(host: Host) -> catalog.Catalog:
+    if not host["etcd_fetch_targets"]:
+        fix = "set it (docs/backup_targets.md); for a snapshot on the controller, give its absolute path"
+        raise Refusal("No backup target is configured", f"etcd_backup_targets is empty for {host.name}", fix)
+    try:
+        entries = etcd_backup_settings({"retention": {}, "targets": host["etcd_fetch_targets"]})["targets"]
+    except AnsibleFilterError as error:
+        raise Refusal("etcd_backup_targets is invalid", str(error).partition(": ")[2]) from error
+    targets, failed = [], []
+    for entry in entries:
+        try:
+            targets.append(ship.target_of(_on_controller(host, entry), "", Runner(Programs()), Proxy.of({})))
+        except Refusal as error:  # noqa: PERF203 - other targets may have the snapshot
+            failed.append(str(error))
+    found = catalog.read(targets, str(host["etcd_fetch_cluster_name"]))
+    found.failed += failed
+    return found
+
+
+def _on_controller(host: Host, entry: Mapping[str, Any]) -> Mapping[str, Any]:
+    """A target names files on the nodes. The controller may have them elsewhere."""
+    option = "key_file" if entry["type"] == "ssh" else "ca_file"
+    if not entry[option]:
+        return entry
+    path = Path(host[f"etcd_fetch_{option}"] or entry[option]).expanduser().absolute()
+    if not os.access(path, os.R_OK):
+        what = f"The controller cannot read {path}, the {option} for {entry['host'] or entry['endpoint']}"
+        raise Refusal(what, fix=f"set etcd_fetch_{option} to a file on the controller")
+    return {**entry, option: str(path)}
+
+
+PLANS: Plans = {"etcd_fetch": fetch, "etcd_fetch_listing": listing}

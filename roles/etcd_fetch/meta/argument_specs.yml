@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+argument_specs:
+  main:
+    short_description: Download an etcd snapshot from the backup targets
+    version_added: 1.1.0
+    description:
+      - Runs on the controller, and contacts no node. Compares the download with its manifest, and does not decrypt it.
+      - C(etcd_fetch_result.path) is the file on the controller. Its manifest is next to it.
+      - Also downloads in check mode, so that a dry run can verify the snapshot. An earlier download is reused.
+    author: kubeops.cluster contributors
+    options:
+      etcd_fetch_snapshot:
+        type: str
+        default: newest
+        description: >-
+          V(newest), V(before:2026-11-21T10:00Z) for the newest one before that time, or a snapshot's file name. A time
+          without a zone is in UTC. A path that starts with C(/) or C(~/) is used as it is.
+      etcd_fetch_cluster_name:
+        type: str
+        default: "{{ etcd_backup_cluster_name | default(kubeops_cluster_name | default('kubernetes')) }}"
+        description: The cluster whose snapshots are wanted.
+      etcd_fetch_targets:
+        type: list
+        elements: dict
+        description: >-
+          The targets, by default C(etcd_backup_targets). Set it if the controller needs other credentials or addresses
+          than the nodes.
+      etcd_fetch_key_file:
+        type: str
+        default: ""
+        description: Private key on the controller, which replaces the C(key_file) of SSH targets.
+      etcd_fetch_ca_file:
+        type: str
+        default: ""
+        description: CA certificates on the controller, which replace the C(ca_file) of S3 targets that have one.
+      etcd_fetch_directory:
+        type: str
+        default: ~/.cache/kubeops/snapshots
+        description: Directory on the controller for downloads. They are kept, with mode 0600.

@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Files that look like backups, and their way to a target and back."""
+
+from __future__ import annotations
+
+import json
+import os
+from pathlib import Path
+from typing import Any
+
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import files
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import argspec, ship
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship.proxy import Proxy
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_fetch
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
+
+
+def backup(directory: Path, day: int, size: int = 100_000, cluster: str = "prod", **manifest: Any) -> Path:
+    """A sparse file of that day in January 2025, with its manifest. Every MiB is different."""
+    path = directory / f"etcd-{cluster}-202501{day:02}T010000Z-daily.db"
+    with path.open("wb") as file:
+        for offset in range(0, size, 2**20):
+            os.pwrite(file.fileno(), os.urandom(16), offset)
+        file.truncate(size)
+    stored = {"size": size, "sha256": files.sha256(str(path))}
+    Path(f"{path}.json").write_text(json.dumps({"revision": day, "stored": stored, **manifest}))
+    return path
+
+
+def uploaded(path: Path, target: dict[str, Any], host: str = "") -> Path:
+    ship.ship(str(path), ship.places([argspec.with_defaults(target)], {}, host, Runner(Programs()), Proxy()))
+    return path
+
+
+def fetched(directory: Path, targets: list[dict[str, Any]], snapshot: str = "newest", **other: str) -> Path:
+    """What the role etcd_fetch downloads. other: its variables, without their prefix."""
+    given = {
+        "snapshot": snapshot, "cluster_name": "prod", "targets": targets, "directory": directory / "downloads",
+        "key_file": "", "ca_file": "", **other,
+    }  # fmt: skip
+    return Path(etcd_fetch.fetch(Host({f"etcd_fetch_{name}": value for name, value in given.items()}))["path"])

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which snapshot on the targets a variable selects."""
+
+from __future__ import annotations
+
+from datetime import datetime, timezone
+
+import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import snapshot_store
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship.catalog import Catalog
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.etcd_fetch import choose, selector
+
+OLD, NEW = "etcd-prod-20261120T100000Z-weekly.db", "etcd-prod-20261121T100000Z-daily.db.zst.age"
+
+
+def chosen(text: str, failed: tuple[str, ...] = (), today: int = 22) -> str:
+    found = Catalog({entry: [] for entry in snapshot_store.named([NEW, OLD])}, list(failed))
+    return choose(found, selector(text), datetime(2026, 11, today, tzinfo=timezone.utc)).path
+
+
+@pytest.mark.parametrize(
+    ("text", "name"),
+    [
+        ("newest", NEW),
+        (OLD, OLD),
+        ("before:2026-11-21", OLD),
+        ("before:2026-11-21T10:00Z", OLD),
+        ("before: 2026-11-21 10:00:01", NEW),
+        ("before:2026-11-21T11:00+02:00", OLD),
+    ],
+)
+def test_selection(text: str, name: str) -> None:
+    assert chosen(text) == name
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        ("latest", "write newest"),
+        (f"backups/{OLD}", "must be absolute"),
+        ("before:yesterday", "time is invalid"),
+        ("before:2026-11-20", "the oldest snapshot is from 2026-11-20T10:00:00Z"),
+        (OLD.replace("weekly", "daily"), "No backup target has"),
+    ],
+)
+def test_refusals(text: str, words: str) -> None:
+    with pytest.raises(Refusal, match=words):
+        chosen(text)
+
+
+def test_if_the_newest_is_uncertain_a_snapshot_must_be_named() -> None:
+    with pytest.raises(Refusal, match=f"cannot be listed.*{NEW}"):
+        chosen("newest", failed=("down",))
+    with pytest.raises(Refusal, match="dated in the future"):
+        chosen("newest", today=21)
+    assert chosen(NEW, failed=("down",), today=21) == NEW
