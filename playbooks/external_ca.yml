@@ -17,6 +17,25 @@
 - name: Lock
   ansible.builtin.import_playbook: common/lock.yml
 
+- name: Plan - require approval
+  hosts: control_plane
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Plan for all control planes before the first change
+      when: kubeops_approval_scope | default('standard', true) != 'standard'
+      block:
+        - name: Find the requests to generate, or the certificates to install
+          ansible.builtin.include_role:
+            name: kubeops.cluster.external_ca
+            apply: {check_mode: true}
+
+        - name: Report the plan
+          kubeops.cluster.submit_plan:
+            playbook: external_ca
+            results: {external_ca: __external_ca_result}
+          run_once: true
+
 - name: External CA - generate signing requests or install signed certificates
   hosts: control_plane
   gather_facts: false

@@ -10,6 +10,27 @@
   vars:
     playbook_needs: [control_plane, workers, etcd]
 
+# The plan is the request: more certificates may expire between the signature and the run.
+- name: Plan - require approval
+  hosts: "{{ ['control_plane', 'workers', 'etcd'] | kubeops.cluster.group_pattern(groups) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Report the plan
+      kubeops.cluster.submit_plan:
+        playbook: recover_certificates
+        changes:
+          - stage: recover_certificates
+            host: cluster
+            change: >-
+              renew certificates that are unusable or expire within {{ recover_certificates_before | default('1d') }}
+            reason: a recovery was requested
+            seconds: 120
+            drift: false
+      run_once: true
+      when: kubeops_approval_scope | default('standard', true) != 'standard'
+
 - name: Lock
   ansible.builtin.import_playbook: common/lock.yml
 

@@ -12,6 +12,27 @@
   vars:
     playbook_needs: [etcd, control_plane]
 
+# The plan is the request: which member has the newest data is known only after some have been stopped.
+- name: Plan - require approval
+  hosts: "{{ ['control_plane', 'workers', 'etcd'] | kubeops.cluster.group_pattern(groups) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tags: always
+  tasks:
+    - name: Report the plan
+      kubeops.cluster.submit_plan:
+        playbook: rescue_etcd
+        changes:
+          - stage: rescue_etcd
+            host: cluster
+            change: >-
+              {{ 'replace the etcd member on ' ~ member if member is defined else 'restore every etcd member from the newest data' }}
+            reason: a rescue was requested
+            seconds: 120
+            drift: false
+      run_once: true
+      when: kubeops_approval_scope | default('standard', true) != 'standard'
+
 - name: Lock
   ansible.builtin.import_playbook: common/lock.yml
 

@@ -3,11 +3,12 @@
 
 from __future__ import annotations
 
-import subprocess
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
 import pytest
+
+from tests.signed_plans import approvers, sign
 
 from .cluster import FULL_ONLY, Cluster, PlaybookRun
 from .conftest import bundle_versions, own_lab
@@ -21,10 +22,7 @@ SERIAL = "openssl x509 -noout -serial -in /etc/kubernetes/pki/apiserver.crt"
 def guarded(make_cluster: Callable[[str, str, str], Cluster], tmp_path_factory: pytest.TempPathFactory) -> Cluster:
     """One control plane of the last version but one, whose changes alice may approve for bob."""
     made = make_cluster(own_lab("approval"), bundle_versions()[-2:][0], "cp1:control_plane").created()
-    keys = tmp_path_factory.mktemp("keys")
-    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", keys / "alice"], check=True)
-    (keys / "approvers").write_text(f"alice {(keys / 'alice.pub').read_text()}")
-    made.extra_vars |= {"kubeops_approvers": str(keys / "approvers"), "kubeops_run_by": "bob"}
+    made.extra_vars |= approvers(tmp_path_factory.mktemp("keys"))
     return made
 
 
@@ -32,8 +30,7 @@ def signed(cluster: Cluster, playbook: str, plan: Path, variables: Mapping[str, 
     """Variables of a run whose plan alice has seen."""
     foreseen = cluster.run("--check", playbook=playbook, extra={**variables, "kubeops_plan_file": str(plan)})
     assert foreseen.rc == 0, foreseen.tail()
-    key = Path(str(cluster.extra_vars["kubeops_approvers"])).with_name("alice")
-    subprocess.run(["ssh-keygen", "-q", "-Y", "sign", "-n", "kubeops-plan", "-f", key, plan], check=True)
+    sign(plan, {**cluster.extra_vars, **variables}["kubeops_approvers"])
     return {**variables, "kubeops_approved_plan": str(plan)}
 
 

@@ -25,6 +25,7 @@ from .host import Host
 AWX_USERS = ("awx_user_name", "tower_user_name", "awx_user_email", "tower_user_email")
 FINGERPRINT = "kubeops_plan_fingerprint"
 APPROVERS = "kubeops_approvers"
+SCOPE = "kubeops_approval_scope"
 # These remove nodes or data.
 DESTRUCTIVE = ("remove_node", "reset_cluster", "reset_node", "restore_etcd")
 
@@ -33,6 +34,13 @@ def is_required(host: Host, playbook: str) -> bool:
     """Whether a second person must approve. In production, removing nodes or data always needs approval."""
     if host.get(APPROVERS):
         return True
+    if host.setting(SCOPE) != "standard":
+        raise Refusal(
+            f"{playbook} needs the approval of a second person",
+            seen=f"{SCOPE} is {host[SCOPE]}, and {APPROVERS} is not set",
+            fix=f"set {APPROVERS} to the file with the SSH keys of people who may approve (docs/plans.md)",
+            rule="approval.scope",
+        )
     if host.get(rules_environment.VARIABLE) == rules_environment.PRODUCTION and playbook in DESTRUCTIVE:
         raise Refusal(
             f"{playbook} needs the approval of a second person in production",

@@ -9,6 +9,10 @@
   register: __addons
   run_once: true
 
+- name: Require approval
+  ansible.builtin.include_tasks: plan.yml
+  when: kubeops_approval_scope | default('standard', true) != 'standard'
+
 - name: Process the add-ons in order
   ansible.builtin.include_tasks: batch.yml
   loop: "{{ __addons.batches }}"

@@ -3,7 +3,7 @@
 - name: Run the safety checks
   ansible.builtin.include_tasks: refuse.yml
 
-# A rescue after quorum loss is an emergency, and needs no second person's approval.
+# rescue_etcd submits its own plan, if it needs approval.
 - name: Report the plan
   kubeops.cluster.submit_plan:
     playbook: restore_etcd

@@ -83,6 +83,21 @@
     quiet: true
   run_once: true
 
+- name: Report the plan
+  kubeops.cluster.submit_plan:
+    playbook: rotate_ca
+    changes:
+      - stage: rotate_ca
+        host: cluster
+        change: replace the keys of {{ __rotate_ca_started.authorities | join(', ') }}, up to the stage {{ rotate_ca_until }}
+        reason: they are due, or their rotation has started
+        seconds: 600
+        drift: false
+  run_once: true
+  when:
+    - kubeops_approval_scope | default('standard', true) != 'standard'
+    - __rotate_ca_started.authorities | length > 0
+
 - name: Start measuring API availability, or stop an earlier measurement
   kubeops.cluster.api_probe:
     state: "{{ 'started' if __rotate_ca_started.authorities | length > 0 else 'stopped' }}"

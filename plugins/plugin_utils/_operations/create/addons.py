@@ -19,8 +19,11 @@ from ....module_utils._core.plan import Plan
 from ....module_utils._kube import workload
 from ....module_utils._kube.apply import plan as apply_plan
 from ....module_utils._kube.apply.objects import as_list, key
+from ..._plan.decide import CLUSTER
+from ..._plan.sources import of_results
 from ..._run.control_plane import PATIENCE_SECONDS, ControlPlanes
 from ..._run.host import ROLES, Host
+from ..._run.inputs import Result
 from ..._run.step import COLLECTION, Plans, Steps, on_demand, procedure
 from ..charts import chart as charts
 from ..charts import deploy, helm, source
@@ -126,6 +129,12 @@ def plan(host: Host) -> dict[str, Any]:
         items = objects(host, batch)
         found.append({"label": ", ".join(batch.names), "workloads": [] if batch.absent else workloads(items)})
     return {"batches": found}
+
+
+def changes(_host: Host, *, compared: Result) -> dict[str, Any]:
+    """The plan to approve, from a dry run of every batch."""
+    found = (change for result in compared.get("results", ()) for change in of_results("addons", {CLUSTER: result}))
+    return {"changes": [change.as_dict() for change in found]}
 
 
 def workloads(items: Iterable[Mapping[str, Any]]) -> list[dict[str, str]]:
@@ -253,4 +262,5 @@ STEPS: Steps = {
 }
 PLANS: Plans = {
     "addons": plan,
+    "addons_changes": changes,
 }

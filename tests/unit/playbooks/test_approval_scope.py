@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which playbooks need a signed plan. submit_plan and the signatures are real; modules are stand-ins."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import playbook_inputs
+
+from tests.rehearsal import DECISIONS, Rehearsal, playbook
+from tests.signed_plans import approvers, sign
+
+GROUPS = {"control_plane": ["cp1", "cp2"], "workers": ["w1"]}
+# A stand-in fails with this message if it runs outside check mode.
+CHANGES = {"for_real": {"failed": True, "msg": "CHANGED THE CLUSTER"}}
+STEPS = {"plan": [{"action": "create", "target": "something", "reason": "it is missing"}], **CHANGES}
+ANSWERS = {
+    "preflight": {"joining": []},
+    "user_kubeconfig": STEPS,
+    "kube_apply": {"plan": STEPS["plan"]},
+    "nodes_ready": CHANGES,
+    "cert_external": {**STEPS, "written": [], "named": {}},
+    "etcd_rescue": CHANGES,
+    "kubelet_client": CHANGES,
+}
+# The request, and what the approver must be able to read.
+REQUESTS = {
+    "rescue_etcd": ({"member": "cp2"}, "member on cp2"),
+    "recover_certificates": ({"recover_certificates_before": "2d"}, "within 2d"),
+    "external_ca": ({}, "create something"),
+    "install_addons": ({"kubeops_extra_addons": ["dns-autoscaler"]}, "create something"),
+    "issue_kubeconfig": ({"issue_kubeconfig_user": "jane", "issue_kubeconfig_groups": ["admins"]}, "admins"),
+}
+
+
+def run(directory: Path, name: str, variables: dict[str, Any]) -> str:
+    directory.mkdir()
+    roles, real = ("addons", "external_ca", "issue_kubeconfig"), (*DECISIONS, "submit_plan")
+    done = Rehearsal(directory, GROUPS, answers=ANSWERS, roles=roles, decisions=real).run_plays(
+        [playbook(name)], **variables
+    )
+    return done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("name", REQUESTS)
+def test_nothing_changes_until_the_plan_is_signed(tmp_path: Path, name: str) -> None:
+    (request, words), plan = REQUESTS[name], tmp_path / "plan.json"
+    variables = {**request, **approvers(tmp_path), "kubeops_approval_scope": "all"}
+    said = run(tmp_path / "unsigned", name, {**variables, "kubeops_plan_file": str(plan)})
+    assert "approval.missing" in said and "CHANGED THE" not in said, said[-2000:]
+    assert words in plan.read_text()
+    sign(plan, variables["kubeops_approvers"])
+    said = run(tmp_path / "signed", name, {**variables, "kubeops_approved_plan": str(plan)})
+    assert "CHANGED THE" in said, said[-2000:]
+
+
+def test_approvers_alone_leave_a_rescue_free_and_the_scope_alone_is_refused(tmp_path: Path) -> None:
+    assert "CHANGED THE" in run(tmp_path / "standard", "rescue_etcd", approvers(tmp_path))
+    assert "approval.scope" in run(tmp_path / "nobody", "rescue_etcd", {"kubeops_approval_scope": "all"})
+
+
+def test_every_playbook_that_locks_the_cluster_submits_a_plan() -> None:
+    """A rehearsal changes only its copy of the data."""
+    sources = {
+        name: playbook_inputs._source(name) + "".join(map(playbook_inputs._role_source, playbook_inputs.roles_of(name)))
+        for name in playbook_inputs.playbooks()
+    }
+    without = {name for name, text in sources.items() if "common/lock.yml" in text and "submit_plan:" not in text}
+    assert without <= {"rehearse_upgrade"}
