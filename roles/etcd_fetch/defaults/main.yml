@@ -2,7 +2,8 @@
 ---
 etcd_fetch_snapshot: newest
 etcd_fetch_cluster_name: "{{ etcd_backup_cluster_name | default(kubeops_cluster_name | default('kubernetes')) }}"
-etcd_fetch_targets: "{{ etcd_backup_targets | default([]) }}"
+# Not a template: a restore from a file must not need the secrets in etcd_backup_targets.
+etcd_fetch_targets: []
 etcd_fetch_key_file: ""
 etcd_fetch_ca_file: ""
 etcd_fetch_directory: ~/.cache/kubeops/snapshots

@@ -23,8 +23,9 @@ argument_specs:
       etcd_fetch_targets:
         type: list
         elements: dict
+        default: []
         description: >-
-          The targets, by default C(etcd_backup_targets). Set it if the controller needs other credentials or addresses
+          Targets to use instead of C(etcd_backup_targets), if the controller needs other credentials or addresses
           than the nodes.
       etcd_fetch_key_file:
         type: str

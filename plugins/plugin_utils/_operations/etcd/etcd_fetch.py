@@ -131,11 +131,12 @@ def _summary(found: catalog.Catalog) -> str:
 
 
 def _catalog(host: Host) -> catalog.Catalog:
-    if not host["etcd_fetch_targets"]:
+    given = host["etcd_fetch_targets"] or host.get("etcd_backup_targets")
+    if not given:
         fix = "set it (docs/backup_targets.md); for a snapshot on the controller, give its absolute path"
         raise Refusal("No backup target is configured", f"etcd_backup_targets is empty for {host.name}", fix)
     try:
-        entries = etcd_backup_settings({"retention": {}, "targets": host["etcd_fetch_targets"]})["targets"]
+        entries = etcd_backup_settings({"retention": {}, "targets": given})["targets"]
     except AnsibleFilterError as error:
         raise Refusal("etcd_backup_targets is invalid", str(error).partition(": ")[2]) from error
     targets, failed = [], []
