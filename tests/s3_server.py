@@ -25,6 +25,7 @@ from botocore.exceptions import BotoCoreError, ClientError
 
 BUCKET, DOMAIN = "backups", "s3.localhost"
 ACCESS_KEY, SECRET_KEY = "KUBEOPSTESTKEY", "secret-of-the-test-bucket"
+PARTS = ("master", "volume", "filer", "s3")
 START_SECONDS = 120
 EVERYTHING = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": ["s3:*"], "Resource": ["*"]}]}
 ANYONE = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*", "Action": ["sts:AssumeRole"]}]}
@@ -120,10 +121,12 @@ def running(directory: Path, address: str = "127.0.0.1") -> Iterator[S3Server]:
             process.kill()
             process.wait()
             shutil.rmtree(home / "data")
+            for part in PARTS:  # no option moves these sockets
+                Path(f"/tmp/seaweedfs-{part}-grpc-{ports[f'{part}.port.grpc']}.sock").unlink(missing_ok=True)
 
 
 def _free_ports() -> dict[str, int]:
-    flags = [f"{part}.port{kind}" for part in ("master", "volume", "filer", "s3") for kind in ("", ".grpc")]
+    flags = [f"{part}.port{kind}" for part in PARTS for kind in ("", ".grpc")]
     with ExitStack() as held:
         return {flag: held.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for flag in flags}
 

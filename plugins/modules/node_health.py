@@ -46,6 +46,13 @@ options:
     description: The cluster whose snapshots count. If empty, all do.
     type: str
     default: kubernetes
+  target_credentials:
+    description:
+      - C(targets), C(https_proxy) and C(no_proxy) as for M(kubeops.cluster.etcd_ship), and the C(cluster_name) whose
+        newest backup is read. If empty, no backup target is contacted.
+    type: dict
+    default: {}
+    version_added: 1.1.0
   paths:
     description: Options of M(kubeops.cluster.node_paths). If empty, no network paths are tested.
     type: dict
@@ -62,7 +69,7 @@ RETURN = r"""
 health:
   description:
     - C(use) (percent), C(etcd) (C(write_ms), C(size_mib), C(quota_percent), C(fragmentation_percent)), C(certificates),
-      C(backups), C(running), C(paths), and C(notes).
+      C(backups), C(offsite), C(kubernetes_cas), C(running), C(paths), and C(notes).
   returned: always
   type: dict
 """
@@ -72,6 +79,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.module_call import run_module
+from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._health.check import node
 
@@ -82,6 +90,7 @@ OPTIONS: dict[str, Any] = {
     "certificates": {"type": "dict", "default": {}},
     "backup_directory": {"type": "path", "default": "/var/lib/kubeops/etcd-snapshots"},
     "cluster_name": {"type": "str", "default": "kubernetes"},
+    "target_credentials": {"type": "dict", "default": {}},
     "paths": {"type": "dict", "default": {}},
 }
 
@@ -93,7 +102,7 @@ def observe(module: AnsibleModule) -> dict[str, Any]:
 
 def main() -> None:
     """Parse options and run."""
-    run_module(AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True), observe)
+    run_module(PrivateModule(argument_spec=OPTIONS, supports_check_mode=True), observe)
 
 
 if __name__ == "__main__":

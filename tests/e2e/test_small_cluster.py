@@ -6,15 +6,23 @@ The long tests of interruptions and upgrades have five nodes: test_interruption.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Iterator
+from datetime import datetime, timezone
+from ipaddress import ip_network
 from pathlib import Path
 
 import pytest
 
+from tests import s3_server
+from tests.lab.model import HOST_OCTET
+from tests.signed_plans import approvers
+
 from . import outages, repairs
-from .cluster import Cluster
+from .cluster import FULL_ONLY, Cluster
 from .conftest import KEEP, bundle_versions, own_lab
 from .replicas import deployment
+from .test_approval import assert_refused, signed
 from .test_restore_and_removal import back_up_and_restore
 
 NAMES = ("cp1", "w1")
@@ -68,3 +76,57 @@ def test_the_printed_command_repairs_a_full_etcd(small: Cluster, tmp_path: Path)
 
 def test_a_restore_brings_back_the_state_of_the_snapshot(small: Cluster, tmp_path: Path) -> None:
     back_up_and_restore(small, tmp_path, NAMES)
+
+
+@FULL_ONLY
+def test_a_restore_straight_from_a_bucket(small: Cluster, tmp_path: Path) -> None:
+    this_machine = ip_network(f"{small.address('cp1')}/24", strict=False)[HOST_OCTET]
+    with s3_server.running(tmp_path, str(this_machine)) as s3:
+
+        def run(playbook: str, **variables: object) -> None:
+            done = small.run("-v", playbook=playbook, extra={"etcd_backup_targets": [s3.target()], **variables})
+            assert done.rc == 0 and s3_server.SECRET_KEY not in done.output, done.tail()
+
+        small.kubectl("cp1", "create configmap only-in-the-bucket")
+        run("backup_etcd")
+        small.kubectl("cp1", "delete configmap only-in-the-bucket")
+        run("check_cluster", check_cluster_dest=str(tmp_path / "check.json"), check_cluster_fail_on="never")
+        (line,) = (
+            one for one in json.loads((tmp_path / "check.json").read_text())["checks"] if one["name"] == "rebuild"
+        )
+        assert line["status"] == "ok" and "has no keys" in line["summary"], line
+        run(
+            "restore_etcd",
+            kubeops_confirm="kubernetes",
+            etcd_restore_snapshot="newest",
+            etcd_fetch_directory=str(tmp_path),
+        )
+    small.kubectl("cp1", "delete configmap only-in-the-bucket")
+    assert s3_server.SECRET_KEY not in small.sh("cp1", "journalctl --no-pager --since -10min")
+
+
+@FULL_ONLY
+def test_approval_of_access_addons_and_rotations(small: Cluster, tmp_path: Path) -> None:
+    guarded = {**approvers(tmp_path), "kubeops_approval_scope": "all"}
+    kubeconfig = tmp_path / "jane.conf"
+    access = {**guarded, "issue_kubeconfig_user": "jane", "issue_kubeconfig_dest": str(kubeconfig)}
+    approved = signed(small, "issue_kubeconfig", tmp_path / "access.json", access)
+    more = {**approved, "issue_kubeconfig_bindings": [{"cluster_role": "edit"}]}
+    assert_refused(small.run(playbook="issue_kubeconfig", extra=more), "approval.changed")
+    assert not kubeconfig.exists() and "jane" not in small.kubectl("cp1", "get clusterrolebindings -o wide")
+    run = small.run(playbook="issue_kubeconfig", extra=approved)
+    assert run.rc == 0 and kubeconfig.exists(), run.tail()
+
+    item = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "approved", "namespace": "default"}}
+    addons = {**guarded, "kubeops_extra_addons": [{"name": "approved", "objects": [item]}]}
+    assert_refused(small.run(playbook="install_addons", extra=addons), "approval.missing")
+    assert "approved" not in small.kubectl("cp1", "get configmaps")
+    run = small.run(playbook="install_addons", extra=signed(small, "install_addons", tmp_path / "addons.json", addons))
+    assert run.rc == 0, run.tail()
+    small.kubectl("cp1", "delete configmap approved")
+
+    now = f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
+    rotation = {**guarded, "rotate_ca_made_before": now, "kubeops_confirm": "kubernetes"}
+    run = small.run(playbook="rotate_ca", extra=rotation)
+    assert_refused(run, "approval.missing")
+    assert not run.changed_tasks

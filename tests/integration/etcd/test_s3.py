@@ -20,12 +20,15 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock, http
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import s3
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import argspec, s3
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.check import offsite
 
 from tests import ansible_module, s3_server
 from tests.backup_files import backup, fetched, uploaded
 from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import free_port
+from tests.rehearsal import STAND_IN, Rehearsal, role
 from tests.s3_server import BUCKET, DOMAIN, SECRET_KEY, S3Server
 
 Target = dict[str, Any]
@@ -127,6 +130,46 @@ def test_list_backups_needs_no_node_and_shows_no_secret(target: Target, tmp_path
     assert f"{path.name} 0.1 MiB 7 no yes s3://{BUCKET}/{target['prefix']}/cp1" in said, said[-3000:]
     assert done.returncode != 0 and "SignatureDoesNotMatch" in said and SECRET_KEY not in said
     assert (tmp_path / "downloads" / path.name).exists()
+
+
+@pytest.mark.parametrize("source", ["target", "file"])
+def test_a_restore_hands_the_snapshot_to_every_member(target: Target, tmp_path: Path, source: str) -> None:
+    """The members are stand-ins. A restore from a file does not need the targets' secrets."""
+    path = uploaded(backup(tmp_path, 1), target)
+    origin = {"cluster_name": "prod", "taken_at": "2025-01-01T01:00:00+00:00", "postdated": False}
+    disk = {"data_dir": "/var/lib/etcd", "kubernetes_cas": [], "newest_snapshot": {}, "postdated_snapshots": []}
+    answers: dict[str, Any] = {
+        "etcd_data_facts": disk,
+        "cert_check": {"certificates": []},
+        "etcd_snapshot": {"origin": origin, "verification": {"revision": 1, "sha256": "ab"}, "manifest": {}},
+        "etcd_restore": {"failed": True},
+    }
+    groups, roles = {"control_plane": ["127.0.0.3", "127.0.0.4"]}, ("etcd_restore", "etcd_fetch")
+    stage = Rehearsal(tmp_path, groups, answers=answers, roles=roles, builtins=STAND_IN)
+    done = stage.run(
+        [role("etcd_restore")],
+        kubeops_cluster_name="prod",
+        kubeops_confirm="prod",
+        kubeops_version="1.34.3",
+        etcd_fetch_directory=str(tmp_path / "downloads"),
+        etcd_restore_snapshot="newest" if source == "target" else str(path),
+        etcd_backup_targets=[target if source == "target" else {**target, "secret_key": "{{ undefined }}"}],
+    )
+    restored = [Path(call.asked["snapshot"]).name for call in stage.calls if call.module == "etcd_restore"]
+    assert restored == [path.name] * 2, done.stdout[-2000:] + done.stderr
+    copied = {call.asked["src"] for call in stage.calls if call.module == "copy"}
+    assert copied == {str(tmp_path / "downloads" / path.name if source == "target" else path)}
+
+
+def test_the_health_check_sees_keys_and_a_truncated_file(server: S3Server, target: Target, tmp_path: Path) -> None:
+    keys = {"missing": [], "kubernetes_cas": ["ab"]}
+    uploaded(backup(tmp_path, 1), target)
+    path = uploaded(backup(tmp_path, 2, rebuild={**keys, "sealed": {}}), target, "cp2")
+    options = {"targets": [argspec.with_defaults(target)], "cluster_name": "prod"}
+    newest = offsite.look(Runner(Programs()), options)["newest"]
+    assert (newest["rebuild"], newest["intact_on"]) == (keys, [f"s3://{BUCKET}/{target['prefix']}/cp2"])
+    server.put(f"{target['prefix']}/cp2/{path.name}", b"short")
+    assert offsite.look(Runner(Programs()), options)["newest"]["intact_on"] == []
 
 
 def test_a_private_ca(server: S3Server, target: Target, tmp_path: Path) -> None:

@@ -55,8 +55,8 @@ class Bucket:
                 self._put_in_parts(file, key)
             else:
                 self.client.send("PUT", key, payload=_payload(http.Upload(file, size), _chunks(file, files.CHUNK)))
-        stored = self.client.send("HEAD", key).headers.get("content-length", "")
-        if stored != str(size):
+        stored = self.size(name)
+        if stored != size:
             raise KubeopsError(
                 f"the upload of {name} to {self.label} is incomplete",
                 seen=f"{size} bytes were sent, {stored} are stored",
@@ -69,6 +69,10 @@ class Bucket:
     def folders(self) -> list[Bucket]:
         """Return the folders directly under the prefix."""
         return [replace(self, prefix=self._key(name[:-1])) for name in self._listed("Prefix") if name[:-1]]
+
+    def size(self, name: str) -> int:
+        """Return an object's size in bytes."""
+        return int(self.client.send("HEAD", self._key(name)).headers.get("content-length", 0))
 
     def read(self, name: str) -> bytes:
         """Return the content of a small object."""

@@ -76,8 +76,8 @@ class Account:
             ]
         )
         size = Path(path).stat().st_size
-        stored = next((line.split()[4] for line in reversed(listing) if line.startswith("-")), "none")
-        if stored != str(size):
+        stored = _size(listing)
+        if stored != size:
             raise KubeopsError(
                 f"the upload of {name} to {self.label} is incomplete",
                 seen=f"{size} bytes were sent, {stored} are stored",
@@ -93,6 +93,10 @@ class Account:
         listing = self._batch([f"ls -ln {_quoted(self.directory + '/')}"])
         names = (line.rpartition("/")[2] for line in listing if line.startswith("d"))
         return [replace(self, directory=f"{self.directory}/{name}") for name in names if name != "lost+found"]
+
+    def size(self, name: str) -> int:
+        """Return a file's size in bytes."""
+        return _size(self._batch([f"ls -ln {_quoted(f'{self.directory}/{name}')}"]))
 
     def get(self, name: str, path: str) -> None:
         """Download a file."""
@@ -131,6 +135,10 @@ class Account:
     @property
     def _bracketed(self) -> str:
         return f"[{self.host}]" if ":" in self.host else self.host
+
+
+def _size(listing: Sequence[str]) -> int:
+    return next((int(line.split()[4]) for line in reversed(listing) if line.startswith("-")), 0)
 
 
 def _ancestors(directory: str) -> list[str]:

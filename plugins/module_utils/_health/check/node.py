@@ -14,14 +14,14 @@ from typing import Any
 from ..._core import clock, files, http, paths, side_by_side
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
-from ..._etcd import backup_age, retention, snapshot_store, unmanaged
+from ..._etcd import backup_age, identity, retention, snapshot_store, unmanaged
 from ..._kube import static_pod
 from ..._pki import check, load
 from ..diagnosis.node import memory
 from ..node_facts import DISKS, disk_space, probe_node
 from ..upgrade import node as upgrades
 from ..verify import paths as pod_paths
-from . import etcd_metrics
+from . import etcd_metrics, offsite
 
 SECTIONS = ("binaries", "runtime", "cgroup")
 METRICS_SECONDS = 5.0
@@ -34,6 +34,8 @@ def look(runner: Runner, options: Mapping[str, Any]) -> dict[str, Any]:
         "etcd": lambda: _etcd(options["etcd_metrics"]),
         "certificates": lambda: _certificates(options["certificates"]),
         "backups": lambda: _backups(options["backup_directory"], options["cluster_name"]),
+        "offsite": lambda: options["target_credentials"] and offsite.look(runner, options["target_credentials"]),
+        "kubernetes_cas": lambda: list(identity.fingerprints(files.read_bytes(paths.CA_CERT) or b"")),
         "running": lambda: upgrades.running(runner, options["facts"] or probe_node(runner, SECTIONS)),
         "paths": lambda: pod_paths.look(options["paths"]) if options["paths"] else [],
     }

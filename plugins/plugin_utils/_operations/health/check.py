@@ -9,20 +9,25 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any
 
+from ansible.errors import AnsibleError
+
 from ....module_utils._core import clock
 from ....module_utils._core.errors import Refusal
 from ....module_utils._health.check.node import SECTIONS
 from ....module_utils._version.version import numbers
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.kubespray import names as kubespray
+from ..._inventory.schema import BY_NAME
 from ..._plan.decide import Change
 from ..._rules.check import document, judge
 from ..._rules.check.model import Limits, Seen
+from ..._run import observed
 from ..._run.host import Host, unique
 from ..._run.run_result import reported
 from ..._run.step import Plans, Steps, cluster_step_on_demand, on_demand
 from ..create import cluster
 from ..etcd import etcd
+from ..etcd.etcd_backup_settings import etcd_backup_settings
 from . import diagnosis
 
 CLUSTER, HEALTH, PLAN = "__check_cluster_whole", "__check_cluster_node", "__cluster_plan"
@@ -93,8 +98,38 @@ def node(host: Host) -> dict[str, Any]:
         },
         "backup_directory": host["check_cluster_backup_directory"],
         "cluster_name": _backup_name(host),
+        "target_credentials": _target_credentials(host),
         "paths": diagnosis.path_options(host, told.get("targets"), members) or {},
     }
+
+
+def _uploader(host: Host) -> str:
+    """The host that reads the backup targets; empty if no etcd host takes part."""
+    return next((name for name in etcd.hosts(host) if name in host.get("ansible_play_hosts", ())), "")
+
+
+def _targets(variables: Mapping[str, Any]) -> list[dict[str, Any]] | None:
+    """None if they are invalid, or need a secret that only the backup job has. The other checks must still run."""
+    try:
+        given = variables.get("etcd_backup_targets") or []
+        return list(etcd_backup_settings({"retention": {}, "targets": given})["targets"])
+    except AnsibleError:
+        return None
+
+
+def _target_credentials(host: Host) -> dict[str, Any]:
+    targets = _targets(host.variables) if host.name == _uploader(host) else None
+    if not targets:
+        return {}
+    name = host.get("etcd_backup_cluster_name") or _backup_name(host) or BY_NAME["kubeops_cluster_name"].default
+    proxy = {option: host.setting(f"kubeops_{option}") for option in ("https_proxy", "no_proxy")}
+    return {"targets": targets, "cluster_name": name, **proxy}
+
+
+def _backup_settings(host: Host) -> set[str]:
+    """Which of these the inventory sets. They are not templated, see _targets."""
+    given = observed.raw(host.hostvars, _uploader(host) or host.name)
+    return {name for name in ("targets", "recipients") if given.get(f"etcd_backup_{name}")}
 
 
 def _backup_name(host: Host) -> str:
@@ -121,6 +156,7 @@ def report(host: Host) -> dict[str, Any]:
         not_reached=[name for name, answer in answers.items() if "health" not in answer],
         etcd_hosts=etcd.hosts(host) if etcd.stacked(host) else host.group("etcd"),
         kubespray=bool((host.get("__check_cluster_owner") or {}).get("kubespray")),
+        backup_settings=_backup_settings(host),
     )
     made = document.Document(
         cluster=str(host.setting("kubeops_cluster_name")),

@@ -11,6 +11,7 @@ from datetime import datetime
 
 from ....module_utils._etcd import backup_age
 from . import words
+from .gathered import CONTROLLER
 from .model import ERROR, OK, WARNING, Concern, Part, Topic
 from .state import moment
 
@@ -57,7 +58,21 @@ def topic(part: Part, now: datetime) -> Topic:
     if not good:
         return Topic(level, "None", "There is no usable etcd snapshot.", found, detail)
     text = f"since the last usable snapshot, in {words.count(len(places[good['name']]), 'location')}"
+    offsite = next((row for row in newest_first if any(map(_is_offsite, places[row["name"]]))), None)
+    text += f"; {_rebuild(offsite)}"
     return Topic(level, words.span(backup_age.seconds(moment(good["taken_at"]), now)), text, found, detail)
+
+
+def _is_offsite(place: str) -> bool:
+    """Other places are the cluster's own hosts."""
+    return place == CONTROLLER or place.startswith("s3://") or "@" in place
+
+
+def _rebuild(row: Part | None) -> str:
+    if not row:
+        return "no off-site backup is known"
+    able = row.get("rebuilds") and not row["fault"]
+    return f"the newest off-site backup {'could' if able else 'could not'} rebuild the cluster"
 
 
 def _is_good(row: Part, now: datetime) -> bool:

@@ -157,6 +157,7 @@ def _snapshot(path: str, told: Mapping[str, Any]) -> Plain:
         "fault": "" if told.get("condition", "complete") == "complete" else told["condition"],
         "unproven": is_unproven(manifest),
         "restore_seconds": (manifest.get("proof") or {}).get("restore_seconds"),
+        "rebuilds": "rebuild" in manifest and not manifest["rebuild"]["missing"],
         "quorum_lost": bool(manifest.get("quorum_lost")),
     }
 

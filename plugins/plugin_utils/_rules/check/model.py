@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from math import ceil
@@ -51,6 +51,7 @@ class Seen:
         not_reached: unreachable hosts.
         etcd_hosts: the hosts of the etcd members; none if etcd is externally managed.
         kubespray: Kubespray manages the cluster with this inventory, so drift was not checked.
+        backup_settings: targets and recipients, if the inventory sets these variables of etcd_backup.
     """
 
     now: datetime
@@ -62,6 +63,7 @@ class Seen:
     not_reached: Sequence[str] = ()
     etcd_hosts: Sequence[str] = ()
     kubespray: bool = False
+    backup_settings: Collection[str] = ()
 
 
 @dataclass(frozen=True)

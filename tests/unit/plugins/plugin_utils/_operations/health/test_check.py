@@ -3,14 +3,19 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
+import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import check
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.check.model import Limits
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed import stamped
 
+from tests.rehearsal import Rehearsal
 from tests.role_variables import host
+from tools import paths
 
 
 def test_the_role_s_defaults_are_those_of_the_rules() -> None:
@@ -83,3 +88,18 @@ def test_drift_is_not_compared_with_the_inventory_of_kubespray(group: str, expec
         {"groups": {group: ["cp1"]}, "ansible_play_hosts": ["cp1"], "hostvars": {"cp1": {"ansible_facts": facts}}}
     )
     assert check.ownership(here) == {"kubespray": expected}
+
+
+def test_one_host_reads_the_targets_and_a_missing_secret_stops_no_check(tmp_path: Path) -> None:
+    target = {"type": "s3", "endpoint": "e", "bucket": "b", "access_key": "a", "secret_key": "{{ vaulted }}"}
+    variables = yaml.safe_load((paths.ROOT / "roles/check_cluster/defaults/main.yml").read_text())
+    task = {"kubeops.cluster.node_step": {"name": "node_health"}}
+    stage = Rehearsal(tmp_path, {"control_plane": ["cp1", "cp2"]})
+    done = stage.run([task, {**task, "vars": {"vaulted": "secret"}}], **variables, etcd_backup_targets=[target])
+    assert done.returncode == 0, done.stdout + done.stderr
+    given = [
+        (call.host, one["secret_key"])
+        for call in stage.calls
+        for one in call.asked["target_credentials"].get("targets", ())
+    ]
+    assert given == [("cp1", "secret")]

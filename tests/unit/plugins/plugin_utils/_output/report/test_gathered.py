@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.registry import PLANS, STEPS
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report import backups
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report.gathered import SOURCES, Gathered, Told
 
 OLD = "etcd-production-20261101T010000Z-daily.db"
@@ -80,6 +81,17 @@ def test_snapshots_that_could_not_be_tested_or_are_broken() -> None:
     first, second = gathered(("etcd_snapshot pruned", "cp2", {"snapshots": rows})).places["cp2"]
     assert (first["unproven"], first["fault"]) == (True, "")
     assert (second["unproven"], second["fault"]) == (False, "no manifest")
+
+
+def test_the_report_says_whether_the_offsite_backup_could_rebuild() -> None:
+    for place, missing, words in (
+        ("s3://a", [], "could rebuild"),
+        ("me@vault:a", ["sa.key"], "could not"),
+        ("cp2", [], "no off-site"),
+    ):
+        rows = [listed(manifest={**MANIFEST, "rebuild": {"missing": missing}})]
+        places = gathered(("etcd_snapshot pruned", place, {"snapshots": rows})).places
+        assert words in backups.topic({"places": places}, backups.moment(MANIFEST["taken_at"])).text
 
 
 def test_an_upgrade_began_where_its_first_plan_says() -> None:

@@ -26,7 +26,12 @@ def concerns(name: str, parts: dict[str, Any], later: timedelta = timedelta()) -
     [
         ("check", "ok", "OK", "4 checks of 5 hosts"),
         ("certificates", "ok", "345 days", "until the first of 32 expires, admin.conf on cp1"),
-        ("backups", "ok", "2 hours", "since the last usable snapshot, in 2 locations"),
+        (
+            "backups",
+            "ok",
+            "2 hours",
+            "since the last usable snapshot, in 2 locations; the newest off-site backup could not rebuild the cluster",
+        ),
         ("drift", "ok", "None", "5 hosts without drift"),
         ("support", "ok", "1.36.3", "supported until 28 Jun 2027"),
         ("upgrade", "ok", "100 %", "of API requests that succeeded in upgrade_cluster"),

@@ -99,7 +99,19 @@ def statuses(seen: Seen, limits: Limits = DEFAULTS) -> dict[str, str]:
 def test_a_healthy_cluster_is_ok_in_every_line() -> None:
     checks = judge.check(healthy(), Limits())
     assert {one.name: one.status for one in checks} == dict.fromkeys(
-        ["nodes", "etcd", "certificates", "backups", "versions", "drift", "network", "resources", "extensions"], "ok"
+        [
+            "nodes",
+            "etcd",
+            "certificates",
+            "backups",
+            "rebuild",
+            "versions",
+            "drift",
+            "network",
+            "resources",
+            "extensions",
+        ],
+        "ok",
     )
 
 
@@ -247,3 +259,30 @@ def test_an_unverified_backup_is_not_called_verified() -> None:
 def test_the_end_of_life_is_one_finding(days: int) -> None:
     end = datetime.fromisoformat(judge.versions(healthy(), DEFAULTS).summary[-10:]).replace(tzinfo=timezone.utc)
     assert len(judge.versions(replace(healthy(), now=end - timedelta(days=days)), DEFAULTS).findings) == 1
+
+
+KEYS = {"missing": [], "kubernetes_cas": ["ca"]}
+OFFSITE = {"name": "a.db", "age_seconds": 3600, "intact_on": ["s3://b"], "rebuild": KEYS}
+
+
+@pytest.mark.parametrize(
+    ("newest", "failed", "status", "words"),
+    [
+        (OFFSITE, [], "ok", "yes: the newest off-site backup is 1 hours old"),
+        (OFFSITE, ["down"], "unknown", "yes"),
+        ({**OFFSITE, "age_seconds": 49 * 3600}, [], "warning", "49 hours old"),
+        ({**OFFSITE, "intact_on": []}, [], "warning", "no: a.db is truncated"),
+        ({**OFFSITE, "rebuild": None}, [], "warning", "has no keys"),
+        ({**OFFSITE, "rebuild": {**KEYS, "missing": ["no sa.key"]}}, [], "warning", "incomplete: no sa.key"),
+        ({**OFFSITE, "rebuild": {**KEYS, "kubernetes_cas": ["old"]}}, [], "warning", "lacks a CA"),
+        (None, [], "warning", "have no snapshot"),
+        (None, ["down"], "unknown", "cannot be listed"),
+    ],
+)
+def test_the_offsite_backup_is_always_described_but_counts_only_with_recipients(
+    newest: Data | None, failed: list[str], status: str, words: str
+) -> None:
+    nodes = {"cp1": {**healthy_node("cp1"), "offsite": {"newest": newest, "failed": failed}, "kubernetes_cas": ["ca"]}}
+    for settings, expected in ((["targets"], "ok"), (["targets", "recipients"], status)):
+        found = judge.rebuild.check(replace(healthy(), nodes=nodes, backup_settings=settings), DEFAULTS)
+        assert found.status == expected and words in found.summary
