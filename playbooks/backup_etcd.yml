@@ -13,6 +13,23 @@
   vars:
     playbook_needs: ["{{ groups | kubeops.cluster.etcd_group }}"]
 
+- name: Backup - store the keys in an external etcd
+  hosts: "{{ ['control_plane', 'etcd'] | kubeops.cluster.group_pattern(groups) if groups['etcd'] | default([]) else [] }}"
+  gather_facts: false
+  tasks:
+    - name: Skip hosts without recipients
+      ansible.builtin.meta: end_host
+      when: etcd_backup_recipients | default([]) | length == 0
+
+    - name: Check which hosts are reachable
+      ansible.builtin.ping:
+      register: __backup_etcd_answer
+      ignore_unreachable: "{{ backup_etcd_accept_unreachable | default(false) | bool }}"
+
+    - name: Store the keys
+      ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: keys}
+      when: not __backup_etcd_answer.unreachable | default(false)
+
 - name: Backup - take and verify an etcd snapshot
   hosts: "{{ groups | kubeops.cluster.etcd_group }}"
   gather_facts: false

@@ -113,6 +113,13 @@ options:
   encryption_file:
     description: File on the node with the age recipients, or with the openssl passphrase on its first line.
     type: path
+  recipients_file:
+    description:
+      - For O(state=taken), a file on the node with age recipients. The manifest then also holds the CAs, the service
+        account key and the files that the control plane reads, encrypted for them. The node needs C(age).
+      - If these cannot be added, the snapshot is kept, with a warning.
+    type: path
+    version_added: 1.2.0
   expect_kubernetes_uid:
     description:
       - For O(state=verified), the UID that the kube-system namespace must have in the snapshot. It identifies the
@@ -243,6 +250,12 @@ manifest:
       returned: with encryption at rest
       type: list
       elements: str
+    rebuild:
+      description: >-
+        C(missing) lists why the backup cannot rebuild the cluster, and is empty if it can. C(recipients),
+        C(kubernetes_cas) and C(encryption_keys) describe the keys. Only the file has their ciphertext.
+      returned: if it was taken with O(recipients_file)
+      type: dict
     proof:
       description: Result of the test restore, like RV(proof).
       returned: if it was taken with O(prove)
@@ -431,10 +444,11 @@ from ..module_utils._core.errors import KubeopsError, Refusal
 from ..module_utils._core.forms import CLUSTER_NAME
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
-from ..module_utils._etcd import argspec, identity, retention, snapshot, snapshot_store, stored_snapshot
+from ..module_utils._etcd import argspec, identity, retention, sealed, snapshot, snapshot_store, stored_snapshot
 from ..module_utils._etcd.choice import Choice
 from ..module_utils._etcd.packing import COMPRESSIONS, ENCRYPTIONS
 from ..module_utils._etcd.prove import prove
+from ..module_utils._operations.rebuild import keys
 
 
 def main() -> None:
@@ -450,6 +464,7 @@ def main() -> None:
             "compression": {"type": "str", "choices": list(COMPRESSIONS), "default": "none"},
             "encryption": {"type": "str", "choices": list(ENCRYPTIONS), "default": "none"},
             "encryption_file": {"type": "path", "no_log": False},
+            "recipients_file": {"type": "path"},
             "state": {"type": "str", "choices": list(STATES), "default": "taken"},
             "directory": {"type": "path", "default": "/var/lib/kubeops/etcd-snapshots"},
             "path": {"type": "path"},
@@ -478,7 +493,8 @@ def taken(module: AnsibleModule) -> dict[str, Any]:
             fix="use letters, digits, '.', '_' and '-'",
             rule="cluster_name",
         )
-    request, runner = snapshot_store.Request.of(options), Runner(module)
+    runner = Runner(module)
+    request = snapshot_store.Request.of(options, keys.completion(runner, options["recipients_file"]))
     source, packer = argspec.source(options, runner), argspec.packer(options, runner)
     turn: AbstractContextManager[None] = nullcontext()
     if not module.check_mode:
@@ -489,6 +505,8 @@ def taken(module: AnsibleModule) -> dict[str, Any]:
         if not module.check_mode:
             result["snapshot"], result["manifest"] = snapshot_store.take(gateway, chosen, request, source, packer)
             result.update({"proof": result["manifest"]["proof"]} if request.prove else {})
+            missing = result["manifest"].get(sealed.FIELD, {}).get("missing", ())
+            result["warnings"] += [f"this backup cannot rebuild the cluster: {reason}" for reason in missing]
     return result
 
 
@@ -510,7 +528,7 @@ def verified(module: AnsibleModule) -> dict[str, Any]:
     """Verify a whole snapshot, and compare it with the expected cluster and revision."""
     options, runner = module.params, Runner(module)
     path = options["path"] or _newest(options["directory"])
-    manifest = snapshot.read_manifest(path) or {}
+    manifest = sealed.shown(snapshot.read_manifest(path) or {})
     with stored_snapshot.opened(path, argspec.unpacker(options, runner), without_hash=options["without_hash"]) as (
         plain,
         facts,
@@ -531,7 +549,7 @@ def stored(module: AnsibleModule) -> dict[str, Any]:
     facts = stored_snapshot.check(path)
     snapshot.settle(path)
     told = {"verification": facts.as_dict()} if facts else {}
-    return {"changed": False, "snapshot": path, "manifest": snapshot.read_manifest(path) or {}, **told}
+    return {"changed": False, "snapshot": path, "manifest": sealed.shown(snapshot.read_manifest(path) or {}), **told}
 
 
 def _refuse_other_cluster(path: str, facts: snapshot.Facts, wanted: Mapping[str, Any]) -> None:

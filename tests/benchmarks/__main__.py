@@ -15,6 +15,7 @@ idle          create_cluster with nothing to do against `ansible all -m ping`; a
 node_facts    one node_facts call per node against `command: true` and `setup`
 preflight     the inventory phase of preflight for 1,000 hosts against 100: processor time
 plan_upgrade  plan_upgrade on five nodes against one
+rebuild       rebuild_cluster on three new machines against the creation of the same control plane
 rotate_ca     rotate_ca against the sum of the restarts that it causes, and failed requests
 scale         create_cluster on hosts that answer with recorded results, against a play of two pings: processor time
               and memory of the controller, with nothing to do and to add one worker
@@ -54,6 +55,7 @@ from . import (
     idle,
     node_facts,
     preflight,
+    rebuild,
     scale,
     upgrade,
     version_skew,
@@ -68,6 +70,7 @@ ON_A_CLUSTER = {
     "upgrade": upgrade.main,
     "plan_upgrade": upgrade.plan,
     "growth": growth.main,
+    "rebuild": rebuild.main,
 }
 OTHERS = {
     "certificates": certificates.main,

@@ -102,6 +102,14 @@ def read(data: mmap.mmap, size: int, *, deep: bool = True) -> Contents:
     return Contents(meta.page_size, walk.used, walk.revision, walk.raft_index, walk.members, walk.voters, keys)
 
 
+def values(data: mmap.mmap, prefixes: tuple[bytes, ...]) -> dict[bytes, bytes]:
+    """Return the current value of every key with one of the prefixes, from a database that has passed read()."""
+    meta = _meta(data, len(data))
+    walk = _Walk(data, meta, deep=True, prefixes=prefixes)
+    walk.tree(meta.root, ())
+    return {key: value for key, value in walk.values.items() if value}
+
+
 def _meta(data: mmap.mmap, size: int) -> Meta:
     """Return the meta page with the highest transaction. etcd writes both into a snapshot, so both must be valid."""
     first = _one_meta(data, 0, size)
@@ -140,7 +148,7 @@ def _fnv64a(data: bytes) -> int:
 class _Walk:
     """Walks the bucket tree once and collects the fields of Contents."""
 
-    def __init__(self, data: mmap.mmap, meta: Meta, deep: bool) -> None:
+    def __init__(self, data: mmap.mmap, meta: Meta, deep: bool, prefixes: tuple[bytes, ...] = ()) -> None:
         self.data = data
         self.deep = deep
         self.meta = meta
@@ -153,6 +161,8 @@ class _Walk:
         self.members: dict[str, str] = {}
         self.voters = 0
         self.secrets: dict[bytes, str] = {}
+        self.prefixes = prefixes
+        self.values: dict[bytes, bytes] = {}
 
     def tree(self, root: int, path: tuple[str, ...]) -> None:
         """Check a bucket's pages from its root; path is the bucket's name."""
@@ -218,6 +228,8 @@ class _Walk:
             self._revisions(where, keys, flags)
             if self.data.find(_SECRETS, first, limit) >= 0:
                 self._secrets(list(map(add, starts, key_sizes)), value_sizes)
+            if any(self.data.find(prefix, first, limit) >= 0 for prefix in self.prefixes):
+                self._values(list(map(add, starts, key_sizes)), value_sizes)
             return
         for key, flag, start, key_size, value_size in zip(keys, flags, starts, key_sizes, value_sizes):
             if flag == BUCKET:
@@ -254,6 +266,12 @@ class _Walk:
             if self.data.find(_SECRETS, start, start + min(size, _KEY_BYTES)) >= 0:
                 stored = self.data[start : start + size]
                 self.secrets.setdefault(grpc.field(stored, _KEY), envelope.key_of(grpc.field(stored, _VALUE)))
+
+    def _values(self, starts: list[int], sizes: array[int]) -> None:
+        for start, size in zip(reversed(starts), reversed(sizes)):
+            stored = self.data[start : start + size]
+            if (key := grpc.field(stored, _KEY)).startswith(self.prefixes):
+                self.values.setdefault(key, grpc.field(stored, _VALUE))
 
     def _bucket(self, key: bytes, start: int, size: int, path: tuple[str, ...]) -> None:
         name = key.decode("utf-8", "replace")

@@ -218,6 +218,16 @@ class Gateway:
             return a2b_base64(found["key"]), a2b_base64(found.get("value", ""))
         return None
 
+    def get(self, key: bytes) -> bytes:
+        """Return a key's value; empty if there is none. Needs neither quorum nor the gateway."""
+        serializable = grpc.with_number(7, 1)
+        return grpc.field(grpc.field(self._call(RANGE, grpc.with_field(1, key) + serializable), 2), 5)
+
+    def put(self, key: bytes, value: bytes) -> None:
+        """Write a key."""
+        pair = {"key": key, "value": value}
+        self._post("/v3/kv/put", {name: b2a_base64(one, newline=False).decode("ascii") for name, one in pair.items()})
+
     def below(self, directory: bytes) -> Iterator[tuple[bytes, bytes]]:
         """Yield every key that starts with directory and a slash, with its value. Reads are linearizable."""
         start, end = directory + b"/", b2a_base64(directory + b"0", newline=False).decode("ascii")

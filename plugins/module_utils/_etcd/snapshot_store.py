@@ -12,12 +12,12 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timezone
 from pathlib import Path
-from typing import Any
+from typing import Any, Callable
 
 from .._core import clock, files, paths
 from .._core.errors import KubeopsError, Refusal
 from .._kube import static_pod
-from . import backup_age, choice, envelope, retention, snapshot, stored_snapshot, temporary_etcd
+from . import backup_age, choice, envelope, retention, sealed, snapshot, stored_snapshot, temporary_etcd
 from .bolt import Contents
 from .etcdctl import Etcdctl
 from .gateway import Gateway, first_answer
@@ -32,6 +32,8 @@ _STAMP = "%Y%m%dT%H%M%SZ"
 _NAME = re.compile(
     r"etcd-(?P<cluster>[A-Za-z0-9._-]+)-(?P<stamp>\d{8}T\d{6}Z)-(?P<schedule>[a-z]+)\.db(\.gz|\.zst)?(\.age|\.enc)?"
 )
+# Returns the fields that make a backup complete, from the source member and the manifest so far.
+Completion = Callable[[Gateway, Mapping[str, Any]], Mapping[str, Any]]
 
 
 class UnprovenError(KubeopsError):
@@ -49,6 +51,7 @@ class Request:
         packing: how the file is stored.
         prove: whether to run a test restore before it gets its final name. canary: a key that it must contain.
         kubernetes_version: for the manifest, if this node runs no API server.
+        completion: adds the cluster's keys to the manifest.
     """
 
     directory: str
@@ -59,13 +62,14 @@ class Request:
     prove: bool = False
     canary: str = ""
     kubernetes_version: str = ""
+    completion: Completion | None = None
 
     @classmethod
-    def of(cls, options: Mapping[str, Any]) -> Request:
+    def of(cls, options: Mapping[str, Any], completion: Completion | None = None) -> Request:
         """Read the options of the module etcd_snapshot."""
         packing = Packing(options["compression"], options["encryption"])
         names = ("directory", "cluster_name", "schedule", "member", "prove", "canary", "kubernetes_version")
-        return cls(packing=packing, **{name: options[name] for name in names})
+        return cls(packing=packing, completion=completion, **{name: options[name] for name in names})
 
 
 @contextmanager
@@ -149,6 +153,8 @@ def take(
             "taken_at": moment.isoformat(),
             "duration_seconds": round(clock.monotonic() - started, 3),
         }
+        if request.completion:
+            manifest.update(request.completion(gateway, manifest))
         if request.prove and source:
             proof, unproven = _proof(gateway, plain, manifest, source, request.canary)
             manifest.update(proof)
@@ -168,9 +174,9 @@ def take(
             f"the snapshot was saved as {path}, but its test restore could not run: {unproven.what}",
             seen=unproven.seen,
             fix=f"{unproven.fix or 'take another one'}; no tested snapshot is pruned in favor of this one",
-            details={"changed": True, "snapshot": path, "manifest": manifest, "proof": None},
+            details={"changed": True, "snapshot": path, "manifest": sealed.shown(manifest), "proof": None},
         )
-    return path, manifest
+    return path, sealed.shown(manifest)
 
 
 def _has_encrypted_secrets(gateway: Gateway) -> bool:
@@ -306,7 +312,7 @@ def describe(entry: retention.Entry) -> dict[str, Any]:
         "age_seconds": int(backup_age.seconds(entry.taken_at, now)),
         "postdated": retention.is_postdated(entry.taken_at, now),
         "size": size,
-        "manifest": manifest,
+        "manifest": manifest and sealed.shown(manifest),
         "condition": "no manifest" if manifest is None else "complete" if size == wanted else "size differs",
     }
 

@@ -41,16 +41,22 @@ def require_no_other_cluster(observed: Mapping[str, Any], planned: Plan, endpoin
         require_alone(observed["markers"], _etcd_members())
 
 
-def _require_silent(endpoint: str) -> None:
-    """No API server but this node's own, from an init that stopped late, may answer."""
+def api_server_status(endpoint: str) -> int | None:
+    """The HTTP status with which an API server responds at the endpoint; None if there is none."""
     try:
         answer = http.request(f"https://{endpoint}/version", insecure=True, timeout=TIMEOUT_SECONDS)
     except KubeopsError:
-        return
-    if _is_api_server(answer) and not _is_own(endpoint):
+        return None
+    return answer.status if _is_api_server(answer) else None
+
+
+def _require_silent(endpoint: str) -> None:
+    """No API server but this node's own, from an init that stopped late, may answer."""
+    status = api_server_status(endpoint)
+    if status and not _is_own(endpoint):
         raise Refusal(
             "a Kubernetes API server is already running at the endpoint, and this node is not part of its cluster",
-            seen=f"https://{endpoint}/version answered with HTTP {answer.status}",
+            seen=f"https://{endpoint}/version answered with HTTP {status}",
             fix="run against the control planes of that cluster, or set kubeops_endpoint to an unused address",
             rule="endpoint_in_use",
         )

@@ -8,3 +8,5 @@
     playbook: "{{ playbook_name | default('create_cluster') }}"
     changes: "{{ __cluster_plan.changes }}"
   run_once: true
+  # A rebuild has submitted its own plan, which includes this one.
+  when: playbook_name | default('') != 'rebuild_cluster' or __rebuild_cluster is undefined

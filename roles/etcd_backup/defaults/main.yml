@@ -14,6 +14,7 @@ etcd_backup_bin_dir: ""
 etcd_backup_compression: none
 etcd_backup_encryption: none
 etcd_backup_encryption_file: ""
+etcd_backup_recipients: []
 etcd_backup_controller_directory: "{{ lookup('kubeops.cluster.output_path', 'snapshots') }}"
 etcd_backup_controller_retention: "{{ etcd_backup_retention }}"
 etcd_backup_targets: []

@@ -67,6 +67,15 @@ argument_specs:
         type: str
         default: ""
         description: File on the hosts with the age recipients, or with the openssl passphrase on its first line.
+          For age, empty means O(etcd_backup_recipients).
+      etcd_backup_recipients:
+        type: list
+        elements: str
+        default: []
+        description:
+          - Public age keys. Each backup then also holds the CAs, the service account key, the encryption keys and the
+            API server's files, encrypted for them. The playbook C(rebuild_cluster) needs one of the private keys.
+          - The package C(age) is installed if the binary is missing. With external etcd, set this for all hosts.
       etcd_backup_controller_directory:
         type: str
         default: ""

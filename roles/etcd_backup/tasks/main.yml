@@ -12,6 +12,10 @@
 - name: Remove copies left by interrupted runs
   ansible.builtin.import_tasks: left_copies.yml
 
+- name: Prepare complete backups
+  ansible.builtin.include_tasks: recipients.yml
+  when: etcd_backup_recipients | length > 0
+
 - name: Look for an etcd that another tool installed
   ansible.builtin.command:
     argv:
@@ -77,6 +81,7 @@
     compression: "{{ __etcd_backup_options.compression | default(omit) }}"
     encryption: "{{ __etcd_backup_options.encryption | default(omit) }}"
     encryption_file: "{{ __etcd_backup_options.encryption_file | default(omit) }}"
+    recipients_file: "{{ __etcd_backup_options.recipients_file }}"
     kubernetes_version: "{{ __etcd_backup_options.kubernetes_version }}"
     endpoints: "{{ __etcd_backup_options.endpoints | default(omit) }}"
     ca_file: "{{ __etcd_backup_options.ca_file | default(omit) }}"

@@ -2,15 +2,16 @@
 ---
 - name: Check whether the timer is installed
   ansible.builtin.stat:
-    path: /etc/systemd/system/kubeops-etcd-backup.timer
+    path: /etc/systemd/system/{{ item }}
+  loop: [kubeops-etcd-backup.timer, kubeops-etcd-keys.service]
   register: __etcd_backup_unit
 
 - name: Stop the timer
   ansible.builtin.systemd_service:
-    name: kubeops-etcd-backup.timer
+    name: "{{ item }}"
     state: stopped
     enabled: false
-  when: __etcd_backup_unit.stat.exists
+  loop: "{{ __etcd_backup_unit.results | selectattr('stat.exists') | map(attribute='item') }}"
 
 - name: Remove the timer's units, settings and program
   kubeops.cluster.managed_files:

@@ -1,16 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Create the backup program's directory
-  ansible.builtin.file:
-    path: "{{ __etcd_backup.program | dirname }}"
-    state: directory
-    mode: "0755"
-
-- name: Install the backup program
-  ansible.builtin.copy:
-    src: "{{ lookup('kubeops.cluster.node_program', '_etcd.ship.unattended') }}"
-    dest: "{{ __etcd_backup.program }}"
-    mode: "0755"
+- name: Backup program
+  ansible.builtin.import_tasks: program.yml
 
 # Every host reports its own snapshots. An existing directory keeps its other permissions.
 - name: Create the metric directory

@@ -4,3 +4,4 @@
 __etcd_backup_copies: /var/tmp
 # A newer copy may belong to another run that is still transferring it.
 __etcd_backup_abandoned: 4h
+__etcd_backup_program: /usr/local/lib/kubeops/etcd-backup

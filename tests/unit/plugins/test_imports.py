@@ -17,7 +17,7 @@ CONTROLLER = "_ansible _inventory _plan _windows _rules _run _operations _output
 # A subject may import those before it. Modules, actions, filters, lookups and callbacks may import all subjects.
 SUBJECTS = [f"module_utils.{name}" for name in NODE.split()] + [f"plugin_utils.{name}" for name in CONTROLLER.split()]
 # What systemd timers run on nodes, without Ansible.
-PROGRAMS = ["module_utils._etcd.ship.unattended", "module_utils._operations.renewal.unattended"]
+PROGRAMS = ["module_utils._operations.rebuild.program", "module_utils._operations.renewal.unattended"]
 
 
 def imported(name: str, source: str) -> Iterator[str]:

@@ -74,6 +74,9 @@ def line(path: str, manifest: Mapping[str, Any], shipped: int = 0) -> str:
         words.append(f"data age {proof['data_age_seconds']} s")
     if is_unproven(manifest):
         words.append("NOT verified by a test restore")
+    if "rebuild" in manifest:
+        missing = "; ".join(manifest["rebuild"]["missing"])
+        words.append(f"NOT enough for a rebuild ({missing})" if missing else "with the keys for a rebuild")
     if shipped:
         words.append(f"uploaded to {shipped} target{'s' * (shipped > 1)}")
     return " ".join(words[:2]) + "".join(f", {word}" for word in words[2:])

@@ -28,9 +28,10 @@ from .. import argspec, choice, retention, snapshot_store
 from ..gateway import Gateway
 from . import ship, status
 from .argspec import with_defaults
+from .proxy import Proxy
 
 
-def run(settings: Mapping[str, Any]) -> str:
+def run(settings: Mapping[str, Any], completion: snapshot_store.Completion | None = None) -> str:
     """Take, test, prune, upload and report; returns the summary line and any warnings.
 
     A failed step does not stop the others. Failures, including a test restore that could not run, are raised at the
@@ -53,8 +54,9 @@ def run(settings: Mapping[str, Any]) -> str:
             )
         with _recording(stayed):  # frees space if the retention was lowered because the disk is full
             _prune(settings)
+        request = snapshot_store.Request.of(settings, completion)
         try:
-            path, manifest = snapshot_store.take(*chosen, snapshot_store.Request.of(settings), programs, packer)
+            path, manifest = snapshot_store.take(*chosen, request, programs, packer)
         except snapshot_store.UnprovenError as error:
             path, manifest = error.details["snapshot"], error.details["manifest"]
             failed.append(error)
@@ -90,7 +92,7 @@ def _prune(settings: Mapping[str, Any]) -> None:
 def _ship(path: str, settings: Mapping[str, Any], runner: Runner) -> int:
     """Upload to the targets and prune there; returns the number of targets."""
     targets = [with_defaults(target) for target in settings["targets"]]
-    places = ship.places(targets, settings["retention"], settings["host"], runner)
+    places = ship.places(targets, settings["retention"], settings["host"], runner, Proxy.of(settings))
     return len(ship.ship(path, places))
 
 
@@ -115,10 +117,10 @@ def choose(gateways: Sequence[Gateway], own: str) -> tuple[Gateway, choice.Choic
     return mine[0], replace(mine[1], reason="the member of this host")
 
 
-def main(arguments: Sequence[str]) -> int:
+def main(arguments: Sequence[str], completion: snapshot_store.Completion | None = None) -> int:
     """Entry point: the settings' path as only argument."""
     try:
-        line = run(json.loads(Path(arguments[0]).read_text(encoding="utf-8")))
+        line = run(json.loads(Path(arguments[0]).read_text(encoding="utf-8")), completion)
     except (KubeopsError, OSError) as error:
         sys.stderr.write(f"etcd backup failed: {error}\n")
         return 1

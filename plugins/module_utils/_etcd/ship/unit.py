@@ -9,6 +9,8 @@ PROGRAM = "/usr/local/lib/kubeops/etcd-backup"
 SETTINGS = "/etc/kubeops/etcd-backup.json"
 SERVICE = "/etc/systemd/system/kubeops-etcd-backup.service"
 TIMER = "/etc/systemd/system/kubeops-etcd-backup.timer"
+RECIPIENTS = "/etc/kubeops/etcd-backup-recipients"
+KEYS_SERVICE = "/etc/systemd/system/kubeops-etcd-keys.service"
 
 _SERVICE = f"""\
 # Managed by kubeops.cluster
@@ -47,6 +49,22 @@ RandomizedDelaySec={delay}
 
 [Install]
 WantedBy=timers.target
+"""
+KEYS_UNIT = f"""\
+# Managed by kubeops.cluster
+# SPDX-License-Identifier: GPL-3.0-or-later
+[Unit]
+Description=Store this host's keys in etcd, encrypted, for complete backups
+
+[Service]
+ExecStart={PROGRAM} watch-keys
+Restart=always
+RestartSec=10
+NoNewPrivileges=true
+ProtectSystem=full
+
+[Install]
+WantedBy=multi-user.target
 """
 
 

@@ -35,6 +35,7 @@ LOCAL_KUBELET_UNIT = "/etc/systemd/system/kubelet.service"
 UNITS = {
     "kubeops-etcd-backup.timer": "",
     "kubeops-etcd-backup": "",
+    "kubeops-etcd-keys": "",
     "kubeops-renew-certificates.timer": "",
     "kubeops-renew-certificates": "",
     "kubeops-api-probe": "",

@@ -16,7 +16,7 @@ from ....module_utils._etcd import choice, unmanaged
 from ....module_utils._etcd.retention import is_unproven
 from ....module_utils._etcd.ship import status, unit
 from ....module_utils._operations.etcd_instance.unit import SETTINGS
-from ..._run.host import Host
+from ..._run.host import Host, named
 from ..._run.inputs import PerHost, Result
 from ..._run.output_path import warn_if_lost
 from ..._run.run_result import reported
@@ -32,6 +32,8 @@ _LONGER = "hours?|hr|h|days?|d|weeks?|w|months?|M|years?|y"
 _NEXT = r"( |$|(?=\d))"
 SPAN = re.compile(rf"(\d+ ?(seconds?|sec|s|{_MINUTES}|{_LONGER}){_NEXT})+")
 FIVE_MINUTES = re.compile(rf"(^|\D)0*(([5-9]|[1-9]\d+) ?({_MINUTES})|[1-9]\d* ?({_LONGER})){_NEXT}")
+# Bech32, or an SSH public key: https://github.com/C2SP/C2SP/blob/main/age.md
+RECIPIENT = re.compile(r"age1[0-9a-z]{58,}|ssh-(ed25519|rsa) [A-Za-z0-9+/=]+( .*)?")
 
 
 def _unmanaged(installed: Result) -> unmanaged.Member | None:
@@ -59,14 +61,33 @@ def connection(host: Host, *, installed: PerHost) -> dict[str, Any]:
 
 def saved(host: Host, *, installed: PerHost) -> dict[str, Any]:
     """Return the etcd_snapshot options that a run shares with the timer."""
-    same = (
-        "cluster_name", "directory", "canary", "bin_dir", "compression", "encryption", "encryption_file",
-    )  # fmt: skip
+    same = ("cluster_name", "directory", "canary", "bin_dir", "compression", "encryption")
+    recipients = unit.RECIPIENTS if _recipients(host) else ""
+    default = recipients if host["etcd_backup_encryption"] == "age" else ""
     version = str(host.get("kubeops_version") or "").removeprefix("v")
     return {
         **{name: host[f"etcd_backup_{name}"] for name in same},
         **connection(host, installed=installed),
         "kubernetes_version": f"v{version}" if version else "",
+        "encryption_file": host["etcd_backup_encryption_file"] or default,
+        "recipients_file": recipients,
+    }
+
+
+def _recipients(host: Host) -> list[str]:
+    return [one.strip() for one in named(host.get("etcd_backup_recipients"))]
+
+
+def recipients_file(host: Host) -> dict[str, Any]:
+    """The public keys of complete backups."""
+    return {"files": [{"path": unit.RECIPIENTS, "content": "".join(f"{one}\n" for one in _recipients(host))}]}
+
+
+def keys_service(_host: Host) -> dict[str, Any]:
+    """The service that keeps the sealed keys in an external etcd up to date."""
+    return {
+        "files": [{"path": unit.KEYS_SERVICE, "content": unit.KEYS_UNIT}],
+        "services": [{"name": "kubeops-etcd-keys", "enabled": True, "when_changed": [unit.KEYS_SERVICE]}],
     }
 
 
@@ -84,7 +105,7 @@ def places(host: Host) -> dict[str, Any]:
 
 def without_timer(_host: Host) -> dict[str, Any]:
     """Remove the timer's units, settings and program."""
-    gone = (unit.TIMER, unit.SERVICE, unit.SETTINGS, unit.PROGRAM)
+    gone = (unit.TIMER, unit.SERVICE, unit.KEYS_SERVICE, unit.SETTINGS, unit.PROGRAM)
     return {"files": [{"path": path, "state": "absent", "backup": False} for path in gone]}
 
 
@@ -110,12 +131,13 @@ def timer_settings(host: Host, installed: PerHost) -> dict[str, Any]:
         "member": _members(host, installed)[host.name]["name"],
         "host": host.name,
         **{name: host[f"etcd_backup_{name}"] for name in ("retention", "targets", "metric_directory")},
+        **{name: host.setting(f"kubeops_{name}") for name in ("https_proxy", "no_proxy")},
     }
     return etcd_backup_settings(settings)
 
 
 def refuse(host: Host) -> None:
-    """Validate the timer's time spans and the controller directory.
+    """Validate the timer's time spans, the recipients and the controller directory.
 
     systemd silently ignores an invalid span, and reads a bare number as seconds. Ansible modules resolve relative paths
     against different directories, so a snapshot could end up where others can read it.
@@ -127,6 +149,12 @@ def refuse(host: Host) -> None:
             "The backup timer's interval or delay is invalid",
             f"etcd_backup_timer_interval is {json.dumps(interval)}, etcd_backup_timer_delay is {json.dumps(delay)}",
             "use time spans with units, such as 12h, 1h 30min or 30s; the interval needs a component of at least 5min",
+        )
+    if wrong := [str(at) for at, one in enumerate(_recipients(host), 1) if not RECIPIENT.fullmatch(one)]:
+        raise Refusal(
+            "etcd_backup_recipients must list public keys",
+            f"entry {', '.join(wrong)} is not one. It is not shown, because it may be a private key",
+            "use the line that age-keygen -y FILE prints, which starts with age1",
         )
     directory = str(host["etcd_backup_controller_directory"])
     if directory and not directory.startswith(("/", "~")):
@@ -183,7 +211,6 @@ def parts(host: Host, *, taken: Result, chosen: str) -> dict[str, Any]:
         "parts": [name for name, is_due in due.items() if is_due],
         "unproven": [taken["msg"]] if is_unproven(taken.get("manifest") or {}) else [],
         "line": line,
-        "program": unit.PROGRAM,
     }
 
 

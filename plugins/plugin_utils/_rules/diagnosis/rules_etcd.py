@@ -69,9 +69,7 @@ def fix_for_damage(seen: Evidence, node: Node) -> Fix:
     if can_regain_quorum(seen):
         return Fix("bring the other etcd members back first, then run diagnose_cluster again", again)
     if seen.unreachable_hosts.intersection(seen.by_name[name].host for name in members(seen) if name in seen.by_name):
-        text = (
-            'start the unreachable etcd hosts first. If they are permanently lost, see docs/etcd.md, "Quorum is lost"'
-        )
+        text = "start the unreachable etcd hosts first. If they are permanently lost, see docs/disaster_recovery.md"
         return Fix(text, again)
     if all(name in seen.by_name and is_damaged(seen.by_name[name]) for name in members(seen)):
         text = (
@@ -79,7 +77,7 @@ def fix_for_damage(seen: Evidence, node: Node) -> Fix:
         )
         return Fix(text, inspect(f"ls -lt {paths.STATE}/etcd-snapshots"))
     return Fix(
-        'too few members have intact data for a quorum: run rescue_etcd (docs/etcd.md, "Quorum is lost")',
+        "too few members have intact data for a quorum: run rescue_etcd (docs/disaster_recovery.md)",
         playbook("rescue_etcd", **seen.confirmation),
         risk="every member is restored from the newest data that is left, so the last writes before the failure may be "
         "lost. The run keeps each member's data directory",
@@ -100,7 +98,7 @@ def lost_quorum(seen: Evidence) -> Iterator[Cause]:
     what = f"etcd has lost its quorum: {len(down)} of {len(found)} members are not responding ({names})"
     text = (
         "start etcd on these hosts: check its manifest or service, its log, and TCP ports 2379 and 2380. Do not delete "
-        'its data. If the members are permanently lost, see docs/etcd.md, "Quorum is lost"'
+        "its data. If the members are permanently lost, see docs/disaster_recovery.md"
     )
     fix = Fix(text, MEMBER_LOG)
     hosts, lines = tuple(node.host for node in down), tuple(map(why_down, down))

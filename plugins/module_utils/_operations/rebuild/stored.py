@@ -1,0 +1,52 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Reads a cluster's settings and control plane nodes from values in etcd, without an API server (pure).
+
+Field numbers: generated.proto in k8s.io/apimachinery (pkg/runtime, pkg/apis/meta/v1) and in k8s.io/api/core/v1.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+from ..._core import grpc
+from ..._etcd import identity
+
+NODES = b"/registry/minions/"
+# The ConfigMap, and the key in its data.
+CLUSTER = (b"/registry/configmaps/kube-system/kubeadm-config", "ClusterConfiguration")
+KUBELET = (b"/registry/configmaps/kube-system/kubelet-config", "kubelet")
+ROOT_CA = (b"/registry/configmaps/kube-system/kube-root-ca.crt", "ca.crt")
+CLUSTER_INFO = (b"/registry/configmaps/kube-public/cluster-info", "kubeconfig")
+PREFIXES = (NODES, CLUSTER[0], KUBELET[0], ROOT_CA[0], CLUSTER_INFO[0])
+_MAGIC = b"k8s\0"
+_RAW, _METADATA, _LABELS, _DATA, _STATUS, _ADDRESSES = 2, 1, 11, 2, 3, 5
+
+
+def text(get: Callable[[bytes], bytes | None], entry: tuple[bytes, str]) -> str:
+    """An entry of a ConfigMap; empty if it is missing or encrypted."""
+    return dict(_pairs(_object(get(entry[0]) or b""), _DATA)).get(entry[1], "")
+
+
+def authorities(get: Callable[[bytes], bytes | None]) -> list[str]:
+    """SHA-256 of the CA certificates that the cluster's pods trust."""
+    return list(identity.fingerprints(text(get, ROOT_CA).encode()))
+
+
+def nodes(values: Mapping[bytes, bytes], label: str) -> dict[str, list[str]]:
+    """The internal addresses of each Node that has this label."""
+    found = {key[len(NODES) :].decode(): _object(value) for key, value in values.items() if key.startswith(NODES)}
+    return {
+        name: [address for kind, address in _pairs(grpc.field(node, _STATUS), _ADDRESSES) if kind == "InternalIP"]
+        for name, node in sorted(found.items())
+        if label in dict(_pairs(grpc.field(node, _METADATA), _LABELS))
+    }
+
+
+def _object(value: bytes) -> bytes:
+    return grpc.field(value[len(_MAGIC) :], _RAW) if value.startswith(_MAGIC) else b""
+
+
+def _pairs(message: bytes, number: int) -> list[tuple[str, str]]:
+    return [(grpc.field(one, 1).decode(), grpc.field(one, 2).decode()) for one in grpc.repeated(message, number)]

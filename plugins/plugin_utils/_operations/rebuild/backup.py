@@ -1,0 +1,139 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Opens and verifies the backup for a rebuild, on the controller. Its keys are never stored or returned in results."""
+
+from __future__ import annotations
+
+import mmap
+import posixpath
+import tarfile
+import zlib
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from ....module_utils._core import clock, paths
+from ....module_utils._core.errors import Refusal
+from ....module_utils._core.runner import Programs, Runner
+from ....module_utils._etcd import bolt, packing, sealed, snapshot, snapshot_store, stored_snapshot
+from ....module_utils._etcd.sealed import CONTROL_PLANE, Files
+from ....module_utils._kube import kubeconfig
+from ....module_utils._kubeadm import cluster_configuration, encryption
+from ....module_utils._kubeadm.probe import CONTROL_PLANE_LABEL
+from ....module_utils._operations.rebuild import needs, stored
+from ..._inventory.live_settings import arguments
+from ..._run.host import Host
+from ..._run.step import Plans
+from ..etcd import decrypted
+
+IDENTITY, DECRYPTION = "rebuild_cluster_identity_file", "rebuild_cluster_decryption_file"
+ARCHIVE, ENCRYPTION = "rebuild_cluster_keys_archive", "rebuild_cluster_encryption_file"
+
+
+def _file(host: Host, variable: str, purpose: str) -> str:
+    path = Path(str(host[variable])).expanduser().absolute()
+    if not path.is_file():
+        shown = "a key instead of a path" if "AGE-SECRET-KEY" in str(path) else repr(str(host[variable]))
+        raise Refusal(f"The rebuild needs {purpose}", f"{variable} is {shown}", "set it to a file on the controller")
+    return str(path)
+
+
+def _backed_up(host: Host, path: str) -> dict[str, Files]:
+    """The files from the manifest, or else from an archive of /etc/kubernetes/pki."""
+    manifest, runner = snapshot.read_manifest(path) or {}, Runner(Programs())
+    if not (manifest.get(sealed.FIELD) or {}).get("sealed") or (host[ARCHIVE] and not host[IDENTITY]):
+        return {CONTROL_PLANE: archived(_file(host, ARCHIVE, "an archive of the keys, because this backup has none"))}
+    if not runner.which("age"):
+        raise Refusal("age is not installed on the controller", "not found in PATH", "install the package age")
+    found = sealed.unseal(manifest, runner, _file(host, IDENTITY, "the backup's private age key"))
+    if host[ARCHIVE]:
+        found[CONTROL_PLANE].update(archived(_file(host, ARCHIVE, "the archive of the keys")))
+    return found
+
+
+def keys(host: Host, path: str, configuration: str) -> dict[str, Files]:
+    """All key files, by the kind of host that gets them."""
+    found = _backed_up(host, path)
+    if host[ENCRYPTION]:
+        flags = arguments((yaml.safe_load(configuration) or {}).get("apiServer"))
+        text = host.read(_file(host, ENCRYPTION, "the EncryptionConfiguration"))
+        found[CONTROL_PLANE][flags.get(encryption.FLAG, paths.ENCRYPTION)] = text
+    return found
+
+
+def archived(path: str) -> Files:
+    """The shared keys in a tar archive, next to its sa.key. Other files are those of one old node."""
+    try:
+        with tarfile.open(path) as archive:
+            members = {posixpath.normpath(one.name): one for one in archive if one.isfile()}
+            root = min((posixpath.dirname(name) for name in members if Path(name).name == "sa.key"), default="")
+            found: Files = {}
+            for target in (*needs.SHARED, *needs.STACKED_CA):
+                member = members.get(posixpath.join(root, posixpath.relpath(target, paths.PKI)))
+                if member and (content := archive.extractfile(member)):
+                    found[target] = content.read().decode()
+            return found
+    except (tarfile.TarError, EOFError, OSError, ValueError, zlib.error) as error:
+        raise Refusal(
+            f"{path} is not a complete tar archive (variable {ARCHIVE})",
+            str(error).splitlines()[0],
+            f"use an archive of {paths.PKI}",
+        ) from error
+
+
+def _read(path: str, key_file: str, *, without_hash: bool) -> tuple[snapshot.Facts, dict[bytes, bytes]]:
+    opened = stored_snapshot.opened(path, packing.Packer(Runner(Programs()), key_file), without_hash=without_hash)
+    with opened as (plain, facts), Path(plain).open("rb") as file:
+        with mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
+            values = bolt.values(data, stored.PREFIXES)
+        return facts, values
+
+
+def verified(host: Host, *, path: str) -> dict[str, Any]:
+    """Describe the backup; raises KubeopsError if it is damaged or incomplete. file: what the members get."""
+    path = str(Path(path).expanduser())
+    if not Path(path).is_file():
+        raise snapshot.missing(path)
+    _backed_up(host, path)  # a wrong key is reported before the whole snapshot is read
+    encrypted = packing.of(path).encryption != "none"
+    key_file = _file(host, DECRYPTION if host[DECRYPTION] else IDENTITY, "the snapshot's key") if encrypted else ""
+    facts, values = _read(path, key_file, without_hash=host.yes("rebuild_cluster_without_hash"))
+    configuration, server = stored.text(values.get, stored.CLUSTER), stored.text(values.get, stored.CLUSTER_INFO)
+    files = keys(host, path, configuration)[CONTROL_PLANE]
+    has, cas = needs.summary(files), stored.authorities(values.get)
+    _refuse_incomplete(path, list(needs.missing(has, configuration, cas, facts.encryption_keys)))
+    return {
+        **snapshot_store.origin(path, snapshot.read_manifest(path) or {}, clock.now()),
+        "path": path,
+        "file": path if host["ansible_check_mode"] else decrypted.copy(path, key_file),
+        "sha256": facts.sha256,
+        "revision": facts.revision,
+        "configuration": configuration,
+        "kubelet": stored.text(values.get, stored.KUBELET),
+        "endpoint": cluster_configuration.endpoint(configuration) or kubeconfig.server(server).partition("//")[2],
+        "nodes": stored.nodes(values, CONTROL_PLANE_LABEL),
+        "files": sorted(files),
+        "kubernetes_cas": has["kubernetes_cas"],
+        "encryption_keys": has["encryption_keys"],
+    }
+
+
+def _refuse_incomplete(path: str, missing: list[str]) -> None:
+    if missing:
+        raise Refusal(
+            f"Refused by rule incomplete_backup: {path} cannot rebuild the cluster",
+            "; ".join(missing),
+            f"use another backup, or supply this cluster's keys with {ARCHIVE} and {ENCRYPTION}",
+            rule="incomplete_backup",
+        )
+
+
+def documents(backup: Mapping[str, Any]) -> tuple[dict[str, Any], dict[str, Any]]:
+    """The ClusterConfiguration and the KubeletConfiguration of a verified backup."""
+    return yaml.safe_load(str(backup["configuration"])), yaml.safe_load(str(backup["kubelet"])) or {}
+
+
+PLANS: Plans = {"rebuild_cluster_backup": verified}

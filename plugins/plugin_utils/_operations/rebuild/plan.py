@@ -1,0 +1,211 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decides whether a control plane may be rebuilt, and what is left to do (pure)."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator, Mapping
+from pathlib import PurePosixPath
+from typing import Any
+
+from ....module_utils._core import clock, paths
+from ....module_utils._core.errors import Refusal
+from ....module_utils._core.finding import some
+from ....module_utils._etcd import access
+from ....module_utils._host.hardening import profiles
+from ....module_utils._kubeadm import cluster_configuration
+from ....module_utils._kubeadm.plan import INIT
+from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.live_settings import arguments, canonical
+from ..._run.host import Host, unique
+from ..._run.inputs import PerHost, Result
+from ..._run.step import SHOWN, Plans
+from ..create import control_plane
+from ..etcd import etcd
+from .backup import documents
+
+Seen = Mapping[str, Mapping[str, Any]]
+REVISIONS_PER_SECOND = 1_000_000
+
+
+def _refuse(rule: str, what: str, evidence: Iterable[str], fix: str) -> None:
+    if found := unique(list(evidence)):
+        raise Refusal(f"Refused by rule {rule}: {what}", "; ".join(found), fix, rule=rule)
+
+
+def request(host: Host) -> None:
+    """Require the confirmation, a backup, and all hosts of the control plane."""
+    name, confirm, away = host.setting("kubeops_cluster_name"), host.get("kubeops_confirm", ""), etcd.left_out(host)
+    problems = {
+        f"kubeops_confirm is {json.dumps(confirm)}": confirm != name and not host["ansible_check_mode"],
+        "rebuild_cluster_snapshot is empty": not host["rebuild_cluster_snapshot"],
+        f"{some(away)} failed, or is not part of the run": away,
+        "kubeops_external_etcd is set, and an externally managed etcd is not supported": host.get(
+            "kubeops_external_etcd"
+        ),
+    }
+    _refuse(
+        "rebuild_request",
+        "a rebuild needs a confirmation, a backup, and all control plane and etcd hosts",
+        (text for text, failed in problems.items() if failed),
+        f"run with -e kubeops_confirm={name} -e rebuild_cluster_snapshot=newest (or a file), and remove the lost "
+        "machines from the inventory",
+    )
+
+
+def inventory(host: Host, *, backup: Result) -> None:
+    """Refuse a backup that does not fit the inventory. host: a control plane node."""
+    cluster, name = documents(backup)[0], host.setting("kubeops_cluster_name")
+    names = [one for one in (backup["cluster_name"], cluster.get("clusterName")) if one]
+    _refuse(
+        "another_cluster",
+        "the backup is from another cluster",
+        [] if name in names else [f"it is from {some(names[:1])}, but kubeops_cluster_name is {name}"],
+        "use a backup of this cluster",
+    )
+    _refuse(
+        "other_settings",
+        "the inventory differs from the backup in settings that a rebuild cannot change",
+        (f"{what} is {new}, but the backup has {old}" for what, new, old in _settings(host, backup) if new != old),
+        "set the backup's values. Without kubeops_endpoint, the new machine needs the address of the old one",
+    )
+    known = {*backup["files"], *(one["path"] for one in (control_plane.files(host) or {}).get("files", ()))}
+    flags = arguments(cluster.get("apiServer")).items()
+    _refuse(
+        "incomplete_backup",
+        "the API server needs files that neither the backup nor the inventory has",
+        (f"--{flag}={path}" for flag, path in flags if str(path).startswith(paths.KUBEOPS) and path not in known),
+        "use the inventory from the time of the backup; for encryption keys, set rebuild_cluster_encryption_file",
+    )
+
+
+def _settings(host: Host, backup: Result) -> Iterator[tuple[str, Any, Any]]:
+    """Each setting with its values in the inventory and in the backup. Others keep the backup's if they are not set."""
+    cluster, kubelet = documents(backup)
+    address = cluster_nodes([host.name], host.hostvars)[0]["address"]
+    own = access.url(address, host["control_plane_api_port"]).partition("//")[2]
+    endpoint = cluster_configuration.endpoint(f"controlPlaneEndpoint: {host['control_plane_endpoint']}")
+    version = str(host.get("kubeops_version") or "not set")
+    yield "kubeops_version", version.removeprefix("v"), cluster["kubernetesVersion"].removeprefix("v")
+    yield "kubeops_endpoint", endpoint or own, backup["endpoint"]
+    yield "kubeops_cgroup_driver", host["control_plane_cgroup_driver"], kubelet.get("cgroupDriver", "systemd")
+    kinds = {True: "external", False: "stacked"}
+    yield "etcd", kinds[etcd.external(host)], kinds["external" in cluster["etcd"]]
+    for name, field in (("pod_subnet", "podSubnet"), ("service_subnet", "serviceSubnet"), ("dns_domain", "dnsDomain")):
+        if host.in_inventory(f"kubeops_{name}"):
+            yield f"kubeops_{name}", canonical(host[f"kubeops_{name}"]), canonical(cluster["networking"].get(field))
+
+
+def decide(host: Host, *, backup: Result, observed: PerHost) -> dict[str, Any]:
+    """Refuse, or return the plan.
+
+    first: the node to start; empty if it runs. members: the hosts that restore the snapshot. marked: those rebuilt.
+    """
+    request(host)
+    seen = {name: observed[name]["observed"] for name in host["ansible_play_hosts"]}
+    nodes, members = host.group("control_plane"), host.group("etcd")
+    ours = [name for name, one in seen.items() if one["mark"] == backup["sha256"]]
+    survivors = [name for name in members if seen[name]["has_data"] and name not in ours]
+    begun = [name for name in nodes if _is_used(seen[name], member=name in members)]
+    _refuse_other_rebuild(seen, [name for name in (*begun, *survivors) if name not in ours])
+    _refuse_living(seen, begun, ours)
+    _refuse_other_authority(seen, backup)
+    _refuse_unfit_etcd({name: seen[name] for name in members if survivors and not begun}, backup)
+    first = next((name for name in begun if seen[name]["unfinished"] == INIT), "") if begun else nodes[0]
+    restored = ([] if survivors or begun else members) if members else [first] * bool(first)
+    return {
+        "first": first,
+        "members": restored,
+        "marked": unique(nodes, [] if survivors else members),
+        # Clients may have seen the revisions of a later restore, which no disk remembers. The clock outruns them.
+        "above_revision": int(clock.now().timestamp()) * REVISIONS_PER_SECOND,
+        "hardening": profiles.strongest(one["hardening"] for one in seen.values()),
+        "changes": list(_changes(host, backup, first, restored)),
+        SHOWN: [
+            f"Backup of the cluster at {backup['endpoint']} with CA {backup['kubernetes_cas'][0][:12]}, taken at "
+            f"{backup['taken_at'] or 'an unknown time'}. "
+            + ("etcd has survived, and keeps its data." if survivors else "Later changes are lost.")
+        ],
+    }
+
+
+def _is_used(seen: Mapping[str, Any], *, member: bool) -> bool:
+    return bool(seen["control_plane"] or seen["joined"] or seen["unfinished"] or (seen["has_data"] and not member))
+
+
+def _refuse_other_rebuild(seen: Seen, used: Iterable[str]) -> None:
+    _refuse(
+        "other_rebuild",
+        "a rebuild from another backup is unfinished",
+        (f"{name} has the snapshot with SHA-256 {seen[name]['mark']}" for name in used if seen[name]["mark"]),
+        "continue with that backup, or reinstall these hosts",
+    )
+
+
+def _refuse_living(seen: Seen, begun: list[str], ours: list[str]) -> None:
+    used = unique(begun, [name for name, one in seen.items() if one["control_plane"]])
+    evidence = [f"{name} is not empty: it has Kubernetes or etcd data" for name in used if name not in ours]
+    evidence += [f"{peer} responds" for one in seen.values() for peer in one["responding"]]
+    if not begun and any(one["endpoint_responds"] for one in seen.values()):
+        evidence.append("an API server responds at the endpoint")
+    _refuse(
+        "old_control_plane",
+        "a part of the old control plane still exists, and two control planes would compete for the workers",
+        evidence,
+        "if it has its data, use rescue_etcd, which loses less. Otherwise switch it off for good, or reinstall it. If "
+        "an unrelated machine has such an address now, list the address in rebuild_cluster_reused_addresses",
+    )
+
+
+def _refuse_other_authority(seen: Seen, backup: Result) -> None:
+    cas = {*backup["kubernetes_cas"]}
+    others = [name for name, one in seen.items() if one["kubernetes_cas"] and cas.isdisjoint(one["kubernetes_cas"])]
+    _refuse(
+        "another_cluster",
+        "the backup is from another cluster, or from before a CA rotation",
+        [f"its CA is not trusted by {some(others)}"] if others else [],
+        "use the newest backup of this cluster. If there is none with that CA, reinstall these hosts",
+    )
+
+
+def _refuse_unfit_etcd(members: Seen, backup: Result) -> None:
+    """A surviving etcd is newer than any backup, so it is used as it is."""
+    _refuse(
+        "etcd_survives",
+        "the external etcd still has data, but is not healthy",
+        (f"{name} is down, empty or without quorum" for name, one in members.items() if not one["etcd"]),
+        "repair etcd to keep its data, or reinstall all of its hosts to return to the backup",
+    )
+    for served in (one["etcd"] for one in members.values()):
+        differences = {
+            "it has another CA": {*served["kubernetes_cas"]}.isdisjoint(backup["kubernetes_cas"]),
+            "it has other settings": any(served[name] != backup[name] for name in ("configuration", "kubelet")),
+            "it has newer encryption keys": {*served["encryption_keys"]} - {*backup["encryption_keys"]},
+        }
+        _refuse(
+            "etcd_survives",
+            "the external etcd has survived, but does not match the backup",
+            (text for text, found in differences.items() if found),
+            "take a new backup with backup_etcd --limit etcd, and use that one",
+        )
+
+
+def _changes(host: Host, backup: Result, first: str, members: list[str]) -> Iterator[dict[str, str]]:
+    nodes, source = host.group("control_plane"), f"{PurePosixPath(backup['path']).name}, SHA-256 {backup['sha256']}"
+    gone = sorted({*backup["nodes"]} - {node["name"] for node in cluster_nodes(nodes, host.hostvars)})
+    rows = [("etcd_restore", name, f"restore {source}", "the old data is lost") for name in members]
+    if first:
+        rows.append(("control_plane", first, f"start with the keys and settings of {source}", "it is the first node"))
+        rows += [("nodes", "cluster", f"delete the Node {name}", "it is not in the inventory") for name in gone]
+    rows += [("control_plane", name, "join, unless it has", "it is a new node") for name in nodes if name != first]
+    rows.append(("cluster", "cluster", "apply the inventory, as create_cluster does", "it may differ from the backup"))
+    return (dict(zip(("stage", "host", "change", "reason"), row)) for row in rows)
+
+
+PLANS: Plans = {
+    "rebuild_cluster_request": request,
+    "rebuild_cluster_inventory": inventory,
+    "rebuild_cluster": decide,
+}

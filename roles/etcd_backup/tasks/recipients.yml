@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Write the recipients of complete backups
+  kubeops.cluster.managed_files:
+    files: "{{ __etcd_backup_options.files }}"
+  vars:
+    __etcd_backup_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd_backup.py:recipients_file') }}"
+
+- name: Look for age
+  ansible.builtin.command:
+    argv: [age, --version]
+  register: __etcd_backup_age
+  changed_when: false
+  check_mode: false
+  # The next task installs a missing binary.
+  failed_when: false
+
+- name: Install age
+  ansible.builtin.include_role:
+    name: kubeops.cluster.node_prep
+    tasks_from: packages
+  vars:
+    __node_prep_packages: [age]
+  when: __etcd_backup_age.rc != 0

@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""When a rebuild is refused, and where a repeated one continues."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_backup
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.rebuild import options, plan
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
+
+CONFIGURATION = "{kubernetesVersion: v1.34.3, etcd: {local: {}}, networking: {podSubnet: 10.244.0.0/16}}"
+SERVED = {"kubernetes_cas": ["ca"], "configuration": CONFIGURATION, "kubelet": "", "encryption_keys": ["one"]}
+BACKUP = {
+    **SERVED, "sha256": "this", "path": "/a.db", "taken_at": "", "endpoint": "api:6443", "cluster_name": "prod",
+    "nodes": {"cp1": ["10.0.0.1"], "old2": ["10.0.1.2"], "old3": ["10.0.1.3"]},
+}  # fmt: skip
+EMPTY = {
+    "mark": "", "unfinished": "", "control_plane": False, "joined": False, "has_data": False, "kubernetes_cas": [],
+    "hardening": "", "responding": [], "endpoint_responds": False, "etcd": {},
+}  # fmt: skip
+RESTORED = {"mark": "this", "has_data": True}
+RUNNING = {**RESTORED, "control_plane": True, "endpoint_responds": True}
+SURVIVOR = {"has_data": True, "etcd": SERVED}
+
+
+def host(*members: str, **given: Any) -> Host:
+    names = ["cp1", "cp2", "w1", *members]
+    variables = {
+        "inventory_hostname": "cp1", "ansible_play_hosts": names, "ansible_check_mode": False,
+        "groups": {"control_plane": names[:2], "workers": ["w1"], "etcd": list(members)},
+        "hostvars": {name: {"ansible_host": f"10.0.0.{at}", **given} for at, name in enumerate(names, 1)},
+        "kubeops_cluster_name": "prod", "kubeops_confirm": "prod", "rebuild_cluster_snapshot": "newest",
+        "kubeops_version": "1.34.3", "control_plane_endpoint": "api", "control_plane_api_port": 6443,
+        "control_plane_cgroup_driver": "systemd",
+    }  # fmt: skip
+    return Host({**variables, **given})
+
+
+def decide(seen: dict[str, Any]) -> dict[str, Any]:
+    here = host(*(name for name in seen if name.startswith("e")))
+    observed = {name: {"observed": {**EMPTY, **seen.get(name, {})}} for name in here["ansible_play_hosts"]}
+    return plan.decide(here, backup=BACKUP, observed=observed)
+
+
+@pytest.mark.parametrize(
+    ("seen", "first", "members"),
+    [
+        ({"w1": {"joined": True, "kubernetes_cas": ["next", "ca"]}}, "cp1", ["cp1"]),
+        ({"cp1": {"mark": "other"}}, "cp1", ["cp1"]),
+        ({"cp2": {**RESTORED, "unfinished": "init"}}, "cp2", ["cp2"]),
+        ({"cp1": RUNNING, "cp2": {**RESTORED, "unfinished": "join"}}, "", []),
+        ({"e1": RESTORED, "e2": {}}, "cp1", ["e1", "e2"]),
+        ({"e1": RESTORED, "cp1": {**RUNNING, "unfinished": "init"}}, "cp1", []),
+        ({"e1": SURVIVOR, "e2": SURVIVOR}, "cp1", []),
+    ],
+)
+def test_what_is_left_to_do(seen: dict[str, Any], first: str, members: list[str]) -> None:
+    decided = decide(seen)
+    assert (decided["first"], decided["members"]) == (first, members)
+
+
+def test_a_surviving_etcd_is_not_marked_for_a_restore() -> None:
+    assert decide({"e1": SURVIVOR})["marked"] == ["cp1", "cp2"]
+
+
+@pytest.mark.parametrize(
+    ("seen", "message"),
+    [
+        ({"cp2": {"has_data": True}}, "cp2 is not empty"),
+        ({"cp2": {"joined": True}}, "cp2 is not empty"),
+        ({"w1": {"control_plane": True}}, "w1 is not empty"),
+        ({"w1": {"endpoint_responds": True}}, "responds at the endpoint"),
+        ({"cp1": RUNNING, "cp2": {"responding": ["old2"]}}, "old2 responds"),
+        ({"cp1": {**RUNNING, "mark": "other"}}, "other_rebuild"),
+        ({"w1": {"kubernetes_cas": ["other"]}}, "not trusted by w1"),
+        ({"e1": SURVIVOR, "e2": {}}, "e2 is down"),
+        ({"e1": {**SURVIVOR, "etcd": {**SERVED, "encryption_keys": ["two"]}}}, "newer encryption keys"),
+        ({"e1": {**SURVIVOR, "etcd": {**SERVED, "kubernetes_cas": []}}}, "another CA"),
+    ],
+)
+def test_refused_hosts(seen: dict[str, Any], message: str) -> None:
+    with pytest.raises(Refusal, match=message):
+        decide(seen)
+
+
+@pytest.mark.parametrize(
+    ("given", "message"),
+    [
+        ({"kubeops_confirm": ""}, "kubeops_confirm is"),
+        ({"ansible_play_hosts": ["cp1"]}, "cp2 failed"),
+        ({"kubeops_cluster_name": "test", "kubeops_confirm": "test"}, "it is from prod"),
+        ({"kubeops_version": "v1.35.0"}, "Seen: kubeops_version is 1.35.0, but the backup has 1.34.3. Fix"),
+        ({"control_plane_endpoint": ""}, "is 10.0.0.1:6443, but the backup has api:6443"),
+        ({"kubeops_pod_subnet": "10.1.0.0/16"}, "kubeops_pod_subnet is"),
+    ],
+)
+def test_refused_inventories(given: dict[str, Any], message: str) -> None:
+    def check() -> None:
+        plan.request(host(**given))
+        plan.inventory(host(**given), backup=BACKUP)
+
+    with pytest.raises(Refusal, match=message):
+        check()
+
+
+def test_addresses_that_other_machines_have_now_are_not_probed() -> None:
+    asked = options.observation(host(rebuild_cluster_reused_addresses="10.0.1.3"), backup=BACKUP)
+    assert {peer["host"] for peer in asked["old"]} == {"old2"}
+
+
+def test_a_private_key_is_no_recipient() -> None:
+    timer = dict.fromkeys(("etcd_backup_timer", "etcd_backup_timer_interval", "etcd_backup_timer_delay"), "")
+    with pytest.raises(Refusal, match="entry 2 is not") as refused:
+        etcd_backup.refuse(Host({**timer, "etcd_backup_recipients": ["age1" + "q" * 58, "AGE-SECRET-KEY-1QQ"]}))
+    assert "1QQ" not in str(refused.value)
