@@ -205,6 +205,10 @@ def test_external_etcd(make_cluster: MakeCluster, tmp_path: Path) -> None:
         cluster.kubectl("cp1", "create configmap later")
         replace_only_node(cluster)
         cluster.kubectl("cp1", "get configmap later")
+        key = {"etcd_restore_decryption_file": str(identity(cluster)), "etcd_fetch_directory": str(tmp_path / "got")}
+        restored = run(cluster, "restore_etcd", etcd_restore_snapshot="newest", **key, **CONFIRMED)
+        assert not [task for task, __ in restored.changed_tasks if "Copy the decryption key" in task]
+        assert not cluster.kubectl("cp1", "get configmap later --ignore-not-found")
     if not KEEP:
         cluster.remove()
 

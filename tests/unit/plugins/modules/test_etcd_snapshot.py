@@ -17,7 +17,7 @@ from ansible_collections.kubeops.cluster.plugins.modules import etcd_snapshot
 
 OPTIONS = {
     "directory": "/s", "cluster_name": "prod", "schedule": "manual", "member": "", "prove": False, "canary": "",
-    "kubernetes_version": "", "compression": "none", "encryption": "none", "lock_timeout": 60,
+    "kubernetes_version": "", "compression": "none", "encryption": "none", "lock_timeout": 60, "recipients_file": "",
 }  # fmt: skip
 
 
