@@ -47,6 +47,17 @@ def directory(parent: Path, version: str = "1.0.0", name: str = "greeter") -> Pa
     return root
 
 
+def echo(parent: Path) -> Path:
+    """A chart whose only object, the ConfigMap echo, has its values as JSON."""
+    root = directory(parent, name="echo")
+    (root / "values.yaml").unlink()
+    config_map = (
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: echo}\ndata:\n  values: {{ toJson .Values | quote }}"
+    )
+    (root / "templates/objects.yaml").write_text(config_map)
+    return root
+
+
 def archive(parent: Path, version: str = "1.0.0", name: str = "greeter") -> Path:
     """Package the chart with helm."""
     sources = directory(parent, version, name)

@@ -4,9 +4,12 @@
 from __future__ import annotations
 
 import copy
+import json
 import random
 import re
+import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -20,6 +23,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.kubespr
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt import from_kubespray, without_vault
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import addons, pod_network_manifest
 
+from tests.helm_chart import echo, with_helm
 from tools import paths
 
 CASES = paths.ROOT / "tests/unit/fixtures/partial_input"
@@ -93,6 +97,29 @@ def test_hosts_groups_and_unknown_variables_are_named() -> None:
     assert "empty" not in said
 
 
+@pytest.mark.parametrize(
+    ("given", "expected"),
+    [
+        ({"metallb_enabled": True}, "Not translated: metallb_enabled"),
+        ({"ip": "192.0.2.11", "access_ip": "198.51.100.11"}, "Not translated: access_ip"),
+        ({"kube_kubeadm_apiserver_extra_args": {"a": ["b", "c"]}}, "Not translated: kube_kubeadm_apiserver"),
+        ({"node_labels": {"a": None}}, "Not translated: node_labels"),
+        ({"coredns_external_zones": [{"zones": ["a"], "nameservers": []}]}, "coredns_external_zones.zones"),
+        ({"containerd_registries_mirrors": [{"prefix": "quay.io", "mirrors": []}]}, "mirrors.prefix"),
+        (
+            {"eviction_hard": {"a": "1", "b": "1"}, "kubelet_config_extra_args": {"evictionHard": {"a": "2"}}},
+            "eviction_hard.a",
+        ),
+    ],
+)
+def test_parts_that_have_no_place_in_the_result(given: dict[str, Any], expected: str) -> None:
+    assert expected in translated({"cp1": given, "w1": {"metallb_enabled": False}})[1]
+
+
+def test_an_address_that_is_used_is_not_called_unneeded() -> None:
+    assert "Not needed" not in translated({"cp1": {"ip": "192.0.2.11"}}, cp1={"kubeops_node_ip": "192.0.2.11"})[1]
+
+
 def test_a_kubelet_setting_stays_on_its_hosts() -> None:
     (hosts, shared), __ = translated({"cp1": {"kubelet_max_pods": 50}, "w1": {"kubelet_max_pods": 110}})
     assert "kubeops_kubelet_config" not in shared
@@ -164,11 +191,31 @@ def values(text: str) -> Any:
     return batch.chart.values
 
 
-@pytest.mark.parametrize("typed", ["22:00", "-1:30", "1:30.5", "=", "2030-01-31", "2030-01-31T22:00:00Z"])
+@pytest.mark.parametrize("typed", ["<<", "22:00", "-1:30", "1:30.5", "=", "2030-01-31", "2030-01-31T22:00:00Z"])
 def test_text_stays_text(typed: str) -> None:
     document = f"kind: ConfigMap\ndata: {{port: 80, share: 0.5}}\nlist:\n- {typed}\n"
     expected = {"kind": "ConfigMap", "data": {"port": 80, "share": 0.5}, "list": [typed]}
     assert pod_network_manifest.parse(document.encode(), "") == [expected] == [values(document)]
+
+
+@with_helm
+def test_a_values_file_means_the_same_as_to_helm(tmp_path: Path) -> None:
+    typed = "y N yes OFF 0o17 017 089 1e3 1e-3 1.0e3 12e345 1_000 0x1F 0X1F 0b11 -.5 1. 1.10 22:00 = << 1.2.3 'y' '1e3'"
+    forms = [*typed.split(), "2030-01-31T22:00:00Z", "!!binary aGk=", "!!str n", "{y: 1}", "{<<: {a: 1}, b: 2}"]
+    text = "".join(f"key{number}: {form}\n" for number, form in enumerate(forms))
+    chart = echo(tmp_path)
+
+    def seen(given: str) -> Any:
+        argv = ["helm", "template", str(chart), "--values=-"]
+        rendered = subprocess.run(argv, input=given, capture_output=True, text=True, check=True).stdout
+        return json.loads(yaml.safe_load(rendered)["data"]["values"])
+
+    assert seen(json.dumps(values(text))) == seen(text)
+
+
+def test_numbers_in_a_manifest() -> None:
+    (found,) = pod_network_manifest.parse(b"{kind: Pod, defaultMode: 0o440, commit: 1234e56}", "")
+    assert (found["defaultMode"], found["commit"]) == (0o440, "1234e56")
 
 
 def test_the_files_of_add_ons() -> None:

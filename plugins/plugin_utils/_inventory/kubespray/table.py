@@ -109,6 +109,8 @@ def _dict(value: Any) -> dict[str, Any]:
 
 
 def _text(value: Any) -> str:
+    if value is None or isinstance(value, (Mapping, list, tuple)):
+        raise ValueError("not a single value")
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
@@ -205,6 +207,8 @@ def _mirrors_rest(registries: Any) -> Iterator[tuple[str, str]]:
     fixes = {"ca": "give the mirror in kubeops_registry_mirrors as url and ca, the certificate itself"}
     for registry in _list(registries):
         yield from _other_keys(registry, ("prefix", "mirrors"))
+        if not registry["mirrors"]:
+            yield "prefix", "add mirrors to the entry that has none"
         for mirror in registry["mirrors"]:
             usual = ("capabilities",) * ({*_list(mirror.get("capabilities"))} == {"pull", "resolve"})
             for key, __ in _other_keys(mirror, ("host", "skip_verify", *usual)):
@@ -324,7 +328,10 @@ def _stub_zones(entries: Any) -> dict[str, list[str]]:
 
 def _zones_rest(entries: Any) -> Iterator[tuple[str, str]]:
     fix = "add it to the zone's block in the ConfigMap coredns; later runs keep it"
-    return (one for entry in _list(entries) for one in _other_keys(entry, ("zones", "nameservers"), fix))
+    for entry in _list(entries):
+        yield from _other_keys(entry, ("zones", "nameservers"), fix)
+        if not (entry["zones"] and entry["nameservers"]):
+            yield "zones" if entry["zones"] else "nameservers", "give every entry both zones and nameservers"
 
 
 def _hosts(text: Any) -> dict[str, Any]:

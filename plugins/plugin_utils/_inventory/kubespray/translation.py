@@ -108,6 +108,9 @@ def left_out(values: Values) -> Iterator[tuple[str, str]]:
                 yield from [(f"{name}.{key}", fix) for key, fix in entry.rest(decrypted(values[name]))]
             except (ValueError, TypeError, LookupError, AttributeError):
                 continue  # translated() reports the whole variable
+    own, access = (decrypted(values.get(name)) for name in ("ip", "access_ip"))
+    if own and access and own != access:
+        yield "access_ip", "check that the nodes reach each other at kubeops_node_ip, which has the value of ip"
 
 
 def wants_stacked_etcd(values: Values) -> bool:
@@ -129,6 +132,22 @@ def _merged(old: Any, new: Any) -> Any:
     if isinstance(old, Mapping) and isinstance(new, Mapping):
         return {**old, **{key: _merged(old.get(key), value) for key, value in new.items()}}
     return [*old, *new] if isinstance(old, list) and isinstance(new, list) else new
+
+
+def overridden(values: Values) -> Iterator[str]:
+    """The keys that lose against another variable for the same setting, as variable.key."""
+    items = [item for item in translated(values) if isinstance(item.value, Mapping) and not item.secret]
+    whole = combined(items)
+    for item in items:
+        yield from (f"{item.sources[0]}.{key}" for key in _differing(item.value, whole[item.entry.name]))
+
+
+def _differing(own: Mapping[str, Any], whole: Mapping[str, Any]) -> Iterator[str]:
+    for key, value in own.items():
+        if isinstance(value, Mapping) and isinstance(whole[key], Mapping):
+            yield from _differing(value, whole[key])
+        elif value != whole[key]:
+            yield key
 
 
 def is_default(name: str, value: Any) -> bool:

@@ -139,9 +139,14 @@ def remarks(theirs: Mapping[str, Values]) -> Iterator[str]:
             }
     for (reason, fix), sources in manual.items():
         yield f"Not translated: {', '.join(sources)}{reason and f', because {reason}'}.{fix and f' Fix: {fix}.'}"
+    # By host, because one may enable what another disables. Hosts of etcd lack the cluster's choice of pod network.
     everywhere = {name: value for values in theirs.values() for name, value in values.items() if value is not None}
-    for ours, others in sorted(translation.untranslated(everywhere).items(), key=lambda pair: not pair[0]):
-        yield f"Not translated: {', '.join(others)}.{f' Use {ours}.' if ours else ''}"
+    untranslated: dict[str, set[str]] = {}
+    for values in theirs.values():
+        for ours, found in translation.untranslated({**everywhere, **values}).items():
+            untranslated.setdefault(ours, set()).update(found)
+    for ours, others in sorted(untranslated.items(), key=lambda pair: not pair[0]):
+        yield f"Not translated: {', '.join(sorted(others))}.{f' Use {ours}.' if ours else ''}"
 
 
 def beside_cluster(found: Adopted, theirs: Mapping[str, Values]) -> Adopted:

@@ -55,11 +55,14 @@ def without_effect(theirs: Mapping[str, Values], result: Callable[[str, Values],
     for host, values in theirs.items():
         new = [name for name in values if name not in named and (name, repr(values[name])) not in tried]
         tried.update((name, repr(values[name])) for name in new)
-        whole = result(host, values) if new else None
+        whole = result(host, values) if new else {}
+        idle.update(translation.overridden(values) if new else ())
         for name in new:
             others = {key: value for key, value in values.items() if key != name}
             if translation.wants_stacked_etcd({name: values[name]}):
                 continue
+            if name == "ip" and whole.get("kubeops_node_ip") == values[name]:
+                continue  # the first play has translated it already
             if name not in table.SOURCES or result(host, others) == whole:
                 idle.add(name)
             elif name == table.BALANCER[0] and isinstance(values[name], Mapping):

@@ -76,7 +76,7 @@ def parse(entry: Mapping[str, Any], where: str) -> Chart:
 def read_values(text: str, where: str) -> Any:
     """The content of a values file. The error does not quote it, because it may be secret."""
     try:
-        found = [one for one in kubernetes_yaml.documents(text) if one is not None]
+        found = [one for one in kubernetes_yaml.documents(text, values=True) if one is not None]
     except yaml.YAMLError as error:
         mark = getattr(error, "problem_mark", None)
         seen = f"values is not valid YAML{f' in line {mark.line + 1}' if mark else ''}"
