@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fields and types of the configuration documents of kubeadm, kubelet and kube-proxy, Kubernetes 1.34 to 1.36.
+"""Fields and types of the configuration documents of kubeadm, kubelet and kube-proxy, Kubernetes 1.34 to 1.37.
 
 From cmd/kubeadm/app/apis/kubeadm/v1beta4/types.go, k8s.io/kubelet/config/v1beta1/types.go and
 k8s.io/kube-proxy/config/v1alpha1/types.go.
@@ -15,7 +15,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 # The newest minor that these fields were read from: a newer one may have more.
-NEWEST = (1, 36)
+NEWEST = (1, 37)
+# By kind and field, the first minor that has it. An older kubeadm drops the field.
+SINCE = {("KubeletConfiguration", "defaultPodSysctls"): (1, 37)}
 
 TYPES: Mapping[str, Mapping[str, str]] = {
     "InitConfiguration": {
@@ -276,6 +278,7 @@ TYPES: Mapping[str, Mapping[str, str]] = {
         "kubeReservedCgroup": "text",
         "enforceNodeAllocatable": "[text]",
         "allowedUnsafeSysctls": "[text]",
+        "defaultPodSysctls": "{text}",
         "volumePluginDir": "text",
         "providerID": "text",
         "kernelMemcgNotification": "switch",

@@ -229,7 +229,7 @@ DATA: Mapping[str, Any] = {
                 "WindowsHostNetwork",
             ],
         },
-        "known_up_to": "1.36",
+        "known_up_to": "1.37",
         "locked_gates": {
             "1.34": {
                 "APIServerTracing": True,

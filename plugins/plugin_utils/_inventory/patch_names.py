@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which files in a directory kubeadm treats as patches (pure).
 
-It skips all others: see parseFilename in cmd/kubeadm/app/util/patches/patches.go of Kubernetes 1.36.
+It skips all others: see parseFilename in cmd/kubeadm/app/util/patches/patches.go of Kubernetes 1.37.
 """
 
 from __future__ import annotations
@@ -13,10 +13,10 @@ import re
 
 TARGETS = (
     *("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"),
-    *("kubeletconfiguration", "corednsdeployment"),
+    *("kubeletconfiguration", "corednsdeployment", "kubeproxydaemonset"),
 )
-# Of later releases. An older kubeadm skips these files.
-LATER_TARGETS = ("kubeproxydaemonset",)
+# The first minor with the target. An older kubeadm skips the file.
+SINCE = {"kubeproxydaemonset": (1, 37)}
 KINDS = ("json", "merge", "strategic")
 _READ = re.compile(rf"({'|'.join(TARGETS)})([^.+\n]*)(\+(?P<kind>{'|'.join(KINDS)})?)?.*\.(json|yaml)")
 _ANY_TARGET = re.compile(rf"[a-z][-a-z0-9]*(\+({'|'.join(KINDS)}))?\.(json|yaml)")
@@ -35,8 +35,13 @@ def has_other_target(name: str) -> bool:
         bool(_ANY_TARGET.fullmatch(name))
         and not is_read(name)
         and name != "kustomization.yaml"
-        and (name.startswith(LATER_TARGETS) or not meant(name))
+        and not _is_misspelled(re.split(r"[.+]", name)[0])
     )
+
+
+def _is_misspelled(target: str) -> bool:
+    """Stricter than meant(), because a new target may well resemble an old one."""
+    return any(target in known for known in TARGETS) or bool(difflib.get_close_matches(target, TARGETS, cutoff=0.85))
 
 
 def has_invalid_type(name: str) -> bool:
@@ -56,9 +61,8 @@ def meant(name: str) -> str:
     if not found:
         return ""
     target = found["target"].lower()
-    known = (*TARGETS, *LATER_TARGETS)
-    if not target.startswith(known):
-        target = next(iter(difflib.get_close_matches(target, known, n=1, cutoff=0.6)), "")
+    if not target.startswith(TARGETS):
+        target = next(iter(difflib.get_close_matches(target, TARGETS, n=1, cutoff=0.6)), "")
     if not target:
         return ""
     kind = difflib.get_close_matches((found["kind"] or "").lower(), KINDS, n=1, cutoff=0.6)

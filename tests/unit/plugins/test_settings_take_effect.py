@@ -53,7 +53,10 @@ def case(name: str) -> dict[str, Any]:
             {API: {"feature-gates": "A=true"}},
         ),
         ({KUBELET: {"featureGates": {"MemoryManager": True}}}, ["removed in 1.36"], {"kubeops_version": "1.35.1"}),
-        ({GATES: {"SidecarContainers": True}, "kubeops_version": "1.37.0"}, ["warning Sidecar"], {GATES: {}}),
+        ({GATES: {"SidecarContainers": True}, "kubeops_version": "1.37.0"}, ["error Sidecar"], {GATES: {}}),
+        ({GATES: {"KubeletTracing": True}, "kubeops_version": "1.38.0"}, ["warning KubeletTracing"], {GATES: {}}),
+        ({KUBELET: {"defaultPodSysctls": {"a.b": 1}}}, ["needs Kubernetes 1.37"], {"kubeops_version": "1.37.0"}),
+        ({"kubeops_firewall_ports": [7946]}, ["error 7946"], {"kubeops_firewall_ports": ["7946/tcp"]}),
         (
             {"worker_kubelet_extra_args": {"pod-infra-container-image": "a"}},
             ["error pod-infra-container-image"],
@@ -122,8 +125,8 @@ def case(name: str) -> dict[str, Any]:
             {NO_PROXY: ".example.com"},
         ),
         (
-            {KUBELET: {"defaultPodSysctls": {"a.b": "1"}}, "kubeops_version": "1.37.0"},
-            ["warning defaultPodSysctls is passed on"],
+            {KUBELET: {"newField": {"a.b": "1"}}, "kubeops_version": "1.38.0"},
+            ["warning newField is passed on"],
             {KUBELET: {}},
         ),
         (case("stub-zone-underscore"), [], {}),
@@ -139,9 +142,10 @@ def test_findings(given: dict[str, Any], expected: list[str], fixed: dict[str, A
     ("version", "name", "expected"),
     [
         ("1.37.0", "kubeproxydaemonset+merge.yaml", ""),
-        ("1.37.0", "somethingnew.yaml", "is passed on"),
+        ("1.38.0", "somethingnew.yaml", "is passed on"),
+        ("1.38.0", "kubeproxyconfiguration.yaml", "is passed on"),
         ("1.37.0", "kubeproxydaemonset.yml", "rename it to kubeproxydaemonset.yaml"),
-        ("1.36.3", "kubeproxydaemonset.yaml", "use one of etcd"),
+        ("1.36.3", "kubeproxydaemonset.yaml", "ignores this patch before 1.37"),
     ],
 )
 def test_patch_targets(version: str, name: str, expected: str, tmp_path: Any) -> None:

@@ -15,7 +15,15 @@ from ..._version.version import minor_of, numbers
 
 # PauseVersion in cmd/kubeadm/app/constants/constants.go of each release branch, as of 2026-08.
 # What `kubeadm config images list` prints; later minors take the newest known one.
-PAUSE = {"1.31": "3.10", "1.32": "3.10", "1.33": "3.10", "1.34": "3.10.1", "1.35": "3.10.1", "1.36": "3.10.2"}
+PAUSE = {
+    "1.31": "3.10",
+    "1.32": "3.10",
+    "1.33": "3.10",
+    "1.34": "3.10.1",
+    "1.35": "3.10.1",
+    "1.36": "3.10.2",
+    "1.37": "3.10.2",
+}
 # DefaultConfigIncludePattern in containerd's defaults/defaults_unix.go. It applies only without a config.toml.
 DROP_INS = "/etc/containerd/conf.d/*.toml"
 

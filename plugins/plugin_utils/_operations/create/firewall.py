@@ -16,6 +16,7 @@ from typing import Any
 
 from ....module_utils._etcd import access
 from ....module_utils._network.cni import vxlan
+from ..._inventory import reading
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.host_networks import host_networks
 from ..._inventory.model import MONITOR_PORT, parse_endpoint
@@ -108,6 +109,7 @@ def _ports(host: Host) -> Iterator[str]:
     if _is_node(host):
         yield f"{KUBELET}/tcp"
         yield from _pod_network(host)
+        yield from reading.read(host.setting("kubeops_firewall_ports"), "list")
     if host.name in host.group("etcd"):
         client, peer = access.PORTS
         yield from (f"{host.get('etcd_client_port', client)}/tcp", f"{host.get('etcd_peer_port', peer)}/tcp")

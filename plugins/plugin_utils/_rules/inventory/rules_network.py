@@ -8,8 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import ip_network
 
+from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import ERROR, WARNING, Finding, shown
 from ....module_utils._core.forms import bare_host, host_and_port, is_dns_name
+from ....module_utils._host.firewall import model as firewall
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ..._inventory import suggestions
 from ..._inventory.model import (
@@ -19,6 +21,8 @@ from ..._inventory.model import (
     as_address,
     as_int,
     as_networks,
+    each_value,
+    hosts_to_name,
     networks_or_none,
     overlap,
     parse_endpoint,
@@ -352,7 +356,20 @@ def _vip(rule: str, value: str, message: str, fix: str, hosts: tuple[str, ...] =
     return Finding(rule, ERROR, message, fix, hosts=hosts, variable="kubeops_vip", value=value)
 
 
+def firewall_ports(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
+    """The module would refuse them only after other changes."""
+    name = "kubeops_firewall_ports"
+    for hosts, ports in each_value(inventory, name):
+        for port in map(str, ports if isinstance(ports, list) else ()):
+            try:
+                firewall.port(name, port)
+            except Refusal as refusal:  # noqa: PERF203 - a few ports, each with its own finding
+                message, named = "is not a port with its protocol", hosts_to_name(inventory, hosts)
+                yield Finding("variables.type", ERROR, message, refusal.fix, named, name, port)
+
+
 RULES = (
+    firewall_ports,
     subnets_valid,
     subnets_overlap,
     nodes_in_subnets,

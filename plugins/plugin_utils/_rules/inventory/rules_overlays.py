@@ -23,13 +23,13 @@ RULE = "variables.overlay"
 
 def overlays(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """Unknown kinds and fields would be ignored, or would stop the component that reads them."""
-    level = WARNING if is_newer(inventory.value("kubeops_version")) else ERROR
+    version = inventory.value("kubeops_version")
     for variable, kind in OF_ONE_KIND.items():
-        yield from _of_document(variable, "", kind, inventory.value(variable), level)
+        yield from _of_document(variable, "", kind, inventory.value(variable), version)
     extra = inventory.value(EXTRA)
     for kind, fields in extra.items() if isinstance(extra, Mapping) else ():
         if kind in config.API_VERSIONS:
-            yield from _of_document(EXTRA, f"{kind}.", kind, fields, level)
+            yield from _of_document(EXTRA, f"{kind}.", kind, fields, version)
         else:
             known = list(config.API_VERSIONS)
             meant = overlay.suggestion(kind, known)
@@ -37,16 +37,20 @@ def overlays(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
             yield Finding(RULE, ERROR, "is not a kind of kubeadm configuration", fix, variable=EXTRA, value=str(kind))
 
 
-def _of_document(variable: str, prefix: str, kind: str, fields: Any, level: str) -> Iterator[Finding]:
+def _of_document(variable: str, prefix: str, kind: str, fields: Any, version: Any) -> Iterator[Finding]:
     if not isinstance(fields, Mapping):
         if fields:
             yield Finding(
                 RULE, ERROR, "must be a mapping of fields", "write NAME: VALUE", variable=variable, value=kind
             )
         return
+    for (owner, name), since in document_fields.SINCE.items():
+        if owner == kind and name in fields and is_older(version, since):
+            message, fix = f"needs Kubernetes {Minor(*since)} or later", "remove it until the cluster is upgraded"
+            yield Finding(RULE, ERROR, message, fix, variable=variable, value=f"{prefix}{name}")
     for problem in overlay.read(kind, fields).problems:
         path = f"{prefix}{problem.path}"
-        if problem.unknown and level == WARNING:
+        if problem.unknown and is_newer(version):
             message = f"is passed on unchecked: {kind} of Kubernetes {Minor(*document_fields.NEWEST)} has no such field"
             fix = f"if it is misspelled, {problem.fix}" if problem.fix.startswith("write") else "check its spelling"
             yield Finding(RULE, WARNING, message, fix, variable=variable, value=path)
@@ -58,6 +62,14 @@ def is_newer(version: Any) -> bool:
     """Whether this Kubernetes version may have fields and patch targets that the collection does not know yet."""
     try:
         return KubeVersion.parse(version).line > Minor(*document_fields.NEWEST)
+    except ValueError:
+        return False
+
+
+def is_older(version: Any, since: tuple[int, int]) -> bool:
+    """Whether this Kubernetes version lacks what came with that minor version."""
+    try:
+        return KubeVersion.parse(version).line < Minor(*since)
     except ValueError:
         return False
 

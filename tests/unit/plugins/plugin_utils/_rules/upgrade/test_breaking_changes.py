@@ -85,4 +85,4 @@ def test_ingress_nginx(image: str, expected: str) -> None:
 
 def test_a_feature_gate_that_1_38_removes() -> None:
     worker = {"gates": {"kubelet": {"DynamicResourceAllocation": True}}}
-    assert [status("removed.feature_gates", one, {}, worker) for one in ("1.37.3", "1.38.0")] == ["warning", "error"]
+    assert [status("removed.feature_gates", one, {}, worker) for one in ("1.37.3", "1.38.0")] == ["ok", "error"]
