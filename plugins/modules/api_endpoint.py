@@ -57,6 +57,12 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+cilium:
+  description: The endpoints that Cilium's agents use instead of the Service C(kubernetes). They are not changed.
+  returned: when O(stage=cluster)
+  type: list
+  elements: str
+  version_added: 1.1.0
 plan:
   description: The steps, each with its reason. Empty where nothing uses an old endpoint.
   returned: success
@@ -111,7 +117,8 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         if planned.changed and not module.check_mode:
             warnings = act(planned) or ()
             _verify(look())
-        return {**planned.as_result(), "warnings": list(warnings)}
+        clients = {"cilium": cluster.cilium_endpoints()} if params["stage"] == "cluster" else {}
+        return {**planned.as_result(), **clients, "warnings": list(warnings)}
 
 
 Stage = tuple[Callable[[], Plan], Callable[[Plan], "list[str] | None"]]

@@ -29,7 +29,7 @@ EXAMPLE = yaml.safe_load(
     re.findall(r"```yaml\n(kubeops_cilium:.*?)```", (REPO / "docs/cilium.md").read_text(), re.DOTALL)[0]
 )["kubeops_cilium"]
 OLD, NEW = EXAMPLE["version"], cilium.PUBLISHED["version"]
-CHANGED = {**EXAMPLE["values"], "debug": {"enabled": True}}
+CHANGED = {**EXAMPLE["values"], "hubble": {"relay": {"enabled": True}}, "debug": {"enabled": True}}
 
 
 @dataclass(frozen=True)
@@ -94,6 +94,8 @@ def install(network: Cilium) -> None:
     assert network.run(OLD, {}).changed_tasks == predicted.changed_tasks
     network.assert_settled(OLD, {})
     replaces_proxy = network.get("configmaps", "cilium-config")["data"]["kube-proxy-replacement"] == "true"
+    chaining = network.get("configmaps", "cilium-config")["data"].get("cni-chaining-mode")
+    assert chaining == ("portmap" if network.kube_proxy else None)
     agent = network.get("daemonsets", "cilium", "apps/v1")["spec"]["template"]["spec"]["containers"][0]
     server = [one["value"] for one in agent["env"] if one["name"].startswith("KUBERNETES_SERVICE_")]
     assert (replaces_proxy, server) == ((False, []) if network.kube_proxy else (True, ["localhost", "8443"]))

@@ -22,6 +22,7 @@ from .certificate import node_document
 
 PROXY_CONFIG = object_path("configmaps", "kube-proxy", "kube-system")
 PROXY = object_path("daemonsets", "kube-proxy", "kube-system", "apps/v1")
+CILIUM_PODS = object_path("pods", "", "kube-system") + "?labelSelector=k8s-app%3Dcilium"
 PROXY_KEY = "kubeconfig.conf"
 # Set on the ConfigMap and on the pod template. The pods are replaced if the two differ.
 ANNOTATION = "kubeops.io/endpoint"
@@ -42,6 +43,12 @@ def observe(wanted: plan.Wanted) -> Plan:
             proxy_behind=bool(pods and told) and _annotation(pods["spec"]["template"]["metadata"]) != told,
         )
     return plan.cluster(wanted, seen)
+
+
+def cilium_endpoints() -> list[str]:
+    """The API endpoints that Cilium's agents have from the chart's k8sServiceHost and k8sServicePort."""
+    with admin() as api:
+        return plan.direct_endpoints((api.get(CILIUM_PODS) or {}).get("items") or ())
 
 
 def act(runner: Runner, planned: Plan, wanted: plan.Wanted) -> list[str]:

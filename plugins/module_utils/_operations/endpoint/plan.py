@@ -13,6 +13,7 @@ from __future__ import annotations
 import ipaddress
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import Any
 from urllib.parse import urlsplit
 
 from ..._core import paths
@@ -99,6 +100,17 @@ def host(endpoint: str) -> str:
 def with_hosts(names: Sequence[str], endpoints: Sequence[str]) -> list[str]:
     """Return the names, and those of the endpoints."""
     return list(dict.fromkeys([*names, *map(host, endpoints)]))
+
+
+def direct_endpoints(pods: Sequence[Mapping[str, Any]]) -> list[str]:
+    """The endpoints, as host:port, that these pods use instead of the Service kubernetes."""
+    found = set()
+    for container in (container for pod in pods for container in pod["spec"]["containers"]):
+        given = {entry["name"]: entry.get("value") for entry in container.get("env") or ()}
+        name, port = given.get("KUBERNETES_SERVICE_HOST"), given.get("KUBERNETES_SERVICE_PORT") or HTTPS_PORT
+        if name:
+            found.add(f"[{name}]:{port}" if ":" in name else f"{name}:{port}")
+    return sorted(found)
 
 
 def certificate(wanted: Wanted, served: frozenset[str], *, can_sign: bool) -> Plan:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
@@ -14,6 +15,7 @@ from ....module_utils._kube import startup_taint
 from ....module_utils._kubeadm.config import merge
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.model import networks_or_none, parse_endpoint
+from ..._rules.preflight.rules_cni import cilium_exits
 from ..._run.host import Host
 from ..._run.step import Plans
 from ..create import bundle_files
@@ -23,12 +25,18 @@ from .chart import Chart
 from .release import Package, Release
 
 NAME, VARIABLE = "cilium", "kubeops_cilium"
-# The digest is that of https://helm.cilium.io/index.yaml.
+# The default of earlier releases. Its agent exits on new kernels, and its successor needs a kernel with BTF.
+PREVIOUS = "1.20.0"
+# Of https://helm.cilium.io/cilium-VERSION.tgz.
+DIGESTS = {
+    PREVIOUS: "c5f013912360d1a334f44ef25f36da59ba3414cdb48f466ee12d0c4fdff27883",
+    "1.20.2": "b2afd87b7f75f875f92a14559f14f59b7babbb479d968e3fd625a20bf30ec20e",
+}
 PUBLISHED = {
     "chart": NAME,
     "repository": "https://helm.cilium.io",
-    "version": "1.20.0",
-    "sha256": "c5f013912360d1a334f44ef25f36da59ba3414cdb48f466ee12d0c4fdff27883",
+    "version": "1.20.2",
+    "sha256": DIGESTS["1.20.2"],
 }
 _ONE_BY_ONE = {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 1}}
 _NEW_NODE_TAINTS = (
@@ -59,16 +67,16 @@ def _offline(host: Host) -> bool:
     return bool(host.get("kubeops_package_source") == "bundle")
 
 
-def chart(given: Any, values: Mapping[str, Any]) -> Chart:
-    """The pinned chart with these values, and the user's settings on top."""
+def chart(given: Any, values: Mapping[str, Any], default: str = PUBLISHED["version"]) -> Chart:
+    """The pinned chart with these values, and the user's settings on top. default: the version, if they have none."""
     own = charts.plain(given or {})
     fixed = sorted({"name", "namespace", "state"} & set(own)) if isinstance(own, dict) else []
     if fixed or not isinstance(own, dict):
         seen = f"it sets {', '.join(fixed)}" if fixed else "it is not a mapping"
         raise Refusal(f"Invalid {VARIABLE}", seen, "set values, or version and sha256", rule="network.cilium")
-    published = {} if "chart" in own else dict(PUBLISHED)
-    if own.get("version", PUBLISHED["version"]) != PUBLISHED["version"]:
-        published.pop("sha256", None)
+    by_digest = (version for version, digest in DIGESTS.items() if digest in str(own.get("sha256")).lower())
+    version = str(own.get("version") or next(by_digest, default))
+    published = {} if "chart" in own else {**PUBLISHED, "version": version, "sha256": DIGESTS.get(version)}
     if isinstance(own.get("values") or {}, dict):  # parse reports other types
         own["values"] = merge(merge(VALUES, values), own.get("values") or {})
     return charts.parse({"name": NAME, "namespace": "kube-system", **published, **own}, VARIABLE)
@@ -103,9 +111,36 @@ def wanted(host: Host) -> dict[str, Any] | None:
     return {} if from_chart(host) and host.joining is None and has_control_plane else None
 
 
-def load(host: Host) -> tuple[Chart, Package]:
-    """The inventory's chart, and its verified archive."""
-    described = chart(host.get(VARIABLE), cluster_values(host))
+def default_version(host: Host, live: Release | None) -> str:
+    """A cluster, bundle or mirror that has the previous default keeps it, as long as all kernels can run it."""
+    nodes = (*host.group("control_plane"), *host.group("workers"))
+    upgraded = live and charts.numbers(live.version) > charts.numbers(PREVIOUS)
+    if upgraded or any(cilium_exits(PREVIOUS, host.node_of(name)) for name in nodes):
+        return PUBLISHED["version"]
+    files = bundle_files.manifest(host["cni_bundle"]).get("files", ()) if _offline(host) else ()
+    bundled = [version for version, digest in DIGESTS.items() if any(one.get("sha256") == digest for one in files)]
+    if len(bundled) == 1:
+        return bundled[0]
+    mirrored = chart(host.get(VARIABLE), {}).repository != PUBLISHED["repository"]
+    return PREVIOUS if mirrored or (live and live.version == PREVIOUS) else PUBLISHED["version"]
+
+
+def with_host_ports(described: Chart, live: Release | None) -> Chart:
+    """Beside kube-proxy, hostPort needs the plugin portmap (the chart's templates/cilium-configmap.yaml).
+
+    A release that was installed without it stays so, because the change restarts every agent.
+    """
+    own = described.values.get("cni") or {}
+    replaces_proxy = str(described.values.get("kubeProxyReplacement")).lower() == "true"
+    custom = not isinstance(own, dict) or any(key in own for key in ("chainingMode", "chainingTarget", "customConf"))
+    if replaces_proxy or custom or (live and (live.values.get("cni") or {}).get("chainingMode") != "portmap"):
+        return described
+    return replace(described, values={**described.values, "cni": {**own, "chainingMode": "portmap"}})
+
+
+def load(host: Host, live: Release | None = None) -> tuple[Chart, Package]:
+    """The inventory's chart, and its verified archive. live: the installed release."""
+    described = with_host_ports(chart(host.get(VARIABLE), cluster_values(host), default_version(host, live)), live)
     helm.major()
     return described, source.package(described, host["cni_bundle"], host.find, _offline(host))
 

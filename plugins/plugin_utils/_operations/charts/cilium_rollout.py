@@ -46,7 +46,7 @@ def to_roll_out(planned: Plan, values: Mapping[str, Any]) -> set[str]:
 
 
 def _deploy(planes: ControlPlanes, host: Host, check_mode: bool) -> Plan:
-    chart, package = cilium.load(host)
+    chart, package = cilium.load(host, deploy.installed(planes, cilium.chart({}, {})))
     force, nodes = host.yes("cni_force_conflicts"), unique(host.group("control_plane"), host.group("workers"))
     guard = partial(cilium.refuse_unsafe, package, force)
     options = deploy.Options(SECONDS + SECONDS_PER_NODE * len(nodes), force, guard=guard)

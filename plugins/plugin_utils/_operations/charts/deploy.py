@@ -60,6 +60,12 @@ def ensure(planes: ControlPlanes, chart: Chart, package: Package | None, options
         return Deployment(session, chart, options).ensure(package)
 
 
+def installed(planes: ControlPlanes, chart: Chart) -> Release | None:
+    """The release with the chart's name and namespace."""
+    with api_session.opened(planes, helm.SECONDS) as session:
+        return Deployment(session, chart, Options(0)).installed()
+
+
 def installation(chart: Chart, package: Package, objects: list[Object]) -> Plan:
     """The plan for a new release. Its diff has only the names of the objects."""
     step = Step("install", chart.release, f"{package.name} {package.version} is not installed")
@@ -101,12 +107,12 @@ class Deployment:
     def _record(self, revision: int) -> str:
         return object_path("secrets", f"sh.helm.release.v1.{self._chart.name}.v{revision}", self._chart.namespace)
 
-    def _installed(self) -> Release | None:
+    def installed(self) -> Release | None:
         """helm uninstall --keep-history leaves a record."""
         return self._live if self._live and self._live.status != release.UNINSTALLED else None
 
     def _plan_removal(self) -> Plan:
-        live = self._installed()
+        live = self.installed()
         if live is None:
             return Plan()
         kept = [
@@ -118,7 +124,7 @@ class Deployment:
         return Plan((Step("uninstall", self._chart.release, "its state is absent"),), diffs=tuple(diffs))
 
     def _plan(self, package: Package) -> Plan:
-        chart, live = self._chart, self._installed()
+        chart, live = self._chart, self.installed()
         if live is None:
             return installation(chart, package, self._render(package))
         release.refuse_unsafe(chart, package, live)

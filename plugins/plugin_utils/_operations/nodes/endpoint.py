@@ -21,6 +21,8 @@ from ..._run.step import Plans, Steps, cluster_step_on_demand, on_demand
 from ..create import firewall
 from ..windows.linux_only import refuse_windows
 
+MOVE_CILIUM = "run create_cluster, or change k8sServiceHost and k8sServicePort if you have set them yourself"
+
 
 def old(host: Host) -> list[str]:
     """Endpoints that clients may still use."""
@@ -110,11 +112,33 @@ def _require_loopback(host: Host) -> None:
         )
 
 
+def _cilium_behind(host: Host) -> list[str]:
+    """Cilium's endpoints other than the new one."""
+    results = (observed.raw(host.hostvars, name).get("__endpoint_cluster") for name in host["ansible_play_hosts_all"])
+    used = [endpoint for result in results for endpoint in (result or {}).get("cilium", ())]
+    return [one for one in used if parse_endpoint(one) != parse_endpoint(str(host["kubeops_endpoint"]))]
+
+
+def _is_api_server(host: Host, endpoint: str) -> bool:
+    """Whether the endpoint works without a load balancer."""
+    port, nodes = int(host.setting("kubeops_api_port")), cluster_nodes(host.group("control_plane"), host.hostvars)
+    return parse_endpoint(endpoint) in [(one["address"], port) for one in nodes]
+
+
 def refuse_dropping(host: Host) -> None:
-    """Unreachable nodes may know only the endpoint that would be removed."""
+    """Unreachable nodes and Cilium may know only the endpoint that would be removed."""
     silent = [name for name in host["ansible_play_hosts_all"] if name not in host["ansible_play_hosts"]]
     results = [host.hostvars[name].get("__endpoint_balancer") or {} for name in host["ansible_play_hosts"]]
-    if silent and not old(host) and any(result.get("plan") for result in results):
+    if old(host) or not any(result.get("plan") for result in results):
+        return
+    if behind := [endpoint for endpoint in _cilium_behind(host) if not _is_api_server(host, endpoint)]:
+        raise Refusal(
+            "the old endpoint cannot be removed while Cilium uses it",
+            f"its agents connect to {some(behind)}",
+            f"put the old endpoint back into {OLD}, and {MOVE_CILIUM}",
+            rule="endpoint.cilium",
+        )
+    if silent:
         raise Refusal(
             "the old endpoint cannot be removed while nodes are unreachable, because they may still use it",
             some(silent),
@@ -129,6 +153,8 @@ def end(host: Host) -> dict[str, str]:
     lines = [f"All nodes use {host['kubeops_endpoint']}."]
     if silent:
         lines = [f"Not moved, because they are unreachable: {some(silent)}. Run the same playbook again for them."]
+    if behind := _cilium_behind(host):
+        lines.append(f"Cilium still uses {some(behind)}: {MOVE_CILIUM}.")
     if old(host):
         lines.append(
             f"Still served: {', '.join(old(host))}. When no client uses it any more, remove {OLD} from the inventory "

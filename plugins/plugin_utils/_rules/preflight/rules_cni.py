@@ -5,16 +5,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._kubeadm.state import ABSENT
+from ....module_utils._version.version import numbers
 from ..._inventory.model import as_address, networks_or_none
 from ..._inventory.schema import BY_NAME
 from .model import Facts, Observed, Thresholds, section
 from .targets import calico_uses_bgp
 
 BGP_PORT = 179
+# https://github.com/cilium/cilium/issues/48016: by minor version, the last patch that is known to exit on this kernel.
+CILIUM_KERNEL = (7, 2)
+CILIUM_BROKEN: dict[tuple[int, ...], tuple[int, ...]] = {(1, 19): (1, 19, 7), (1, 20): (1, 20, 1)}
 # TCP ports that the upstream manifests listen on in the host's network namespace. flanneld exits if its port is taken
 # (mustRunHealthz in flannel's main.go).
 HOST_PORTS = {
@@ -62,6 +66,25 @@ def second_network(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         same = f"{running[0]} or none" if running[0] in BY_NAME["kubeops_cni"].choices else "none"
         fix = f"set it to {same}. To migrate, add network.second to preflight_ignore, and remove the old one afterwards"
         yield Finding("network.second", level, message, fix, variable="kubeops_cni", value=plugin)
+
+
+def cilium_exits(version: str, facts: Facts) -> bool:
+    """Whether this version's agent is known to exit at its start on the node."""
+    found = numbers(version.removeprefix("v"))
+    broken = found[:2] in CILIUM_BROKEN and found <= CILIUM_BROKEN[found[:2]]
+    return broken and numbers(str(facts.get("kernel") or "")) >= CILIUM_KERNEL
+
+
+def cilium_kernel(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """A node that has joined gets a warning, so that playbooks can still repair it."""
+    given = observed.inventory.value("kubeops_cilium") if observed.inventory.value("kubeops_cni") == "cilium" else None
+    version = str(given.get("version") or "") if isinstance(given, Mapping) else ""
+    for host, facts in observed.nodes():
+        if cilium_exits(version, facts):
+            level = ERROR if observed.state(host) == ABSENT else WARNING
+            message = f"the agent of Cilium {version} exits on the kernel {facts['kernel']}"
+            fix = "use Cilium 1.20.2 or later, or a kernel older than 7.2"
+            yield Finding("network.cilium_kernel", level, message, fix, (host,), "kubeops_cilium", version)
 
 
 def added_family(observed: Observed, __: Thresholds) -> Iterator[Finding]:
@@ -136,4 +159,4 @@ def _dual_stack_flannel(observed: Observed) -> bool:
     return observed.inventory.value("kubeops_cni") == "flannel" and len(subnets) > 1
 
 
-RULES = (host_ports, kube_proxy, second_network, added_family, flannel_addresses)
+RULES = (host_ports, kube_proxy, second_network, cilium_kernel, added_family, flannel_addresses)

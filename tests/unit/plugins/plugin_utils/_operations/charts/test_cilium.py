@@ -17,6 +17,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.charts
     release,
 )
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import cluster
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed import stamped
 
 from tests.role_variables import host
 
@@ -46,6 +47,52 @@ def test_without_kube_proxy_the_agent_gets_the_endpoint(given: dict[str, Any], s
     assert cilium.cluster_values(host("cni", **given))["kubeProxyReplacement"] is False
     values = cilium.cluster_values(host("cni", kubeops_addons=["coredns"], **given))
     assert (values["kubeProxyReplacement"], values["k8sServiceHost"], values["k8sServicePort"]) == (True, *server)
+
+
+OLD, NEW = cilium.DIGESTS
+PORTMAP = {"cni": {"chainingMode": "portmap"}}
+
+
+@pytest.mark.parametrize(
+    ("installed", "bundled", "kernel", "given", "expected"),
+    [
+        ("", [], "6.8.0", {}, NEW),
+        (OLD, [], "7.1.8", {}, OLD),
+        (OLD, [], "7.2.0-1-default", {}, NEW),
+        ("", [OLD], "6.8.0", {}, OLD),
+        (OLD, [NEW], "6.8.0", {}, NEW),
+        (NEW, [OLD], "6.8.0", {}, NEW),
+        ("", [], "6.8.0", {"repository": "https://mirror.example.com"}, OLD),
+        ("", [], "6.8.0", {"sha256": cilium.DIGESTS[OLD]}, OLD),
+        (OLD, [], "6.8.0", {"version": NEW}, NEW),
+    ],
+)
+def test_the_version(
+    tmp_path: Path, installed: str, bundled: list[str], kernel: str, given: Any, expected: str
+) -> None:
+    (tmp_path / "manifest.json").write_text(json.dumps({"files": [{"sha256": cilium.DIGESTS[one]} for one in bundled]}))
+    source = {"kubeops_package_source": "bundle" if bundled else "repository", "cni_bundle": str(tmp_path)}
+    node = host("cni", kubeops_cilium=given, ansible_facts={"kubeops_node": stamped({"kernel": kernel})}, **source)
+    live = release.Release(1, "deployed", "cilium", installed) if installed else None
+    chart = cilium.chart(given, {}, cilium.default_version(node, live))
+    assert (chart.version, chart.sha256) == (expected, cilium.DIGESTS[expected])
+
+
+@pytest.mark.parametrize(
+    ("given", "installed", "mode"),
+    [
+        ({}, None, "portmap"),
+        ({}, PORTMAP, "portmap"),
+        ({}, {}, None),
+        (PORTMAP, {}, "portmap"),
+        ({"kubeProxyReplacement": "true"}, PORTMAP, None),
+        ({"cni": {"chainingMode": "none"}}, None, "none"),
+    ],
+)
+def test_host_ports(given: Any, installed: Any, mode: str | None) -> None:
+    live = None if installed is None else release.Release(1, "deployed", "cilium", OLD, values=installed)
+    values = cilium.with_host_ports(cilium.chart({"values": given}, {}), live).values
+    assert values.get("cni", {}).get("chainingMode") == mode
 
 
 def test_the_users_settings_win() -> None:
