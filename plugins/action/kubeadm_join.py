@@ -104,7 +104,7 @@ class ActionModule(ActionBase):
             if forgotten.get("failed"):
                 return {**prepared, **forgotten, "changed": True}
         given = {"credentials": _credentials(request, granted), "certificates_dir": granted.get("certificates_dir", "")}
-        return self._join(variables, {**known, **given})
+        return self._join(variables, {**known, **given, "proxy_variables": granted.get("proxy_variables", [])})
 
     def _request(self, observed: dict[str, Any]) -> dict[str, Any]:
         arguments = self._task.args

@@ -298,7 +298,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core import clock
+from ..module_utils._core import clock, interpreter
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
 from ..module_utils._pki import check, load, observe, policy
@@ -329,7 +329,7 @@ def examine(module: AnsibleModule) -> dict[str, Any]:
     if not load.HAS_CRYPTOGRAPHY:
         raise KubeopsError(
             "the Python library cryptography is missing on this node",
-            fix="install python3-cryptography (the node_prep role installs it)",
+            fix=interpreter.cryptography_fix(interpreter.other()),
         )
     result = check.check(module.params, clock.now())
     level = module.params["fail_on"]

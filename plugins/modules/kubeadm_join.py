@@ -69,6 +69,12 @@ options:
     type: path
     default: ''
     version_added: 1.1.0
+  proxy_variables:
+    description: Set by the action. Names of the login session's proxy variables that the control plane inherits.
+    type: list
+    elements: str
+    default: []
+    version_added: 1.1.0
   known:
     description: Set by the action. What the cluster knows of this node, C(node), C(etcd_member) and C(etcd_voter).
     type: dict
@@ -157,6 +163,7 @@ def main() -> None:
             "after": {"type": "list", "elements": "dict", "default": []},
             "credentials": {"type": "dict", "no_log": True},
             "certificates_dir": {"type": "path", "default": ""},
+            "proxy_variables": {"type": "list", "elements": "str", "default": []},
             "known": {"type": "dict"},
             "prepare": {"type": "bool", "default": False},
         },
@@ -167,7 +174,7 @@ def main() -> None:
 
 def ensure(module: AnsibleModule) -> dict[str, Any]:
     """Observe, plan, act, verify, while holding the node's lock."""
-    runner, params = Runner(module), module.params
+    runner, params = Runner(module, module.params["proxy_variables"]), module.params
     known = plan.Known(**params["known"]) if params["known"] else None
     with journal.exclusive(params["lock_timeout"]):
         observed = probe.probe_kubernetes(runner)

@@ -111,6 +111,12 @@ certificates_dir:
   returned: when granted
   type: str
   version_added: 1.1.0
+proxy_variables:
+  description: Names of the proxy variables that this control plane has inherited from its login session.
+  returned: when granted
+  type: list
+  elements: str
+  version_added: 1.1.0
 certificates_owner:
   description: Name of the Secret that limits the lifetime of the uploaded certificates. Empty for a worker.
   returned: when granted
@@ -135,7 +141,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core import clock, files
+from ..module_utils._core import clock, files, session_proxy
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import api
@@ -219,6 +225,7 @@ def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
         "ca_cert_hashes": credentials.hashes(),
         "encryption_config": files.read_text(params["encryption_file"]) if params["encryption_file"] else None,
         "files": component_files.read(component_files.components()) if control_plane else {},
+        "proxy_variables": sorted(session_proxy.inherited()) if control_plane else [],
         "certificates_dir": cluster_configuration.certificates_dir(stored_configuration.read(client)),
     }
 

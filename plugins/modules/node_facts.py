@@ -40,6 +40,9 @@ options:
       - time
       - cgroup
       - python
+      - automation
+      - proxy
+      - selinux
       - swap
       - kernel_modules
       - missing_kernel_modules
@@ -161,8 +164,26 @@ ansible_facts:
           type: dict
           returned: always
           sample: {version: 2, controllers: [cpuset, cpu, io, memory, pids]}
+        automation:
+          description:
+            - C(needrestart) says whether that program is installed.
+            - C(hosts_template) is the file from which cloud-init renders C(/etc/hosts); empty if it does not.
+          type: dict
+          returned: always
+        proxy:
+          description:
+            - Names of the proxy variables in the login C(session), and of those that the control plane C(inherited).
+            - C(no_proxy) is the value of that variable.
+          type: dict
+          returned: always
+        selinux:
+          description: Whether SELinux is enabled, in any mode.
+          type: bool
+          returned: always
         python:
-          description: The Python that modules run in, and the library C(cryptography) in it; V(null) without it.
+          description:
+            - The Python that modules run in, and the library C(cryptography) in it; V(null) without it.
+            - C(other) is its path, unless it is the distribution's default Python.
           type: dict
           returned: always
           sample: {version: 3.11.2, cryptography: 38.0.4}

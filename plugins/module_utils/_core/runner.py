@@ -10,12 +10,13 @@ import shutil
 import signal
 import subprocess
 import threading
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import IO, Protocol
 
+from . import session_proxy
 from .clock import monotonic
 from .errors import KubeopsError
 
@@ -65,10 +66,12 @@ class Runner:
     """Runs commands without a shell, in the C locale, safely from several threads.
 
     Secrets go through `stdin` or files: argv is visible to every user of the node.
+    proxy_variables: names of the session's proxy variables that kubeadm gets in any case; see session_proxy.
     """
 
-    def __init__(self, module: Finder) -> None:
+    def __init__(self, module: Finder, proxy_variables: Sequence[str] = ()) -> None:
         self._module = module
+        self._proxy_variables = proxy_variables
 
     def which(self, name: str) -> str | None:
         """Absolute path of an executable, or None."""
@@ -152,7 +155,7 @@ class Runner:
                 stdin=subprocess.PIPE if with_stdin else subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
-                env=_environment(env),
+                env=_environment(env, session_proxy.hidden_from(program, self._proxy_variables)),
                 encoding="utf-8",
                 errors="replace",
                 start_new_session=True,
@@ -186,8 +189,9 @@ def _read_lines(stream: IO[str], lines: list[str], on_line: Callable[[str], None
             on_line(line.rstrip("\n"))
 
 
-def _environment(extra: Mapping[str, str] | None) -> dict[str, str]:
-    environment = dict(os.environ, LC_ALL="C", LANGUAGE="C")
+def _environment(extra: Mapping[str, str] | None, hidden: Collection[str] = ()) -> dict[str, str]:
+    environment = {name: value for name, value in os.environ.items() if name not in hidden}
+    environment.update(LC_ALL="C", LANGUAGE="C")
     paths = environment.get("PATH", os.defpath).split(os.pathsep)
     environment["PATH"] = os.pathsep.join(paths + [p for p in EXTRA_PATHS if p not in paths])
     environment.update(extra or {})

@@ -20,10 +20,10 @@ from importlib import metadata
 from pathlib import Path
 from typing import Any, Callable
 
-from .._core import files, paths, side_by_side
+from .._core import files, interpreter, paths, selinux, session_proxy, side_by_side
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
-from .._host import parse
+from .._host import cloud_init, parse, reboot
 from .._host.firewall import detect
 from .._host.kernel import probe as kernel
 from .._host.kernel.swap import fstab_swaps
@@ -93,7 +93,21 @@ def _python(runner: Runner) -> dict[str, str | None]:
         cryptography: str | None = metadata.version("cryptography")
     except metadata.PackageNotFoundError:
         cryptography = None
-    return {"version": platform.python_version(), "cryptography": cryptography}
+    return {"version": platform.python_version(), "cryptography": cryptography, "other": interpreter.other()}
+
+
+def _automation(runner: Runner) -> dict[str, Any]:
+    """Programs that change the machine by themselves."""
+    return {"needrestart": Path(reboot.NEEDRESTART_DROP_INS).is_dir(), "hosts_template": cloud_init.hosts_template()}
+
+
+def _proxy(runner: Runner) -> dict[str, Any]:
+    """Without the URLs, which may contain passwords. Go prefers NO_PROXY to no_proxy."""
+    return {
+        "session": sorted(session_proxy.names()),
+        "inherited": sorted(session_proxy.inherited()),
+        "no_proxy": next(filter(None, map(os.environ.get, session_proxy.NO_PROXY)), ""),
+    }
 
 
 def _text(path: str) -> str:
@@ -293,6 +307,9 @@ SECTIONS: Mapping[str, Section] = {
     "time": _time,
     "cgroup": _cgroup,
     "python": _python,
+    "automation": _automation,
+    "proxy": _proxy,
+    "selinux": lambda runner: selinux.enforcing() is not None,
     "swap": _swap,
     "kernel_modules": _kernel_modules,
     "missing_kernel_modules": lambda runner: kernel.unavailable(MODULES),

@@ -20,11 +20,15 @@ DPKG_STATUS = "/var/lib/dpkg/status"
 KERNEL = "vmlinuz-"
 TIMEOUT_SECONDS = 120.0
 # https://github.com/liske/needrestart/blob/master/README.batch.md
-NEEDRESTART = ("needrestart", "-b", "-k", "-w")
+NEEDRESTART = ("needrestart", "-b", "-k", "-w", "-l", "-r", "l")
+NEEDRESTART_DROP_INS = "/etc/needrestart/conf.d"
 SAYS = {
     "NEEDRESTART-KSTA: 2": "needrestart: a newer build of the kernel is installed",
     "NEEDRESTART-KSTA: 3": "needrestart: a newer kernel is installed",
     "NEEDRESTART-UCSTA: 2": "needrestart: newer microcode is installed",
+    # needrestart may not restart these. A container runtime is left out: it is listed for as long as old pods run.
+    "NEEDRESTART-SVC: haproxy.service": "needrestart: haproxy uses outdated libraries",
+    "NEEDRESTART-SVC: keepalived.service": "needrestart: keepalived uses outdated libraries",
 }
 
 

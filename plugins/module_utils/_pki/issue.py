@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from typing import Any, Union
 
+from .._core import interpreter
 from .._core.errors import KubeopsError, Refusal
 from . import load
 
@@ -66,7 +67,7 @@ def require_cryptography() -> None:
     if not HAS_CRYPTOGRAPHY:
         raise KubeopsError(
             "the Python library cryptography is missing on this node",
-            fix="install python3-cryptography (the node_prep role installs it)",
+            fix=interpreter.cryptography_fix(interpreter.other()),
         )
 
 

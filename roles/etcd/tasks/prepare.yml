@@ -8,6 +8,13 @@
   # Runs node_firewall on the host: create/firewall.py:rules
   kubeops.cluster.node_step: {name: firewall}
 
+- name: Configure needrestart and SELinux for etcd
+  kubeops.cluster.managed_files:
+    files: "{{ __etcd_options.files }}"
+  vars:
+    __etcd_options: "{{ lookup('kubeops.cluster.module_options', 'create/service_policy.py:of_etcd') }}"
+  when: __etcd_options | length > 0
+
 - name: Install the Python library for certificates
   ansible.builtin.include_role:
     name: kubeops.cluster.node_prep

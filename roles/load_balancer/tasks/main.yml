@@ -26,6 +26,13 @@
     name: firewall
   when: load_balancer_type != 'local'
 
+- name: Exclude haproxy and keepalived from needrestart
+  kubeops.cluster.managed_files:
+    files: "{{ __load_balancer_options.files }}"
+  vars:
+    __load_balancer_options: "{{ lookup('kubeops.cluster.module_options', 'create/service_policy.py:of_load_balancer') }}"
+  when: __load_balancer_options | length > 0
+
 - name: Configure haproxy and keepalived
   # Runs load_balancer on the host: create/load_balancer.py:balancer
   kubeops.cluster.node_step:

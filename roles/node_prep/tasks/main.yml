@@ -36,6 +36,13 @@
     __node_prep_options: "{{ lookup('kubeops.cluster.module_options', 'create/node_prep.py:network_manager') }}"
   when: __node_prep_options | length > 0
 
+- name: Exclude the kubelet and the container runtime from needrestart
+  kubeops.cluster.managed_files:
+    files: "{{ __node_prep_options.files }}"
+  vars:
+    __node_prep_options: "{{ lookup('kubeops.cluster.module_options', 'create/service_policy.py:of_node') }}"
+  when: __node_prep_options | length > 0
+
 - name: Install distribution packages
   kubeops.cluster.packages:
     packages: "{{ __node_prep_options.packages }}"

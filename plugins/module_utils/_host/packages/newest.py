@@ -18,7 +18,7 @@ from .manager import of_node
 from .model import Package, Wanted
 
 UPGRADE, INSTALL, REMOVE = "upgrade", "install", "remove"
-# needrestart may restart services here: the node is drained.
+# needrestart may restart services other than the cluster's here: the node is drained.
 NONINTERACTIVE = {"DEBIAN_FRONTEND": "noninteractive"}
 # "Inst libc6 [2.36-9] (2.36-10 Debian:12.1/stable [amd64])", without the first version if it is new; "Remv libold [1]".
 SIMULATED = re.compile(r"^(Inst|Remv) (\S+)(?: \[(\S+)\])?(?: \((\S+))?", re.MULTILINE)

@@ -60,7 +60,7 @@ class Observed:
         saved: output of iptables-save by the name of the program without "-save".
         tables: of nftables, as "ip kube-proxy". sets: names of ipsets. routes: destination by protocol.
         tunnel_in_use: whether the IP-in-IP interface has an address.
-        hosts: content of /etc/hosts.
+        hosts: content of /etc/hosts. hosts_templates: of cloud-init's templates for it, by path.
         kubelet_unit: content of ownership.LOCAL_KUBELET_UNIT.
         opened: for firewalld and ufw, the plan that removes the rules that this collection added.
     """
@@ -81,6 +81,7 @@ class Observed:
     cni: Mapping[str, str] = field(default_factory=dict)
     cni_state: tuple[str, ...] = ()
     hosts: str = ""
+    hosts_templates: Mapping[str, str] = field(default_factory=dict)
     kubelet_unit: str = ""
     opened: Mapping[str, Plan] = field(default_factory=dict)
 
@@ -208,8 +209,9 @@ def _files(seen: Observed) -> Iterator[Step]:
         yield Step(DELETE, path, "created by Kubernetes, its pod network or this collection")
     if ownership.needs_deleted_flags(seen.kubelet_unit):
         yield Step(SET_ASIDE, ownership.LOCAL_KUBELET_UNIT, "it cannot start the kubelet without the deleted files")
-    if ownership.without_block(seen.hosts) != seen.hosts:
-        yield Step(EDIT, ownership.HOSTS, "it has entries for the cluster's hosts")
+    for path, text in {**seen.hosts_templates, ownership.HOSTS: seen.hosts}.items():
+        if ownership.without_block(text) != text:
+            yield Step(EDIT, path, "it has entries for the cluster's hosts")
 
 
 def _cni_state(seen: Observed, networks: set[str]) -> Iterator[str]:

@@ -16,6 +16,7 @@ from ..._core.errors import KubeopsError
 from ..._core.os_errors import MOUNTS
 from ..._core.runner import Runner
 from ..._etcd import ondisk, service_data
+from ..._host import cloud_init
 from ..._host.files.probe import prunable
 from ..._host.firewall import manage, netlink
 from ..._host.runtime import cri
@@ -60,6 +61,7 @@ def observe(runner: Runner, request: Request) -> Observed:
         cni={str(path): files.read_text(str(path)) or "" for path in configurations()},
         cni_state=tuple(_found(f"{ownership.CNI_STATE}/{part}/*" for part in ("networks", "results"))),
         hosts=files.read_text(ownership.HOSTS) or "",
+        hosts_templates={path: files.read_text(path) or "" for path in cloud_init.TEMPLATES.values()},
         kubelet_unit=files.read_text(ownership.LOCAL_KUBELET_UNIT) or "",
         opened=manage.removal(runner),
     )

@@ -70,10 +70,11 @@ def requested_packages(host: Host, *, names: Sequence[str]) -> dict[str, Any]:
 
 
 def hosts_entries(host: Host) -> dict[str, Any] | None:
-    """The managed block in /etc/hosts; None if there are no entries."""
+    """The managed block in /etc/hosts, and in cloud-init's template for it; None if there are no entries."""
     lines = [f"{address} {names}" for address, names in host["node_prep_hosts_entries"].items()]
-    block = {"path": "/etc/hosts", "content": "\n".join(lines), "block": True, "backup": False}
-    return {"files": [block]} if lines else None
+    places = filter(None, ("/etc/hosts", (host.node.get("automation") or {}).get("hosts_template")))
+    block = {"content": "\n".join(lines), "block": True, "backup": False}
+    return {"files": [{"path": path, **block} for path in places]} if lines else None
 
 
 def time_service(host: Host) -> dict[str, Any] | None:

@@ -6,11 +6,21 @@
 from __future__ import annotations
 
 from ....module_utils._core.finding import Finding
-from . import rules_between, rules_cni, rules_installation, rules_local_balancer, rules_node, rules_vip, rules_windows
+from . import (
+    rules_between,
+    rules_cni,
+    rules_installation,
+    rules_local_balancer,
+    rules_node,
+    rules_session,
+    rules_vip,
+    rules_windows,
+)
 from .model import Observed, Thresholds
 
 RULES = (
     *rules_node.RULES,
+    *rules_session.RULES,
     *rules_installation.RULES,
     *rules_between.RULES,
     *rules_cni.RULES,

@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import platform
 import socket
+import sys
 from pathlib import Path
 
 import cryptography
@@ -27,6 +28,7 @@ def test_every_section_is_there(runner: Runner) -> None:
 def test_python_is_the_one_that_runs_here(runner: Runner) -> None:
     """cryptography is named by version, or absent and then installed by the role node_prep."""
     python = node_facts.SECTIONS["python"](runner)
+    assert python.pop("other") == sys.executable, "a virtual environment is not the default Python"
     assert python == {"version": platform.python_version(), "cryptography": cryptography.__version__}
 
 

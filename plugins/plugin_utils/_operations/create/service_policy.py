@@ -1,0 +1,57 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Files that tell needrestart and SELinux how to treat the cluster's services. None of them restarts anything."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ....module_utils._host.files.model import MARKER
+from ....module_utils._host.reboot import NEEDRESTART_DROP_INS
+from ..._run.host import Host
+from ..._run.step import RoleStep, Steps
+from . import load_balancer
+
+# The policy labels this directory lib_t, but a service leaves systemd's domain init_t only through bin_t
+# (unconfined_server_domtrans in fedora-selinux/selinux-policy). semanage is often missing, and a label that is set at
+# every start also survives restorecon.
+ETCD_LABEL = {
+    "path": "/etc/systemd/system/etcd.service.d/20-kubeops-selinux.conf",
+    "content": f"# {MARKER}\n[Service]\nExecStartPre=-+/usr/bin/chcon --recursive --type=bin_t /usr/local/lib/etcd\n",
+}
+
+
+def _needrestart(host: Host, name: str, *units: str) -> list[dict[str, str]]:
+    """Since Ubuntu 24.04, needrestart restarts services after unattended upgrades. It only lists those of override_rc.
+
+    https://discourse.ubuntu.com/t/needrestart-changes-in-ubuntu-24-04-service-restarts/44671
+    """
+    lines = "".join(f"$nrconf{{override_rc}}{{qr(^{unit}\\.service$)}} = 0;\n" for unit in units)
+    file = {"path": f"{NEEDRESTART_DROP_INS}/kubeops-{name}.conf", "content": f"# {MARKER}\n{lines}"}
+    return [file] if (host.node.get("automation") or {}).get("needrestart") else []
+
+
+def of_node(host: Host) -> dict[str, Any] | None:
+    """needrestart's own configuration already excludes Docker Engine."""
+    files = _needrestart(host, "node", "containerd", "crio", "cri-docker", "kubelet")
+    return {"files": files} if files else None
+
+
+def of_load_balancer(host: Host) -> dict[str, Any] | None:
+    """Only where the collection runs haproxy."""
+    files = _needrestart(host, "load-balancer", "haproxy", "keepalived")
+    return {"files": files} if files and load_balancer.here(host) else None
+
+
+def of_etcd(host: Host) -> dict[str, Any] | None:
+    """The step etcd_member reloads systemd. A running member gets the label at its next start."""
+    files = _needrestart(host, "etcd", "etcd") + ([ETCD_LABEL] if host.node.get("selinux") else [])
+    return {"files": files} if files else None
+
+
+STEPS: Steps = {
+    "node_policy": RoleStep("node_prep", "managed_files", of_node),
+    "load_balancer_policy": RoleStep("load_balancer", "managed_files", of_load_balancer),
+    "etcd_policy": RoleStep("etcd", "managed_files", of_etcd),
+}
