@@ -12,3 +12,4 @@ bugfixes:
     recreated only if ``kubeops_addons`` is set and lists its add-on.
   - create_cluster - no longer records CoreDNS as uninstalled after its ConfigMap was deleted.
   - diagnose_cluster - no longer advises to reset a worker whose Node object was deleted.
+  - rescue_etcd - a member whose node had booted since it broke never started again.

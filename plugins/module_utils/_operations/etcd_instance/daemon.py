@@ -22,6 +22,8 @@ from ..._kubeadm import component, probe
 from ..._kubeadm.local_health import API_SERVER, ETCD
 
 STOP_TIMEOUT = 120.0
+# Longer than the kubelet's fileCheckFrequency.
+START_SECONDS = 25.0
 POLL_SECONDS = 0.5
 
 
@@ -133,14 +135,20 @@ class StaticPod:
         return "it would bootstrap a new cluster after a disk loss" if alone else ""
 
     def start(self) -> None:
+        """A kubelet that has reached no API server since its start keeps the old pod, which blocks the new one.
+
+        See deletePod in pkg/kubelet/kubelet.go. That is the state of a node that booted with a broken member.
+        """
         static_pods.start(["etcd"])
+        if not clock.until(self.active, START_SECONDS, POLL_SECONDS):
+            component.Kubelet(Runner(Programs())).reload()
 
     def start_first_time(self, members: Sequence[Member], state: str) -> None:
         cluster = initial_flags.initial_cluster(members, self.member, self.peer_url)
         text = initial_flags.new_pod(static_pods.manifest_text("etcd"), cluster, state)
         static_pods.stop(["etcd"], STOP_TIMEOUT)
         files.write_atomic(str(static_pods.stopped_manifest("etcd")), text, mode=0o600, backup=True)
-        static_pods.start(["etcd"])
+        self.start()
 
     def stop(self) -> None:
         static_pods.stop(["etcd"], STOP_TIMEOUT)
