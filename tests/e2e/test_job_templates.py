@@ -82,6 +82,7 @@ JOBS = {
     "move_endpoint": Job(options=CHECK),
     "patch_nodes": Job({"patch_nodes_only": "runtime,reboots"}, CHECK),
     "plan_upgrade": Job({"kubeops_version": "{version}"}, writes="upgrade-plan.json"),
+    "rebuild_cluster": Job({"rebuild_cluster_snapshot": "{snapshot}", **CONFIRMED}, CHECK, refusal="archive"),
     "recover_certificates": Job({"recover_certificates_before": "2d"}),
     "rehearse_upgrade": Job({"kubeops_version": "{version}"}, CHECK),
     "remove_node": Job({"node": "w2", **CONFIRMED}, CHECK),

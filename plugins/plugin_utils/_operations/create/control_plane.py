@@ -276,8 +276,10 @@ def overlapping(host: Host, init_host: str) -> list[str]:
     Each waits only until the one before it has a vote in etcd. A cluster that is in use gets one whole node at a time.
     """
     others = [name for name in host["ansible_play_hosts"] if name != init_host]
+    rebuilt = host.get("playbook_name") == "rebuild_cluster"  # its first node runs, but the outage is not over
+    others = [name for name in others if not (rebuilt and host.node_of(name)["kubernetes"]["state"] == "complete")]
     bare = all(host.node_of(name).get("kubernetes", {}).get("state") == "absent" for name in others)
-    return others if init_host and bare and not external_etcd(host) else []
+    return others if (init_host or rebuilt) and bare and not external_etcd(host) else []
 
 
 def settle_etcd(host: Host) -> dict[str, Any]:

@@ -12,11 +12,12 @@ from typing import Any
 
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError, Refusal
-from ....module_utils._etcd import access, envelope, snapshot_store
+from ....module_utils._etcd import access, envelope, packing, sealed, snapshot_store
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost, Result
 from ..._run.step import SHOWN, Plans
+from . import decrypted
 from .etcd import bundle, connection, external, hosts, left_out, listed, members, own
 from .etcd_aftermath import version_warning
 from .etcd_fetch import Selector, selector
@@ -242,11 +243,18 @@ def refuse_snapshot(
     refuse_missing_keys(host, verified, disks)
     version = (verified["manifest"] or {}).get("kubernetes_version") or ""
     warning = version_warning(version, str(host.get("kubeops_version") or ""))
+    files = [path, f"{path}.json"] if verified["manifest"] else [path]
     return {
-        "files": [path, f"{path}.json"] if verified["manifest"] else [path],
+        "files": [decrypted.copy(path, host["etcd_restore_decryption_file"])] if _key_stays(verified, path) else files,
+        **({"decrypted": True} if sealed.FIELD in (verified["manifest"] or {}) else {}),
         "taken_at": taken_at,
         **({SHOWN: warning} if warning else {}),
     }
+
+
+def _key_stays(verified: Result, path: str) -> bool:
+    """The key of a complete backup may also open the cluster's CAs, so no member gets it."""
+    return sealed.FIELD in (verified.get("manifest") or {}) and packing.of(path).encryption != "none"
 
 
 def _path(host: Host, fetched: Result | None) -> str:
@@ -292,8 +300,9 @@ def restore(
     if not member or (host["ansible_check_mode"] and any(one.get("changed") for one in copied)):
         return None
     digest, revision = verified["verification"]["sha256"], above(host, disks, stopped, controller)
+    path = _path(host, fetched)
     return {
-        "snapshot": f"{DIRECTORY}/{PurePosixPath(_path(host, fetched)).name}",
+        "snapshot": f"{DIRECTORY}/{decrypted.name(path) if _key_stays(verified, path) else PurePosixPath(path).name}",
         "expect_sha256": digest,
         "name": member["name"],
         "initial_cluster": {one["name"]: one["peer_url"] for one in members(host)},
