@@ -21,13 +21,15 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock, http
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import argspec, s3
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import stored_snapshot
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import argspec, s3, unattended
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.check import offsite
 
 from tests import ansible_module, s3_server
 from tests.backup_files import backup, fetched, uploaded
 from tests.e2e.cluster import FULL_ONLY
-from tests.embedded_etcd import free_port
+from tests.embedded_etcd import EtcdCluster, free_port
+from tests.integration.etcd.test_unattended import settings
 from tests.rehearsal import STAND_IN, Rehearsal, role
 from tests.s3_server import BUCKET, DOMAIN, SECRET_KEY, S3Server
 
@@ -240,6 +242,12 @@ def test_the_machines_proxy(
     result = ansible_module.run("etcd_ship", {"path": str(backup(tmp_path, 1)), "targets": [target], **options})
     assert not result["failed"] and "2Dpassword" not in str(result), result
     assert bool(proxy.tunnels) == (case in ("option", "environment"))
+
+
+def test_the_timer_uses_the_proxy(single: EtcdCluster, proxy: Tinyproxy, target: Target, tmp_path: Path) -> None:
+    unattended.run(settings(single, tmp_path / "node", targets=[target], https_proxy=proxy.url))
+    assert proxy.tunnels
+    assert stored_snapshot.check(str(fetched(tmp_path, [target])))
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ import yaml
 from tests.rehearsal import STAND_IN, Call, Rehearsal, play, playbook, role
 from tools import paths
 
-ROLES = ("etcd", "etcd_backup", "etcd_rescue", "etcd_restore")
+ROLES = ("etcd", "etcd_backup", "etcd_fetch", "etcd_rescue", "etcd_restore")
 SETTINGS = {"kubeops_version": "1.36.3", "kubeops_package_source": "bundle", "kubeops_confirm": "kubernetes"}
 SNAPSHOT = "/snapshots/one.db"
 ANSWERS: dict[str, dict[str, Any]] = {
@@ -107,6 +107,7 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
         "etcd_restore_roles": {**has, "bare": ["e1"], "bin_dir": "/bin"},
         "etcd_rescue_saved": {"salvageable": ["e1"]},
         "etcd_rescue_choice": {"host": "e1", "snapshot": SNAPSHOT, "line": ""},
+        "etcd_fetch": {"path": SNAPSHOT},
         "etcd_restore_snapshot": {"files": [SNAPSHOT]},
         "etcd_data_facts": {"kubernetes_cas": [], "newest_snapshot": None, "postdated_snapshots": [], "data": {}},
         "etcd_snapshot": {"verification": {"sha256": "0" * 64, "revision": 1}},
