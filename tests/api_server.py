@@ -24,6 +24,8 @@ from tests.e2e.cluster import BUNDLE
 
 LOOPBACK = "127.0.0.1"
 DAY = timedelta(days=1)
+# A file in the directory of a running server.
+ETCD_URL = "etcd-url"
 
 
 def free_port() -> int:
@@ -57,6 +59,7 @@ def running(directory: Path, *flags: str, version: str = "") -> Iterator[Session
     """Yield an administrator's session. version: such as v1.34.3; the bundle's newest by default."""
     _certificates(directory)
     port, etcd, peer = free_port(), f"http://{LOOPBACK}:{free_port()}", f"http://{LOOPBACK}:{free_port()}"
+    (directory / ETCD_URL).write_text(etcd)
     commands = [
         [
             _binary("etcd", directory), "--unsafe-no-fsync", f"--listen-client-urls={etcd}",

@@ -213,7 +213,7 @@ def _refuse_kms(api_server: pod.Container, root: Path) -> None:
         raise Refusal(
             "a copy of the control plane cannot read Secrets that are encrypted with a key management service (KMS)",
             seen=f"{path} configures a kms provider",
-            fix="rehearse on a cluster that does not use KMS",
+            fix="rehearse on a cluster that does not use KMS; to restore data, use restore_etcd",
             rule="kms",
         )
 
@@ -261,7 +261,7 @@ def require_room(directory: str, size: int) -> None:
     free, needed = shutil.disk_usage(directory).free, size + ROOM + temporary_etcd.RESERVE
     if free < needed:
         raise Refusal(
-            "not enough disk space for the temporary control plane of the rehearsal or drill",
+            "not enough disk space for the temporary control plane",
             seen=f"{free // 2**20} MiB are free in {directory}, {needed // 2**20} are needed",
             fix="free up space there, or choose another host",
             rule="no_room",

@@ -16,7 +16,6 @@ from ..._core.errors import Refusal
 from ..._core.runner import Runner
 
 DIRECTORY = f"{paths.STATE}/control-plane-copy"
-UNIT = "kubeops-control-plane-copy-end"
 # Longest pause between two tasks of a run, such as those that transfer the copy to another host.
 LEASE = "15min"
 SECONDS_OF_ANOTHER_RUN = 5.0
@@ -58,14 +57,20 @@ def held(runner: Runner, directory: str) -> Iterator[Path]:
 
 def lease(runner: Runner, directory: str) -> None:
     """Let systemd remove the directory later, once no run holds it."""
-    end(runner)
-    words = ["systemd-run", f"--unit={UNIT}", "--collect", "--quiet", f"--on-active={LEASE}"]
+    end(runner, directory)
+    words = ["systemd-run", f"--unit={unit(directory)}", "--collect", "--quiet", f"--on-active={LEASE}"]
     runner.run([*words, "flock", directory, "rm", "-rf", directory], timeout=30)
 
 
-def end(runner: Runner) -> None:
+def unit(directory: str) -> str:
+    """Return the name of the directory's cleanup timer."""
+    return f"kubeops-{Path(directory).name}-end"
+
+
+def end(runner: Runner, directory: str) -> None:
     """Cancel the cleanup timer, and its service, which may be waiting for the lock."""
-    runner.run(["systemctl", "stop", f"{UNIT}.timer", f"{UNIT}.service"], timeout=30, check=False)
+    name = unit(directory)
+    runner.run(["systemctl", "stop", f"{name}.timer", f"{name}.service"], timeout=30, check=False)
 
 
 def remove(runner: Runner, directory: str) -> bool:
@@ -74,5 +79,5 @@ def remove(runner: Runner, directory: str) -> bool:
         return False
     with held(runner, directory):
         shutil.rmtree(directory)
-        end(runner)
+        end(runner, directory)
     return True

@@ -32,11 +32,13 @@ class Resource:
     kind: str
     listed: bool = True
     custom: bool = False
+    namespaced: bool = False
+    short_names: tuple[str, ...] = ()
 
     @property
     def path(self) -> str:
         """Where it is listed."""
-        return f"{_root(self.version)}/{self.name}"
+        return f"{root(self.version)}/{self.name}"
 
 
 @dataclass(frozen=True)
@@ -65,23 +67,36 @@ def served(api: ApiClient) -> list[Resource]:
     groups = (api.get("/apis") or {}).get("groups") or []
     versions = ["v1", *(each["groupVersion"] for one in groups for each in one["versions"])]
     return [
-        Resource(version, one["name"], one["kind"], "list" in one["verbs"], (group(version), one["name"]) in custom)
+        Resource(
+            version,
+            one["name"],
+            one["kind"],
+            "list" in one["verbs"],
+            (group(version), one["name"]) in custom,
+            bool(one.get("namespaced")),
+            tuple(one.get("shortNames") or ()),
+        )
         for version in versions
         if version not in others
-        for one in (api.get(_root(version)) or {}).get("resources") or []
+        for one in (api.get(root(version)) or {}).get("resources") or []
         if "/" not in one["name"]
     ]
 
 
 def count(api: ApiClient, resource: Resource) -> int:
     """Read all objects of a resource; raises KubeopsError where one cannot be read."""
-    found, more = 0, ""
+    return sum(1 for __ in listed(api, resource.path))
+
+
+def listed(api: ApiClient, path: str) -> Iterator[dict[str, Any]]:
+    """Yield the objects of a collection, with one page in memory at a time; none if it is not served."""
+    more = ""
     while True:
-        page = api.get(f"{resource.path}?limit={PAGE}{more}") or {}
-        found += len(page.get("items") or [])
+        page = api.get(f"{path}?limit={PAGE}{more}") or {}
+        yield from page.get("items") or []
         token = (page.get("metadata") or {}).get("continue")
         if not token:
-            return found
+            return
         more = f"&continue={token}"
 
 
@@ -128,7 +143,8 @@ def _name(version: str, kind: str) -> str:
     return f"{kind}.{group(version)}".rstrip(".")
 
 
-def _root(version: str) -> str:
+def root(version: str) -> str:
+    """Return the path of an API version."""
     return f"/apis/{version}" if "/" in version else f"/api/{version}"
 
 

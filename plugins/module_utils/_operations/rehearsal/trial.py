@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import ExitStack
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -82,6 +82,23 @@ class Trial:
                     objects = self._read()
         self._note("all", began)
         return {"findings": self.findings, "objects": objects, "seconds": self.seconds}
+
+    @contextmanager
+    def serving(self, snapshot: str, *, hashed: bool = True) -> Iterator[tuple[ApiClient, Gateway]]:
+        """Yield clients of an API server and an etcd with the snapshot's data. This process loses its network."""
+        network.leave(self.runner, self.copy.addresses)
+        self._restore(snapshot, hashed=hashed)
+        with ExitStack() as held:
+            if not (
+                self._start(held, copied.ETCD, [*self.copy.etcd, NO_SYNC], self._etcd_answers)
+                and self._start(held, copied.API_SERVER, [*self.copy.api_server, DIRECT], self._api_answers)
+            ):
+                raise KubeopsError(
+                    "the temporary control plane does not start with this snapshot",
+                    seen="; ".join(one.message for one in self.findings),
+                    fix="raise its memory limit, or use another snapshot",
+                )
+            yield self._api, self._etcd
 
     def _note(self, moment: str, began: float) -> None:
         self.seconds[moment] = round(clock.monotonic() - began, 1)
@@ -227,6 +244,7 @@ def require_memory(limit: int) -> None:
         raise Refusal(
             "not enough available memory on this host for a copy of the control plane",
             seen=f"{free // 2**20} MiB are available, {limit // 2**20} are needed",
-            fix="choose another host, or lower the memory limit (rehearse_upgrade_memory, drill_restore_memory)",
+            fix="choose another host, or lower the memory limit (rehearse_upgrade_memory, drill_restore_memory, "
+            "restore_objects_memory)",
             rule="no_memory",
         )

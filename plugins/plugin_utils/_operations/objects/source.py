@@ -1,0 +1,113 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Opens the snapshot on the controller, so that its private key stays there, and chooses the node that serves it."""
+
+from __future__ import annotations
+
+import secrets
+import shutil
+from pathlib import Path
+from typing import Any
+
+from ansible import constants
+
+from ....module_utils._core import files, paths
+from ....module_utils._core.errors import KubeopsError, Refusal
+from ....module_utils._core.runner import Programs, Runner
+from ....module_utils._etcd import envelope, identity, packing, sealed, snapshot, stored_snapshot
+from ....module_utils._etcd.packing import Packer
+from ..._run.host import Host
+from ..._run.inputs import PerHost, Result
+from ..._run.step import Plans
+
+DIRECTORY = f"{paths.STATE}/snapshot-objects"
+
+
+def path_of(host: Host, variable: str) -> str:
+    """The absolute path in a variable; empty if it is not set."""
+    return str(Path(host[variable]).expanduser().resolve()) if host[variable] else ""
+
+
+def opened(host: Host, *, path: str) -> dict[str, Any]:
+    """Verify and unpack the snapshot."""
+    path = str(Path(path).expanduser())
+    if packing.of(path).encryption != "none" and not host["restore_objects_decryption_file"]:
+        fix = "set restore_objects_decryption_file to the age identity or passphrase file on the controller"
+        raise Refusal("the snapshot is encrypted", path, fix, rule="packing_key")
+    try:
+        with stored_snapshot.opened(path, _packer(host)) as (plain, facts):
+            kept = plain if plain == path else shutil.move(plain, _temporary())
+    except OSError as error:
+        raise KubeopsError(f"{path} cannot be opened on the controller", str(error)) from error
+    return {"path": path, "plain": kept, "facts": facts.as_dict()}
+
+
+def chosen(host: Host, *, source: Result, checked: PerHost) -> dict[str, Any]:
+    """Choose the node, and list the files that it needs. Refuses a snapshot that does not fit the cluster."""
+    names = host["ansible_play_hosts"]
+    node = next((name for name in names if "cluster" in checked[name]), "")
+    if not node:
+        replies = "; ".join(f"{name}: {checked[name].get('msg')}" for name in names)
+        raise Refusal("no control plane node in this run can read the snapshot", replies, rule="objects.hosts")
+    cluster = checked[node]["cluster"]
+    _refuse_other_cluster(host, source["facts"], cluster)
+    keys = path_of(host, "restore_objects_encryption_file") or _old_keys(host, source, cluster)
+    # A dry run takes no lock, so it must not touch the copy of a real run. Two dry runs notice each other by the name.
+    directory = DIRECTORY + "-check" * host["ansible_check_mode"]
+    uploaded = {"snapshot": f"{directory}/{secrets.token_hex(8)}.db", "encryption_file": keys and f"{directory}/keys"}
+    uploads = [{"src": src, "dest": dest} for src, dest in zip((source["plain"], keys), uploaded.values()) if src]
+    return {"host": node, "directory": directory, "uploads": uploads, **uploaded}
+
+
+def discard(_host: Host) -> None:
+    """Remove what was decrypted on the controller."""
+    shutil.rmtree(Path(_temporary()).parent)
+
+
+def _refuse_other_cluster(host: Host, facts: Result, cluster: Result) -> None:
+    same = identity.is_same(cluster["uid"], cluster["cas"], facts["kubernetes_uid"], facts["kubernetes_cas"])
+    if not same and not host.yes("restore_objects_other_cluster"):
+        raise Refusal(
+            "the snapshot is from another cluster",
+            f"the UID of kube-system is {facts['kubernetes_uid'] or 'missing'} in it, and {cluster['uid']} here",
+            "use a snapshot of this cluster, or set restore_objects_other_cluster to true",
+            rule="other_cluster",
+        )
+
+
+def _old_keys(host: Host, source: Result, cluster: Result) -> str:
+    """The EncryptionConfiguration from a complete backup; empty if the node has all keys, or if that is unknown."""
+    needed = {key for key in source["facts"]["encryption_keys"] if key.partition(":")[0] in envelope.LOCAL_PROVIDERS}
+    missing = needed - set(cluster["encryption_keys"] or needed)
+    if not missing:
+        return ""
+    manifest = snapshot.read_manifest(source["path"]) or {}
+    packer = _packer(host)
+    unsealed = sealed.unseal(manifest, packer.runner, packer.key_file) if packer.key_file else {}
+    keys = unsealed.get(sealed.CONTROL_PLANE, {}).get(paths.ENCRYPTION)
+    if not keys:
+        raise Refusal(
+            "the snapshot's Secrets are encrypted with a key that the cluster does not have",
+            ", ".join(sorted(missing)),
+            "for a complete backup, set restore_objects_decryption_file to its age identity; otherwise set "
+            f"restore_objects_encryption_file to a copy of {paths.ENCRYPTION} with that key",
+            rule="encryption_key_missing",
+        )
+    target = _temporary()
+    files.write_atomic(target, keys, mode=0o600)
+    return target
+
+
+def _packer(host: Host) -> Packer:
+    return Packer(Runner(Programs()), path_of(host, "restore_objects_decryption_file"))
+
+
+def _temporary() -> str:
+    """A new path in the run's private directory, which Ansible removes when it exits."""
+    directory = Path(constants.DEFAULT_LOCAL_TMP, "restore-objects")
+    directory.mkdir(mode=0o700, exist_ok=True)
+    return str(directory / secrets.token_hex(8))
+
+
+PLANS: Plans = {"restore_objects_source": opened, "restore_objects_node": chosen, "restore_objects_discard": discard}

@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Check the request
+  # Decides on the controller: objects/restore_objects.py:refuse_request
+  kubeops.cluster.role_plan: {role: restore_objects_request}
+  run_once: true
+
+- name: Get the snapshot
+  ansible.builtin.include_role:
+    name: kubeops.cluster.etcd_fetch
+  vars:
+    etcd_fetch_snapshot: "{{ restore_objects_snapshot }}"
+
+- name: Verify and unpack the snapshot
+  # Decides on the controller: objects/source.py:opened
+  kubeops.cluster.role_plan:
+    role: restore_objects_source
+    inputs: {path: "{{ etcd_fetch_result.path }}"}
+  register: __restore_objects_source
+  run_once: true
+
+- name: Check the control plane nodes
+  kubeops.cluster.snapshot_objects:
+    state: checked
+    memory_mib: "{{ restore_objects_memory }}"
+    size: "{{ __restore_objects_source.facts.size }}"
+  register: __restore_objects_checked
+  # One node is enough. The next task reports the errors if there is none.
+  failed_when: false
+  # The same applies to unreachable nodes.
+  ignore_unreachable: true
+
+- name: Choose a control plane node
+  # Decides on the controller: objects/source.py:chosen
+  kubeops.cluster.role_plan:
+    role: restore_objects_node
+    inputs: {source: "{{ __restore_objects_source }}"}
+    per_host: {checked: __restore_objects_checked}
+  register: __restore_objects
+  run_once: true
+
+- name: Work on that node
+  when: inventory_hostname == __restore_objects.host
+  block:
+    - name: Read the snapshot
+      ansible.builtin.include_tasks: read.yml
+
+    - name: Compare, and restore or export
+      ansible.builtin.include_tasks: restore.yml
+  always:
+    - name: Remove the temporary control plane and its data
+      kubeops.cluster.control_plane_copy:
+        state: absent
+        path: "{{ __restore_objects.directory }}"
+      changed_when: false
+      check_mode: false

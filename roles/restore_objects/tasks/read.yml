@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# These tasks write only temporary files, and a dry run needs them too.
+---
+- name: Copy the control plane's binaries and settings
+  kubeops.cluster.control_plane_copy:
+    state: present
+    path: "{{ __restore_objects.directory }}"
+    data: false
+  changed_when: false
+  check_mode: false
+
+- name: Upload the snapshot
+  ansible.builtin.copy:
+    src: "{{ item.src }}"
+    dest: "{{ item.dest }}"
+    mode: "0600"
+  loop: "{{ __restore_objects.uploads }}"
+  loop_control:
+    label: "{{ item.dest }}"
+  changed_when: false
+  check_mode: false
+  diff: false
+
+- name: Remove decrypted files from the controller
+  # Decides on the controller: objects/source.py:discard
+  kubeops.cluster.role_plan: {role: restore_objects_discard}
+
+- name: Start an API server on the snapshot, and read the selected objects
+  kubeops.cluster.snapshot_objects:
+    state: read
+    snapshot: "{{ __restore_objects.snapshot }}"
+    encryption_file: "{{ __restore_objects.encryption_file }}"
+    memory_mib: "{{ restore_objects_memory }}"
+    namespaces: "{{ restore_objects_namespaces }}"
+    kinds: "{{ restore_objects_kinds }}"
+    names: "{{ restore_objects_names }}"
+    labels: "{{ restore_objects_labels }}"
+
+- name: Evaluate the query
+  # Runs on the controller, which calls nodes: objects/restore_objects.py:matched
+  kubeops.cluster.node_step:
+    name: restore_objects_query
+    options: {snapshot: "{{ __restore_objects.snapshot }}"}
+  register: __restore_objects_queried
+  when: restore_objects_query | length > 0

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Compare the objects with the cluster
+  kubeops.cluster.snapshot_objects:
+    state: restored
+    snapshot: "{{ __restore_objects.snapshot }}"
+    matches: "{{ __restore_objects_queried.matches | default('') | string }}"
+    overwrite: "{{ restore_objects_overwrite }}"
+  register: restore_objects_result
+  changed_when: ansible_check_mode and restore_objects_result.changed
+  check_mode: true
+
+- name: Show the differences
+  # Decides on the controller: objects/restore_objects.py:differences
+  kubeops.cluster.role_plan:
+    role: restore_objects_differences
+    inputs: {planned: "{{ restore_objects_result }}", source: "{{ __restore_objects_source }}"}
+
+- name: Plan the changes
+  # Decides on the controller: objects/restore_objects.py:changes
+  kubeops.cluster.role_plan:
+    role: restore_objects_changes
+    inputs: {planned: "{{ restore_objects_result }}", source: "{{ __restore_objects_source }}"}
+  register: __restore_objects_plan
+
+- name: Report the plan
+  kubeops.cluster.submit_plan:
+    playbook: restore_objects
+    changes: "{{ __restore_objects_plan.changes }}"
+
+- name: Carry out the plan
+  when: __restore_objects_plan.changes | length > 0 and not ansible_check_mode
+  block:
+    - name: Export the objects
+      # Runs on the controller, which calls nodes: objects/restore_objects.py:exported
+      kubeops.cluster.node_step:
+        name: restore_objects_export
+        options:
+          snapshot: "{{ __restore_objects.snapshot }}"
+          matches: "{{ __restore_objects_queried.matches | default('') | string }}"
+          overwrite: "{{ restore_objects_overwrite }}"
+          expect_digest: "{{ restore_objects_result.digest }}"
+      register: __restore_objects_exported
+      when: restore_objects_dest | length > 0
+
+    - name: Restore the objects
+      kubeops.cluster.snapshot_objects:
+        state: restored
+        snapshot: "{{ __restore_objects.snapshot }}"
+        matches: "{{ __restore_objects_queried.matches | default('') | string }}"
+        overwrite: "{{ restore_objects_overwrite }}"
+        expect_digest: "{{ restore_objects_result.digest }}"
+        timeout: "{{ restore_objects_timeout }}"
+      register: __restore_objects_restored
+      when: restore_objects_dest | length == 0
+
+- name: Show the result
+  # Decides on the controller: objects/restore_objects.py:outcome
+  kubeops.cluster.role_plan:
+    role: restore_objects_outcome
+    inputs:
+      planned: "{{ restore_objects_result }}"
+      done: "{{ __restore_objects_exported if restore_objects_dest else __restore_objects_restored }}"
+  when: not ansible_check_mode
