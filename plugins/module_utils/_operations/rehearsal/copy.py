@@ -41,6 +41,9 @@ PLAIN_ETCD = (
     f"--advertise-client-urls={PLAIN_URL}", "--listen-peer-urls=http://127.0.0.1:2380",
     "--initial-advertise-peer-urls=http://127.0.0.1:2380", "--initial-cluster=copy=http://127.0.0.1:2380",
 )  # fmt: skip
+# A dynamically linked binary names its loader within this many bytes.
+ELF_HEADERS = 8192
+_LOADER = re.compile(rb"/lib(?:64)?/ld[\w.-]+")
 _KMS = re.compile(r"""^[\s\-{"]*kms"?\s*:""", re.MULTILINE)
 
 
@@ -172,6 +175,21 @@ def copy_programs(runner: Runner, image: str, name: str, target: Path) -> None:
     """Extract a component's binaries from its image."""
     target.mkdir(parents=True)
     Source(runner).from_image(image, PROGRAMS[name], str(target))
+    _copy_libraries(runner, target / name, target.parent)
+
+
+def _copy_libraries(runner: Runner, binary: Path, root: Path) -> None:
+    """Upstream's binaries are static. Other builds need this host's loader and shared libraries in their chroot."""
+    with binary.open("rb") as file:
+        loader = _LOADER.search(file.read(ELF_HEADERS))
+    if not loader:
+        return
+    linked = runner.run(["ldd", str(binary)], timeout=30, check=False).stdout
+    for library in (loader[0].decode(), *re.findall(r"(/\S+) \(0x", linked)):
+        inside = Path(f"{root}{library}")
+        if not inside.exists():
+            inside.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy2(library, inside)
 
 
 def copy_files(container: pod.Container, root: Path) -> None:
