@@ -19,7 +19,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import snapshot
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.gateway import Gateway
 
-from tests import api_server, shop
+from tests import api_server, shop, signed_plans
 
 from .background import in_background
 from .cluster import FULL_ONLY, Cluster, PlaybookRun, Probe
@@ -68,15 +68,12 @@ def restore(cluster: Cluster, *options: str, refusal: str = "", **given: object)
 
 
 def test_a_deleted_namespace_returns_with_approval(one: Cluster, backup: Path, tmp_path: Path) -> None:
-    key, plan = tmp_path / "alice", tmp_path / "plan.json"
-    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
-    (tmp_path / "approvers").write_text(f"alice {key.with_suffix('.pub').read_text()}")
+    plan = tmp_path / "plan.json"
     given = {
         "snapshot": backup.with_name("shop.age"),
         "decryption_file": backup.with_name("identity"),
         "namespaces": "shop",
-        "kubeops_approvers": tmp_path / "approvers",
-        "kubeops_run_by": "bob",
+        **signed_plans.approvers(tmp_path),
     }
     address = one.kubectl("cp1", "-n shop get service web -o jsonpath={.spec.clusterIP}")
     one.kubectl("cp1", "-n shop exec deployment/web -- sh -c 'echo orders > /data/file'")
@@ -87,7 +84,7 @@ def test_a_deleted_namespace_returns_with_approval(one: Cluster, backup: Path, t
         assert restore(one, "--check", "--diff", kubeops_plan_file=plan, **given).changed_hosts
         restore(one, refusal="a second person has signed", **given)
         assert "shop" not in one.kubectl("cp1", "get namespaces")
-        subprocess.run(["ssh-keygen", "-q", "-Y", "sign", "-n", "kubeops-plan", "-f", key, plan], check=True)
+        signed_plans.sign(plan, given["kubeops_approvers"])
         run = restore(one, kubeops_approved_plan=plan, **given)
         one.kubectl("cp1", WAIT)
     print(f"restored in {run.seconds:.0f} s; {len(probe.failures)} of {probe.requests} API requests failed")

@@ -10,8 +10,6 @@ import shutil
 from pathlib import Path
 from typing import Any
 
-from ansible import constants
-
 from ....module_utils._core import files, paths
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.runner import Programs, Runner
@@ -20,6 +18,7 @@ from ....module_utils._etcd.packing import Packer
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.step import Plans
+from ..etcd import decrypted
 
 DIRECTORY = f"{paths.STATE}/snapshot-objects"
 
@@ -62,7 +61,7 @@ def chosen(host: Host, *, source: Result, checked: PerHost) -> dict[str, Any]:
 
 def discard(_host: Host) -> None:
     """Remove what was decrypted on the controller."""
-    shutil.rmtree(Path(_temporary()).parent)
+    shutil.rmtree(decrypted.directory())
 
 
 def _refuse_other_cluster(host: Host, facts: Result, cluster: Result) -> None:
@@ -104,10 +103,7 @@ def _packer(host: Host) -> Packer:
 
 
 def _temporary() -> str:
-    """A new path in the run's private directory, which Ansible removes when it exits."""
-    directory = Path(constants.DEFAULT_LOCAL_TMP, "restore-objects")
-    directory.mkdir(mode=0o700, exist_ok=True)
-    return str(directory / secrets.token_hex(8))
+    return str(decrypted.directory() / secrets.token_hex(8))
 
 
 PLANS: Plans = {"restore_objects_source": opened, "restore_objects_node": chosen, "restore_objects_discard": discard}
