@@ -115,6 +115,13 @@ def test_the_controller_queries_and_exports_50000_objects(one: Cluster, backup: 
     assert dest.stat().st_mode & 0o777 == 0o600
 
 
+def test_a_run_continues_after_a_kill(one: Cluster, backup: Path) -> None:
+    one.kubectl("cp1", "-n shop delete widget blue")
+    extra = {"restore_objects_snapshot": str(backup), "restore_objects_kinds": "Widget"}
+    assert one.run_killed_in("Start an API server on the snapshot", 2, "restore_objects", extra) is None
+    assert "Restored 1 object." in restore(one, snapshot=backup, kinds="Widget").output
+
+
 def test_a_complete_backup_has_the_key_that_the_cluster_has_removed(one: Cluster, backup: Path) -> None:
     one.kubectl("cp1", "-n shop delete secret login")
     one.sh("cp1", "rm /var/lib/kubeops/etcd-snapshots/*")
