@@ -24,6 +24,7 @@ from tests import api_server, shop, signed_plans
 from .background import in_background
 from .cluster import FULL_ONLY, Cluster, PlaybookRun, Probe
 from .conftest import KEEP, bundle_versions, own_lab
+from .disaster import install_age
 
 pytestmark = FULL_ONLY
 OBJECTS, BATCH, GOAL_MIB = 50_000, 100, 400
@@ -45,6 +46,7 @@ def one(make_cluster: Callable[[str, str, str], Cluster]) -> Iterator[Cluster]:
 @pytest.fixture(scope="module")
 def backup(one: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A complete backup. Next to it are an encrypted copy, shop.age, and the age identity of both."""
+    install_age(one)
     directory = tmp_path_factory.mktemp("backup")
     subprocess.run(["age-keygen", "-o", directory / "identity"], check=True)
     recipient = subprocess.check_output(["age-keygen", "-y", directory / "identity"], text=True).strip()

@@ -6,6 +6,11 @@
     state: present
     path: "{{ __restore_objects.directory }}"
     data: false
+  register: __restore_objects_copied
+  # The module of an interrupted run may still be working. Each attempt waits five seconds for it.
+  until: __restore_objects_copied.rule | default('') != 'copy_in_use'
+  retries: 30
+  delay: 1
   changed_when: false
   check_mode: false
 

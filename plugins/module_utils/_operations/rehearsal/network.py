@@ -14,6 +14,8 @@ from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 
 CLONE_NEWNET = 0x40000000  # unshare(2)
+# A loaded tunnel module, such as Calico's ipip, puts its device into every namespace. It is down and has no route.
+FALLBACK_TUNNELS = ("tunl0", "gre0", "gretap0", "erspan0", "sit0", "ip6tnl0", "ip6gre0", "ip_vti0", "ip6_vti0")
 
 
 def leave(runner: Runner, addresses: Iterable[str]) -> None:
@@ -28,7 +30,7 @@ def leave(runner: Runner, addresses: Iterable[str]) -> None:
             seen=os.strerror(ctypes.get_errno()),
             fix="run as root, on a host whose kernel has network namespaces",
         )
-    others = [name for __, name in socket.if_nameindex() if name != "lo"]
+    others = [name for __, name in socket.if_nameindex() if name != "lo" and name not in FALLBACK_TUNNELS]
     if others:
         raise KubeopsError(
             "the copy of the control plane would not be isolated from the network",
