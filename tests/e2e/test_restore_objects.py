@@ -151,7 +151,8 @@ def memory_mib(argument: str) -> float:
 def enlarged(backup: Path, directory: Path) -> Path:
     """The snapshot with more ConfigMaps of 2 kB. Creating them through an API server would take minutes."""
     etcd, (client, peer) = api_server._binary("etcd", directory), (api_server.free_port() for __ in range(2))
-    subprocess.run([f"{etcd}utl", "snapshot", "restore", backup], cwd=directory, check=True, capture_output=True)
+    argv = [f"{etcd}utl", "snapshot", "restore", str(backup), "--data-dir=default.etcd"]
+    subprocess.run(argv, cwd=directory, check=True, capture_output=True)
     gateway = Gateway(f"http://{api_server.LOOPBACK}:{client}", "", "", "")
     flags = [f"--{name}-client-urls={gateway.url}" for name in ("listen", "advertise")]
     flags += [f"--listen-peer-urls=http://{api_server.LOOPBACK}:{peer}", "--unsafe-no-fsync"]
