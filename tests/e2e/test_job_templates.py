@@ -92,6 +92,7 @@ JOBS = {
     "reset_cluster": Job({"reset_cluster_snapshot": "true", **CONFIRMED}, CHECK),
     "reset_node": Job({"node": "w2", **CONFIRMED}, refusal="remove_node"),
     "restore_etcd": Job({"etcd_restore_snapshot": "{snapshot}", "etcd_restore_older": "true", **CONFIRMED}, CHECK),
+    "restore_objects": Job({"restore_objects_snapshot": "{snapshot}", "restore_objects_namespaces": "default"}, CHECK),
     "rotate_ca": Job(CONFIRMED),
     "take_over_cluster": Job(refusal="cannot be taken over"),
     "upgrade_cluster": Job({"kubeops_version": "{version}", "upgrade_cluster_at_once": "50%"}, CHECK),
