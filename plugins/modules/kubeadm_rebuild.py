@@ -51,7 +51,7 @@ options:
     type: list
     elements: dict
   files:
-    description: The content of keys and other files, by path.
+    description: The content of keys and other files, by path. One without content must exist already.
     type: dict
   snapshot:
     description: Its C(revision), the arguments of its C(restore), and C(bin_dir) with etcdutl.
@@ -89,7 +89,7 @@ from ..module_utils._core import paths
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, config, journal
+from ..module_utils._kubeadm import argspec, component_files, config, journal
 from ..module_utils._operations.rebuild import first_node, probe
 
 OPTIONS: dict[str, Any] = {
@@ -114,6 +114,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     """Observe or start the node, once the module of a killed run has ended."""
     given = module.params
     if given["state"] == "observed":
+        component_files.require(given["files"] or {})
         journal.settle(given["lock_timeout"])
         seen = probe.observe(given["old"], given["endpoint"], given["data_dir"], given["etcd_url"])
         return {"changed": False, "observed": seen}

@@ -34,6 +34,7 @@
     old: "{{ __rebuild_cluster_options.old }}"
     endpoint: "{{ __rebuild_cluster_options.endpoint }}"
     data_dir: "{{ __rebuild_cluster_options.data_dir }}"
+    files: "{{ __rebuild_cluster_options.files }}"
     etcd_url: "{{ __rebuild_cluster_options.etcd_url }}"
   vars:
     __rebuild_cluster_options: >-

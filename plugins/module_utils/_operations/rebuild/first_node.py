@@ -23,7 +23,7 @@ from ..._etcd.programs import Source
 from ..._etcd.sealed import Files
 from ..._kube import api_object, static_pod
 from ..._kube.api import ApiClient, admin, object_path
-from ..._kubeadm import act, certificates_dir, command, component_files, config, credentials, generate, journal, plan
+from ..._kubeadm import act, certificates_dir, command, config, credentials, generate, journal, plan
 from ..._kubeadm.own_etcd import local_etcd
 from ..._kubeadm.probe import CONTROL_PLANE_LABEL
 from ..._kubeadm.state import CONTROL_PLANE
@@ -51,7 +51,6 @@ class Request:
 
 def start(runner: Runner, request: Request) -> None:
     """Restore, start and register the node. The caller holds the node's lock."""
-    component_files.require(request.files)
     # kubeadm accepts no other name beside "all".
     node = request.node if "all" in request.node.ignore_preflight else act.tolerant(request.node)
     init = config.init_documents(config.Cluster("", extra=request.extra), node)[0]

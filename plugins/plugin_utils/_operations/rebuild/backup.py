@@ -116,6 +116,7 @@ def verified(host: Host, *, path: str) -> dict[str, Any]:
         "endpoint": cluster_configuration.endpoint(configuration) or kubeconfig.server(server).partition("//")[2],
         "nodes": stored.nodes(values, CONTROL_PLANE_LABEL),
         "files": sorted(files),
+        "left_out": sorted(path for path, text in files.items() if text is None),
         "kubernetes_cas": has["kubernetes_cas"],
         "encryption_keys": has["encryption_keys"],
     }

@@ -34,6 +34,7 @@ def observation(host: Host, *, backup: Result) -> dict[str, Any]:
         "endpoint": backup["endpoint"],
         "data_dir": (host.get("etcd_data_dir") if member else stacked) or paths.ETCD_DATA,
         "etcd_url": etcd.own(host)["client_url"] if member else "",
+        "files": dict.fromkeys(backup["left_out"] if host.name in host.group("control_plane") else ()),
     }
 
 

@@ -69,7 +69,8 @@ def inventory(host: Host, *, backup: Result) -> None:
         "other_settings",
         "the inventory differs from the backup in settings that a rebuild cannot change",
         (f"{what} is {new}, but the backup has {old}" for what, new, old in _settings(host, backup) if new != old),
-        "set the backup's values. Without kubeops_endpoint, the new machine needs the address of the old one",
+        "set the backup's values. Without kubeops_endpoint, the new machine needs the address of the old one. If "
+        "the workers were upgraded since, add --limit '!workers', and run upgrade_cluster afterwards",
     )
     known = {*backup["files"], *(one["path"] for one in (control_plane.files(host) or {}).get("files", ()))}
     flags = arguments(cluster.get("apiServer")).items()

@@ -15,7 +15,7 @@ CONFIGURATION = "{kubernetesVersion: v1.34.3, etcd: {local: {}}, networking: {po
 SERVED = {"kubernetes_cas": ["ca"], "configuration": CONFIGURATION, "kubelet": "", "encryption_keys": ["one"]}
 BACKUP = {
     **SERVED, "sha256": "this", "path": "/a.db", "taken_at": "", "endpoint": "api:6443", "cluster_name": "prod",
-    "nodes": {"cp1": ["10.0.0.1"], "old2": ["10.0.1.2"], "old3": ["10.0.1.3"]},
+    "nodes": {"cp1": ["10.0.0.1"], "old2": ["10.0.1.2"], "old3": ["10.0.1.3"]}, "left_out": [],
 }  # fmt: skip
 EMPTY = {
     "mark": "", "unfinished": "", "control_plane": False, "joined": False, "has_data": False, "kubernetes_cas": [],
