@@ -51,6 +51,12 @@
         name: kubeops.cluster.cluster_plan
         rolespec_validate: false  # it has no options, and the check takes as long as a task on every host
 
+    - name: Refuse settings that a node cannot apply
+      ansible.builtin.fail:
+        msg: "{{ __cluster_plan.refusals | join(' ') }}"
+      when: __cluster_plan.refusals | default([]) | length > 0
+      run_once: true
+
 # Stage 2: lock the cluster, and make the last checks before the first change.
 
 - name: Lock

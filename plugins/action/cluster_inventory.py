@@ -25,6 +25,7 @@ from ..plugin_utils._operations.adopt import (
     from_kubespray,
     inventory_files,
     live_cluster,
+    node_kubelets,
     without_vault,
 )
 from ..plugin_utils._run import inventory_sources, kubespray_variables, observed, several_lines, templating
@@ -117,7 +118,8 @@ class ActionModule(ActionBase):
         hostvars = {name: variables["hostvars"][name] for name in variables["ansible_play_hosts"]}
         own = {CONTROL_PLANE: [node["name"] for node in answer["nodes"] if node["control_plane"]]}
         reached = adoption.reached(answer, host, {name: own_address(values) for name, values in hostvars.items()})
-        found = adoption.adopted(answer, live_cluster.read(answer["live"], own, ()), reached)
+        live = live_cluster.read(answer["live"], own, ())
+        found = node_kubelets.added(adoption.adopted(answer, live, reached), answer, live.kubelet)
         found = fixed_settings.accepted(from_kubespray.beside_cluster(found, theirs))
         secrets = {
             text

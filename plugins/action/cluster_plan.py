@@ -52,6 +52,7 @@ class ActionModule(ActionBase):
             "due": list(plan.due),
             "setup": list(plan.setup),
             "whole": plan.whole,
+            "refusals": decide.refusals(nodes),
             **beside,
         }
 

@@ -145,16 +145,16 @@ class ActionModule(OnceForAllHosts):
         if options["phase"] == "given":
             found = inventory_rules.check(inventory, around)
             certain = [*broken, *(one for one in found if not inventory_rules.left_to_the_cluster(inventory, one))]
-            # The phase inventory shows the warnings.
+            # The phase inventory shows the warnings. By then, the cluster's values are merged into some variables.
+            result["for_later"] = {"findings": [one.as_dict() for one in self._between_hosts(variables, inventory)]}
             errors = any(one.level == ERROR for one in certain)
             return self._conclude(result, certain if errors else [], options["ignore"])
         if options["phase"] == "inventory":
             found = [*broken, *rules_playbook.translated(new), *inventory_rules.check(inventory, around)]
             found += rules_numbers.check(inventory, self._texts(variables))
             found += self._misread(variables, inventory, rules_times.OF_CLUSTER)
-            found += rules_no_effect.of_other_hosts(
-                inventory, (variables.get("__preflight_live") or {}).get("kept") or {}
-            )
+            earlier = (variables.get("__preflight_given") or {}).get("for_later")
+            found += reported([earlier]) if earlier else self._between_hosts(variables, inventory)
             found += admin_kubeconfig.findings(self._templar.template(variables.get(admin_kubeconfig.VARIABLE, "")))
             strays = other_groups.without_role(inventory.groups)
             result["release_data"] = {"as_of": str(AS_OF), "age_days": KNOWN.age(around.today)}
@@ -198,6 +198,12 @@ class ActionModule(OnceForAllHosts):
         implicit = kubespray.implicit_members(variables["groups"]) if run.selected else []
         result["joining"] += [{"host": host, "group": kubespray.CLUSTER} for host in implicit]
         return self._conclude(result, found, options["ignore"])
+
+    def _between_hosts(self, variables: Mapping[str, Any], inventory: Inventory) -> list[Finding]:
+        """Cluster-wide variables that differ between hosts."""
+        kept = (variables.get("__preflight_live") or {}).get("kept") or {}
+        found = [*rules_no_effect.of_other_hosts(inventory, kept), *rules_no_effect.of_roles(inventory)]
+        return [self._without_secrets(one) for one in found]
 
     def _texts(self, variables: Mapping[str, Any], more: Iterable[Path] = ()) -> Iterator[str]:
         for path in (*inventory_sources.files(variables), *more):
@@ -244,7 +250,11 @@ class ActionModule(OnceForAllHosts):
         if groups.get(LEFT_ALONE):
             groups[WINDOWS] = [host for host in groups[WINDOWS] if host not in groups[LEFT_ALONE]]
         broken: list[Finding] = []
-        hosts = {host: self._host(variables, host, broken) for host in Inventory(groups, {}).hosts}
+        # These may use facts that are not known yet.
+        optional = rules_no_effect.OF_ROLES.keys() - {*OTHER_VARIABLES}
+        names = optional.union(OTHER_VARIABLES)
+        hosts = {host: self._host(variables, host, broken, names) for host in Inventory(groups, {}).hosts}
+        broken = [finding for finding in broken if finding.variable not in optional]
         for one in new:
             hosts[one.host].update(one.variables)
         known = {name for values in hosts.values() for name in values} | {finding.variable for finding in broken}

@@ -59,6 +59,12 @@ whole:
   description: Whether the cluster-wide steps and the verification must run.
   returned: success
   type: bool
+refusals:
+  description: Settings that a node's kubelet or etcd rejects, or that need a drain which is not allowed.
+  returned: success
+  type: list
+  elements: str
+  version_added: 1.2.0
 balancers:
   description: Load balancers outside the run that need the new control plane node as a backend.
   returned: success

@@ -15,6 +15,7 @@ author: kubeops.cluster contributors (@kubeops)
 description:
   - Has kubeadm generate this node's files in a temporary directory, and compares them with the live static pod
     manifests, the kubelet's files, kubeadm's ConfigMaps and the certificate that the API server serves.
+  - Has the node's kubelet and etcd validate their new settings first, also in check mode.
   - Writes only what differs, one component at a time, and waits until each is healthy with the new settings. A
     component that does not become healthy is rolled back. kubeadm's ConfigMaps, which joining nodes read, are written
     last.
@@ -72,6 +73,22 @@ options:
     type: bool
     default: false
     version_added: 1.2.0
+  patch_files:
+    description:
+      - The kubeadm patches, each with C(path) and C(content). Check mode reads these instead of O(node.patches).
+    type: list
+    elements: dict
+    default: []
+    version_added: 1.2.0
+  drain:
+    description:
+      - What to do if the kubelet's CPU or memory manager needs a drained node, and the node is not drained.
+      - C(refuse) fails. C(request) applies no setting, and returns RV(needs_drain). C(done) applies the settings,
+        because the caller has just drained the node.
+    type: str
+    choices: [refuse, request, done]
+    default: refuse
+    version_added: 1.2.0
   manual:
     description:
       - Control plane nodes only. Settings that were added manually to the static pod manifests, as found by
@@ -107,6 +124,16 @@ kubelet_config_changed:
   description: Whether the cluster-wide kubelet configuration changed, or would change.
   returned: success
   type: bool
+needs_drain:
+  description: Whether the caller must drain the node, and then run the module with O(drain=done).
+  returned: if the node was compared
+  type: bool
+  version_added: 1.2.0
+needs_uncordon:
+  description: Whether the caller must uncordon the node after that drain, or after one of an interrupted run.
+  returned: if the node was compared
+  type: bool
+  version_added: 1.2.0
 recent_log:
   description: The errors and warnings that a component logged with the new settings. C(msg) starts with its reason.
   returned: if a component fails, with C(-v)

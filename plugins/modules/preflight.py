@@ -152,6 +152,11 @@ targets:
   description: For each host, the options peers, names and sources of M(kubeops.cluster.reachability).
   returned: in the phase V(inventory), without errors
   type: dict
+for_later:
+  description: The C(findings) about variables that differ between hosts. The phase V(inventory) shows them.
+  returned: in the phase V(given)
+  type: dict
+  version_added: 1.2.0
 joining:
   description:
     - Hosts that the groups of Kubespray, kubekey or k3s-ansible, or C(kubeops_groups), put into a group of this

@@ -25,6 +25,13 @@ options:
     description: Directory of kubeadm's patches on the node. Empty for none.
     type: path
     default: ''
+  patch_files:
+    description:
+      - The kubeadm patches, each with C(path) and C(content). If given, they are read instead of O(patches).
+    type: list
+    elements: dict
+    default: []
+    version_added: 1.2.0
   disk_paths:
     description: Additional absolute paths whose free space is measured.
     type: list
@@ -80,10 +87,11 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.errors import Refusal
 from ..module_utils._core.module_call import run_module
+from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._health.upgrade import node
 from ..module_utils._health.upgrade.settle import node_is_well, settled
-from ..module_utils._kubeadm import journal
+from ..module_utils._kubeadm import journal, staged_patches
 
 
 def required_absolute(disk_paths: list[str]) -> list[str]:
@@ -98,10 +106,11 @@ def required_absolute(disk_paths: list[str]) -> list[str]:
 
 def observe(module: AnsibleModule) -> dict[str, Any]:
     """The facts, for exit_json."""
-    runner, patches, target = Runner(module), module.params["patches"], module.params["target"]
+    runner, target = Runner(module), module.params["target"]
     disks = required_absolute(module.params["disk_paths"])
     busy = not journal.settle(module.params["lock_timeout"])
-    facts = settled(lambda: node.probe(runner, patches, disks), node_is_well, module.params["settle_timeout"])
+    with staged_patches.directory(module.params["patches"], module.params["patch_files"]) as patches:
+        facts = settled(lambda: node.probe(runner, patches, disks), node_is_well, module.params["settle_timeout"])
     return {"changed": False, "ansible_facts": {"kubeops_upgrade": {**facts, "busy": busy, "target": target}}}
 
 
@@ -109,12 +118,13 @@ def main() -> None:
     """Parse options and run."""
     spec = {
         "patches": {"type": "path", "default": ""},
+        "patch_files": staged_patches.OPTION,
         "disk_paths": {"type": "list", "elements": "str", "default": []},
         "target": {"type": "dict", "default": {}},
         "settle_timeout": {"type": "int", "default": 0},
         "lock_timeout": {"type": "int", "default": 1200},
     }
-    run_module(AnsibleModule(argument_spec=spec, supports_check_mode=True), observe)
+    run_module(PrivateModule(argument_spec=spec, supports_check_mode=True), observe)
 
 
 if __name__ == "__main__":

@@ -115,8 +115,8 @@ def test_registry_mirror_reaches_every_runtime(cluster: Cluster) -> None:
         ),
         pytest.param(
             "kubeops_kubelet_config",
-            # The lower one has to be lower.
-            {"imageGCLowThresholdPercent": 90, "imageGCHighThresholdPercent": 80},
+            # The kubelet finds this only after its validation.
+            {"kubeReserved": {"gpu": "1"}},
             "kubelet",
             "kubelet-config",
             id="kubelet",

@@ -7,15 +7,16 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
+from functools import partial
 from pathlib import Path, PurePosixPath
 from typing import Any
 
-from .._core import paths
+from .._core import paths, side_by_side, simple_yaml
 from .._core.errors import Refusal
 from .._core.runner import Runner
 from .._host.runtime import ownership
 from .._kube import api_object, metadata
-from .._kube.api import admin, object_path
+from .._kube.api import ApiClient, admin, object_path
 from .._network.cni.installed import BY_DAEMON_SET
 from . import installation, kubelet_settings, live_settings_probe, reconfigure
 from .cluster_probe import ROLE_PREFIX
@@ -28,6 +29,9 @@ BALANCERS = ("kube-vip", "nginx-proxy", "haproxy", "keepalived")
 NETWORKS = tuple(BY_DAEMON_SET)
 # Kubespray's, with auto_renew_certificates.
 RENEWAL_TIMER = "k8s-certs-renew.timer"
+KUBELET_SECONDS = 10.0
+# They may contain credentials.
+HEADERS = "staticPodURLHeader"
 
 
 def probe(runner: Runner) -> dict[str, Any]:
@@ -45,7 +49,10 @@ def probe(runner: Runner) -> dict[str, Any]:
         daemon_sets = {item["metadata"]["name"] for item in api.items(DAEMON_SETS)}
         dns = api.get(object_path("deployments", "coredns", "kube-system", "apps/v1"))
         nodes = [node(item) for item in api.items(object_path("nodes", ""))]
+        kubelets = _kubelets(api, [one["name"] for one in nodes if not one["windows"]])
     return {
+        "kubelets": kubelets,
+        "own_kubelet_fields": _own_fields(live["kubelet"], {name for one in kubelets.values() for name in one}),
         "live": live,
         "node": own_node_name(),
         "version": reconfigure.own_version().lstrip("v"),
@@ -59,6 +66,20 @@ def probe(runner: Runner) -> dict[str, Any]:
         "renewal_timer": RENEWAL_TIMER if _runs(runner, RENEWAL_TIMER) else "",
         **_programs(runner),
     }
+
+
+def _kubelets(api: ApiClient, names: Iterable[str]) -> dict[str, dict[str, Any]]:
+    """The configuration that each kubelet runs with; empty if it does not respond."""
+    get = api.within(KUBELET_SECONDS).get
+    found, __ = side_by_side.read({name: partial(get, f"{object_path('nodes', name)}/proxy/configz") for name in names})
+    configs = {name: (one or {}).get("kubeletconfig", {}) for name, one in found.items()}
+    return {name: {key: one[key] for key in one if key != HEADERS} for name, one in configs.items()}
+
+
+def _own_fields(cluster: str, names: Iterable[str]) -> list[str]:
+    """Those fields in which this node's configuration file differs from the cluster's."""
+    own, read = kubelet_settings.config(), simple_yaml.top_level
+    return [name for name in sorted(names) if read(own, name) != read(cluster, name)]
 
 
 def node(item: Mapping[str, Any]) -> dict[str, Any]:

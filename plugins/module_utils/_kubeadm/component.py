@@ -162,6 +162,28 @@ class Kubelet(Component):
 
 
 @dataclass(frozen=True)
+class ResetKubelet(Kubelet):
+    """A kubelet that starts without these state files, also in a rollback. Its node must be drained."""
+
+    states: Sequence[str] = ()
+
+    def healthy(self) -> bool:
+        """It responds before its managers have started and written their files."""
+        return super().healthy() and all(Path(path).exists() for path in self.states)
+
+    def _write(self, texts: Mapping[str, str | None]) -> None:
+        # The state goes first, so that the kubelet can start after a power cut at any point.
+        kubelet_unit.stop(self.runner)
+        try:
+            super()._write({**dict.fromkeys(self.states), **texts})
+        finally:
+            kubelet_unit.start(self.runner)
+
+    def reload(self, changed: Collection[str] = ()) -> None:
+        """Writing its files has restarted it."""
+
+
+@dataclass(frozen=True)
 class StaticPod(Component):
     """A control plane component. alone: do not also wait until this node's API server is ready."""
 

@@ -29,6 +29,7 @@ from . import (
     containers,
     drift,
     generate,
+    kubelet_drain,
     kubelet_settings,
     local_health,
     own_etcd,
@@ -159,9 +160,23 @@ def act(runner: Runner, planned: Plan, documents: Sequence[config.Document], url
 
 def kubelet(runner: Runner, planned: Plan) -> None:
     """Write the kubelet's files, restart it, and wait until it is healthy; roll back on failure."""
-    texts = {step.target: step.data["text"] for step in planned.steps if step.action == drift.KUBELET}
-    if texts:
+    texts = kubelet_files(planned)
+    states = [step.target for step in planned.steps if step.action == kubelet_drain.RESET]
+    if states:
+        try:
+            component.ResetKubelet(runner, states=states).replace(texts)
+        except KubeopsError as error:
+            error.fix += ". The node stays cordoned meanwhile"
+            raise
+        # The next node's pods need a place to go. cluster_verify reports a node that stays NotReady.
+        clock.until(lambda: kubelet_drain.own_node().ready, PHASE_TIMEOUT, POLL_SECONDS)
+    elif texts:
         component.Kubelet(runner).replace(texts)
+
+
+def kubelet_files(planned: Plan) -> dict[str, str]:
+    """The new texts of the kubelet's files, by path."""
+    return {step.target: step.data["text"] for step in planned.steps if step.action == drift.KUBELET}
 
 
 def is_down(api: ApiClient) -> bool:

@@ -22,16 +22,19 @@ from .._kubeadm import (
     by_hand,
     config,
     drift,
+    dry_start,
     encryption,
     generate,
     guard,
     identity,
     installation,
     journal,
+    kubelet_drain,
     kubelet_settings,
     own_etcd,
     reconfigure,
     safety,
+    staged_patches,
 )
 from .._operations.etcd_instance import versions
 
@@ -45,6 +48,8 @@ OPTIONS: dict[str, Any] = {
     "keep_kubelet_flags": {"type": "bool", "default": False},
     "recreate_addons": {"type": "bool", "default": False},
     "manual": {"type": "dict", "default": {}},
+    "patch_files": staged_patches.OPTION,
+    "drain": {"type": "str", "choices": ["refuse", "request", "done"], "default": "refuse"},
     "lock_timeout": argspec.LOCK_TIMEOUT,
 }
 # The variables of the role etcd, and what sets the same for stacked etcd.
@@ -56,8 +61,9 @@ STACKED_ETCD = {
 
 def run(module: Call) -> dict[str, Any]:
     """Compare the node with the settings and apply the differences, while holding the node's lock."""
-    with journal.exclusive(module.params["lock_timeout"]):
-        node = with_own_socket(argspec.node(module.params["node"]))
+    node, unwritten = argspec.node(module.params["node"]), module.params["patch_files"] if module.check_mode else ()
+    with journal.exclusive(module.params["lock_timeout"]), staged_patches.directory(node.patches, unwritten) as patches:
+        node = replace(with_own_socket(node), patches=patches)
         if module.check_mode and node.patches and not Path(node.patches).is_dir():
             return {**drift.FOLLOW_PATCHES.as_result(), "kubelet_config_changed": False}
         if module.params["role"] == "worker":
@@ -75,18 +81,51 @@ def with_own_socket(node: config.Node) -> config.Node:
 def _worker(module: Call, node: config.Node) -> dict[str, Any]:
     runner, extra, keep = Runner(module), module.params["extra"], module.params["keep_kubelet_flags"]
     planned = reconfigure.plan_worker(runner, node, extra, keep_flags=keep)
-    if planned.changed and not module.check_mode:
+    # Until the control plane has uploaded its change, this is not the configuration that the kubelet will get.
+    pending = module.check_mode and module.params["kubelet_config_pending"]
+    planned = planned if pending else _with_kubelet_checked(module, planned)
+    if _is_due(module, planned):
         reconfigure.kubelet(runner, planned)
         _verify(reconfigure.plan_worker(runner, node, extra, keep_flags=keep))
-    if module.check_mode and module.params["kubelet_config_pending"] and not planned.changed:
+    if pending and not planned.changed:
         planned = drift.FOLLOW_KUBELET_CONFIG
     return {**_result(module, planned), "kubelet_config_changed": False}
+
+
+def _with_kubelet_checked(module: Call, planned: Plan) -> Plan:
+    """Raise Refusal if the kubelet would not start with its new files. Adds what it needs besides a restart."""
+    runner, texts = Runner(module), reconfigure.kubelet_files(planned)
+    if not texts or installation.observe(runner)["unread"]:
+        return planned
+    warnings = dry_start.kubelet(runner, kubelet_settings.with_files({}), kubelet_settings.with_files(texts))
+    steps = kubelet_drain.resets(texts)
+    if steps and module.params["drain"] != "done" and not kubelet_drain.is_drained(kubelet_drain.own_node()):
+        reason = "; ".join(step.reason for step in steps)
+        if module.params["drain"] == "refuse":
+            raise kubelet_drain.refusal(reason)
+        steps = (Step(kubelet_drain.DRAIN, "the node", reason), *steps)
+    return replace(planned, steps=(*steps, *planned.steps), warnings=(*planned.warnings, *warnings))
+
+
+def _needs_drain(planned: Plan) -> bool:
+    return any(step.action == kubelet_drain.DRAIN for step in planned.steps)
+
+
+def _is_due(module: Call, planned: Plan) -> bool:
+    return planned.changed and not module.check_mode and not _needs_drain(planned)
 
 
 def _result(module: Call, planned: Plan) -> dict[str, Any]:
     if any(step.action == drift.KUBELET for step in planned.steps):
         planned = drift.with_unread(planned, installation.observe(Runner(module))["unread"])
-    return planned.as_result()
+    drain = _needs_drain(planned)
+    uncordon = drain or kubelet_drain.own_node().cordoned_by == kubelet_drain.CORDON
+    if uncordon and module.check_mode:
+        last = Step(kubelet_drain.UNCORDON, "the node", "it is drained for its kubelet settings")
+        planned = replace(planned, steps=(*planned.steps, last))
+    elif drain:
+        planned = Plan()
+    return {**planned.as_result(), "needs_drain": drain, "needs_uncordon": uncordon}
 
 
 def _control_plane(module: Call, cluster: config.Cluster, node: config.Node) -> dict[str, Any]:
@@ -143,12 +182,14 @@ def _settings(module: Call, client: api.ApiClient, cluster: config.Cluster, node
         )
     planned = drift.with_rename(drift.plan(wanted, live, names), wanted, live, identity.observe)
     safety.refuse(drift.refuse_losing(planned, manual))
+    planned = _with_kubelet_checked(module, planned)
     if restarted := reconfigure.restarted(planned):
         guard.require_spare(restarted)
     if "etcd" in restarted:
         require_safe_etcd_version(live.manifests.get("etcd", ""), wanted.manifests["etcd"])
         own_etcd.require_quota(*(static_pod.parse(one.manifests.get("etcd", "")) for one in (live, wanted)))
-    if planned.changed and not module.check_mode:
+        dry_start.etcd(live.manifests.get("etcd", ""), wanted.manifests["etcd"])
+    if _is_due(module, planned):
         if "etcd" in restarted and own_etcd.prepare_for(static_pod.parse(wanted.manifests["etcd"]).version):
             guard.require_spare(restarted)
         done = reconfigure.act(runner, planned, documents, client.url)

@@ -12,6 +12,7 @@ CONTROL_PLANE = "control_plane"
 WORKERS = "workers"
 GROUPS = (CONTROL_PLANE, WORKERS, "windows_workers", "etcd", "load_balancers")
 PREFIX = "kubeops_"
+NODE_KUBELET = "kubeops_node_kubelet_config"
 # Group of the Windows workers without connection settings in the inventory. Playbooks skip them.
 LEFT_ALONE = "kubeops_left_alone"
 
@@ -380,7 +381,9 @@ VARIABLES: tuple[Variable, ...] = (
         control_plane_same=True,
     ),
     Variable("kubeops_patches", "str", "", "Directory on the controller with kubeadm patches."),
-    Variable("kubeops_kubelet_config", "dict", {}, "Fields of KubeletConfiguration.", control_plane_same=True),
+    Variable(
+        "kubeops_kubelet_config", "dict", {}, "Fields of KubeletConfiguration for all nodes.", control_plane_same=True
+    ),
     Variable("kubeops_kube_proxy_config", "dict", {}, "Fields of KubeProxyConfiguration.", control_plane_same=True),
     Variable(
         "kubeops_hardening",
@@ -478,6 +481,20 @@ VARIABLES: tuple[Variable, ...] = (
         "Node taints: a list of mappings with C(key), C(value) and C(effect). On a control plane node, any list, even "
         "C([]), replaces kubeadm's default taint.",
         per_host=True,
+    ),
+    Variable(
+        "kubeops_node_kubelet_config",
+        "dict",
+        {},
+        "Fields of KubeletConfiguration for a group or host. They are merged over O(kubeops_kubelet_config), and "
+        "C(null) removes a field. A node without this variable has the cluster's settings.",
+        per_host=True,
+    ),
+    Variable(
+        "kubeops_kubelet_drain",
+        "bool",
+        False,
+        "Allow C(create_cluster) to drain nodes, one at a time, if their CPU or memory manager settings change.",
     ),
     Variable(
         "kubeops_swap",

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
+from ...module_utils._core.finding import some
 from . import typical
 
 COMPLETE = "complete"
@@ -16,6 +17,8 @@ COMPLETE = "complete"
 CLUSTER = "cluster"
 VERIFY = "cluster_verify"
 NOT_CHECKED = "drift could not be checked"
+# Rules of kubeadm_reconfigure that no earlier step of the run can satisfy.
+REFUSED_SETTINGS = ("kubelet.drain", "settings.rejected")
 # Old copies expire without any change, so their removal is not drift.
 HOUSEKEEPING = ("old_copies",)
 # Nodes that are only in the cluster or only in the inventory. They are reported, but never changed.
@@ -106,6 +109,20 @@ def decide(
     return Plan(tuple(changes), tuple(node.host for node in nodes if node.host in due), whole, setup=setup)
 
 
+def refusals(nodes: Sequence[Node]) -> list[str]:
+    """Why settings cannot be applied, with the hosts.
+
+    Workers were compared with the cluster's current kubelet configuration. If that changes, they decide in their turn.
+    """
+    parts = [(node, part) for node in nodes for part in (node.parts or {}).values()]
+    pending = any(part.get("kubelet_config_changed") for __, part in parts)
+    hosts: dict[str, list[str]] = {}
+    for node, part in parts:
+        if part.get("rule") in REFUSED_SETTINGS and not (pending and node.role == "worker"):
+            hosts.setdefault(part["msg"], []).append(node.host)
+    return [f"{some(names)}: {message}" for message, names in hosts.items()]
+
+
 def _is_compared(node: Node) -> bool:
     """Whether the node is complete, and its comparison shows everything that its roles would change."""
     parts = (node.parts or {}).values()
@@ -154,7 +171,8 @@ def _of_node(node: Node, roles: Mapping[str, str]) -> Iterator[Change]:
 
 def _of_part(host: str, role: str, part: Mapping[str, Any]) -> Iterator[Change]:
     if part.get("failed"):
-        yield _change(role, host, NOT_CHECKED, str(part["msg"]))
+        change = "apply the new settings" if part.get("rule") in REFUSED_SETTINGS else NOT_CHECKED
+        yield _change(role, host, change, str(part["msg"]))
     elif part.get("plan"):
         for step in part["plan"]:
             yield _change(role, host, f"{step['action']} {step['target']}", step["reason"])

@@ -8,3 +8,9 @@
   register: __control_plane_settings
   # A setting that fails here must not reach another node.
   any_errors_fatal: true
+
+- name: Apply settings that need a drain
+  ansible.builtin.include_tasks: drain.yml
+  when:
+    - __control_plane_settings.needs_uncordon | default(false)
+    - not __control_plane_revive_only | default(false)

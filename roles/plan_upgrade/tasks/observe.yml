@@ -3,6 +3,7 @@
 - name: Observe the node
   kubeops.cluster.upgrade_node_facts:
     patches: "{{ __plan_upgrade_options.patches }}"
+    patch_files: "{{ __plan_upgrade_options.patch_files }}"
     disk_paths: "{{ plan_upgrade_disk_free_mib | list }}"
     settle_timeout: "{{ plan_upgrade_settle_timeout }}"
     target: "{{ __plan_upgrade_options.target }}"

@@ -32,11 +32,22 @@
     extra: "{{ __worker_options.extra }}"
     keep_kubelet_flags: "{{ __worker_options.keep_kubelet_flags }}"
     kubelet_config_pending: "{{ __worker_options.kubelet_config_pending }}"
+    patch_files: "{{ __worker_options.patch_files }}"
+    drain: "{{ __worker_options.drain }}"
   vars:
     __worker_options: >-
       {{ lookup('kubeops.cluster.module_options', 'create/worker.py:settings',
                 per_host={'reconfigured': '__control_plane_settings'}) }}
   when: ansible_facts.kubeops_node.kubernetes.state == 'complete'
+  register: __worker_settings
+
+# Includes with different loop items run one after the other.
+- name: Apply settings that need a drain, one worker at a time
+  ansible.builtin.include_tasks: drain.yml
+  loop: ["{{ inventory_hostname }}"]
+  loop_control:
+    loop_var: __worker_turn
+  when: __worker_settings.needs_uncordon | default(false)
 
 - name: Harden the files of the node
   kubeops.cluster.node_hardening:

@@ -73,6 +73,19 @@ def test_results_of_other_hosts_reach_the_function(tmp_path: Path) -> None:
     assert "managed_files" not in asked
 
 
+@pytest.mark.parametrize("blocked", [False, True])
+def test_workers_are_drained_one_at_a_time_until_one_fails(tmp_path: Path, blocked: bool) -> None:
+    scene = rehearsal(tmp_path, "complete")
+    scene.groups = {**GROUPS, "workers": ["w1", "w2", "w3"]}
+    due = {f"kubeadm_reconfigure {host}": {"needs_drain": True, "needs_uncordon": True} for host in ("w1", "w3")}
+    scene.answers = {**scene.answers, **due, "node_drain": {"failed": blocked}}
+    done = scene.run_plays([play("workers", role("worker"))], kubeops_kubelet_drain="true")
+    assert bool(done.returncode) == blocked, done.stdout + done.stderr
+    calls = [call for call in scene.calls if call.module == "node_drain" or call.asked.get("drain") == "done"]
+    turns = [["w1"], ["w3"]] if blocked else [["w1"] * 3 + ["w3"] * 3, ["w3"] * 3 + ["w1"] * 3]
+    assert [call.host for call in calls] in turns
+
+
 def test_an_error_of_the_function_fails_the_task_with_its_fix(tmp_path: Path) -> None:
     done = rehearsal(tmp_path, "complete").run_plays([play("workers", role("worker"))], kubeops_hardening="hard")
     assert done.returncode != 0

@@ -19,7 +19,7 @@ from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._host import duplicate_manifests
 from ..._kube import kubeconfig, static_pod
-from ..._kubeadm import drift, generate, kubelet_settings, state, upgrade_trial
+from ..._kubeadm import drift, generate, kubelet_drain, kubelet_settings, state, upgrade_trial
 from ..._kubeadm.installation import environment_files
 from ..._pki import check, load
 from ..._version.version import numbers
@@ -71,6 +71,7 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
     options = _kubelet_options(runner)
     wanted, kubelet_note = _kubelet_config(runner, patches, kubelet if kubernetes.get("kubelet_healthy") else "")
     used = kubelet_settings.config()
+    resets = kubelet_drain.resets({paths.KUBELET_CONFIG: wanted}) if wanted and used == kubelet else ()
     return {
         "name": kubernetes.get("node_name", ""),
         "state": kubernetes.get("state", state.ABSENT),
@@ -86,6 +87,7 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
         "selinux": selinux.enforcing() is not None,
         "subordinate_ids": _subordinate_ids(runner),
         "kubelet_drift": kubelet_diff(kubelet, wanted),
+        "kubelet_resets": [step.reason for step in resets],
         "kubelet_drift_note": kubelet_note,
         "installation": seen.get("installation") or {},
         "duplicate_manifests": [found.as_dict() for found in duplicate_manifests.find()],

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -91,6 +91,12 @@ class Client:
     def stop_container(self, container: str, grace: int = 0) -> None:
         """Send the stop signal, and kill the container after `grace` seconds."""
         self._call("RuntimeService/StopContainer", _naming(container) + grpc.with_number(2, grace), STOP_TIMEOUT)
+
+    def stderr_of(self, container: str, argv: Sequence[str], seconds: int) -> str:
+        """Run a command in a running container, and return its standard error whatever its exit code is."""
+        command = b"".join(grpc.with_field(2, word.encode()) for word in argv)
+        request = _naming(container) + command + grpc.with_number(3, seconds)
+        return _text(self._call("RuntimeService/ExecSync", request, seconds), 2)
 
     def sandboxes(self) -> list[Sandbox]:
         """All pod sandboxes, ready or not."""

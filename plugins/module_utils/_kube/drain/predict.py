@@ -152,7 +152,7 @@ def _losses(pod: Pod, accepted: Accepted) -> Iterator[Blocker]:
 
 
 def _option(name: str) -> str:
-    return f"-e upgrade_cluster_{name}=true (upgrades and patches) or -e remove_node_{name}=true (removals)"
+    return f"-e upgrade_cluster_{name}=true (upgrades, patches, settings) or -e remove_node_{name}=true (removals)"
 
 
 def _budgets(pod: Pod, budgets: Sequence[Budget]) -> Iterator[Blocker]:

@@ -192,7 +192,9 @@ def _kubelet(seen: Seen) -> dict[str, Any]:
     if not seen.part("kubelet"):
         return {}
     by_host = {host: _kubelet_fields(one) for host, one in seen.part("kubelet").items()}
-    fields = agreed(by_host, seen.value(KUBELET), KUBELET, ", and those for single nodes in kubeops_patches")
+    fields = agreed(
+        by_host, seen.value(KUBELET), KUBELET, ", and those for single nodes in kubeops_node_kubelet_config"
+    )
     defaults = leaves({**KUBELET_DEFAULTS, "clusterDomain": seen.value("kubeops_dns_domain")})
     config = _nested({path: value for path, value in fields.items() if value != defaults.get(path)})
     if config.get("featureGates") == seen.value(FEATURE_GATES):

@@ -47,10 +47,10 @@ CRI_SOCKETS = {name: f"unix:///var{path}" for name, path in paths.CRI_SOCKETS.it
 
 
 def patches(host: Host, role: str, place: str = paths.KUBEOPS) -> list[dict[str, str]]:
-    """Files with kubeadm's patches, by the variables of a role. place: a directory of the node."""
+    """Files with kubeadm's patches, by a role's variables and the node's kubelet settings. place: on the node."""
     directory = str(host[f"{role}_patches"] or "")
     found = [str(path) for path in Path(host.find(directory)).glob("[!.]*") if path.is_file()] if directory else []
-    return patch_files(found, place) if found else []
+    return patch_files(found, place, None if host.windows else host.get("kubeops_node_kubelet_config"))
 
 
 def patches_directory(files: list[dict[str, str]]) -> str:
@@ -352,9 +352,16 @@ def settings(host: Host) -> dict[str, Any]:
         **documents(host),
         "role": "control_plane",
         "keep_kubelet_flags": not host.in_inventory("control_plane_kubelet_extra_args"),
+        "patch_files": patches(host, "control_plane"),
+        "drain": drain(host),
         "recreate_addons": _lists_addons(host),
         "manual": (host.get("__preflight_live") or {}).get("manual") or {},
     }
+
+
+def drain(host: Host) -> str:
+    """The option drain of kubeadm_reconfigure."""
+    return "request" if host.get("kubeops_kubelet_drain") and host.yes("kubeops_kubelet_drain") else "refuse"
 
 
 def _lists_addons(host: Host) -> bool:
@@ -364,8 +371,9 @@ def _lists_addons(host: Host) -> bool:
 
 
 def settings_disruption(host: Host, dry_run: DryRun) -> Disruption | None:
-    """An API server that is down already has no clients to lose."""
-    return None if host.node["kubernetes"]["api_ready"] is False else of_plan(dry_run())
+    """An API server that is down already has no clients to lose. A call that requests a drain stops nothing."""
+    planned = {} if host.node["kubernetes"]["api_ready"] is False else dry_run()
+    return None if planned.get("needs_drain") else of_plan(planned)
 
 
 def etcd_disruption(host: Host, dry_run: DryRun) -> Disruption | None:

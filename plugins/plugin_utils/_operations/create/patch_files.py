@@ -6,22 +6,32 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Sequence
+import json
+from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
 from ....module_utils._core import saved_text
+from ....module_utils._kubeadm import overlay
 from ..._inventory import patch_names
 
 HASH_LENGTH = 8
+# kubeadm applies patches in the order of their names, so this one follows the user's.
+NODE_PATCH = "kubeletconfigurationzz-node+merge.json"
 
 
-def patch_files(sources: Sequence[str], directory: str) -> list[dict[str, str]]:
-    """Return one entry for each patch; see the filter patch_files."""
+def patch_files(
+    sources: Sequence[str], directory: str, kubelet: Mapping[str, Any] | None = None
+) -> list[dict[str, str]]:
+    """Return one entry for each patch; see the filter patch_files. kubelet: the node's own settings."""
     # A newer kubeadm may have more targets, and skips the files of others.
     wanted = (patch_names.is_read, patch_names.has_other_target)
     contents = {path.name: _text(path) for path in map(Path, sorted(sources)) if any(one(path.name) for one in wanted)}
+    if kubelet:
+        fields = overlay.read("KubeletConfiguration", kubelet).fields
+        contents[NODE_PATCH] = json.dumps(fields, indent=2, sort_keys=True, default=str) + "\n"
     digest = hashlib.sha256("".join(f"{name}\0{text}\0" for name, text in contents.items()).encode()).hexdigest()
     target = f"{directory}/patches-{digest[:HASH_LENGTH]}"
     return [{"path": f"{target}/{name}", "content": text, "mode": "0644"} for name, text in contents.items()]

@@ -11,7 +11,7 @@ from ..._run.host import Host
 from ..._run.inputs import NO_RESULTS, PerHost
 from ..._run.step import RoleStep, Steps
 from . import new_nodes
-from .control_plane import node_of, patches
+from .control_plane import drain, node_of, patches
 
 
 def files(host: Host) -> dict[str, Any] | None:
@@ -36,7 +36,7 @@ def config_pending(host: Host, reconfigured: PerHost) -> bool:
     return any(reconfigured[name].get("kubelet_config_changed") for name in host.group("control_plane"))
 
 
-def settings(host: Host, *, reconfigured: PerHost = NO_RESULTS) -> dict[str, Any]:
+def settings(host: Host, *, reconfigured: PerHost = NO_RESULTS, drained: bool = False) -> dict[str, Any]:
     """Options for reconfiguring a running worker. Its kubelet flags are kept unless the inventory sets them."""
     return {
         "role": "worker",
@@ -44,6 +44,8 @@ def settings(host: Host, *, reconfigured: PerHost = NO_RESULTS) -> dict[str, Any
         "extra": host["worker_kubeadm_extra"],
         "keep_kubelet_flags": not host.in_inventory("worker_kubelet_extra_args"),
         "kubelet_config_pending": config_pending(host, reconfigured),
+        "patch_files": patches(host, "worker"),
+        "drain": "done" if drained else drain(host),
     }
 
 

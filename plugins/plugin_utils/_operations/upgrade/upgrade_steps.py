@@ -51,8 +51,9 @@ def refuse_request(host: Host) -> None:
 
 
 def node_facts(host: Host, *, plan_only: bool) -> dict[str, Any]:
-    """What the plan asks every node. Patches are where create_cluster has put them."""
-    return {"patches": patches_directory(patches(host, "plan_upgrade")), "target": _target(host, plan_only=plan_only)}
+    """What the plan asks every node."""
+    found = patches(host, "plan_upgrade")
+    return {"patches": patches_directory(found), "patch_files": found, "target": _target(host, plan_only=plan_only)}
 
 
 def _target(host: Host, *, plan_only: bool) -> dict[str, str]:

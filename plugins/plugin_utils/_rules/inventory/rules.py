@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from ....module_utils._core.finding import Finding
 from ..._inventory.model import Inventory, Surroundings
-from ..._inventory.schema import BY_NAME
+from ..._inventory.schema import BY_NAME, NODE_KUBELET
 from . import (
     rules_addons,
     rules_components,
@@ -21,6 +21,7 @@ from . import (
     rules_patches,
     rules_pem,
     rules_pod_network,
+    rules_pools,
     rules_sizes,
     rules_sources,
     rules_transport,
@@ -47,6 +48,7 @@ RULES = (
     *rules_windows.RULES,
     *rules_addons.RULES,
     *rules_components.RULES,
+    *rules_pools.RULES,
     *rules_no_effect.RULES,
 )
 
@@ -58,5 +60,7 @@ def check(inventory: Inventory, around: Surroundings) -> list[Finding]:
 
 def left_to_the_cluster(inventory: Inventory, finding: Finding) -> bool:
     """Whether the finding concerns only unset variables, for which a running cluster may supply other values."""
+    if (finding.rule, finding.variable) == ("components.kubelet", NODE_KUBELET):
+        return not inventory.is_given("kubeops_kubelet_config")
     about = {finding.variable, *finding.related} & {*BY_NAME}
     return bool(about) and not any(BY_NAME[name].required or inventory.is_given(name) for name in about)

@@ -17,6 +17,7 @@ from ....module_utils._version.version import KubeVersion, Minor
 from ..._inventory.kubespray.table import API_SERVER, CONFIGURED_PLUGINS, CONTROLLER_MANAGER
 from ..._inventory.live_settings import ETCD_FLAGS, EXTRA, FEATURE_GATES, KUBE_PROXY, KUBELET
 from ..._inventory.model import Inventory, Surroundings, as_int, networks_or_none
+from ..._inventory.schema import NODE_KUBELET
 from ..._inventory.suggestions import NODE_PREFIX
 from . import kubelet_fields, old_gates
 
@@ -69,6 +70,8 @@ def _gates(inventory: Inventory) -> Iterator[tuple[str, Any]]:
 
 def kubelet(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """A patch or a flag may supply what is missing. Then this is only a warning."""
+    if inventory.nodes and all(_of_host(inventory, NODE_KUBELET, host) for host in inventory.nodes):
+        return  # no kubelet has the cluster's settings alone; see rules_pools.py
     others = ("kubeops_patches", *KUBELET_FLAGS)
     elsewhere = any(map(inventory.is_given, others)) or "kubeletExtraArgs" in str(inventory.value(EXTRA))
     for message, fix in kubelet_fields.conflicts(_kubelet(inventory)):

@@ -15,12 +15,44 @@ from ....module_utils._core.finding import WARNING, Finding, shown
 from ....module_utils._core.forms import is_url
 from ....module_utils._host.runtime.mirrors import DOCKER_HUB, DOCKER_HUB_HOST
 from ..._inventory.model import Inventory, Surroundings, as_address, each_value, hosts_to_name
-from ..._inventory.schema import CONTROL_PLANE, VARIABLES
+from ..._inventory.schema import BY_NAME, CONTROL_PLANE, NODE_KUBELET, VARIABLES
 from .rules_variables import shared_part
 
 NO_PROXY = "kubeops_no_proxy"
 DOCKER_HUB_NAMES = ("index.docker.io", "registry.hub.docker.com", "hub.docker.com", DOCKER_HUB_HOST)
 URLS = ("kubeops_repository_url", "kubeops_repository_key", "etcd_download_url", "container_runtime_repository")
+ONCE = "set it once, in group_vars/all"
+FOR_POOLS = {"kubeops_kubelet_config": f"for a group or host, rename it to {NODE_KUBELET}, which is merged over it"}
+# Role variables that configure the whole cluster, with the collection-wide variables that they follow.
+OF_ROLES = {
+    **{
+        one.name.replace("kubeops_", "control_plane_"): one.name
+        for one in VARIABLES
+        if one.same or one.control_plane_same
+    },
+    **{f"control_plane_{name}_extra_volumes": "" for name in ("api_server", "controller_manager", "scheduler")},
+    **{f"cni_{name}": f"kubeops_{name}" for name in ("pod_subnet", "service_subnet", "flannel_vxlan")},
+    "cni_plugin": "kubeops_cni",
+    "cni_manifest": "",
+    "kubelet_serving_enabled": "kubeops_kubelet_serving_certificates",
+}
+
+
+def of_roles(inventory: Inventory) -> Iterator[Finding]:
+    """Cluster-wide role variables that differ from the first control plane node. Values may be secret."""
+    for name in (one for one in OF_ROLES if inventory.is_given(one) and inventory.control_planes):
+        follows, first = OF_ROLES[name], inventory.control_planes[0]
+        given = {host: inventory.variables.get(host, {}).get(name) for host in inventory.hosts}
+        values = {
+            host: shared_part(BY_NAME[follows], inventory.value(follows, host) if one is None else one)
+            if follows
+            else one or None
+            for host, one in given.items()
+            if one is not None or host in inventory.control_planes
+        }
+        if hosts := tuple(host for host, one in values.items() if one != values[first]):
+            message = f"applies to the whole cluster, but has another value on {first}"
+            yield Finding("variables.differ", WARNING, message, FOR_POOLS.get(follows, ONCE), hosts, name)
 
 
 def of_other_hosts(inventory: Inventory, kept: Mapping[str, Mapping[str, Any]]) -> Iterator[Finding]:
@@ -42,7 +74,7 @@ def of_other_hosts(inventory: Inventory, kept: Mapping[str, Mapping[str, Any]]) 
                 f"the cluster's configuration takes this setting from the group {CONTROL_PLANE}, which has {theirs}"
             )
             value = "(hidden)" if variable.secret else shown(given[hosts[0]])
-            yield Finding("variables.differ", WARNING, message, "set it once, in group_vars/all", hosts, name, value)
+            yield Finding("variables.differ", WARNING, message, FOR_POOLS.get(name, ONCE), hosts, name, value)
 
 
 def docker_hub(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:

@@ -11,6 +11,7 @@ from ....module_utils._core.finding import ERROR, WARNING, Finding
 from ....module_utils._network.cni import calico
 from ....module_utils._version.releases import CGROUP_V1_REFUSED_SINCE, floors
 from ....module_utils._version.version import Minor, numbers
+from ..inventory.rules_pools import patched
 from ..inventory.rules_version import line
 from .model import Facts, Observed, Thresholds, section
 
@@ -68,7 +69,7 @@ def cgroup(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     for host, facts in observed.nodes():
         if section(facts, "cgroup").get("version") != 1:
             continue
-        overlay = observed.inventory.value("kubeops_kubelet_config", host)
+        overlay = patched(*(observed.inventory.value(f"kubeops_{own}kubelet_config", host) for own in ("", "node_")))
         allowed = isinstance(overlay, Mapping) and overlay.get("failCgroupV1") is False
         refused = minor >= CGROUP_V1_REFUSED_SINCE and not allowed
         fix = "add systemd.unified_cgroup_hierarchy=1 to the kernel's command line and reboot"

@@ -356,9 +356,13 @@ def _drift(seen: Seen) -> Iterator[Finding]:
 
 
 def _kubelet_drift(name: str, facts: Mapping[str, Any]) -> Iterator[Finding]:
-    """Only warnings: every node gets the cluster's configuration, and the difference may be harmless."""
-    fix = "move the change into kubeops_kubelet_config or a patch in kubeops_patches, and run create_cluster.yml"
-    if facts["kubelet_drift"]:
+    """Every node gets the cluster's configuration with its own settings. Most differences are harmless."""
+    fix = "move the change into kubeops_kubelet_config or kubeops_node_kubelet_config, and run create_cluster.yml"
+    if facts.get("kubelet_resets"):
+        message = f"the kubelet would not start after the upgrade, because {' and '.join(facts['kubelet_resets'])}"
+        fix = "put the node's settings into kubeops_node_kubelet_config, or apply the change with create_cluster first"
+        yield Finding("gate.drift", ERROR, message, fix, (name,))
+    elif facts["kubelet_drift"]:
         message = "the kubelet's config.yaml differs from the cluster's: the upgrade overwrites it (see the diff)"
         yield Finding("gate.drift", WARNING, message, fix, (name,))
     elif facts["kubelet_drift_note"]:

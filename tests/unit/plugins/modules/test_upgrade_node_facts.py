@@ -26,7 +26,7 @@ def test_waits_before_it_looks(monkeypatch: pytest.MonkeyPatch, ended: bool) -> 
 
     monkeypatch.setattr(upgrade_node_facts.journal, "settle", settle)
     monkeypatch.setattr(upgrade_node_facts.node, "probe", probe)
-    params = {"patches": "", "disk_paths": [], "target": {}, "settle_timeout": 0, "lock_timeout": 9}
+    params = {"patches": "", "patch_files": [], "disk_paths": [], "target": {}, "settle_timeout": 0, "lock_timeout": 9}
     module: Any = SimpleNamespace(params=params)
     facts = upgrade_node_facts.observe(module)["ansible_facts"]["kubeops_upgrade"]
     assert facts == {**WELL, "busy": not ended, "target": {}}

@@ -113,7 +113,7 @@ WITHOUT_VALUE = """
     hosts.duplicate_* kubeadm.audit_policy transport.external_etcd transport.line_break transport.repository_login
     variables.addon variables.blank variables.differ variables.etcd_extra_args variables.file_* variables.ignore_all
     variables.kubelet_overlay variables.overlay variables.patches variables.pem variables.proxy_password
-    variables.unknown variables.unused vip.unused dns.*
+    variables.node_kubelet variables.unknown variables.unused vip.unused dns.*
 """
 END = r"(?:, (?:as|and|or|in) | or |$)"
 FORMS = (

@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# For kubelet settings that need a drained node. After a failure, the node stays cordoned until the next run.
+---
+- name: Drain the node for its kubelet settings
+  kubeops.cluster.node_drain:
+    batches: [["{{ control_plane_node_name }}"]]
+    reason: kubelet settings
+    timeout: "{{ upgrade_cluster_drain_timeout | default(omit) }}"
+    delete_empty_dir: "{{ upgrade_cluster_delete_empty_dir | default(omit) }}"
+    evict_unmanaged: "{{ upgrade_cluster_evict_unmanaged | default(omit) }}"
+    wait_for: "{{ upgrade_cluster_wait_for | default(omit) }}"
+    wait_timeout: "{{ upgrade_cluster_wait_timeout | default(omit) }}"
+  when: __control_plane_settings.needs_drain
+  any_errors_fatal: true
+
+- name: Apply the settings to the drained node
+  # Runs kubeadm_reconfigure on the host, in maintenance if necessary: create/control_plane.py:settings
+  kubeops.cluster.node_step:
+    name: control_plane_settings
+    options: {drain: done}
+  when: __control_plane_settings.needs_drain and not ansible_check_mode
+  any_errors_fatal: true
+
+- name: Uncordon the node after its kubelet settings
+  kubeops.cluster.node_drain:
+    batches: [["{{ control_plane_node_name }}"]]
+    reason: kubelet settings
+    state: schedulable
+  any_errors_fatal: true
