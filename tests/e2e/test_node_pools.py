@@ -129,7 +129,8 @@ def test_refusals_come_before_any_change(pooled: Cluster) -> None:
         *("cp1: etcd rejects", "unknown auto-compaction-mode", "w2: the kubelet rejects", "oomScoreAdj"),
         *("w1: the new kubelet settings need a drained node", "kubeops_kubelet_drain=true"),
     )
-    assert_refused(run(pooled, CHANGED, kubeops_cni="flannel"), "network.second")
+    ignored = {"bundle.network": "the bundle need not have flannel"}
+    assert_refused(run(pooled, CHANGED, kubeops_cni="flannel", preflight_ignore=ignored), "network.second")
     assert (kubelets(pooled), pooled.containers("cp1", "etcd")) == before
 
 

@@ -351,6 +351,10 @@ def _drift(seen: Seen) -> Iterator[Finding]:
             )
             fix = "move the change into the inventory, as a setting or a kubeadm patch, and run create_cluster.yml"
             yield Finding("gate.drift", ERROR, message, fix, (name,))
+        for reason in facts.get("kubelet_resets", ()):
+            message = f"the kubelet would not start after the upgrade, because {reason}"
+            fix = "put the node's settings into kubeops_node_kubelet_config, or run create_cluster before the upgrade"
+            yield Finding("gate.drift", ERROR, message, fix, (name,))
     for name in seen.compared_kubelets:
         yield from _kubelet_drift(name, seen.nodes[name])
 
@@ -358,11 +362,7 @@ def _drift(seen: Seen) -> Iterator[Finding]:
 def _kubelet_drift(name: str, facts: Mapping[str, Any]) -> Iterator[Finding]:
     """Every node gets the cluster's configuration with its own settings. Most differences are harmless."""
     fix = "move the change into kubeops_kubelet_config or kubeops_node_kubelet_config, and run create_cluster.yml"
-    if facts.get("kubelet_resets"):
-        message = f"the kubelet would not start after the upgrade, because {' and '.join(facts['kubelet_resets'])}"
-        fix = "put the node's settings into kubeops_node_kubelet_config, or apply the change with create_cluster first"
-        yield Finding("gate.drift", ERROR, message, fix, (name,))
-    elif facts["kubelet_drift"]:
+    if facts["kubelet_drift"]:
         message = "the kubelet's config.yaml differs from the cluster's: the upgrade overwrites it (see the diff)"
         yield Finding("gate.drift", WARNING, message, fix, (name,))
     elif facts["kubelet_drift_note"]:
