@@ -43,6 +43,7 @@ action_groups:
     - kube_proxy_mode
     - kubeadm_init
     - kubeadm_join
+    - kubeadm_rebuild
     - kubeadm_reconfigure
     - kubeadm_repair
     - kubeadm_token
@@ -93,6 +94,7 @@ action_groups:
     - role_plan
     - runtime_restart
     - secrets_encryption
+    - snapshot_objects
     - stale_nodes
     - static_pods
     - submit_plan
