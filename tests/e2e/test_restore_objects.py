@@ -13,6 +13,7 @@ import uuid
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
@@ -50,7 +51,7 @@ def backup(one: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Path:
     directory = tmp_path_factory.mktemp("backup")
     subprocess.run(["age-keygen", "-o", directory / "identity"], check=True)
     recipient = subprocess.check_output(["age-keygen", "-y", directory / "identity"], text=True).strip()
-    given = {"etcd_backup_controller_directory": str(directory), "etcd_backup_recipients": [recipient]}
+    given: dict[str, Any] = {"etcd_backup_controller_directory": str(directory), "etcd_backup_recipients": [recipient]}
     run = one.run(playbook="backup_etcd", extra=given)
     assert run.rc == 0, run.tail()
     (path,) = directory.glob("*.db")
@@ -71,7 +72,7 @@ def restore(cluster: Cluster, *options: str, refusal: str = "", **given: object)
 
 def test_a_deleted_namespace_returns_with_approval(one: Cluster, backup: Path, tmp_path: Path) -> None:
     plan = tmp_path / "plan.json"
-    given = {
+    given: dict[str, Any] = {
         "snapshot": backup.with_name("shop.age"),
         "decryption_file": backup.with_name("identity"),
         "namespaces": "shop",
@@ -131,7 +132,7 @@ def test_a_complete_backup_has_the_key_that_the_cluster_has_removed(one: Cluster
     rotation = {"encrypt_secrets_key_created_before": f"{clock.now():%FT%TZ}", "encrypt_secrets_remove_old_keys": True}
     run = one.run(playbook="encrypt_secrets", extra={**rotation, "kubeops_confirm": name})
     assert run.rc == 0, run.tail()
-    given = {"snapshot": backup, "kinds": "secret,cm", "names": "login"}
+    given: dict[str, Any] = {"snapshot": backup, "kinds": "secret,cm", "names": "login"}
     restore(one, refusal="a key that the cluster does not have", **given)
     restore(one, decryption_file=backup.with_name("identity"), **given)
     assert shop.ENCODED in one.kubectl("cp1", "-n shop get secret login -o json")
