@@ -7,6 +7,8 @@ ARGS ?=
 export PATH := $(CURDIR)/$(VENV):$(PATH)
 export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
 export ANSIBLE_COLLECTIONS_PATH := $(CURDIR)/.build/collections
+# Tests start Python thousands of times, and each start would compile its imports again.
+unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
 .PHONY: help venv check test unit lint sanity docs build demo cluster clean bench fuzz molecule
