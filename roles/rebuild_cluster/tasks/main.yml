@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Require the cluster's name, a backup and every host
+  # Decides on the controller: rebuild/plan.py:request
   kubeops.cluster.role_plan: {role: rebuild_cluster_request}
   run_once: true
 
@@ -10,6 +11,7 @@
     etcd_fetch_snapshot: "{{ rebuild_cluster_snapshot }}"
 
 - name: Verify the backup and its keys
+  # Decides on the controller: rebuild/backup.py:verified
   kubeops.cluster.role_plan:
     role: rebuild_cluster_backup
     inputs:
@@ -22,6 +24,7 @@
   run_once: true
 
 - name: Compare the backup with the inventory
+  # Decides on the controller: rebuild/plan.py:inventory
   kubeops.cluster.role_plan:
     role: rebuild_cluster_inventory
     inputs:
@@ -43,6 +46,7 @@
   register: __rebuild_cluster_observed
 
 - name: Refuse while any of it exists, and plan the rebuild
+  # Decides on the controller: rebuild/plan.py:decide
   kubeops.cluster.role_plan:
     role: rebuild_cluster
     inputs:

@@ -138,7 +138,8 @@ def _catalog(host: Host) -> catalog.Catalog:
     try:
         entries = etcd_backup_settings({"retention": {}, "targets": given})["targets"]
     except AnsibleFilterError as error:
-        raise Refusal("etcd_backup_targets is invalid", str(error).partition(": ")[2]) from error
+        fix = "correct it; docs/backup_targets.md lists the options"
+        raise Refusal("etcd_backup_targets is invalid", str(error).partition(": ")[2], fix) from error
     targets, failed = [], []
     for entry in entries:
         try:

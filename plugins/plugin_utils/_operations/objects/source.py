@@ -48,7 +48,8 @@ def chosen(host: Host, *, source: Result, checked: PerHost) -> dict[str, Any]:
     node = next((name for name in names if "cluster" in checked[name]), "")
     if not node:
         replies = "; ".join(f"{name}: {checked[name].get('msg')}" for name in names)
-        raise Refusal("no control plane node in this run can read the snapshot", replies, rule="objects.hosts")
+        fix = "correct that on one of them, or run diagnose_cluster"
+        raise Refusal("no control plane node in this run can read the snapshot", replies, fix, rule="objects.hosts")
     cluster = checked[node]["cluster"]
     _refuse_other_cluster(host, source["facts"], cluster)
     keys = path_of(host, "restore_objects_encryption_file") or _old_keys(host, source, cluster)
