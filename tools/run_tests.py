@@ -36,7 +36,7 @@ from tools.lab_bundle import cache
 from tools.packages import PackageError
 
 REPORTS = paths.BUILD / "reports"
-MINUTES = 60  # for everything: a net under a slow machine, not the time it should take
+MINUTES = 80  # for everything: a net under a slow machine, not the time it should take
 INTERRUPT_GRACE = 60  # seconds that a suite gets to remove its machines after its time is over
 FULL = "KUBEOPS_E2E_FULL"  # set for what takes too long for every run
 QUICK_SCENARIOS = ("node_prep",)  # the Molecule scenarios of every run
