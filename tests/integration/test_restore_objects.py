@@ -97,7 +97,7 @@ def server(
 ) -> Iterator[tuple[ApiClient, Path]]:
     directory, version = tmp_path_factory.mktemp("api"), f"v{request.param}"
     files = json.loads((BUNDLE / "manifest.json").read_text())["files"]
-    image = next(one for one in files if one["name"].endswith(f"/{MANAGER}:{version}"))
+    (image,) = (one for one in files if one["name"].endswith(f"/{MANAGER}:{version}"))
     programs.unpack(str(BUNDLE / image["path"]), [MANAGER], str(directory))
     Path(shutil.copy(max(published_charts.bundled("binary", "kubectl").values()), directory / "kubectl")).chmod(0o755)
     with api_server.running(directory, "--watch-cache=false", version=version) as session:

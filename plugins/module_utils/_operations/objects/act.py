@@ -161,7 +161,8 @@ class Restore:
         self._backup.touch(mode=0o600)
         metadata = {name: value for name, value in body["metadata"].items() if name != "resourceVersion"}
         with self._backup.open("a", encoding="ascii") as file:
-            print(json.dumps({**body, "metadata": metadata}), file=file, flush=True)
+            file.write(json.dumps({**body, "metadata": metadata}) + "\n")
+            file.flush()
             os.fsync(file.fileno())
 
     def _send(self, item: Item, method: str, path: str, body: Body, options: str = "") -> None:

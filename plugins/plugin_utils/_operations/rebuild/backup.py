@@ -86,8 +86,8 @@ def archived(path: str) -> Files:
 
 def _read(path: str, key_file: str, *, without_hash: bool) -> tuple[snapshot.Facts, dict[bytes, bytes]]:
     opened = stored_snapshot.opened(path, packing.Packer(Runner(Programs()), key_file), without_hash=without_hash)
-    with opened as (plain, facts), Path(plain).open("rb") as file:
-        with mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
+    with opened as (plain, facts):
+        with Path(plain).open("rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
             values = bolt.values(data, stored.PREFIXES)
         return facts, values
 

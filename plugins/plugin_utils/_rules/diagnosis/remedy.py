@@ -88,9 +88,9 @@ def check(name: str, *options: str) -> Command:
     return replace(playbook(name, *options), repairs=False)
 
 
-def module(name: str, host: str, /, **options: str) -> Command:
+def module(module_name: str, host: str, /, **options: str) -> Command:
     """A module that repairs from this host."""
-    return Command(MODULE, (name,), json.dumps(options), on=(host,))
+    return Command(MODULE, (module_name,), json.dumps(options), on=(host,))
 
 
 def shell(script: str) -> Command:
