@@ -285,10 +285,13 @@ class Cluster:
         process.communicate()
         return None
 
-    def _started(self, playbook: str, extra: Mapping[str, object] | None = None) -> subprocess.Popen[str]:
+    def _started(
+        self, playbook: str, extra: Mapping[str, object] | None = None, options: Sequence[str] = ()
+    ) -> subprocess.Popen[str]:
         return subprocess.Popen(
-            self.command(playbook=playbook, extra=extra), cwd=REPO, env=self.environment, start_new_session=True,
+            self.command(*options, playbook=playbook, extra=extra), cwd=REPO, env=self.environment,
             text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            start_new_session=True,
         )  # fmt: skip
 
     def run_while(
@@ -307,12 +310,17 @@ class Cluster:
         return PlaybookRun(process.wait(), "".join(lines), time.monotonic() - started)
 
     def run_killed_in(
-        self, task: str, after: float, playbook: str, extra: Mapping[str, object] | None = None
+        self,
+        task: str,
+        after: float,
+        playbook: str,
+        extra: Mapping[str, object] | None = None,
+        options: Sequence[str] = (),
     ) -> PlaybookRun | None:
         """Like run_killed_when, so many seconds after the first task whose name has these words began."""
         task_names.require(task)
         started, heading = time.monotonic(), re.compile(rf"^TASK \[.*{re.escape(task)}")
-        process = self._started(playbook, extra)
+        process = self._started(playbook, extra, options)
         lines: list[str] = []
         assert process.stdout
         for line in process.stdout:

@@ -26,14 +26,14 @@ TASKS = {
 }
 
 
-def killed_and_completed(cluster: Cluster, playbook: str, /, **extra: object) -> None:
+def killed_and_completed(cluster: Cluster, playbook: str, /, *options: str, **extra: object) -> None:
     """Kill one run at each of the playbook's TASKS. The run after them must succeed without help."""
     killed = []
     for task in TASKS[playbook]:
-        finished = cluster.run_killed_in(task, SECONDS_INTO_TASK, playbook, extra)
+        finished = cluster.run_killed_in(task, SECONDS_INTO_TASK, playbook, extra, options)
         print(f"{playbook} at {task!r}: {'killed' if finished is None else 'the run ended first'}")
         assert finished is None or finished.rc == 0, finished.tail()
         killed.append(finished is None)
     assert any(killed), f"No run of {playbook} reached one of these tasks: {TASKS[playbook]}"
-    run = cluster.run(playbook=playbook, extra=extra)
+    run = cluster.run(*options, playbook=playbook, extra=extra)
     assert run.rc == 0, run.tail()

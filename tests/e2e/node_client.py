@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
 from tests import quiet
@@ -34,27 +34,33 @@ for number in itertools.takewhile(lambda _number: not pathlib.Path(stop).exists(
     except (OSError, http.client.HTTPException) as error:
         failure = type(error).__name__
     connection.close()
-    print(f"{time.strftime('%X')} {server} {failure}" if failure else "ok", flush=True)
+    took = time.monotonic() - started
+    print(f"{took:.2f} {time.strftime('%X')} {server} {failure or 'ok'}", flush=True)
     time.sleep(max(0, started + 0.1 - time.monotonic()))
 """
 
 
 @contextmanager
-def requests(cluster: Cluster, node: str, step: str) -> Iterator[dict[str, Counted]]:
-    """The counts of both clients are complete after the block, and are printed."""
+def requests(
+    cluster: Cluster, node: str, step: str, names: Sequence[str] = (ENDPOINT, SERVICE)
+) -> Iterator[dict[str, Counted]]:
+    """The counts of these clients are complete after the block, and are printed."""
     quiet.wait()
     service = cluster.kubectl("cp2", "get service kubernetes -o jsonpath='{.spec.clusterIP}'").strip()
-    counted, base = {ENDPOINT: Counted(), SERVICE: Counted()}, "/run/api-client"
+    counted, base = {name: Counted() for name in names}, "/run/api-client"
     cluster.sh(node, f"rm -f {base}.*; cat > {base}.py <<'EOF'\n{PROGRAM}\nEOF")
-    for name, server in ((ENDPOINT, ""), (SERVICE, f"{service}:443")):
+    for name in names:
+        server = f"{service}:443" if name == SERVICE else ""
         start = f"systemd-run --collect --unit api-client-{name} -p StandardOutput=truncate:{base}.{name}"
         cluster.sh(node, f"systemctl stop api-client-{name}; {start} python3 {base}.py {node} {base}.stop {server}")
     try:
         yield counted
     finally:
-        running = cluster.sh(node, f"systemctl is-active api-client-{ENDPOINT}; touch {base}.stop").strip()
+        running = cluster.sh(node, f"systemctl is-active api-client-{names[0]}; touch {base}.stop").strip()
         for name, one in counted.items():
             lines = cluster.sh(node, f"cat {base}.{name}").splitlines()
-            one.requests, one.failures = len(lines), [line for line in lines if line != "ok"]
+            one.requests, one.failures = len(lines), [line for line in lines if not line.endswith(" ok")]
+            one.slowest, moment = max(((float(line.split()[0]), line.split()[1]) for line in lines), default=(0.0, ""))
             print(f"\n{step}, {name}: {len(one.failures)} of {one.requests} requests failed {one.failures[:10]}")
-    assert running == "active" and counted[ENDPOINT].requests, "the client did not run until the end"
+            print(f"  the slowest took {one.slowest} s, at {moment}")
+    assert running == "active" and counted[names[0]].requests, "the client did not run until the end"

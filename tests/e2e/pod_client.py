@@ -31,6 +31,7 @@ while not stop.exists():
 @dataclass
 class Counted:
     requests: int = 0
+    slowest: float = 0.0
     failures: list[str] = field(default_factory=list)
 
 

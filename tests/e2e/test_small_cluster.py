@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One control plane and one worker: created by a run that was killed, upgraded, repaired and restored.
 
-The long tests of interruptions and upgrades have five nodes: test_interruption.py, test_upgrade_cluster.py.
+The long tests of interruptions and upgrades have five nodes: test_interruption.py, test_upgrade_*.py.
 """
 
 from __future__ import annotations

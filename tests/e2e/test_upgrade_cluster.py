@@ -13,7 +13,6 @@ import os
 import re
 import subprocess
 import sys
-import threading
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -23,12 +22,15 @@ import pytest
 from .background import in_background
 from .cluster import BUNDLE, FIVE_NODES, FULL_ONLY, REPO, Cluster, PlaybookRun, Probe
 from .conftest import bundle_versions, own_lab
-from .kills import killed_and_completed
+from .pods_view import import_image
 from .replicas import Replicas, deployment
-from .test_outage import CONTROL_PLANES, endpoint, wait_until_answered, wait_until_ready
+from .test_outage import CONTROL_PLANES, endpoint, wait_until_ready
 
 NAMES = ("cp1", "cp2", "cp3", "w1", "w2")
 LAB = own_lab("upgrade")
+# With a single etcd version, as in the package bundle, the lab pins it.
+SEVERAL_ETCDS = bool(bundle_versions()) and (BUNDLE / "manifest.json").read_text().count("/etcd:") > 1
+NEEDS_KUBEADMS_ETCD = pytest.mark.skipif(not SEVERAL_ETCDS, reason="the bundle lacks the etcd versions of kubeadm")
 
 # As operators type them: name=value makes each a string.
 STRINGS = (
@@ -199,7 +201,7 @@ IN_THE_WAY = {
 def test_all_blockers_are_reported_at_once(old: Cluster) -> None:
     """Each with its rule."""
     apply(old, WEBHOOK)
-    old.kubectl("cp1", COREDNS % '{"hostAliases":[{"ip":"192.0.2.1","hostnames":["by.hand"]}]}')
+    old.kubectl("cp1", COREDNS % '{"hostAliases":[{"ip":"127.0.0.2","hostnames":["by.hand"]}]}')
     flag = "[Service]\\nEnvironment=KUBELET_EXTRA_ARGS=--pod-infra-container-image=x\\n"
     old.sh("w1", f"mkdir -p $(dirname {DROP_IN}); printf '{flag}' > {DROP_IN} && systemctl daemon-reload")
     old.sh("cp2", f"mv {MANAGER} /root/")
@@ -213,7 +215,9 @@ def test_all_blockers_are_reported_at_once(old: Cluster) -> None:
         old.kubectl("cp1", COREDNS % '{"hostAliases":null}')
         old.kubectl("cp1", "delete validatingwebhookconfiguration nobody-serves-it")
     said = told(run)
-    missing = {rule: seen for rule, seen in IN_THE_WAY.items() if f"error {rule}" not in said or seen not in said}
+    before_removal = target().startswith("1.34.")
+    expected = {rule: seen for rule, seen in IN_THE_WAY.items() if not (before_removal and rule.startswith("removed."))}
+    missing = {rule: seen for rule, seen in expected.items() if f"error {rule}" not in said or seen not in said}
     assert missing == {}, run.tail()
 
 
@@ -263,7 +267,7 @@ def test_one_command_to_the_newest(old: Cluster, tmp_path: Path) -> None:
     assert_never_away(replicas, unguarded)
     assert "The API during this run:" in run.output
     assert f"From {start_version()} to {target()}, upgrade_cluster" in report.read_text()
-    assert etcd_image(old) != before, "etcd moves along"
+    assert (etcd_image(old) != before) == SEVERAL_ETCDS, "etcd is upgraded too, unless it is pinned"
     Cluster(LAB, target()).assert_healthy(NAMES)
     if runtime:
         assert old.runtimes() == {f"containerd://{runtime['kubeops_container_runtime_version']}"}
@@ -286,10 +290,6 @@ def hooks(directory: Path) -> dict[str, str]:
 
 def boots(cluster: Cluster) -> dict[str, str]:
     return {name: cluster.sh(name, "cat /proc/sys/kernel/random/boot_id") for name in NAMES}
-
-
-def versions_of(cluster: Cluster) -> dict[str, str]:
-    return {name: node["version"] for name, node in cluster.nodes().items()}
 
 
 @FULL_ONLY
@@ -335,94 +335,9 @@ def test_every_option_of_an_upgrade_step(make_cluster: Callable[[str, str, str],
 
 
 @FULL_ONLY
-def test_a_worker_that_may_fail_stays_cordoned(make_cluster: Callable[[str, str, str], Cluster]) -> None:
-    """The other goes on; the next run, for that worker alone, ends what is left. Nothing there forbids a drain."""
-    start = bundle_versions()[-2]
-    made = make_cluster(LAB, start, FIVE_NODES).created()
-    made.sh("w1", "echo KUBELET_EXTRA_ARGS=--no-such-flag > /etc/default/kubelet")
-    run = upgrade(made, upgrade_cluster_max_fail=1)
-    assert run.rc != 0, run.tail()
-    assert versions_of(made) == {name: f"v{start if name == 'w1' else target()}" for name in NAMES}, run.tail()
-    assert cordoned(made) == ["w1"]
-    made.sh("w1", "rm /etc/default/kubelet; systemctl restart kubelet")
-    made.kubectl("cp1", "wait --for=condition=Ready node/w1 --timeout=120s")
-    run = upgrade(made, "--limit", "w1")
-    assert run.rc == 0, run.tail()
-    assert set(run.changed_hosts) == {"w1"}
-    Cluster(LAB, target()).assert_healthy(NAMES)
-    assert cordoned(made) == []
-
-
-@FULL_ONLY
-def test_killed_again_and_again(make_cluster: Callable[[str, str, str], Cluster]) -> None:
-    """The controller at several tasks; then one run goes through."""
-    made = make_cluster(LAB, start_version(), FIVE_NODES)
-    made.created()
-    killed_and_completed(made, "upgrade_cluster", kubeops_version=target())
-    Cluster(LAB, target()).assert_healthy(NAMES)
-    assert cordoned(made) == []
-    assert upgrade(made).changed_hosts == {}
-    for name in CONTROL_PLANES:
-        left = made.sh(name, "systemctl is-active kubeops-api-probe; ls /run/kubeops/api-probe.pem", check=False)
-        assert left.split() == ["inactive"], "no run leaves its client behind"
-
-
-@FULL_ONLY
-def test_a_second_run_is_refused_and_one_after_a_kill_goes_on(make_cluster: Callable[[str, str, str], Cluster]) -> None:
-    """Around a dead worker, and with a cordon of the operator's on a node that an upgrade once had cordoned."""
-    made = make_cluster(LAB, bundle_versions()[-2], FIVE_NODES).created()
-    # The sandbox image in the runtime's configuration belongs to a minor; else create_cluster brings it.
-    made.extra_vars.update(kubeops_version=target(), plan_upgrade_settle_timeout=10, upgrade_cluster_runtime=True)
-    made.kubectl("cp1", "annotate node w1 kubeops.io/cordoned-by=upgrade_cluster")
-    made.kubectl("cp1", "cordon w1")
-    made.lab("stop", "--id", LAB, "w2")
-    made.kubectl("cp1", "wait --for=condition=Ready=Unknown node/w2 --timeout=120s")
-    made.extra_vars["plan_upgrade_skip"] = {"gate.observed": "w2 is dead"}
-    beside: list[PlaybookRun] = []
-
-    def refused_beside() -> bool:
-        if any(target() in api_server_image(made, name) for name in CONTROL_PLANES):
-            beside.append(upgrade(made))
-        return bool(beside)
-
-    finished = made.run_killed_when(refused_beside, playbook="upgrade_cluster")
-    assert finished is None, finished.tail()
-    assert "another run is changing this cluster" in told(beside[0]) and "held by upgrade_cluster" in told(beside[0])
-    del made.extra_vars["plan_upgrade_skip"]
-    run = upgrade(made, "--limit", "!w2")
-    assert run.rc == 0, run.tail()
-    assert versions_of(made) == {name: f"v{made.version if name == 'w2' else target()}" for name in NAMES}
-    assert cordoned(made) == ["w1"]
-    made.lab("start", "--id", LAB, "w2")
-    made.kubectl("cp1", "wait --for=condition=Ready node/w2 --timeout=120s")
-    run = upgrade(made)
-    assert run.rc == 0, run.tail()
-    Cluster(LAB, target()).assert_healthy(NAMES)
-    assert upgrade(made).changed_hosts == {}
-    assert made.run().changed_hosts == {}, "an upgrade leaves nothing for create_cluster to bring"
-
-
-def kill_upgrade_apply(cluster: Cluster) -> None:
-    """SIGKILL it while it replaces static pods, on the control plane that comes first."""
-    pattern, deadline = "'^[^ ]*kubeadm upgrade apply'", time.monotonic() + 900
-    while not (found := [name for name in CONTROL_PLANES if cluster.sh(name, f"pgrep -f {pattern}", check=False)]):
-        assert time.monotonic() < deadline, "no control plane ran kubeadm upgrade apply"
-        time.sleep(0.2)
-    time.sleep(30)
-    cluster.sh(found[0], f"pkill -KILL -f {pattern}")
-
-
-@FULL_ONLY
-def test_kubeadm_killed(make_cluster: Callable[[str, str, str], Cluster]) -> None:
-    """Workers are upgraded only in the last step, so they see only the second kubeadm. etcd comes last."""
-    made = make_cluster(LAB, start_version(), FIVE_NODES)
-    made.created()
-    first: list[PlaybookRun] = []
-    thread = threading.Thread(target=lambda: first.append(upgrade(made, plan_upgrade_workers="last_hop")))
-    thread.start()
-    kill_upgrade_apply(made)
-    thread.join()
-    assert first and first[0].rc != 0, "a run whose kubeadm was killed must not report success"
+@NEEDS_KUBEADMS_ETCD
+def test_workers_in_the_last_step_and_etcd_afterwards(make_cluster: Callable[[str, str, str], Cluster]) -> None:
+    made = make_cluster(LAB, start_version(), FIVE_NODES).created()
     run = upgrade(made, plan_upgrade_workers="last_hop", upgrade_cluster_etcd=False)
     assert run.rc == 0, run.tail()
     Cluster(LAB, target()).assert_healthy(NAMES)
@@ -431,115 +346,6 @@ def test_kubeadm_killed(make_cluster: Callable[[str, str, str], Cluster]) -> Non
     assert run.rc == 0, run.tail()
     assert etcd_image(made) != left_behind
     assert upgrade(made).changed_hosts == {}
-
-
-def api_server_image(cluster: Cluster, node: str) -> str:
-    return cluster.sh(node, "grep image: /etc/kubernetes/manifests/kube-apiserver.yaml", check=False)
-
-
-@FULL_ONLY
-def test_a_control_plane_is_lost(make_cluster: Callable[[str, str, str], Cluster]) -> None:
-    """One that is down before the start is a refusal; one lost on the way stops the run, and the others serve on."""
-    made = make_cluster(LAB, bundle_versions()[-2], FIVE_NODES).created()
-    made.lab("stop", "--id", LAB, "cp3")
-    try:
-        run = upgrade(made)
-    finally:
-        made.lab("start", "--id", LAB, "cp3")
-        wait_until_ready(made, "cp3", via="cp1")
-    assert "error gate.observed" in told(run) and "error gate.quorum" in told(run), run.tail()
-
-    runs: list[PlaybookRun] = []
-    thread = threading.Thread(target=lambda: runs.append(upgrade(made)))
-    thread.start()
-    upgraded: list[str] = []
-    while thread.is_alive() and not upgraded:
-        time.sleep(2)
-        upgraded = [name for name in CONTROL_PLANES if target() in api_server_image(made, name)]
-    assert upgraded, runs[0].tail()
-    lost = next(name for name in reversed(CONTROL_PLANES) if name not in upgraded)
-    made.lab("stop", "--id", LAB, lost)
-    try:
-        print(f"{lost} lost: the API answered again after {wait_until_answered(endpoint(made)):.1f} s")
-        thread.join()
-        nodes = made.nodes(via=upgraded[0])
-    finally:
-        made.lab("start", "--id", LAB, lost)
-        wait_until_ready(made, lost, via=upgraded[0])
-    assert runs[0].rc != 0
-    assert {nodes[name]["version"] for name in ("w1", "w2")} == {f"v{made.version}"}, "control planes come first"
-    run = upgrade(made)
-    assert run.rc == 0, run.tail()
-    Cluster(LAB, target()).assert_healthy(NAMES)
-    assert cordoned(made) == []
-    assert upgrade(made).changed_hosts == {}
-
-
-@FULL_ONLY
-def test_a_control_plane_that_does_not_come_up_is_put_back(
-    make_cluster: Callable[[str, str, str], Cluster], tmp_path: Path
-) -> None:
-    """A patch with which the scheduler does not start: kubeadm takes its pod for running, the module does not."""
-    made = make_cluster(LAB, bundle_versions()[-2], FIVE_NODES).created()
-    patch = [{"op": "add", "path": "/spec/containers/0/command/-", "value": "--no-such-flag"}]
-    (tmp_path / "kube-scheduler+json.json").write_text(json.dumps(patch))
-    skip = {"gate.drift": "the patch is new"}
-    run = upgrade(made, upgrade_cluster_patches=str(tmp_path), plan_upgrade_skip=skip)
-    assert run.rc != 0
-    said = " ".join(run.output.split())
-    assert "kube-scheduler is not ready" in said, run.tail()
-    assert f"it was rolled back to v{made.version} and is ready" in said, run.tail()
-    assert {name for name in CONTROL_PLANES if target() in api_server_image(made, name)} == set()
-    made.assert_healthy(NAMES)
-    run = upgrade(made)
-    assert run.rc == 0, run.tail()
-    Cluster(LAB, target()).assert_healthy(NAMES)
-    assert upgrade(made).changed_hosts == {}
-
-
-ILL = """
-- name: Fall ill
-  ansible.builtin.service: {name: kubelet, state: stopped}
-  when: inventory_hostname == 'w1'
-"""
-
-
-@FULL_ONLY
-def test_a_worker_that_fails_after_its_upgrade_stops_the_run(
-    make_cluster: Callable[[str, str, str], Cluster], tmp_path: Path
-) -> None:
-    """Its kubelet ends while the soak lasts, long enough that the API notices; the next batch is not begun."""
-    made = make_cluster(LAB, bundle_versions()[-2], FIVE_NODES).created()
-    hook = tmp_path / "ill.yml"
-    hook.write_text(ILL)
-    run = upgrade(made, upgrade_cluster_hooks={"after_node": str(hook)}, upgrade_cluster_soak=75)
-    assert run.rc != 0
-    assert "w1 failed or are not Ready" in " ".join(run.output.split()), run.tail()
-    assert made.nodes()["w2"]["version"] == f"v{made.version}", "nothing is upgraded around a node that is not Ready"
-    made.sh("w1", "systemctl start kubelet")
-    run = upgrade(made)
-    assert run.rc == 0, run.tail()
-    Cluster(LAB, target()).assert_healthy(NAMES)
-
-
-@FULL_ONLY
-def test_a_broken_kubelet_stops_the_run(make_cluster: Callable[[str, str, str], Cluster]) -> None:
-    """What a worker's kubelet reads is broken: that worker fails, stays cordoned, and nothing goes on around it."""
-    made = make_cluster(LAB, start_version(), FIVE_NODES)
-    made.created()
-    made.sh("w1", "echo KUBELET_EXTRA_ARGS=--no-such-flag > /etc/default/kubelet")
-    run = upgrade(made)
-    assert run.rc != 0
-    assert "the node is not Ready with kubelet" in run.output, f"it did not come to w1: {run.tail()}"
-    nodes = made.nodes()
-    assert nodes["w2"]["version"] == f"v{start_version()}", "nothing is upgraded around a broken node"
-    assert nodes["cp1"]["version"] != f"v{start_version()}", "control planes come first"
-    assert cordoned(made) == ["w1"]
-    made.sh("w1", "rm /etc/default/kubelet; systemctl restart kubelet")
-    time.sleep(30)
-    assert upgrade(made).rc == 0
-    Cluster(LAB, target()).assert_healthy(NAMES)
-    assert cordoned(made) == []
 
 
 # What a compiler does to a core, at normal priority; it ends by itself.
@@ -564,14 +370,8 @@ def busy() -> Iterator[None]:
             process.wait()
 
 
-def import_image(cluster: Cluster, node: str, name: str) -> None:
-    path = next(
-        file["path"] for file in json.loads((BUNDLE / "manifest.json").read_text())["files"] if name in file["name"]
-    )
-    cluster.sh(node, f"ctr -n k8s.io images import /var/lib/kubeops/bundle/{path}")
-
-
 @FULL_ONLY
+@NEEDS_KUBEADMS_ETCD
 def test_on_a_busy_machine_with_an_etcd_of_its_own(make_cluster: Callable[[str, str, str], Cluster]) -> None:
     """The etcd that the next version asks for comes first, and stays until the inventory names it no more."""
     made = make_cluster(LAB, bundle_versions()[-2], "cp1:control_plane,w1:workers").created()
@@ -596,6 +396,7 @@ def test_on_a_busy_machine_with_an_etcd_of_its_own(make_cluster: Callable[[str, 
 
 
 @FULL_ONLY
+@NEEDS_KUBEADMS_ETCD
 def test_with_etcd_on_a_host_of_its_own(make_cluster: Callable[[str, str, str], Cluster]) -> None:
     """The snapshot is tested with the programs that run there, whatever an interrupted installation has left."""
     made = make_cluster(LAB, bundle_versions()[-2], "e1:etcd,cp1:control_plane,w1:workers").created()

@@ -26,12 +26,16 @@ OLD, NEW = (
 )
 # An API that 1.34 adds.
 NEW_API = "resource.k8s.io/v1"
+NEEDS_ETCD_PATCH = pytest.mark.skipif(
+    not (OLD and f"etcd:{ETCD_PATCH}-0" in (BUNDLE / "manifest.json").read_text()),
+    reason=f"the bundle needs the image of etcd {ETCD_PATCH}",
+)
 
 
 @pytest.fixture(scope="module")
 def old(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
-    if not (OLD and NEW and f"etcd:{ETCD_PATCH}-0" in (BUNDLE / "manifest.json").read_text()):
-        pytest.skip(f"the bundle needs Kubernetes 1.33 and 1.34, and the image of etcd {ETCD_PATCH}")
+    if not (OLD and NEW):
+        pytest.skip("the bundle needs Kubernetes 1.33 and 1.34")
     made = make_cluster(own_lab("trial"), OLD, ",".join(f"{name}:control_plane" for name in NAMES))
     made.extra_vars["kubeops_node_taints"] = []
     return made if made.sh("cp1", "ls /etc/kubernetes/admin.conf", check=False) else made.created()
@@ -104,6 +108,7 @@ def test_a_rollback_keeps_what_the_trial_has_written(old: Cluster, tmp_path: Pat
     assert len(written) >= 6 and old.kubectl("cp1", listing).split() == written
 
 
+@NEEDS_ETCD_PATCH
 def test_a_commit_ends_with_kubeadms_etcd_and_without_drift(old: Cluster, tmp_path: Path) -> None:
     learner = json.dumps({"peerURLs": [f"https://{old.address('cp1')}:12380"], "isLearner": True})
     added = ask(old, "cp1", STACKED, "/v3/cluster/member/add", learner)["member"]
@@ -131,11 +136,13 @@ def test_a_commit_ends_with_kubeadms_etcd_and_without_drift(old: Cluster, tmp_pa
     assert (check.rc, check.changed_hosts) == (0, {}), check.tail()
 
 
+@NEEDS_ETCD_PATCH
 def test_a_committed_upgrade_is_not_rolled_back(old: Cluster) -> None:
     run = old.run(playbook="upgrade_cluster", extra={"upgrade_cluster_mode": "rollback", "kubeops_version": OLD})
     assert "no trial is in progress" in run.refusals and run.changed_hosts == {}, run.tail()
 
 
+@NEEDS_ETCD_PATCH
 def test_the_restore_of_a_snapshot_from_before_the_upgrade(old: Cluster, tmp_path: Path) -> None:
     old.version = NEW
     for name in NAMES:
