@@ -25,12 +25,14 @@ options:
       - V(stopped) waits until the processes have exited. V(started) hands the pods to the kubelet.
       - V(prepared) refuses unless the cluster can spare the pods, and transfers etcd leadership if C(etcd) is named.
         It stops nothing. Added in 1.1.0.
+      - V(withdrawn) keeps this node's API server out of the Service C(kubernetes) until V(verified). If C(etcd) is
+        named, it also closes lasting connections to the API server. It stops nothing. Added in 1.2.0.
       - V(observed) only returns the pods that are healthy. It needs no API server. Added in 1.1.0.
       - V(verified) waits until this node's API server can read every built-in resource from etcd and write a Lease,
         unless a full etcd or an admission webhook rejects that on all API servers. Then it restarts any named pod that
         is down, and waits until all are healthy. Added in 1.1.0.
     type: str
-    choices: [stopped, started, prepared, observed, verified]
+    choices: [stopped, started, prepared, withdrawn, observed, verified]
     required: true
   names:
     description: Names of the pods, which are the names of their manifests and of their processes.
@@ -50,6 +52,11 @@ options:
     description: For V(verified), also require that the API server reaches the admission webhooks for Leases.
     type: bool
     default: false
+    version_added: 1.2.0
+  others:
+    description: For V(withdrawn), how many other API servers to wait for in the Service.
+    type: int
+    default: 0
     version_added: 1.2.0
 """
 
@@ -72,6 +79,11 @@ running:
   type: list
   elements: str
   version_added: 1.1.0
+withdrawn:
+  description: The Node whose API server is kept out of the Service C(kubernetes). Empty if there is none.
+  returned: state is observed, and this node's API server responds
+  type: str
+  version_added: 1.2.0
 others:
   description: Number of other control planes.
   returned: state is prepared
@@ -89,17 +101,34 @@ no_writes:
   version_added: 1.1.0
 """
 
+from contextlib import suppress
 from typing import Any
+from urllib.parse import urlsplit
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core import processes
+from ..module_utils._core import clock, processes
+from ..module_utils._core.errors import KubeopsError, Refusal
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
-from ..module_utils._host import static_pods
-from ..module_utils._kubeadm import api_storage, component, containers, guard, journal, kubelet_server, local_health
+from ..module_utils._host import connections, static_pods
+from ..module_utils._kube import api
+from ..module_utils._kubeadm import (
+    api_service,
+    api_storage,
+    component,
+    containers,
+    guard,
+    journal,
+    kubelet_server,
+    local_health,
+    probe,
+)
 
 LOCK_SECONDS = 1200.0
+# kube-proxy updates its rules at most once a second (minSyncPeriod), and requests under way have to end.
+LINGER_SECONDS = 3.0
+READMIT_SECONDS = 20.0
 
 
 def started(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
@@ -123,11 +152,30 @@ def prepared(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
     others = guard.require_spare(names)
     if local_health.ETCD in names and not module.check_mode:
         component.transfer_leadership()
-    return {**observed(module, names), "others": others, "webhooks": api_storage.reaches_webhooks()}
+    return {**_healthy(), "others": others, "webhooks": api_storage.reaches_webhooks()}
+
+
+def withdrawn(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
+    """An API server that stops tells its clients to reconnect. One that loses its etcd lets them wait."""
+    if not module.check_mode:
+        url = api.own_url()
+        with api_service.client() as client:
+            out = api_service.withdraw(client, probe.own_node_name(), url, module.params["others"], LINGER_SECONDS)
+        if out and local_health.ETCD in names:
+            connections.close_lasting(Runner(module), urlsplit(url).port or 0)
+    return {"changed": False, "names": []}
 
 
 def observed(_module: AnsibleModule, _names: list[str]) -> dict[str, Any]:
-    """List the healthy pods."""
+    """List the healthy pods, and find what an interrupted maintenance has left."""
+    result = _healthy()
+    if local_health.API_SERVER in result["running"]:
+        with suppress(KubeopsError), api.admin() as client:  # the caller asks another node
+            result["withdrawn"] = api_service.withdrawn(client)
+    return result
+
+
+def _healthy() -> dict[str, Any]:
     running = [name for name in guard.WHOLE_NODE if static_pods.manifest(name).exists() and local_health.healthy(name)]
     return {"changed": False, "names": [], "running": running}
 
@@ -136,9 +184,9 @@ def verified(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
     """A controller manager or scheduler exits when it cannot renew its leader lease, and may be in back-off by now."""
     if module.check_mode:
         return {"changed": False, "names": []}
-    runner, params = Runner(module), module.params
+    runner = Runner(module)
     with journal.exclusive(LOCK_SECONDS):  # a module of a killed run may still be restarting them
-        no_writes = api_storage.require_working(params["timeout"], params["url"], webhooks=params["webhooks"])
+        no_writes = _verify_and_readmit(module.params)
         kubelet_server.settle(runner)
         pods = [component.StaticPod(runner, name) for name in names]
         down = [pod.name for pod in pods if not containers.running(pod.name)]
@@ -150,7 +198,27 @@ def verified(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
     return {"changed": False, "names": down, "no_writes": no_writes}
 
 
-STATES = {"stopped": stopped, "started": started, "prepared": prepared, "observed": observed, "verified": verified}
+def _verify_and_readmit(params: dict[str, Any]) -> str:
+    """One that is down may return, as it joins the Service only when it is ready. One without storage stays out."""
+
+    def readmit() -> bool:
+        with api_service.client(params["url"]) as client:
+            api_service.readmit(client, probe.own_node_name())
+        return True
+
+    try:
+        no_writes = api_storage.require_working(params["timeout"], params["url"], webhooks=params["webhooks"])
+    except Refusal:
+        raise
+    except KubeopsError:
+        with suppress(KubeopsError):  # it must not hide the failure; the next run returns the API server
+            readmit()
+        raise
+    clock.until(readmit, READMIT_SECONDS)
+    return no_writes
+
+
+STATES = {state.__name__: state for state in (stopped, started, prepared, withdrawn, observed, verified)}
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
@@ -167,6 +235,7 @@ def main() -> None:
             "timeout": {"type": "int", "default": 120},
             "url": {"type": "str", "default": ""},
             "webhooks": {"type": "bool", "default": False},
+            "others": {"type": "int", "default": 0},
         },
         supports_check_mode=True,
     )

@@ -27,12 +27,13 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
-from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import lock_record
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import api_service, lock_record
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.runs import is_alive
 
 from tests.lab import cgroups, naming
 from tests.lab.paths import DEFAULT_BUNDLE
 
+from . import pods_view
 from .background import in_background
 from .cluster import BUNDLE, FULL_ONLY, Cluster, PlaybookRun, Probe
 from .conftest import bundle_versions, own_lab, pod_network, wanted_versions
@@ -77,19 +78,27 @@ def client(cluster: Cluster) -> Iterator[Probe]:
 
 @pytest.fixture
 def served(cluster: Cluster, client: Probe, tmp_path: Path) -> Served:
-    """Runs a playbook, which must succeed without a failed request, and leave no lock and no drained server."""
+    """Runs a playbook, which must succeed without a failed request, and leave no lock and no drained server.
 
-    def run(playbook: str, **extra: object) -> PlaybookRun:
-        requests, failures = client.requests, len(client.failures)
-        done = cluster.run(playbook=playbook, extra=extra, log=tmp_path / f"{playbook}.log")
-        failed = client.failures[failures:]
-        print(
-            f"{playbook} on {cluster.version}: {done.seconds:.0f} s, {len(failed)} of {client.requests - requests} "
-            f"requests failed, load {os.getloadavg()[1]:.1f}"
-        )
-        assert done.rc == 0, done.tail()
-        assert not failed, "\n".join(failed)
-        assert (cluster.sh("cp1", f"cat {LOCK}"), drained(cluster)) == ("", [])
+    service, leader: whether w1 also runs a client of the Service kubernetes, and a pod with leader election.
+    """
+
+    def run(playbook: str, *, service: bool = True, leader: bool = True, **extra: object) -> PlaybookRun:
+        with (
+            pods_view.leader_stays(cluster) if service and leader else contextlib.nullcontext(),
+            pods_view.service_responds(cluster, playbook) if service else contextlib.nullcontext(),
+        ):
+            requests, failures, client.slowest = client.requests, len(client.failures), 0.0
+            done = cluster.run(playbook=playbook, extra=extra, log=tmp_path / f"{playbook}.log")
+            failed = client.failures[failures:]
+            print(
+                f"{playbook} on {cluster.version}: {done.seconds:.0f} s, {len(failed)} of {client.requests - requests} "
+                f"requests failed, slowest {client.slowest:.2f} s, load {os.getloadavg()[1]:.1f}"
+            )
+            assert done.rc == 0, done.tail()
+            assert not failed, "\n".join(failed)
+            assert client.slowest < pods_view.SLOWEST_SECONDS
+        assert (cluster.sh("cp1", f"cat {LOCK}"), drained(cluster), withdrawn(cluster)) == ("", [], "")
         return done
 
     return run
@@ -100,6 +109,12 @@ def drained(cluster: Cluster) -> list[str]:
     rows = [line.split() for line in cluster.sh("cp1", SERVERS).splitlines() if line[:1].isdigit()]
     assert len(rows) > 1
     return [row[3] for row in rows if len(row) > 6 and row[6] != "0"]
+
+
+def withdrawn(cluster: Cluster) -> str:
+    """The Node that is kept out of the Service kubernetes."""
+    owner = "--ignore-not-found -o jsonpath={.metadata.ownerReferences[0].name}"
+    return cluster.kubectl("cp1", f"get validatingadmissionpolicy {api_service.NAME} {owner}")
 
 
 def flag(seconds: int) -> dict[str, object]:
@@ -123,6 +138,12 @@ def rotation() -> dict[str, object]:
 def test_a_changed_api_server_flag(cluster: Cluster, served: Served) -> None:
     served("create_cluster", **flag(1801))
     assert_flag(cluster, 1801)
+
+
+def test_a_changed_etcd_flag(cluster: Cluster, served: Served) -> None:
+    served("create_cluster", kubeops_etcd_extra_args={"max-wals": "6"})
+    for name in CONTROL_PLANES:
+        assert "--max-wals=6" in cluster.sh(name, "pgrep -a -x etcd")
 
 
 def test_a_run_without_changes_and_a_dry_run_take_no_lock(cluster: Cluster) -> None:
@@ -222,17 +243,17 @@ def suspend_holder(cluster: Cluster) -> int:
 
 
 def test_a_killed_run_is_completed_by_its_repetition(cluster: Cluster, served: Served) -> None:
-    """It is killed while an API server is out of the load balancers."""
+    """It is killed while an API server is out of the load balancers and the Service."""
 
     def in_maintenance() -> bool:
-        pid = drained(cluster) and suspend_holder(cluster)
+        pid = withdrawn(cluster) and suspend_holder(cluster)
         if pid:  # since ansible-core 2.19, workers have their own session, and would complete the maintenance
             subprocess.run(["pkill", "-KILL", "--parent", str(pid)], check=False)
         return bool(pid)
 
     ended = cluster.run_killed_when(in_maintenance, extra=flag(1803))
     assert ended is None, ended.tail()
-    assert drained(cluster)
+    assert drained(cluster) == [withdrawn(cluster)]
     served("create_cluster", **flag(1803))
     assert_flag(cluster, 1803)
 
@@ -281,7 +302,7 @@ class TestOperatorDrains:
     ) -> None:
         boot = cluster.sh("w1", BOOT_ID)
         with in_background(operator.release_after_cordon):
-            served("patch_nodes", **REBOOTS)
+            served("patch_nodes", service=False, **REBOOTS)
         assert operator.saw_cordon and cluster.sh("w1", BOOT_ID) != boot
         assert not operator.pod_exists() and not operator.cordoned()
 
@@ -363,6 +384,12 @@ def test_patch_with_reboots(cluster: Cluster, served: Served) -> None:
     assert rival.changed_hosts == {} and "held by patch_nodes, run by" in rival.refusals, rival.tail()
 
 
+def test_encryption(cluster: Cluster, served: Served) -> None:
+    served("encrypt_secrets")
+    for name in CONTROL_PLANES:
+        assert "--encryption-provider-config" in cluster.sh(name, "pgrep -a kube-apiserver")
+
+
 def test_ca_rotation(cluster: Cluster, client: Probe, served: Served) -> None:
     def follow(stop: threading.Event) -> None:
         while not stop.wait(5):
@@ -370,7 +397,7 @@ def test_ca_rotation(cluster: Cluster, client: Probe, served: Served) -> None:
 
     before = cluster.sh("cp1", "cat /etc/kubernetes/pki/ca.crt")
     with in_background(follow):
-        served("rotate_ca", **rotation())
+        served("rotate_ca", leader=False, **rotation())
     assert before not in cluster.sh("cp1", "cat /etc/kubernetes/pki/ca.crt")
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from . import pods_view
 from .cluster import FULL_ONLY, Cluster
 from .conftest import SHARED_NAMES
 from .etcd_gateway import STACKED, assert_same_content
@@ -41,9 +42,11 @@ def test_a_restore_brings_back_the_state_of_the_snapshot(cluster: Cluster, tmp_p
 def test_nodes_leave_while_the_api_answers(cluster: Cluster) -> None:
     """A control plane, and the second worker if the cluster has one."""
     leaving = [name for name in ("cp3", "w2") if name in SHARED_NAMES]
-    with watched(cluster, f"removal of {' and '.join(leaving)}"):
+    step = f"removal of {' and '.join(leaving)}"
+    with pods_view.leader_stays(cluster), pods_view.service_responds(cluster, step), watched(cluster, step):
         run = removed(cluster, *leaving)
     assert run.rc == 0, run.tail()
+    assert "requests of pods may fail" not in run.output
     assert_control_planes(cluster, "cp1", "cp2", gone="cp3")
     for node in leaving:
         assert cluster.sh(node, "pgrep -x 'kubelet|etcd'; ls /etc/kubernetes/*.conf", check=False) == "", node

@@ -18,6 +18,7 @@ from .._host.parse import runtime_endpoint
 from .._kube import api, static_pod
 from .._kubeadm import (
     addons,
+    api_service,
     argspec,
     by_hand,
     config,
@@ -137,8 +138,15 @@ def _control_plane(module: Call, cluster: config.Cluster, node: config.Node) -> 
         planned = revived = _revive(module, cluster, node) if reconfigure.is_down(client) else Plan()
         if not (revived.changed and (module.check_mode or module.params["revive_only"])):
             planned = _settings(module, client, cluster, node)
-            planned = replace(planned, steps=(*revived.steps, *planned.steps, *_addons(module, client, cluster, node)))
+            later = (*_addons(module, client, cluster, node), *_withdrawn(module, client, node))
+            planned = replace(planned, steps=(*revived.steps, *planned.steps, *later))
         return {**_result(module, planned), "kubelet_config_changed": drift.changes_kubelet_config(planned)}
+
+
+def _withdrawn(module: Call, client: api.ApiClient, node: config.Node) -> tuple[Step, ...]:
+    """What an interrupted maintenance has left. create_cluster verifies and returns the API server when it locks."""
+    left = module.check_mode and api_service.withdrawn(client) == node.name
+    return (Step("ready", node.name, "it is still out of the Service kubernetes after its maintenance"),) * left
 
 
 def _addons(module: Call, client: api.ApiClient, cluster: config.Cluster, node: config.Node) -> tuple[Step, ...]:

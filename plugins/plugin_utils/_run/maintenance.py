@@ -5,10 +5,11 @@
 
 1. Confirm the cluster lock.
 2. Check that the cluster can spare the components, and transfer etcd leadership.
-3. Take the API server out of the load balancers; before a shutdown, hand over the virtual address.
+3. Take the API server out of the load balancers and the Service kubernetes.
+   Before a shutdown, hand over the virtual address.
 4. Act.
 5. Verify reads and writes through this API server.
-6. Return it to the load balancers, also after a failure.
+6. Return it to both, also after a failure.
 
 A repair must not need what is broken. Step 5 requires only the components that were healthy before, and no write that
 a full etcd rejects, or a webhook that was failing already. Work of several tasks requires no webhook: its drain may
@@ -102,6 +103,7 @@ class Maintenance:
 
     running: its components that were healthy before, and must be healthy afterwards.
     webhooks: the same for its API server's calls to admission webhooks.
+    others: the number of other control planes, if the guard has seen them serve.
     """
 
     nodes: ControlPlanes
@@ -110,6 +112,7 @@ class Maintenance:
     disruption: Disruption
     running: Sequence[str] = field(default=(), init=False)
     webhooks: bool = field(default=False, init=False)
+    others: int = field(default=0, init=False)
 
     def around(self, act: Callable[[], Result]) -> Result:
         """Run one step in maintenance, and return its result. Its own failure is never hidden by a later one."""
@@ -130,12 +133,14 @@ class Maintenance:
             lock_of(self.nodes, self.host).take(cluster_lock.this_holder(self.host))
         if self.disruption.repair or self.prepare():
             self._leave()
+            self._leave_service()
 
     def prepare(self) -> bool:
         """Step 2. Returns whether the cluster has other control planes."""
         result = self._require(self.name, "static_pods", state="prepared", names=list(self.disruption.components))
         self.running, self.webhooks = result.get("running", ()), bool(result.get("webhooks"))
-        return bool(result.get("others", True))
+        self.others = result.get("others", 1)
+        return bool(self.others)
 
     def hand_over_address(self) -> Result:
         """A host that shuts down may stop haproxy first, and nothing would listen at the virtual address."""
@@ -199,6 +204,15 @@ class Maintenance:
                 if self._set(name, server.READY, timeout=NO_WAIT).get("failed"):
                     display.warning(f"{self._node} may still be drained on the load balancer {name}.")
             raise
+
+    def _leave_service(self) -> None:
+        """It needs writes, which a cluster under repair may reject, so it is never required. _verify undoes it."""
+        if self.host["ansible_check_mode"] or not self.disruption.components:
+            return
+        names = list(self.disruption.components)
+        result = self._call(self.name, "static_pods", state="withdrawn", names=names, others=self.others)
+        if result.get("failed"):
+            display.warning(f"API requests of pods may fail while {self._node} is in maintenance: {result.get('msg')}")
 
     def _drain(self, balancer: str) -> Result:
         result = clock.watch(
@@ -271,10 +285,21 @@ def resume(nodes: ControlPlanes, host: Host) -> list[str]:
         # An unreachable load balancer must not stop a repair. create_cluster finds its drained servers later.
         seen = nodes.run_on(name, "kubeops.cluster.load_balancer_server", {"state": server.OBSERVED})
         drained.update(seen.get("drained", ()))
+    drained.add(_out_of_service(nodes, host))
     found = [node for node in cluster_nodes(host.group(GROUP), host.hostvars) if node["name"] in drained]
     for node in found:
         Maintenance(nodes, host, node["host"], Disruption(repair=True)).abort()
     return [node["name"] for node in found]
+
+
+def _out_of_service(nodes: ControlPlanes, host: Host) -> str:
+    """The Node that is kept out of the Service kubernetes, by the first control plane of the play that knows."""
+    names = host.group(GROUP) if len(host.group(GROUP)) > 1 else []
+    for name in sorted(names, key=lambda name: name not in (host.get("ansible_play_hosts") or ())):
+        seen = nodes.run_on(name, "kubeops.cluster.static_pods", {"state": "observed", "names": []})
+        if "withdrawn" in seen:
+            return str(seen["withdrawn"])
+    return ""
 
 
 def error_of(result: Mapping[str, Any], host: str = "") -> KubeopsError:

@@ -19,13 +19,12 @@ from ..._core.finding import some
 from ..._etcd import envelope
 from ..._etcd.gateway import Gateway, first_answer
 from ..._kube.api import CONFLICT, MERGE_PATCH, METADATA, NOT_FOUND, ApiClient, object_path
-from ..._kubeadm import cluster_probe, own_etcd, stored_configuration
+from ..._kubeadm import api_service, cluster_probe, own_etcd, stored_configuration
 from ..._kubeadm.encryption import FLAG
 from . import flag
 from .node import UNMANAGED
 
 CONFIG_MAP = object_path("configmaps", "kubeadm-config", "kube-system")
-API_SERVERS = object_path("endpointslices", "kubernetes", "default", "discovery.k8s.io/v1")
 THREADS = 4
 ROUNDS = 3
 # An admission webhook may take 30 s.
@@ -45,10 +44,9 @@ def observe(api: ApiClient) -> dict[str, Any]:
         )
     if not path:
         flag.in_cluster_configuration(stored)  # refuses before any node is changed
-    endpoints = (api.get(API_SERVERS) or {}).get("endpoints") or ()
     return {
         "control_planes": [node["metadata"]["name"] for node in api.items(cluster_probe.CONTROL_PLANE_NODES)],
-        "addresses": [address for endpoint in endpoints for address in endpoint["addresses"]],
+        "addresses": sorted(api_service.addresses(api.get(api_service.SLICE))),
         "recorded": bool(path),
         "secrets": counted(api),
     }

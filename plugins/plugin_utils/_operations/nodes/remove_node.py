@@ -265,7 +265,7 @@ def left(host: Host) -> dict[str, str]:
 def disruption(host: Host) -> Disruption | None:
     """The plan has checked that the cluster can spare the node permanently, and the node may be down."""
     turn = host["__remove_node_turn"]
-    due = turn["balancers"] or (turn["balanced"] and local_balancers.in_use(host))
+    due = turn["stopped"] or turn["balancers"] or (turn["balanced"] and local_balancers.in_use(host))
     return Disruption(node=turn["node"], repair=True, load_balancers=turn["balancers"]) if due else None
 
 

@@ -15,7 +15,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.maintenance i
 GROUPS = {"control_plane": ["cp1", "cp2"], "load_balancers": ["lb1", "lb2"]}
 REQUIRED = Disruption(load_balancers=["lb1", "lb2"])
 OUT, BACK = ["lb1 drain", "lb2 drain"], ["lb1 ready", "lb2 ready"]
-WHOLE = ["cp1 prepared", *OUT, "act", "cp1 verified", *BACK]
+WHOLE = ["cp1 prepared", *OUT, "cp1 withdrawn", "act", "cp1 verified", *BACK]
 
 
 def failed(rule: str = "") -> dict[str, Any]:
@@ -60,6 +60,7 @@ def no_lock(monkeypatch: pytest.MonkeyPatch) -> None:
             id="connections are closed only after every load balancer has drained",
         ),
         pytest.param(Disruption(), {"cp1 prepared": failed()}, WHOLE[:1], True, id="the guard refuses"),
+        pytest.param(Disruption(), {"cp1 withdrawn": failed()}, WHOLE, False, id="it stays in the Service"),
         pytest.param(Disruption(repair=True), {}, WHOLE[1:], False, id="a repair has no guard"),
         pytest.param(Disruption(), {"act": failed()}, WHOLE, False, id="it returns after a failure"),
         pytest.param(Disruption(), {"cp1 verified": failed()}, WHOLE, True, id="down: left to health checks"),
@@ -79,7 +80,7 @@ def no_lock(monkeypatch: pytest.MonkeyPatch) -> None:
             Disruption(), {"lb1 drain": failed("load_balancer.last_server")}, WHOLE[:2], True, id="the last API server"
         ),
         pytest.param(
-            Disruption(), {"cp1 prepared": {"others": 0}}, ["cp1 prepared", *WHOLE[3:]], False,
+            Disruption(), {"cp1 prepared": {"others": 0}}, ["cp1 prepared", *WHOLE[4:]], False,
             id="the others have not joined yet",
         ),
     ],
@@ -108,7 +109,13 @@ def test_it_returns_when_the_connection_is_lost() -> None:
 def test_what_an_interrupted_run_left_out_is_verified_and_returned() -> None:
     nodes: Any = Nodes({"lb1 observed": failed(), "lb2 observed": {"drained": ["cp2"]}})
     assert maintenance.resume(nodes, host()) == ["cp2"]
-    assert nodes.calls == ["lb1 observed", "lb2 observed", "cp2 verified", *BACK]
+    assert nodes.calls == ["lb1 observed", "lb2 observed", "cp1 observed", "cp2 observed", "cp2 verified", *BACK]
+
+
+def test_it_is_returned_to_the_service_without_a_load_balancer() -> None:
+    nodes: Any = Nodes({"cp1 observed": {"withdrawn": "cp2"}})
+    assert maintenance.resume(nodes, host(kubeops_load_balancer="external")) == ["cp2"]
+    assert nodes.calls == ["cp1 observed", "cp2 verified"]
 
 
 @pytest.mark.parametrize(
