@@ -12,11 +12,13 @@ from typing import Any
 from ....module_utils._core import clock, paths
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import ERROR, Finding, table
-from ....module_utils._etcd import backup_age
+from ....module_utils._etcd import backup_age, packing, sealed, stored_snapshot
+from ....module_utils._etcd.snapshot import read_manifest
 from ....module_utils._operations.rehearsal import place
 from ..._inventory.schema import GROUPS
 from ..._run.host import Host, named
 from ..._run.step import Plans
+from ..etcd import decrypted
 from . import drill
 
 ROLE = "drill_restore"
@@ -60,7 +62,14 @@ def chosen(host: Host) -> dict[str, Any]:
             f"correct {ROLE}_snapshot, {ROLE}_decryption_file or {ROLE}_encryption_file",
             rule="drill.files",
         )
-    files = [{"src": path, "dest": _place(PurePosixPath(path).name)} for path in (snapshot, *manifest)]
+    began, copied = clock.now(), [snapshot, *manifest]
+    # The key of a complete backup also opens the cluster's CAs, so it stays on the controller.
+    if given["decryption_file"] and sealed.FIELD in (read_manifest(snapshot) or {}):
+        if packing.of(snapshot).encryption != "none" and not host["ansible_check_mode"]:
+            stored_snapshot.check(snapshot)
+            copied = [decrypted.copy(snapshot, given["decryption_file"])]
+        given["decryption_file"] = ""
+    files = [{"src": path, "dest": _place(PurePosixPath(path).name)} for path in copied]
     files += [{"src": path, "dest": _place(name)} for name, path in given.items() if path]
     return {
         "host": names[0],
@@ -68,7 +77,8 @@ def chosen(host: Host) -> dict[str, Any]:
         "archive": ARCHIVE,
         "snapshot": files[0]["dest"],
         "files": files,
-        "began": clock.now().isoformat(),
+        "backup": snapshot,
+        "began": began.isoformat(),
         **{name: _place(name) if path else "" for name, path in given.items()},
     }
 
@@ -88,7 +98,7 @@ def result(host: Host) -> dict[str, Any]:
     fail = host.yes(f"{ROLE}_fail")
     findings = [Finding(**{**one, "hosts": (plan["host"],)}) for one in done["findings"]]
     if fail and any(one.level == ERROR for one in findings):
-        raise KubeopsError(f"The backup {plan['files'][0]['src']} cannot be used as it is\n{table(findings)}\n")
+        raise KubeopsError(f"The backup {plan['backup']} cannot be used as it is\n{table(findings)}\n")
     all_of_it = (clock.now() - datetime.fromisoformat(plan["began"])).total_seconds()
     seconds = {}
     if "api" in done["seconds"]:
@@ -100,7 +110,7 @@ def result(host: Host) -> dict[str, Any]:
     targets = {"restore": int(host["drill_restore_target"])}
     if taken:
         targets["age"] = int(host["drill_restore_age_target"])
-    what = f"Restore of {plan['files'][0]['src']} on {plan['host']}, {done['objects']} objects"
+    what = f"Restore of {plan['backup']} on {plan['host']}, {done['objects']} objects"
     judged = drill.judged(what, seconds, targets, fail=fail)
     return {**judged, "shown": [*judged["shown"], *table(findings).splitlines()], "findings": done["findings"]}
 

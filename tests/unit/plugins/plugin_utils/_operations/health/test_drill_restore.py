@@ -3,6 +3,10 @@
 
 from __future__ import annotations
 
+import hashlib
+import json
+import shutil
+import subprocess
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
@@ -66,7 +70,7 @@ def test_what_is_refused_before_anything_is_copied(snapshot: Path, given: dict[s
 def test_reading_all_objects_is_no_part_of_the_time(snapshot: Path) -> None:
     plan = {
         "host": "spare",
-        "files": [{"src": "etcd-1.db"}],
+        "backup": "etcd-1.db",
         "began": f"{NOW - timedelta(seconds=70):%Y-%m-%dT%H:%M:%S+00:00}",
     }
     done = {"findings": [], "objects": 9, "seconds": {"api": 20.0, "all": 30.0}}
@@ -76,3 +80,20 @@ def test_reading_all_objects_is_no_part_of_the_time(snapshot: Path) -> None:
         drill_restore.result(host(snapshot, **seen, drill_restore_target=59))
     with pytest.raises(KubeopsError, match="cannot be used"):
         drill_restore.result(host(snapshot, **{**seen, "__drill_restore_done": {**done, "findings": [BROKEN]}}))
+
+
+@pytest.mark.skipif(not shutil.which("age"), reason="age is not installed")
+def test_the_key_of_a_complete_backup_stays_on_the_controller(snapshot: Path) -> None:
+    stored = snapshot.with_suffix(".db.age")
+    subprocess.run(["age-keygen", "-o", "key"], check=True)
+    subprocess.run(["age", "-e", "-i", "key", "-o", stored], input=b"data", check=True)
+    digest = hashlib.sha256(stored.read_bytes()).hexdigest()
+    manifest = {"rebuild": {}, "stored": {"sha256": digest, "size": stored.stat().st_size}}
+    Path(f"{stored}.json").write_text(json.dumps(manifest))
+    here = host(stored, drill_restore_decryption_file="key", ansible_check_mode=False)
+    plan = drill_restore.chosen(here)
+    assert [Path(file["src"]).read_bytes() for file in plan["files"]] == [b"data"]
+    assert (plan["decryption_file"], plan["backup"], Path(plan["snapshot"]).name) == ("", str(stored), "etcd-1.db")
+    stored.write_bytes(b"damaged")
+    with pytest.raises(KubeopsError, match="does not match its manifest"):
+        drill_restore.chosen(here)
