@@ -104,11 +104,14 @@ def test_rotated_through_kills_in_every_stage(web: Cluster, tmp_path: Path) -> N
     host, port = str(cluster.inventory_vars()["kubeops_endpoint"]).rsplit(":", 1)
     started = time.monotonic()
     with Probe(host, int(port), of=cluster).running() as probe:
+        etcd = {}
         for stage in MOMENTS:
             ended = cluster.run_killed_when(lambda stage=stage: reached(cluster, stage), playbook="rotate_ca")  # type: ignore[misc]
             assert ended is None, f"the run ended before it was killed in stage {stage}:\n{ended.tail()}"
             # Published means that clients can be handed what trusts both CAs; signed, what the incoming one signed.
             probe.follow()
+            etcd[stage] = [cluster.containers(node, "etcd") for node in CONTROL_PLANES]
+        assert etcd["published"] == etcd["moved"], "etcd restarted in the stage signed"
         run = cluster.run(playbook="rotate_ca")
     print(
         f"rotated in {time.monotonic() - started:.0f} s through {len(MOMENTS)} kills; {len(probe.failures)} of "

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 import ssl
 import tempfile
 from collections.abc import Callable, Sequence
@@ -47,6 +48,8 @@ def carry_out(runner: Runner, planned: Plan, valid_for: timedelta, kubeconfigs: 
     for step in planned.steps:
         if step.action == plan.WRITE_CERT:
             files.write_atomic(step.target, _pem(step.data["certificates"]), certificate_files.CERT_MODE, backup=True)
+            if moment := step.data.get(plan.BACKDATED):
+                os.utime(step.target, (moment, moment))
         elif step.action == plan.WRITE_KEY:
             _take_over_key(step.target)
         elif step.action in (key_plan.ADD, key_plan.SWITCH, key_plan.DROP):

@@ -23,7 +23,7 @@ from ..._pki import certificate_files, issue
 SIGNER = "kubernetes.io/kube-apiserver-client-kubelet"
 GROUP = "certificates.k8s.io/v1"
 TIMEOUT = 120.0
-POLL_SECONDS = 1.0
+POLL_SECONDS = 0.2
 # kubeconfigs of kubeadm embed the first certificate; afterwards they name the file that is rotated.
 _EMBEDDED = re.compile(r"client-(certificate|key)-data:.*")
 

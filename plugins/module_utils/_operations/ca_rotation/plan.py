@@ -25,6 +25,8 @@ KUBELET_CLIENT = "request"
 KUBELET_SERVER = "ask_again"
 REMOVE = "remove"
 RESTART = "restart"
+# In the data of WRITE_CERT: the modification time for a file that no component has to read again.
+BACKDATED = "backdated"
 
 CONTROLLER_MANAGER_MANIFEST = f"{paths.MANIFESTS}/kube-controller-manager.yaml"
 # Files that a rotation writes, by their names among the expected certificates.
@@ -55,7 +57,8 @@ def plan(stage: str, node: Node) -> Plan:
     if not active and not node.service_account.incoming:
         return Plan(tuple(steps))
     named = {step.target for step in steps}
-    steps += [step for step in restarts(node, named) if step.target not in named]
+    touched = {step.target for step in steps if BACKDATED not in step.data}
+    steps += [step for step in restarts(node, touched) if step.target not in named]
     early = [_early(stage, seen) for seen in key_plan.obstacles(stage, node)]
     return Plan(tuple(steps), (*_refusals(stage, node, active), *early))
 
@@ -63,7 +66,7 @@ def plan(stage: str, node: Node) -> Plan:
 def _authority_steps(stage: str, node: Node, active: Collection[Authority]) -> list[Step]:
     if not active:
         return _orphans(node) if stage == FINISHED else []
-    steps = [step for one in active for step in _bundle(stage, one)]
+    steps = [step for one in active for step in _bundle(stage, one, node)]
     if model.CLUSTER in {one.name for one in active}:
         steps += _cluster(stage, node)
     steps += _leaves(stage, node, {one.name for one in active})
@@ -147,7 +150,7 @@ def manager_manifest(manifest: str, single: str) -> str:
     return _SINGLE.sub(lambda match: match[1] + replacements.get(match[2], match[2]), manifest)
 
 
-def _bundle(stage: str, authority: Authority) -> list[Step]:
+def _bundle(stage: str, authority: Authority, node: Node) -> list[Step]:
     """Write the key first: an interruption then does less harm, and the next run repairs it."""
     steps = []
     incoming = authority.incoming
@@ -156,8 +159,22 @@ def _bundle(stage: str, authority: Authority) -> list[Step]:
     after = wanted(stage, authority)
     if _prints(after) != _prints(authority.bundle):
         reason = {TRUSTED: "both CAs are trusted", DROPPED: "the old CA is removed"}.get(stage, "the new CA signs")
-        steps.append(Step(WRITE_CERT, authority.place.cert, reason, {"certificates": after}))
+        data = {"certificates": after, **_backdated(authority, after, node)}
+        steps.append(Step(WRITE_CERT, authority.place.cert, reason, data))
     return steps
+
+
+def _backdated(authority: Authority, after: Collection[Certificate], node: Node) -> dict[str, float]:
+    """A new order of etcd's CAs needs no restart, if etcd and the API server have read them all.
+
+    Both load the CAs as a pool, and read their own certificates at each handshake (baseConfig in etcd's
+    client/pkg/transport/listener.go). The time must still differ from the old one, or rsync would skip the file.
+    """
+    written = node.modified.get(authority.place.cert)
+    if authority.name != model.ETCD or written is None or set(_prints(after)) != set(_prints(authority.bundle)):
+        return {}
+    loaded = all(node.began.get(name, 0.0) >= written for name in ("etcd", API_SERVER))
+    return {BACKDATED: written - 2} if loaded else {}
 
 
 def _cluster(stage: str, node: Node) -> list[Step]:

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.ca_rotation import model, plan, probe
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.ca_rotation import act, model, plan, probe
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.ca_rotation.model import (
     DROPPED,
     FINISHED,
@@ -371,3 +371,28 @@ def test_the_service_account_key_shares_the_restarts_and_signs_before_the_ca() -
         ("restart", "kube-apiserver"),
         ("restart", "kube-controller-manager"),
     ]
+
+
+@pytest.mark.parametrize(
+    ("stage", "bundle", "written", "restarts"),
+    [
+        (TRUSTED, (OLD,), 50.0, True),
+        (SIGNED, (OLD, NEW), 50.0, False),
+        pytest.param(SIGNED, (OLD, NEW), 101.0, True, id="the new CA is not loaded"),
+        pytest.param(SIGNED, (NEW, OLD), 101.0, True, id="interrupted after the write"),
+        (DROPPED, (NEW, OLD), 50.0, True),
+    ],
+)
+def test_etcd_restarts_for_other_cas_but_not_for_their_order(
+    tmp_path: Path, stage: str, bundle: tuple[Certificate, ...], written: float, restarts: bool
+) -> None:
+    readers = ["etcd", "kube-apiserver"]
+    authorities = {"etcd-ca": authority(*bundle, name="etcd-ca")}
+    planned = plan.plan(
+        stage, Node(authorities, began=dict.fromkeys(readers, 100.0), modified={paths.ETCD_CA: written})
+    )
+    assert [step.target for step in planned.steps if step.action == plan.RESTART] == readers * restarts
+    file = tmp_path / "ca.crt"
+    for step in (step for step in planned.steps if step.action == plan.WRITE_CERT):
+        act.carry_out(None, plan.Plan((replace(step, target=str(file)),)), timedelta(), ())  # type: ignore[arg-type]
+        assert (file.stat().st_mtime > 100.0) is restarts
