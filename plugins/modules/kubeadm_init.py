@@ -19,6 +19,15 @@ description:
   - Refuses if another API server is running at the endpoint. Also refuses to reset a node whose etcd has other members
     or is not responding.
   - In check mode, runs C(kubeadm init --dry-run) on a new node to report what kubeadm would reject.
+options:
+  settle_etcd:
+    description:
+      - Start stacked etcd with flags that prevent it from bootstrapping a new cluster after a disk loss. Use it if more
+        control plane nodes will join.
+      - Needs C(ctr), C(docker) or C(podman) to read the etcd image. RV(kubernetes.etcd_settled) says whether it worked.
+    type: bool
+    default: false
+    version_added: 1.2.0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
   - kubeops.cluster.kubeadm.cluster
@@ -127,6 +136,9 @@ kubernetes:
     made_with:
       description: Settings that cannot be changed after the cluster is created, such as its subnets.
       type: dict
+    api_server_files:
+      description: Fingerprints of the API server's files from the inventory, by path. They ignore the order of keys.
+      type: dict
     etcd_member:
       description: Whether this node is an etcd member; V(null) without stacked etcd, or if no member responds.
       type: bool
@@ -196,7 +208,18 @@ from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._host.hardening.probe import recorded
 from ..module_utils._host.hardening.profiles import CIS
-from ..module_utils._kubeadm import act, argspec, config, encryption, journal, plan, probe, reconfigure, safety
+from ..module_utils._kubeadm import (
+    act,
+    argspec,
+    config,
+    encryption,
+    first_member,
+    journal,
+    plan,
+    probe,
+    reconfigure,
+    safety,
+)
 
 
 def main() -> None:
@@ -205,6 +228,7 @@ def main() -> None:
         argument_spec={
             "cluster": {"type": "dict", "required": True, "options": argspec.CLUSTER},
             "node": {"type": "dict", "required": True, "options": argspec.NODE},
+            "settle_etcd": {"type": "bool", "default": False},
             "on_partial": argspec.ON_PARTIAL,
             **argspec.CONFIRMED,
             "lock_timeout": argspec.LOCK_TIMEOUT,
@@ -229,7 +253,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         if module.check_mode:
             _predict(runner, observed, cluster, node)
             return {**planned.as_result(), "kubernetes": observed}
-        return {**planned.as_result(), **_act(runner, observed, planned, cluster, node)}
+        return {**planned.as_result(), **_act(module, observed, planned, cluster, node)}
 
 
 def _predict(runner: Runner, observed: dict[str, Any], cluster: config.Cluster, node: config.Node) -> None:
@@ -240,9 +264,9 @@ def _predict(runner: Runner, observed: dict[str, Any], cluster: config.Cluster, 
 
 
 def _act(
-    runner: Runner, observed: dict[str, Any], planned: Plan, cluster: config.Cluster, node: config.Node
+    module: AnsibleModule, observed: dict[str, Any], planned: Plan, cluster: config.Cluster, node: config.Node
 ) -> dict[str, Any]:
-    phases = []
+    runner, phases = Runner(module), []
     if planned.steps[0].action == plan.RESET:
         phases += act.reset(runner, node, observed["role"])
     elif plan.leftovers(observed):
@@ -250,9 +274,16 @@ def _act(
     if cluster.encryption_file:
         encryption.ensure(cluster.encryption_file, audited=recorded() == CIS)
     documents = config.init_documents(cluster, node)
-    phases += act.init(runner, documents)
+    remaining: first_member.Documents = documents
+    warnings: list[str] = []
+    if plan.leftovers(observed) and not plan.empties(planned):
+        remaining = first_member.resume(runner, documents)
+    elif module.params["settle_etcd"]:
+        remaining, done, warnings = first_member.prepare(runner, documents)
+        phases += done
+    phases += act.init(runner, remaining)
     reconfigure.share_kubelet_config(runner, documents)
-    return {"phases": act.describe(phases), "kubernetes": act.verify(runner, "control_plane")}
+    return {"phases": act.describe(phases), "kubernetes": act.verify(runner, "control_plane"), "warnings": warnings}
 
 
 if __name__ == "__main__":

@@ -41,6 +41,18 @@ options:
           C(# BEGIN kubeops.cluster) and C(# END kubeops.cluster). The rest of the file stays.
         type: bool
         default: false
+      format:
+        description: With V(json) and V(toml), a file that differs only in the order of its keys is not rewritten.
+        type: str
+        choices: [text, json, toml]
+        default: text
+        version_added: 1.2.0
+      unordered_lists:
+        description: Top-level keys of lists whose order is ignored too. Only for the formats V(json) and V(toml).
+        type: list
+        elements: str
+        default: []
+        version_added: 1.2.0
       mode:
         description: Permissions, as octal digits in a string.
         type: str

@@ -285,6 +285,7 @@ ansible_facts:
             - How far Kubernetes is on this node. C(state) is V(absent), V(partial) or V(complete), from several
               markers; C(evidence) says what led to it.
             - C(made_with) is what a control plane's cluster keeps from its making.
+            - C(api_server_files) has fingerprints of the API server's files, which ignore the order of keys.
             - C(hardening) is the profile that the node has, as C(kubeops_hardening) names it.
             - C(duplicate_manifests) lists static pods with several manifests, of which the kubelet runs one.
             - C(kubespray) says that Kubespray installed the kubelet.

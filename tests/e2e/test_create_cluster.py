@@ -65,6 +65,12 @@ def test_the_prediction_came_true(cluster: Cluster, runs: dict[str, object]) -> 
     assert (unforeseen, predicted - created) == (set(), set())
 
 
+def test_no_etcd_member_was_replaced_or_can_bootstrap_again(cluster: Cluster) -> None:
+    for node in ("cp1", "cp2", "cp3"):
+        assert "--initial-cluster-state=existing" in cluster.sh(node, "cat /etc/kubernetes/manifests/etcd.yaml"), node
+        assert cluster.sh(node, "find /var/lib/kubeops -path '*/backups/*etcd.yaml*'") == "", node
+
+
 def test_secrets_on_the_nodes_are_for_root_alone(cluster: Cluster) -> None:
     for node in SHARED_NAMES:
         assert cluster.sh(node, SECRET_FILES) == "", node
@@ -92,6 +98,11 @@ def test_every_control_plane_answers_for_itself_and_through_the_endpoint(cluster
 
 
 def test_second_run_changes_nothing(cluster: Cluster) -> None:
+    # Swap two keys, as if the inventory had had another order. The file stays older than the running containerd.
+    swap = r"sed -i '/^bin_dir/{N;/conf_dir/s/\(.*\)\n\(.*\)/\2\n\1/}' $f && touch -d @$t $f"
+    cluster.sh(
+        "w1", f"f=/etc/containerd/config.toml; t=$(stat -c %Y $f); {swap} && grep -A1 ^conf_dir $f | grep ^bin_dir"
+    )
     run = cluster.run()
     assert run.rc == 0, run.tail()
     assert run.changed_hosts == {}, run.changed_tasks

@@ -83,7 +83,7 @@ def kill_kubeadm(cluster: Cluster, node: str, phase: str) -> None:
     """SIGKILL `kubeadm <phase>` on a node a moment after it appeared."""
     # A worker's join takes a second: what is killed must still be there, so the node itself waits for it.
     moment = 0.3 if node.startswith("w") else 1.0
-    wanted = f"'^[^ ]*kubeadm {phase}'"
+    wanted = f"'^[^ ]*kubeadm {phase} --config'"
     waiting = f'timeout 300 bash -c "until pgrep -f {wanted} >/dev/null; do sleep 0.05; done"'
     cluster.sh(node, f"{waiting} && sleep {moment:.2f} && pkill -KILL -f {wanted}")
 

@@ -90,11 +90,11 @@ def reset(runner: Runner, node: config.Node, role: str) -> list[output.Phase]:
     stop_kubelet(runner)
     argv = ["reset", "--force", "--cleanup-tmp-dir", "--skip-phases", "remove-etcd-member"]
     socket = ["--cri-socket", node.cri_socket] if node.cri_socket else []
-    data = _etcd_data()
+    data = etcd_data()
     of_service = not Path(paths.MANIFESTS, "etcd.yaml").exists() and service_data.belongs_to_service(data)
     phases = command.run(runner, [*argv, *socket], TIMEOUT_SECONDS)
     if not of_service:
-        _set_aside(data)
+        set_aside(data)
     journal.end()
     return phases
 
@@ -123,12 +123,13 @@ def _kubeadm(runner: Runner, operation: str, role: str, documents: Sequence[conf
     return phases
 
 
-def _etcd_data() -> str:
+def etcd_data() -> str:
+    """The data directory of stacked etcd."""
     manifest = files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or ""
     return static_pod.parse(manifest).argument("data-dir", paths.ETCD_DATA)
 
 
-def _set_aside(data: str) -> None:
+def set_aside(data: str) -> None:
     """Move the member directory out of the data directory: a mistaken reset can be undone."""
     member = Path(data, "member")
     if member.is_dir():

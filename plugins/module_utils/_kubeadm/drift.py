@@ -304,8 +304,12 @@ def _certificate(live: Live, wanted_names: Sequence[str]) -> list[Change]:
 
 
 def _manifest(wanted: Generated, live: Live, name: str) -> str:
-    text = wanted.manifests[name]
-    return with_initial_flags(text, live.manifests.get(name, "")) if name == "etcd" else text
+    text, old = wanted.manifests[name], live.manifests.get(name, "")
+    if name != "etcd":
+        return text
+    # For reordered flags, with_initial_flags would expect a restart, and so change the initial flags.
+    initial = by_hand.Settings({"initial-cluster": (), "initial-cluster-state": ()})
+    return old if by_hand.same(old, text, initial) else with_initial_flags(text, old)
 
 
 def _manifests(wanted: Generated, live: Live) -> list[Change]:

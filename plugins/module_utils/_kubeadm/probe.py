@@ -11,7 +11,7 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Any
 
-from .._core import clock, files, http, paths
+from .._core import clock, files, http, key_order, paths
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import initial_flags, service_data
@@ -27,6 +27,9 @@ TIMEOUT_SECONDS = 2.0
 # On a busy machine etcd keeps all API servers waiting at the same moment, and for a while none says that it is ready.
 READY_SECONDS = 6.0
 PROGRAM_SECONDS = 30.0
+DATABASE = "member/snap/db"
+# The modification time that first_member.py gives to a new database. etcd writes to the file whenever it starts.
+UNUSED = 1
 CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane"
 
 
@@ -37,7 +40,7 @@ def probe_kubernetes(runner: Runner) -> dict[str, Any]:
     (hash of the CA's public key, the same on all nodes of one cluster), markers,
     evidence, api_ready (bool, None where no API server belongs), kubelet_healthy
     (bool, None where no kubelet belongs), components ({name: {image, version}}),
-    made_with (settings fixed at cluster creation, empty on workers),
+    made_with (settings fixed at cluster creation, empty on workers), api_server_files (see that function),
     etcd_member (bool, None where there is no local etcd or no member answers),
     etcd_settled (bool: on an empty disk etcd would exit instead of bootstrapping a cluster; None without etcd),
     hardening (name of the profile), duplicate_manifests (static pods with several manifests),
@@ -71,6 +74,7 @@ def probe_kubernetes(runner: Runner) -> dict[str, Any]:
         "made_with": made_with.observe(
             manifests, files.read_text(paths.KUBELET_CONFIG) or "", cluster.pop("configuration", "")
         ).as_dict(),
+        "api_server_files": api_server_files(manifests.get("kube-apiserver", static_pod.StaticPod())),
         "etcd_member": markers.etcd_member,
         "etcd_settled": not initial_flags.begins_a_cluster(etcd) if etcd else None,
         "hardening": hardening.recorded(),
@@ -114,6 +118,20 @@ def _as_kubelet(server: str, path: str) -> dict[str, Any] | None:
     return found
 
 
+def has_unused_data(data_dir: str) -> bool:
+    """Whether an unfinished init has created this etcd data, and no member has started on it."""
+    database = Path(data_dir, DATABASE)
+    return journal.unfinished().get("operation") == "init" and database.exists() and database.stat().st_mtime == UNUSED
+
+
+def api_server_files(apiserver: static_pod.StaticPod) -> dict[str, str]:
+    """Fingerprints of the inventory's files that flags name, by path. A file that was edited on the node has none."""
+    named = [path for values in apiserver.arguments.values() for path in values]
+    ours = [path for path in named if path.startswith(f"{paths.API_SERVER_FILES}/") and Path(path).is_file()]
+    intact = [path for path in ours if (files.sha256(path) or "")[:8] == Path(path).stem.rpartition("-")[2]]
+    return {path: key_order.fingerprint(files.read_text(path) or "") for path in intact}
+
+
 def _cluster_ca() -> str:
     hashes = ca_hash.ca_cert_hashes(files.read_text(paths.CA_CERT) or "")
     return hashes[0].partition(":")[2] if hashes else ""
@@ -128,7 +146,7 @@ def _markers(manifests: dict[str, static_pod.StaticPod], cluster: dict[str, Any]
     mark = journal.unfinished()
     apiserver = manifests.get("kube-apiserver", static_pod.StaticPod())
     data = manifests.get("etcd", static_pod.StaticPod()).argument("data-dir", paths.ETCD_DATA)
-    has_data = Path(data, "member").is_dir()
+    has_data = Path(data, "member").is_dir() and not has_unused_data(data)
     return state.Markers(
         manifests=tuple(sorted(manifests)),
         local_etcd=static_pod.uses_local_etcd(apiserver),

@@ -17,6 +17,8 @@ FILE_OPTIONS: dict[str, Any] = {
     # Not no_log: ansible-core 2.22 would mask public content in all later output. PrivateModule hides it by its name.
     "content": {"type": "str", "default": ""},
     "block": {"type": "bool", "default": False},
+    "format": {"type": "str", "choices": ["text", "json", "toml"], "default": "text"},
+    "unordered_lists": {"type": "list", "elements": "str", "default": []},
     "mode": {"type": "str", "default": "0644"},
     "owner": {"type": "str"},
     "group": {"type": "str"},

@@ -147,8 +147,10 @@ def _differs(service: Service, found: Mapping[str, Any]) -> str:
     if not found:
         return MISSING
     digest = hashlib.sha256("\n".join(service.environment).encode()).hexdigest() if service.environment else ""
-    wanted = {"path": service.command, "start_mode": "auto", "environment": digest}
-    names = [name for name, value in wanted.items() if found.get(name) != value]
+    wanted = {"start_mode": "auto", "environment": digest}
+    # No flag is repeated, so their order has no meaning.
+    names = [] if sorted(str(found.get("path")).split(" --")) == sorted(service.command.split(" --")) else ["path"]
+    names += [name for name, value in wanted.items() if found.get(name) != value]
     names += [] if set(service.dependencies) <= set(found.get("dependencies") or ()) else ["dependencies"]
     return f"these settings differ: {', '.join(names)}" if names else ""
 

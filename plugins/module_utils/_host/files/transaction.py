@@ -5,14 +5,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import json
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import PurePosixPath
 from typing import Any
 
+from ..._core import key_order
 from ..._core.errors import KubeopsError
 from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
+from ..runtime import toml
 from ..systemd.probe import read_units
 from . import act
 from .model import FileRequest, FileState, ServiceRequest, file_request, with_block
@@ -20,6 +24,7 @@ from .plan import DAEMON_RELOAD, DISABLE, ENABLE, RELOAD, RESTART, START, diffs,
 from .probe import prunable, read_file
 
 UNIT_ACTIONS = frozenset({DAEMON_RELOAD, DISABLE, ENABLE, RELOAD, RESTART, START})
+PARSERS: dict[str, Callable[[str], Any]] = {"json": json.loads, "toml": partial(toml.loads, table_arrays=True)}
 
 
 @dataclass
@@ -37,7 +42,7 @@ class Transaction:
     @classmethod
     def from_params(cls, runner: Runner, params: Mapping[str, Any]) -> Transaction:
         try:
-            files = [file_request(_whole(entry)) for entry in params["files"]]
+            files = [file_request(_in_present_order(_whole(entry))) for entry in params["files"]]
             directory_mode = int(params["directory_mode"], 8)
         except ValueError as error:
             raise KubeopsError(what=str(error), fix="correct this option of managed_files") from None
@@ -148,6 +153,16 @@ def _whole(entry: Mapping[str, Any]) -> Mapping[str, Any]:
     except UnicodeDecodeError:
         raise ValueError(f"{entry['path']} is not UTF-8 text") from None
     return {**entry, "content": with_block(text, entry["content"])}
+
+
+def _in_present_order(entry: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Keep the file's content if only the order of its keys differs."""
+    if entry.get("format") not in PARSERS:
+        return entry
+    present = (read_file(entry["path"]).content or b"").decode(errors="replace")
+    parse, sets = PARSERS[entry["format"]], entry.get("unordered_lists") or ()
+    old, new = (key_order.fingerprint(text, parse, sets) for text in (present, entry["content"] or ""))
+    return {**entry, "content": present} if present and old and old == new else entry
 
 
 def _require_plain_paths(files: Sequence[FileRequest]) -> None:

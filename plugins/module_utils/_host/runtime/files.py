@@ -27,6 +27,16 @@ DOCKER_CERTS = "/etc/docker/certs.d"
 DOCKER_CONFIG = "/etc/docker/daemon.json"
 CRIO_MIRRORS = "/etc/containers/registries.conf.d/50-kubeops.conf"
 CRIO_AUTH = "/etc/crio/kubeops-auth.json"
+CONTAINERD_CONFIG = "/etc/containerd/config.toml"
+CRIO_CONFIG = "/etc/crio/crio.conf.d/10-kubeops.conf"
+# Files that follow the order of the inventory's keys, and need a restart. In hosts.toml, the order ranks the mirrors.
+ANY_ORDER: dict[str, dict[str, Any]] = {
+    CONTAINERD_CONFIG: {"format": "toml"},
+    CRIO_CONFIG: {"format": "toml"},
+    CRIO_MIRRORS: {"format": "toml", "unordered_lists": ["registry"]},
+    CRIO_AUTH: {"format": "json"},
+    DOCKER_CONFIG: {"format": "json", "unordered_lists": ["insecure-registries"]},
+}
 HEADER = f"# {MARKER}\n"
 # Settings whose files are removed when their variables are emptied.
 SUBJECTS = ("mirrors", "auth", "proxy")
@@ -63,7 +73,7 @@ def leftovers(given: Collection[str] = SUBJECTS) -> list[str]:
 def _file(path: str, content: str, *, secret: bool = False, restart: bool = True, validate: str = "") -> dict[str, Any]:
     mode = "0600" if secret else "0644"
     file = {"path": path, "content": content, "mode": mode, "secret": secret, "validate": validate}
-    return {"restart": restart, "file": file}
+    return {"restart": restart, "file": {**file, **ANY_ORDER.get(path, {})}}
 
 
 def _absent(path: str) -> dict[str, Any]:
@@ -77,7 +87,7 @@ def _containerd(settings: Settings) -> list[dict[str, Any]]:
     content = HEADER + dumps(containerd_config(settings))
     # The validator parses the file and every plugin's section as containerd itself does at its start.
     config = _file(
-        "/etc/containerd/config.toml",
+        CONTAINERD_CONFIG,
         content,
         secret=bool(settings.auth),
         validate="containerd --config %s config dump",
@@ -145,7 +155,7 @@ def _crio(settings: Settings) -> list[dict[str, Any]]:
     registries = HEADER + dumps({"registry": [mirrors.crio_registry(*one) for one in _mirrors(settings).items()]})
     return [
         *_authorities(settings, CRIO_CERTS),
-        _file("/etc/crio/crio.conf.d/10-kubeops.conf", HEADER + dumps(crio_config(settings))),
+        _file(CRIO_CONFIG, HEADER + dumps(crio_config(settings))),
         _file(CRIO_MIRRORS, registries) if settings.mirrors else _absent(CRIO_MIRRORS),
         _file(CRIO_AUTH, _docker_auth(settings), secret=True) if settings.auth else _absent(CRIO_AUTH),
     ]

@@ -16,19 +16,22 @@ _BARE_KEY = re.compile(r"[A-Za-z0-9_-]+\Z")
 _PART = r"""(?:[A-Za-z0-9_-]+|"[^"\\]*"|'[^']*')"""
 _KEYS = rf"{_PART}(?:\s*\.\s*{_PART})*"
 _HEADER = re.compile(rf"\[\s*({_KEYS})\s*\]\s*(?:#.*)?")
+_ARRAY_HEADER = re.compile(rf"\[\[({_KEYS})\]\]")
 _SETTING = re.compile(rf"({_KEYS})\s*=\s*(.+)")
 _STRING = re.compile(r""""(?:[^"\\]|\\.)*"|'([^']*)'|#.*""")
 
 
-def loads(text: str) -> dict[str, Any]:
-    """Read tables, and strings, numbers, Booleans and arrays that fit on one line.
+def loads(text: str, *, table_arrays: bool = False) -> dict[str, Any]:
+    """Read tables, and strings, numbers, Booleans and arrays that fit on one line. table_arrays: also [[name]].
 
     Raises ValueError for anything else. It names the line but does not quote it, because it may be secret.
     """
     document: dict[str, Any] = {}
     table, lines = document, [line.strip() for line in text.splitlines()]
     for number, line in enumerate(lines, 1):
-        if line and not line.startswith("#"):
+        if table_arrays and (header := _ARRAY_HEADER.fullmatch(line)):
+            table = _appended(document, _parts(header[1]), number)
+        elif line and not line.startswith("#"):
             table = _read(document, table, line, number)
     return document
 
@@ -45,13 +48,23 @@ def _read(document: dict[str, Any], table: dict[str, Any], line: str, number: in
     raise ValueError(f"line {number} has syntax that is not supported")
 
 
+def _appended(document: dict[str, Any], path: Sequence[str], number: int) -> dict[str, Any]:
+    table: dict[str, Any] = {}
+    try:
+        _below(document, path[:-1]).setdefault(path[-1], []).append(table)
+    except AttributeError:
+        raise ValueError(f"line {number} redefines a key") from None
+    return table
+
+
 def _parts(keys: str) -> list[str]:
     return [part[1:-1] if part[0] in "\"'" else part for part in re.findall(_PART, keys)]
 
 
 def _below(table: dict[str, Any], path: Sequence[str]) -> dict[str, Any]:
     for key in path:
-        table = table.setdefault(key, {})
+        found: Any = table.setdefault(key, {})
+        table = found[-1] if _is_table_array(found) else found
     return table
 
 

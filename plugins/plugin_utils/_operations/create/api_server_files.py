@@ -10,7 +10,7 @@ import json
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ....module_utils._core import paths
+from ....module_utils._core import key_order, paths
 from ....module_utils._kubeadm.config import API_SERVER_VOLUME
 from ..._run.host import Host
 from ..charts.chart import plain
@@ -34,6 +34,22 @@ def _contents(host: Host) -> Iterator[tuple[str, str, str]]:
         yield flag, f"{paths.API_SERVER_FILES}/{flag}-{hashlib.sha256(text.encode()).hexdigest()[:HASH_LENGTH]}", text
 
 
+def in_use(host: Host, path: str, text: str) -> str:
+    """The path for the flag: that of the API servers' current file, if only the order of its keys differs.
+
+    Every control plane node must have that file. Joining nodes copy it from one of them.
+    """
+    nodes = [host.node_of(name).get("kubernetes") for name in host.group("control_plane")]
+    seen = [node.get("api_server_files") or {} for node in nodes if node and node.get("state") != "absent"]
+    earlier = [old for old in seen[0] if old != path and _stem(old) == _stem(path)] if seen else []
+    wanted = key_order.fingerprint(text) if earlier else ""
+    return next((old for old in earlier if wanted and all(one.get(old) == wanted for one in seen)), path)
+
+
+def _stem(path: str) -> str:
+    return path.rpartition("-")[0]
+
+
 def files(host: Host) -> list[dict[str, Any]]:
     """Entries for managed_files. Webhook configurations and token files contain credentials."""
     return [{"path": path, "content": text, "mode": "0600", "secret": True} for __, path, text in _contents(host)]
@@ -46,7 +62,7 @@ def added_to(host: Host, component: dict[str, Any]) -> dict[str, Any]:
     """
     unset = host.get(VARIABLE) is None
     flags = {flag: value for flag, value in component["extra_args"].items() if unset or not _is_ours(flag, value)}
-    flags.update({flag: path for flag, path, __ in _contents(host)})
+    flags.update({flag: in_use(host, path, text) for flag, path, text in _contents(host)})
     volumes = component["extra_volumes"]
     if any(_is_ours(flag, value) for flag, value in flags.items()):
         volumes = [VOLUME, *(one for one in volumes if one.get("name") != API_SERVER_VOLUME)]

@@ -120,7 +120,8 @@ def audit(host: Host) -> dict[str, Any]:
     shipped = ROLES / "control_plane" / "files"
     sources = [str(shipped / name) for name in POLICIES[policy]] if policy in POLICIES else [policy]
     texts = [host.read(source) for source in sources]
-    return audit_policies(texts, paths.API_SERVER_FILES, host.group("control_plane"), host.hostvars)
+    found = audit_policies(texts, paths.API_SERVER_FILES, host.group("control_plane"), host.hostvars)
+    return found if policy in POLICIES else {**found, "file": api_server_files.in_use(host, found["file"], texts[0])}
 
 
 def admission(host: Host) -> tuple[str, str]:

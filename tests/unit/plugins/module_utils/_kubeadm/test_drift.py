@@ -187,3 +187,11 @@ def test_a_default_that_only_we_write_down_is_no_difference(live: str, changes: 
     wanted = Generated(kubelet={"config.yaml": generated}, config_maps={"kubelet-config": {"kubelet": generated}})
     found = Live(kubelet={"config.yaml": live}, config_maps={"kubelet-config": {"kubelet": live}})
     assert len(drift.plan(wanted, found).steps) == changes
+
+
+def test_reordered_flags_do_not_restart_a_member_that_joined() -> None:
+    flag = "    - --snapshot-count=10000\n"
+    members = BORN.replace("--initial-cluster=", "--initial-cluster=cp9=https://192.0.2.19:2380,")
+    moved = GENERATED.replace(flag, "").replace("    - etcd\n", f"    - etcd\n{flag}")
+    assert moved != GENERATED
+    assert not drift.plan(Generated(manifests={"etcd": moved}), Live(manifests={"etcd": members})).changed
