@@ -50,6 +50,7 @@
   kubeops.cluster.kubeadm_init:
     cluster: "{{ __control_plane_options.cluster }}"
     node: "{{ __control_plane_options.node }}"
+    settle_etcd: "{{ inventory_hostname in __control_plane.unsettled }}"
     on_partial: "{{ control_plane_on_partial }}"
     confirm: "{{ kubeops_confirm | default('', true) }}"
     cluster_name: "{{ control_plane_cluster_name }}"
