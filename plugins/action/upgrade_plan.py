@@ -22,7 +22,7 @@ from ..module_utils._version.model import component_version
 from ..module_utils._version.releases import KNOWN
 from ..module_utils._version.upgrade_path import Bundled, UpgradeRequest
 from ..module_utils._version.version import KubeVersion
-from ..plugin_utils._operations.upgrade.upgrade_order import paced, upgrade_order
+from ..plugin_utils._operations.upgrade.upgrade_order import batch_lines, paced, upgrade_order
 from ..plugin_utils._rules.upgrade import patch
 from ..plugin_utils._rules.upgrade.gates import Limits
 from ..plugin_utils._rules.upgrade.plan import Batches, Options, Pace, UpgradePlan, plan, plan_without_cluster
@@ -143,6 +143,7 @@ def ordering(variables: Mapping[str, Any], given: Mapping[str, Any]) -> Callable
     nodes = [{"host": host, "name": fact["name"]} for host, fact in facts(variables).items()]
     control_planes = variables["groups"].get("control_plane", [])
     pace = {"at_once": given["workers_at_once"], **{name: given[name] for name in PACE}}
+    pace["capacity"] = given.get("cluster", {}).get("capacity")
     workers = variables["groups"].get("windows_workers") or ()
     windows = [node["host"] for node in nodes if node["host"] in workers]
     if windows:  # they follow all others, whose kube-proxy and DNS they use
@@ -242,6 +243,10 @@ def _kubeadms(tags: list[KubeVersion]) -> KubeVersion:
 def concluded(result: dict[str, Any], made: Made, fail: bool) -> dict[str, Any]:
     """The result; where it fails, its message is the table."""
     result.update(made.as_dict(), changed=False, run=runs.this_run())
+    if lines := batch_lines(result["order"]):
+        details, __, conclusion = result["table"].rpartition("\n")
+        title = f"Batches of workers{' in the first step' if len(made.path.hops) > 1 else ''}"
+        result["table"] = "\n".join([details, title, *lines, "", conclusion])
     if made.errors and fail:
         result.update(failed=True, msg=result["table"], rule=made.errors[0].rule)
         return several_lines.shown(result)

@@ -48,6 +48,12 @@ options:
     type: list
     elements: dict
     default: []
+  capacity:
+    description:
+      - C(capacity) of RV(kubeops.cluster.upgrade_cluster_facts#module:cluster). With it, O(at_once) may be V(auto), for
+        as many workers of one zone as PodDisruptionBudgets and free capacity allow.
+    type: dict
+    version_added: 1.1.0
 extends_documentation_fragment: kubeops.cluster.compatibility
 """
 
@@ -70,6 +76,7 @@ _value:
     - C(most), the maximum number of unavailable workers, 0 for no limit.
     - C(drains), names of nodes that are drained at the same time, in order, control planes alone and then the batches.
     - C(left_out), names of nodes that need an upgrade but are not in this run.
+    - With O(capacity), C(reasons) has the zone of each of C(batches), and what limits its size.
   type: dict
   sample:
     control_planes: [cp1, cp2, cp3]

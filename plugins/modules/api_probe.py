@@ -16,6 +16,8 @@ description:
   - Starts a test client on a control plane node, as a transient systemd unit. It reads and writes through the API ten
     times a second, each time over a new connection, and counts requests that fail or take more than five seconds. It
     stops after O(hours).
+  - It also reads through the Service C(kubernetes) five times a second, if the node can reach it. Failures there are
+    only reported.
   - It uses the Lease C(kubeops-api-probe) in kube-system, which is removed at the end. With O(holder), the Lease also
     acts as a lock against other runs.
 extends_documentation_fragment:
@@ -29,8 +31,9 @@ options:
         V(stopped) does the same, and stops the client.
       - V(held) takes the lock for O(holder), and counts nothing. It fails if a run other than O(former) has the lock.
         Only V(stopped) with the same O(holder) releases it.
+      - V(responding) requests each of O(urls) once, also in check mode, and fails if one of them fails.
     type: str
-    choices: [held, started, running, asked, stopped]
+    choices: [held, started, running, asked, stopped, responding]
     required: true
   server:
     description: Endpoint to test, C(host:port). If empty, this node's own API server is used.
@@ -40,6 +43,19 @@ options:
     description: How many requests may fail. A negative number accepts any count, and a client that has stopped.
     type: int
     default: -1
+  urls:
+    description: URLs of applications. After O(state=started), each gets one request a second, and must return 2xx.
+    type: list
+    elements: str
+    default: []
+    version_added: 1.1.0
+  url_budget:
+    description:
+      - How many requests to each URL may fail. A negative number accepts any count.
+      - While a URL fails, O(state=asked) waits until it recovers or exceeds this number.
+    type: int
+    default: -1
+    version_added: 1.1.0
   hours:
     description: Hours after which the client stops.
     type: int
@@ -73,6 +89,8 @@ account:
   description:
     - C(started), C(requests), C(failed), C(slowest) and C(longest_outage) in seconds, and the first C(failures), each
       with C(at), C(request) and C(reason). Empty where nothing was counted.
+    - These are for O(server). C(service) and each item of C(urls) have the same keys, and also C(address), C(failing)
+      (whether the latest request failed) and C(unmeasured) (why requests are not counted).
   returned: state is asked or stopped
   type: dict
   sample: {"started": "2026-11-20T09:00:00.000000Z", "requests": 5400, "failed": 0, "slowest": 0.61,
@@ -98,9 +116,15 @@ def main() -> None:
     """Parse options and run."""
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "choices": ["held", "started", "running", "asked", "stopped"], "required": True},
+            "state": {
+                "type": "str",
+                "choices": ["held", "started", "running", "asked", "stopped", "responding"],
+                "required": True,
+            },
             "server": {"type": "str", "default": ""},
             "budget": {"type": "int", "default": -1},
+            "urls": {"type": "list", "elements": "str", "default": []},
+            "url_budget": {"type": "int", "default": -1},
             "hours": {"type": "int", "default": 12},
             "holder": {"type": "str", "default": ""},
             "former": {"type": "str", "default": ""},
@@ -114,6 +138,9 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     """Start, query or stop the probe. The cluster does not change, so no change is reported."""
     runner, params = Runner(module), module.params
     state = params["state"]
+    if state == "responding":
+        unit.require_responding(params["urls"])
+        return {"changed": False}
     if module.check_mode:
         return {"changed": False, "account": {}, "blind": ""}
     if state == "held":
@@ -125,9 +152,12 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         if unit.active(runner):
             unit.take_identity()
         else:
-            unit.start(runner, inspect.getsource(program), sys.executable, params["server"], params["hours"])
+            source = inspect.getsource(program)
+            unit.start(runner, source, sys.executable, params["server"], params["hours"], params["urls"])
         unit.renew(params["holder"])
         return {"changed": False}
+    if state == "asked":
+        unit.await_urls(params["url_budget"])
     blind, account = unit.why_blind(runner), unit.account()
     if state == "stopped":
         unit.stop(runner, params["holder"])
@@ -135,6 +165,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     else:
         unit.renew(params["holder"])
     judge.require_budget(account, params["budget"], blind)
+    judge.require_url_budget(account, params["url_budget"], blind)
     return {"changed": False, "account": account, "blind": blind}
 
 

@@ -26,6 +26,11 @@ options:
         After a minor upgrade, a kubelet can take that long to recreate its mirror pods.
     type: int
     default: 0
+  capacity:
+    description: Whether to also read the nodes' zones and free resources, and the pods' requests.
+    type: bool
+    default: false
+    version_added: 1.1.0
 """
 
 EXAMPLES = r"""
@@ -48,6 +53,7 @@ cluster:
       pods that could stop a drain, and those that are the only ones of their workloads).
     - C(proxy_mode) (of kube-proxy), C(proxy_mode_changing) (whether a change of it is unfinished), and C(pod_networks)
       (C(name) and C(version) of Calico and Cilium).
+    - C(capacity), with O(capacity).
   returned: success
   type: dict
 control_plane:
@@ -56,6 +62,7 @@ control_plane:
   type: str
 """
 
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -67,16 +74,17 @@ from ..module_utils._health.upgrade.assemble import absent_components
 
 def main() -> None:
     """Parse options and run."""
-    spec = {"settle_timeout": {"type": "int", "default": 0}}
+    spec = {"settle_timeout": {"type": "int", "default": 0}, "capacity": {"type": "bool", "default": False}}
     run_module(AnsibleModule(argument_spec=spec, supports_check_mode=True), observe)
 
 
 def observe(module: AnsibleModule) -> dict[str, Any]:
     """The cluster, for exit_json."""
     timeout = module.params["settle_timeout"]
-    seen = settle.settled(cluster.probe, settle.cluster_is_well, timeout)
+    probe = partial(cluster.probe, with_capacity=module.params["capacity"])
+    seen = settle.settled(probe, settle.cluster_is_well, timeout)
     if timeout and absent_components(seen):
-        seen = settle.settled(cluster.probe, settle.cluster_is_well, settle.MIRROR_PODS_SECONDS)
+        seen = settle.settled(probe, settle.cluster_is_well, settle.MIRROR_PODS_SECONDS)
     return {"changed": False, "cluster": seen}
 
 

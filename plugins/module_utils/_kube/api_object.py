@@ -8,7 +8,7 @@ https://kubernetes.io/docs/reference/node/node-status/
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 
@@ -34,3 +34,13 @@ def is_ready(found: Mapping[str, Any] | None) -> bool:
 
 def _status(found: Mapping[str, Any] | None, name: str) -> list[Mapping[str, Any]]:
     return ((found or {}).get("status") or {}).get(name) or []
+
+
+def is_tolerated(taint: Mapping[str, Any], tolerations: Iterable[Mapping[str, Any]]) -> bool:
+    """As ToleratesTaint in k8s.io/api/core/v1/toleration.go."""
+    return any(
+        each.get("effect") in (None, "", taint["effect"])
+        and each.get("key") in (None, "", taint["key"])
+        and (each.get("operator") == "Exists" or each.get("value", "") == taint.get("value", ""))
+        for each in tolerations
+    )

@@ -38,23 +38,13 @@ def usable_nodes(nodes: Sequence[Mapping[str, Any]], pod_spec: Mapping[str, Any]
         if api_object.is_ready(node)
         and not node.get("spec", {}).get("unschedulable")
         and (pod_spec.get("nodeSelector") or {}).items() <= node["metadata"].get("labels", {}).items()
-        and all(_is_tolerated(taint, pod_spec.get("tolerations") or ()) for taint in _taints(node))
+        and all(api_object.is_tolerated(taint, pod_spec.get("tolerations") or ()) for taint in _taints(node))
     )
 
 
 def _taints(node: Mapping[str, Any]) -> list[Mapping[str, Any]]:
     """PreferNoSchedule is among them: it outweighs the replicas' preference for separate nodes."""
     return list(node.get("spec", {}).get("taints") or ())
-
-
-def _is_tolerated(taint: Mapping[str, Any], tolerations: Sequence[Mapping[str, Any]]) -> bool:
-    """As ToleratesTaint in k8s.io/api/core/v1/toleration.go."""
-    return any(
-        each.get("effect") in (None, "", taint["effect"])
-        and each.get("key") in (None, "", taint["key"])
-        and (each.get("operator") == "Exists" or each.get("value", "") == taint.get("value", ""))
-        for each in tolerations
-    )
 
 
 def all_scheduled(pods: Sequence[Mapping[str, Any]], replicas: int) -> bool:

@@ -46,7 +46,7 @@ argument_specs:
       plan_upgrade_workers_at_once:
         type: raw
         default: "{{ upgrade_cluster_at_once | default(1) }}"
-        description: Workers that are drained at the same time, as a number or a percentage of their group.
+        description: Workers that are drained at the same time, as a number, a percentage of their group, or C(auto).
       plan_upgrade_max_unavailable:
         type: raw
         default: "{{ upgrade_cluster_max_unavailable | default(0) }}"

@@ -15,6 +15,9 @@
 - name: Observe the cluster
   kubeops.cluster.upgrade_cluster_facts:
     settle_timeout: "{{ plan_upgrade_settle_timeout }}"
+    capacity: >-
+      {{ plan_upgrade_workers_at_once == 'auto'
+         or 'auto' in plan_upgrade_groups | default([], true) | map(attribute='at_once', default=1) | list }}
   run_once: true
   register: __plan_upgrade_seen
   # The plan reports this failure, together with the nodes' own findings, such as expired certificates.

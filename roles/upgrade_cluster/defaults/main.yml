@@ -12,6 +12,8 @@ upgrade_cluster_load_balancer: "{{ kubeops_load_balancer | default('haproxy') }}
 # An etcd beside the API servers has no quorum while one of two restarts.
 upgrade_cluster_error_budget: >-
   {{ 10 if groups['control_plane'] | length > (1 if groups['etcd'] | default([]) or kubeops_external_etcd | default({}, true) else 2) else -1 }}
+upgrade_cluster_urls: []
+upgrade_cluster_url_budget: 10
 upgrade_cluster_mode: upgrade
 upgrade_cluster_hops: 0
 upgrade_cluster_ignore_preflight: "{{ kubeops_ignore_preflight | default([]) }}"

@@ -54,6 +54,21 @@ argument_specs:
         description: >-
           Number of failed API requests after which the run stops. The test client sends ten a second. A negative value
           only counts them.
+      upgrade_cluster_urls:
+        type: list
+        elements: str
+        default: []
+        version_added: 1.1.0
+        description: >-
+          URLs of applications that must keep responding with a status of 2xx. A control plane node requests each once a
+          second. The run is refused if one fails before it begins.
+      upgrade_cluster_url_budget:
+        type: int
+        default: 10
+        version_added: 1.1.0
+        description: >-
+          Number of requests to each of these URLs that may fail. After more, no further node is started. A negative
+          value only counts them.
       upgrade_cluster_mode:
         type: str
         choices: [upgrade, trial, rollback]
@@ -111,7 +126,9 @@ argument_specs:
       upgrade_cluster_at_once:
         type: raw
         default: 1
-        description: Workers upgraded at the same time, a number or a percentage of the group's.
+        description: >-
+          Workers upgraded at the same time, a number or a percentage of the group's. With C(auto), a batch has as many
+          workers of one zone as PodDisruptionBudgets and free capacity allow.
       upgrade_cluster_max_unavailable:
         type: raw
         default: 0

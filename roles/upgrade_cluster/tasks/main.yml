@@ -16,7 +16,7 @@
 #         stop_at_window_end.yml           leave the rest to the next run
 #       upgrade_node.yml                 drain, install, reboot, restart the kubelet, uncordon
 #         install_binaries.yml             install kubeadm, or kubelet and kubectl
-#       check_error_budget.yml           stop if too many API requests failed
+#       check_error_budget.yml           stop if too many requests to the API or to an application failed
 #     remove_downloads.yml             after the cluster is verified
 #
 # With upgrade_cluster_mode trial or rollback, only API servers, controller managers and schedulers change:
@@ -78,6 +78,14 @@
 - name: Clean up after earlier runs, then upgrade
   when: __upgrade_cluster_mode != 'rollback'
   block:
+    - name: Refuse if an application is not responding
+      kubeops.cluster.api_probe:
+        state: responding
+        urls: "{{ upgrade_cluster_urls }}"
+      delegate_to: "{{ __upgrade_cluster_run.probe_host | default(omit) }}"
+      run_once: true
+      when: upgrade_cluster_urls is truthy and __upgrade_cluster_run.stops | length > 0
+
     - name: Return API servers that an interrupted run left out of the load balancers
       # Runs on the controller, which calls nodes: nodes/maintenance.py:resume
       kubeops.cluster.node_step: {name: resume_maintenance}
@@ -109,6 +117,7 @@
           kubeops.cluster.api_probe:
             state: started
             server: "{{ upgrade_cluster_endpoint }}"
+            urls: "{{ upgrade_cluster_urls or [] }}"
             hours: 72
           # Ansible evaluates this even if it skips the task, as in a rollback, which has no participants.
           delegate_to: "{{ __upgrade_cluster_run.probe_host | default(omit) }}"

@@ -20,6 +20,7 @@
   kubeops.cluster.api_probe:
     state: asked
     budget: "{{ upgrade_cluster_error_budget }}"
+    url_budget: "{{ upgrade_cluster_url_budget }}"
   delegate_to: "{{ __upgrade_cluster_run.probe_host }}"
   run_once: true
   register: __upgrade_cluster_trial_budget

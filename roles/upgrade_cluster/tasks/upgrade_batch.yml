@@ -11,6 +11,11 @@
 - name: Continue only if all nodes are healthy
   ansible.builtin.include_tasks: check_health.yml
 
+# An application may have failed since the last batch, for example during the soak time.
+- name: Continue only if the applications respond
+  ansible.builtin.include_tasks: check_error_budget.yml
+  when: upgrade_cluster_urls is truthy
+
 - name: "Upgrade the kubelet of {{ __upgrade_cluster_batch | join(' and ') }}"
   ansible.builtin.include_tasks: upgrade_node.yml
   when: inventory_hostname in __upgrade_cluster_batch

@@ -32,12 +32,7 @@ def require_budget(account: Mapping[str, Any], budget: int, blind: str) -> None:
     """Raise KubeopsError if failures exceed the budget or were not counted. A negative budget disables the check."""
     if budget < 0:
         return
-    if blind:
-        raise KubeopsError(
-            "the API test client is not running, so failed API requests cannot be counted",
-            seen=blind,
-            fix="check journalctl -u kubeops-api-probe on this control plane node, then run the playbook again",
-        )
+    _require_counting(blind)
     if account["failed"] <= budget:
         return
     first = "; ".join(f"{entry['at']} {entry['request']}: {entry['reason']}" for entry in account["failures"][:3])
@@ -48,3 +43,38 @@ def require_budget(account: Mapping[str, Any], budget: int, blind: str) -> None:
         "failures, raise upgrade_cluster_error_budget or rotate_ca_error_budget",
         details={"account": dict(account)},
     )
+
+
+def urls_undecided(account: Mapping[str, Any], budget: int) -> bool:
+    """Whether a URL fails now, and none has spent its budget yet."""
+    urls = account.get("urls", ())
+    return any(url["failing"] for url in urls) and all(url["failed"] <= budget for url in urls)
+
+
+def require_url_budget(account: Mapping[str, Any], budget: int, blind: str) -> None:
+    """Like require_budget, for each application URL on its own."""
+    if budget < 0 or not account.get("urls"):
+        return
+    _require_counting(blind)
+    spent = [
+        f"{url['address']}: {url['failed']} of {url['requests']} requests failed, the first at "
+        f"{url['failures'][0]['at']} ({url['failures'][0]['reason']})"
+        for url in account["urls"]
+        if url["failed"] > budget
+    ]
+    if spent:
+        raise KubeopsError(
+            f"an application has spent its budget of {budget} failed requests, so no further node is started",
+            seen="; ".join(spent),
+            fix="check its replicas, readiness probe and PodDisruptionBudget, then run the playbook again; to "
+            "tolerate more failures, raise upgrade_cluster_url_budget",
+        )
+
+
+def _require_counting(blind: str) -> None:
+    if blind:
+        raise KubeopsError(
+            "the API test client is not running, so failed API requests cannot be counted",
+            seen=blind,
+            fix="check journalctl -u kubeops-api-probe on this control plane node, then run the playbook again",
+        )

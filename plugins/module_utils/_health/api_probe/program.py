@@ -6,6 +6,8 @@
 It runs on a node as a standalone program, so it uses only the standard library. It opens a connection for every request
 and alternates reads and writes. It never waits for a response before it sends the next request, so the number of
 failures is proportional to the length of an outage.
+
+It also measures the other targets that its statistics file names: the Service kubernetes, and URLs of applications.
 """
 
 from __future__ import annotations
@@ -19,10 +21,11 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from datetime import datetime, timezone
-from functools import lru_cache
+from functools import lru_cache, partial
 from pathlib import Path
+from urllib.parse import urlsplit
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 NAME = "kubeops-api-probe"
@@ -31,6 +34,12 @@ READ, WRITE = "read", "write"
 SHOWN_FAILURES = 20
 LEASE_SECONDS = 30.0
 CONFLICT = 409
+TIMEOUT = 5.0
+# Requests a second.
+SERVICE_RATE, URL_RATE = 5.0, 1.0
+# After a reboot, kube-proxy has to start before the node reaches any Service.
+SERVICE_SECONDS = 120.0
+_COUNTING = threading.Lock()
 
 
 @dataclass
@@ -70,12 +79,45 @@ class Account:
         return {name: value for name, value in asdict(self).items() if not name.startswith("_")}
 
 
-def continued(path: str) -> Account:
+@dataclass
+class Target(Account):
+    """The statistics of the Service (host:port) or of a URL.
+
+    unmeasured: why its requests are not counted. failing: whether its latest request failed.
+    """
+
+    address: str = ""
+    unmeasured: str = ""
+    failing: bool = False
+
+    def enter(self, kind: str, seconds: float, failure: str) -> None:
+        """Count one request; an empty failure means success."""
+        super().enter(kind, seconds, failure)
+        self.failing = bool(failure)
+
+
+@dataclass
+class Accounts(Account):
+    """The statistics of the control plane endpoint, with those of the other targets."""
+
+    service: Target | None = None
+    urls: list[Target] = field(default_factory=list)
+
+    def as_dict(self) -> dict[str, object]:
+        """Plain data, without the private fields."""
+        service = self.service.as_dict() if self.service else {}
+        return {**super().as_dict(), "service": service, "urls": [url.as_dict() for url in self.urls]}
+
+
+def continued(path: str) -> Accounts:
     """Load the existing statistics, for example after a reboot, or start new ones."""
     try:
-        return Account(**json.loads(Path(path).read_text(encoding="utf-8")))
+        stored = json.loads(Path(path).read_text(encoding="utf-8"))
     except FileNotFoundError:
-        return Account(timestamp())
+        return Accounts(timestamp())
+    stored["service"] = Target(**stored["service"]) if stored.get("service") else None
+    stored["urls"] = [Target(**url) for url in stored.get("urls", ())]
+    return Accounts(**stored)
 
 
 @dataclass(frozen=True)
@@ -143,6 +185,44 @@ def _context(ca: str, identity: str, _changed: tuple[int, ...]) -> ssl.SSLContex
     return context
 
 
+def fetch(url: str) -> str:
+    """Request an application's URL; return why that failed, or an empty string.
+
+    A redirect fails, because an ingress controller sends it even while the application is down.
+    """
+    began = time.monotonic()
+    try:
+        status = _url_status(url)
+    except (OSError, ValueError, http.client.HTTPException) as error:
+        return f"{type(error).__name__}: {error}"
+    if 300 <= status < 400:
+        return f"HTTP {status}, a redirect, which is not followed"
+    return verdict(status, time.monotonic() - began, TIMEOUT)
+
+
+def _url_status(url: str) -> int:
+    parts = urlsplit(url)
+    connection = (
+        http.client.HTTPSConnection(parts.netloc, timeout=TIMEOUT, context=_system_trust())
+        if parts.scheme == "https"
+        else http.client.HTTPConnection(parts.netloc, timeout=TIMEOUT)
+    )
+    try:
+        query = f"?{parts.query}" if parts.query else ""
+        connection.request("GET", f"{parts.path or '/'}{query}", headers={"User-Agent": NAME})
+        with connection.getresponse() as answer:
+            return answer.status
+    finally:
+        connection.close()
+
+
+@lru_cache(maxsize=1)
+def _system_trust() -> ssl.SSLContext:
+    context = ssl.create_default_context()
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    return context
+
+
 def verdict(status: int, seconds: float, timeout: float) -> str:
     """Return why a response counts as a failure, or an empty string."""
     if seconds > timeout:
@@ -155,13 +235,15 @@ def timestamp() -> str:
     return datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
-def run(send: Callable[[str], str], account: Account, rate: float, path: str, stop: threading.Event) -> None:
-    """Send requests at this rate until stop is set, and write the statistics to path every second.
+def run(
+    send: Callable[[str], str], account: Account, rate: float, path: str, stop: threading.Event, *, writes: bool = True
+) -> None:
+    """Send requests at this rate until stop is set, and write the statistics to path, if any, every second.
 
     While a write is pending, reads take the place of the next ones. Concurrent writes to one object conflict, and the
     API server repeats them (GuaranteedUpdate in k8s.io/apiserver/pkg/storage/etcd3), so a slow API would get slower.
     """
-    lock, writing, start, number = threading.Lock(), threading.Lock(), time.monotonic(), 0
+    writing, start, number = threading.Lock(), time.monotonic(), 0
 
     def one(wanted: str) -> None:
         kind = WRITE if wanted == WRITE and writing.acquire(blocking=False) else READ
@@ -171,23 +253,64 @@ def run(send: Callable[[str], str], account: Account, rate: float, path: str, st
         finally:
             if kind == WRITE:
                 writing.release()
-        with lock:
+        with _COUNTING:
             account.enter(kind, time.monotonic() - began, failure)
 
     with ThreadPoolExecutor(max_workers=int(rate * 10)) as pool:
         while not stop.wait(max(0.0, start + number / rate - time.monotonic())):
-            pool.submit(one, WRITE if number % 2 else READ)
+            pool.submit(one, WRITE if writes and number % 2 else READ)
             number += 1
-            if number % int(rate) == 0:
-                with lock:
-                    write(path, account)
-    write(path, account)
+            if path and number % int(rate) == 0:
+                write(path, account)
+    if path:
+        write(path, account)
+
+
+def watch_service(send: Callable[[str], str], service: Target, stop: threading.Event) -> None:
+    """Count from the first response: without kube-proxy, a node may be unable to reach a Service that pods do reach.
+
+    It only reads, which also needs etcd's quorum. Its writes would conflict with those through the endpoint.
+    """
+    deadline = time.monotonic() + SERVICE_SECONDS
+    while failure := send(READ):
+        service.unmeasured = f"the test client's node cannot reach {service.address} ({failure})"
+        if time.monotonic() > deadline or stop.wait(1.0):
+            return
+    with _COUNTING:
+        service.unmeasured = ""
+        service.enter(READ, 0.0, "")
+    run(send, service, SERVICE_RATE, "", stop, writes=False)
+
+
+def watch_url(url: Target, stop: threading.Event) -> None:
+    """Count the responses of an application."""
+    run(lambda _kind: fetch(url.address), url, URL_RATE, "", stop, writes=False)
+
+
+def measure(client: Client, rate: float, path: str, stop: threading.Event) -> None:
+    """Measure all targets until stop is set. Each has its own threads, so one that hangs delays no other."""
+    accounts = continued(path)
+    watches = [partial(watch_url, url) for url in accounts.urls]
+    if accounts.service and accounts.service.address:
+        watches.append(partial(watch_service, replace(client, server=accounts.service.address).send, accounts.service))
+    threads = [threading.Thread(target=watch, args=(stop,)) for watch in watches]
+    for thread in threads:
+        thread.start()
+    try:
+        run(client.send, accounts, rate, path, stop)
+    finally:
+        stop.set()
+    for thread in threads:
+        thread.join()
+    write(path, accounts)
 
 
 def write(path: str, account: Account) -> None:
     """Replace the statistics file atomically."""
     new = Path(f"{path}.new")
-    new.write_text(json.dumps(account.as_dict()), encoding="utf-8")
+    with _COUNTING:
+        text = json.dumps(account.as_dict())
+    new.write_text(text, encoding="utf-8")
     new.replace(path)
 
 
@@ -197,13 +320,13 @@ def main() -> None:
     for name in ("server", "ca", "identity", "account"):
         parser.add_argument(f"--{name}", required=True)
     parser.add_argument("--rate", type=float, default=10.0)
-    parser.add_argument("--timeout", type=float, default=5.0)
+    parser.add_argument("--timeout", type=float, default=TIMEOUT)
     options = parser.parse_args()
     stop = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stop.set())
     client = Client(options.server, options.ca, options.identity, options.timeout)
     client.make_lease(LEASE_SECONDS)
-    run(client.send, continued(options.account), options.rate, options.account, stop)
+    measure(client, options.rate, options.account, stop)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import json
 import time
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from pathlib import Path
 from typing import Any
@@ -24,6 +26,7 @@ IDENTITY = f"{paths.RUN}/api-probe.pem"
 # Survives a reboot of the node.
 ACCOUNT = f"{paths.STATE}/api-probe.json"
 LEASE = object_path("leases", program.NAME, "kube-system", "coordination.k8s.io/v1")
+SERVICE = object_path("services", "kubernetes", "default")
 # Running probes update the Lease constantly, so conflicts are common.
 HOLD_ATTEMPTS = 20
 START_SECONDS = 60.0
@@ -41,19 +44,56 @@ def forget(runner: Runner) -> None:
     files.remove(ACCOUNT)
 
 
-def start(runner: Runner, source: str, python: str, server: str, hours: int) -> None:
-    """Start or resume the probe; raises KubeopsError if no request succeeds."""
+def start(runner: Runner, source: str, python: str, server: str, hours: int, urls: Sequence[str] = ()) -> None:
+    """Start the probe, or resume it with the URLs that it had; raises KubeopsError if no request succeeds."""
     Path(ACCOUNT).parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     with admin() as api:
         take_identity()
         files.write_atomic(PROGRAM, source, mode=0o644)
         server = server or api.url.partition("//")[2]
+        if not Path(ACCOUNT).exists():
+            now = program.timestamp()
+            targets = [program.Target(now, address=url) for url in dict.fromkeys(urls)]
+            program.write(ACCOUNT, program.Accounts(now, service=service(api), urls=targets))
     before = judge.answered(account())
     command = [python, "-I", PROGRAM, "--server", server, "--ca", paths.CA_CERT]
     command += ["--identity", IDENTITY, "--account", ACCOUNT]
     limit = f"--property=RuntimeMaxSec={hours}h"
     runner.run(["systemd-run", "--quiet", "--collect", f"--unit={UNIT}", limit, "--", *command], timeout=60)
     _wait_for_answer(runner, server, before)
+
+
+def service(api: ApiClient) -> program.Target:
+    """The address at which pods reach the API, or why it is unknown."""
+    now = program.timestamp()
+    try:
+        spec = (api.get(SERVICE) or {}).get("spec")
+    except KubeopsError as error:
+        return program.Target(now, unmeasured=f"its address could not be read ({error.what})")
+    if not spec:
+        return program.Target(now, unmeasured="it does not exist")
+    host = f"[{spec['clusterIP']}]" if ":" in spec["clusterIP"] else spec["clusterIP"]
+    return program.Target(now, address=f"{host}:{spec['ports'][0]['port']}", unmeasured="it had not responded yet")
+
+
+def require_responding(urls: Sequence[str]) -> None:
+    """Raise Refusal if a request to one of the URLs fails."""
+    with ThreadPoolExecutor() as pool:
+        failed = [f"{url}: {why}" for url, why in zip(urls, pool.map(program.fetch, urls)) if why]
+    if failed:
+        raise Refusal(
+            "a URL of upgrade_cluster_urls fails already, so nothing was changed",
+            seen="; ".join(failed),
+            fix="repair the application, or correct or remove the URL. This control plane node must reach it without "
+            "a proxy, trust its certificate, and get a status of 2xx",
+            rule="urls.responding",
+        )
+
+
+def await_urls(budget: int) -> None:
+    """While a URL fails, wait until it recovers or has spent its budget."""
+    seconds = budget / program.URL_RATE + judge.STALE_SECONDS
+    clock.watch(account, lambda seen: not judge.urls_undecided(seen, budget), seconds, POLL_SECONDS)
 
 
 def take_identity() -> None:
@@ -154,7 +194,8 @@ def why_blind(runner: Runner) -> str:
 def account() -> dict[str, Any]:
     """The statistics so far; empty if there are none."""
     text = files.read_text(ACCOUNT)
-    return dict(json.loads(text)) if text else {}
+    found = dict(json.loads(text)) if text else {}
+    return found if found.get("requests") else {}
 
 
 def stop(runner: Runner, holder: str) -> None:

@@ -16,6 +16,7 @@ from ..._core.errors import KubeopsError
 from ..._etcd.choice import Status, with_health
 from ..._kube import kubeconfig
 from ..._kube.api import ApiClient, object_path
+from ..._kube.drain import capacity
 from ..._kube.drain import facts as drain_facts
 from ..._kube.drain.act import BUDGETS
 from ..._kubeadm import cluster_configuration, lock_record, output, own_etcd, stored_configuration, upgrade_trial
@@ -42,11 +43,15 @@ _DEPRECATED = re.compile(r"^apiserver_requested_deprecated_apis\{(?P<labels>[^}]
 _LABEL = re.compile(r'(\w+)="([^"]*)"')
 
 
-def probe() -> dict[str, Any]:
+def probe(*, with_capacity: bool = False) -> dict[str, Any]:
     """Return the module's result; see its RETURN."""
     with state.observe() as api:
         api.require_healthy()
-        return summary(api)
+        found = summary(api)
+        if with_capacity:
+            volumes = api.items(object_path("persistentvolumes", ""))
+            found["capacity"] = capacity.summary(api.nodes(), api.pods(), api.items(BUDGETS), volumes)
+        return found
 
 
 def summary(api: state.ClusterState) -> dict[str, Any]:

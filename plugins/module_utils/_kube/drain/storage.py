@@ -67,7 +67,7 @@ def local_volumes(volumes: Iterable[Item], nodes: Sequence[Item], pods: Iterable
             continue
         # Many volumes share one affinity, so each is evaluated once.
         if terms and repr(terms) not in matches:
-            matches[repr(terms)] = frozenset(node["metadata"]["name"] for node in nodes if _matches(terms, node))
+            matches[repr(terms)] = frozenset(node["metadata"]["name"] for node in nodes if node_matches(terms, node))
         # Without an affinity, a hostPath has its data on the node of the pod that mounts it.
         reachable = matches[repr(terms)] if terms else frozenset(mounted.get(claim, ()))
         if reachable:
@@ -83,7 +83,7 @@ def _claim(volume: Item) -> str:
     return f"{reference.get('namespace', '')}/{reference.get('name', '')}"
 
 
-def _matches(terms: Iterable[Item], node: Item) -> bool:
+def node_matches(terms: Iterable[Item], node: Item) -> bool:
     """A node has to match one term; an empty term matches no node."""
     name = node["metadata"]["name"]
     labels = {HOSTNAME: name, **node["metadata"].get("labels", {})}

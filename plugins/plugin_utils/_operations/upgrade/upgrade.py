@@ -19,7 +19,7 @@ from ..._run.host import Host, unique
 from ..._run.inputs import Result
 from ..._run.run_result import reported
 from ..._run.step import Plans
-from . import maintenance_window
+from . import application_urls, maintenance_window
 
 # When hooks run.
 MOMENTS = ("before_hop", "after_hop", "before_group", "after_group", "before_node", "drained_node", "after_node")
@@ -52,9 +52,10 @@ def skipped(host: Host) -> list[str]:
 
 
 def refuse_request(host: Host) -> None:
-    """Validate the hooks and the maintenance window before anything else."""
+    """Validate the hooks, the URLs and the maintenance window before anything else."""
     refuse_hooks(host)
     refuse_mode(host)
+    application_urls.require_valid(host.get("upgrade_cluster_urls") or ())
     maintenance_window.closed(host)
 
 
@@ -296,11 +297,13 @@ def _cause(host: Host, task: str) -> str:
 def api_seen(host: Host, *, probe: Result, run: Result) -> dict[str, Any]:
     """What clients saw of the API during the upgrade, for people and for workflows."""
     account = probe.get("account") or {}
+    service = account.get("service") or {}
     outcome = reported(
         "upgrade",
         cluster=str(host.setting("kubeops_cluster_name")),
         version=str(host["plan_upgrade_result"]["road"].get("target", "")),
         **{name: account[key] for name, key in COUNTED.items() if key in account},
+        **{f"service_{name}": service[key] for name, key in COUNTED.items() if service.get("requests")},
     )
     return {"text": availability(probe, run["probe_host"]), **outcome, **_reminders(host)}
 
@@ -315,14 +318,22 @@ def _reminders(host: Host) -> dict[str, list[str]]:
 
 def availability(probe: Mapping[str, Any], where: str) -> str:
     """Summarize the measurement of api_probe, which may be missing."""
-    account, blind = probe.get("account"), probe.get("blind")
-    text = f"not known, because no measurement was found on {where}"
-    if account:
-        text = (
-            f"{account['requests']} requests, {account['failed']} failed; the slowest took {account['slowest']} s, "
-            f"the longest outage was {account['longest_outage']} s"
-        )
+    account, blind = probe.get("account") or {}, probe.get("blind")
+    text = _counted(account) if account else f"not known, because no measurement was found on {where}"
+    if account.get("service"):
+        text += f". Through the Service kubernetes: {_counted(account['service'])}"
+    text += "".join(f". At {url['address']}: {_counted(url)}" for url in account.get("urls", ()))
     return f"The API during this run: {text}{f'. The measurement is incomplete: {blind}' if blind else ''}"
+
+
+def _counted(account: Mapping[str, Any]) -> str:
+    gap = f"not measured, because {account['unmeasured']}" if account.get("unmeasured") else ""
+    if gap and not account["requests"]:
+        return gap
+    return (
+        f"{account['requests']} requests, {account['failed']} failed; the slowest took {account['slowest']} s, "
+        f"the longest outage was {account['longest_outage']} s{f'; then {gap}' if gap else ''}"
+    )
 
 
 PLANS: Plans = {

@@ -5,10 +5,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any, Union
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any, Optional, Union
+
+from .zone_batches import Simulation
 
 Size = Union[int, str]
+# Divides hosts into batches of a size; None stands for AUTO.
+Cut = Callable[[Sequence[str], Optional[int]], list[list[str]]]
+AUTO = "auto"
 GROUP = ("name", "hosts", "at_once")
 
 
@@ -20,6 +25,7 @@ def upgrade_order(
     max_unavailable: Size = 0,
     canary: int = 0,
     groups: Iterable[Mapping[str, Any]] = (),
+    capacity: Mapping[str, Any] | None = None,
 ) -> dict[str, Any]:
     """See the filter upgrade_order. Raises ValueError for an invalid size or group."""
     hosts = {str(node["name"]): str(node["host"]) for node in nodes}
@@ -28,18 +34,34 @@ def upgrade_order(
     due = [hosts[name] for name in hop["control_planes"] if name in hosts]
     alone = [host for host in kubelets if host in control_planes]
     most = bound(max_unavailable, len(workers))
-    parts = list(_parts(workers, paced(groups), at_once, most or len(workers), max(0, canary)))
-    batches = [batch for part in parts for batch in part["batches"]]
     names = {host: name for name, host in hosts.items()}
+    simulation = Simulation(capacity) if capacity else None
+
+    def cut(members: Sequence[str], length: int | None) -> list[list[str]]:
+        found = _batches([names[host] for host in members], length, most or len(workers), simulation)
+        return [[hosts[name] for name in batch] for batch in found]
+
+    first = cut(alone, 1)
+    parts = list(_parts(workers, paced(groups), at_once, max(0, canary), cut))
+    batches = [batch for part in parts for batch in part["batches"]]
     return {
         "control_planes": [host for host in hosts.values() if host in control_planes and host not in due] + due,
         "kubelets": alone,
         "batches": batches,
         "groups": [part for part in parts if part["batches"]],
         "most": most,
-        "drains": [[names[host] for host in batch] for batch in (*([host] for host in alone), *batches)],
+        "drains": [[names[host] for host in batch] for batch in (*first, *batches)],
         "left_out": [name for name in dict.fromkeys([*hop["control_planes"], *hop["kubelets"]]) if name not in hosts],
+        **({"reasons": [simulation.reasons.get(names[batch[0]], "") for batch in batches]} if simulation else {}),
     }
+
+
+def batch_lines(order: Mapping[str, Any]) -> list[str]:
+    """The batches of workers as text, if the plan has chosen their sizes."""
+    return [
+        f"  {number}. {', '.join(batch)}{f' ({reason})' if reason else ''}"
+        for number, (batch, reason) in enumerate(zip(order.get("batches", ()), order.get("reasons", ())), 1)
+    ]
 
 
 def paced(groups: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
@@ -74,17 +96,30 @@ def bound(value: Size, total: int) -> int:
 
 
 def _parts(
-    workers: Sequence[str], groups: Sequence[Mapping[str, Any]], at_once: Size, most: int, canary: int
+    workers: Sequence[str], groups: Sequence[Mapping[str, Any]], at_once: Size, canary: int, cut: Cut
 ) -> Iterator[dict[str, Any]]:
     left = list(workers)
     for group in (*groups, {"hosts": workers}):
         members = [host for host in left if host in group["hosts"]]
         left = [host for host in left if host not in members]
-        length = min(most, size(group.get("at_once", at_once), len(members)))
+        wanted = group.get("at_once", at_once)
+        length = None if wanted == AUTO else size(wanted, len(members))
         # A batch never mixes canaries with other nodes.
-        batches = [*_cut(members[:canary], length), *_cut(members[canary:], length)]
+        batches = [*cut(members[:canary], length), *cut(members[canary:], length)]
         yield {"name": group.get("name", "workers"), "batches": batches}
         canary = max(0, canary - len(members))
+
+
+def _batches(nodes: Sequence[str], length: int | None, most: int, simulation: Simulation | None) -> list[list[str]]:
+    if length is None:
+        if simulation is None:
+            raise ValueError(f"the batch size {AUTO} needs the capacity that upgrade_cluster_facts reads")
+        return list(simulation.batches(nodes, most))
+    found = list(_cut(nodes, min(length, most)))
+    if simulation:
+        for batch in found:
+            simulation.drain(batch)
+    return found
 
 
 def _cut(hosts: Sequence[str], length: int) -> Iterator[list[str]]:

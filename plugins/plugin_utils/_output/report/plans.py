@@ -86,16 +86,25 @@ def upgrade(part: Part, now: datetime) -> Topic:
     api, took = part["api"], moment(part["at"]) - moment(part["started"])
     what = f"From {part['from']} to {part['to'] or part['target']}" if part["from"] else "Node packages"
     figure = words.percent(api["requests"] - api["failed"], api["requests"]) if api["requests"] else "Unknown"
+    others = {"the Service kubernetes": api.get("service"), **{url["address"]: url for url in api.get("urls", ())}}
     seen = (
         ("requests that succeeded", f"{api['requests'] - api['failed']:,} of {api['requests']:,}"),
         ("longest outage", f"{api['longest_outage']:.1f} s"),
         ("slowest response", f"{api['slowest']:.1f} s"),
         ("duration", words.span(took.total_seconds())),
+        *((f"succeeded at {name}", _succeeded(one)) for name, one in others.items() if one),
     )
     failed = tuple(f"{one['at']}: {one['request']}: {one['reason']}" for one in api.get("failures") or ())
     title = f"{what}, {part['playbook']}{', which failed' if part['failed'] else ''}"
     text = f"of API requests that succeeded in {part['playbook']}"
     return Topic(OK, figure, text, detail=Upgrade(title, seen, failed, api["blind"]))
+
+
+def _succeeded(target: Part) -> str:
+    counted = f"{target['requests'] - target['failed']:,} of {target['requests']:,}"
+    if not target["unmeasured"]:
+        return counted
+    return f"{f'{counted}, then ' if target['requests'] else ''}not measured: {target['unmeasured']}"
 
 
 def changes(found: Iterable[Part]) -> tuple[Change, ...]:

@@ -362,3 +362,39 @@ def test_what_nobody_counted_is_not_said_to_be_nothing(probe: dict[str, Any], sa
     assert found["text"] == said
     told = found["ansible_stats"]["data"]["kubeops_upgrade_result"]
     assert told.get("failed_requests") == (1 if probe.get("account") else None), "a workflow is told no 0 either"
+
+
+@pytest.mark.parametrize(
+    ("service", "said", "failed"),
+    [
+        ({"failed": 4}, "kubernetes: 9 requests, 4 failed;", 4),
+        ({"requests": 0, "unmeasured": "of this"}, "kubernetes: not measured, because of this. At", None),
+        ({"unmeasured": "of this"}, "was 2 s; then not measured, because of this. At", 1),
+    ],
+)
+def test_the_service_and_urls_follow_the_endpoint(service: dict[str, Any], said: str, failed: int | None) -> None:
+    account = {**ACCOUNT, "service": {**ACCOUNT, **service}, "urls": [{**ACCOUNT, "address": "http://shop/"}]}
+    found = upgrade.api_seen(host(), probe={"account": account}, run=RUN)
+    assert found["text"].startswith(f"{COUNTED}. Through the Service")
+    assert said in found["text"] and "At http://shop/: 9 requests" in found["text"]
+    told = found["ansible_stats"]["data"]["kubeops_upgrade_result"]
+    assert (told["failed_requests"], told.get("service_failed_requests")) == (1, failed)
+
+
+@pytest.mark.parametrize(
+    ("urls", "said"),
+    [
+        (["https://[::1]:8443/a@b?c=d", "shop/healthz"], "'shop/healthz', which does not begin with http"),
+        ("http://shop,ftp://shop", "'ftp://shop', which does not begin with http"),
+        ([{"url": "http://shop"}], "does not begin with http"),
+        (["http://shop/a b"], "must be encoded"),
+        (["http://shop/\n"], "must be encoded"),
+        (["http:///healthz"], "no valid host"),
+        (["http://shop:99999"], "no valid host"),
+        (["http://[::1"], "no valid host"),
+        (["https://me:secret@shop/"], "'https://***@shop/', which has credentials"),
+        (["me:secret@shop/"], "'***@shop/'"),
+    ],
+)
+def test_invalid_urls_are_refused_first(urls: Any, said: str) -> None:
+    assert said in refused(upgrade.refuse_request, host(upgrade_cluster_hooks={}, upgrade_cluster_urls=urls))

@@ -1,0 +1,137 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What nodes have free, what pods request, and where they may run, as plain data for planning batches (pure)."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from decimal import Decimal
+from math import ceil
+from typing import Any
+
+from .. import api_object
+from . import model, storage
+from .storage import Item
+
+ZONE = "topology.kubernetes.io/zone"
+REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
+CORDON_TAINT = "node.kubernetes.io/unschedulable"
+_SUFFIX = re.compile(r"[A-Za-z]*$")
+_FACTORS = {
+    **{name: Decimal(1000) ** power for power, name in enumerate([*"num", "", *"kMGTPE"], -3)},
+    **{f"{name}i": Decimal(1024) ** power for power, name in enumerate("KMGTPE", 1)},
+}
+
+
+def summary(nodes: Sequence[Item], pods: Iterable[Item], budgets: Iterable[Item], volumes: Iterable[Item]) -> Item:
+    """Amounts are thousandths of their unit.
+
+    zones, free: by node. allowed: disruptions by budget. pods: those that a drain evicts. places: lists of nodes; each
+    pod has the index of the one where it may run.
+    """
+    free = {_name(node): amounts(node.get("status", {}).get("allocatable")) for node in nodes}
+    found = [(pod, item["spec"]) for item in pods if (pod := model.pod(item)).node in free and not pod.finished]
+    known = [model.budget(item) for item in budgets]
+    places = _Places(nodes, storage.local_volumes(volumes, nodes, [pod for pod, __ in found]))
+    for pod, spec in found:
+        free[pod.node].subtract(requests(spec))
+    evicted = [
+        {
+            "key": pod.key,
+            "node": pod.node,
+            "requests": dict(requests(spec)),
+            "budgets": [budget.key for budget in known if budget.guards(pod)],
+            "apart": pod.workload if pod.apart else "",
+            "place": places.index(pod, spec),
+        }
+        for pod, spec in found
+        if not (pod.stays or pod.deleting)
+    ]
+    return {
+        "zones": {_name(node): _labels(node).get(ZONE, "") for node in nodes},
+        "free": {name: dict(left) for name, left in free.items()},
+        "allowed": {budget.key: budget.allowed for budget in known},
+        "pods": evicted,
+        "places": [sorted(names) for names in places.indexes],
+    }
+
+
+def amounts(quantities: Mapping[str, str] | None) -> Counter[str]:
+    """Convert quantities such as 250m, 1Gi and 12e6 to thousandths."""
+    found: Counter[str] = Counter()
+    for name, text in (quantities or {}).items():
+        number = _SUFFIX.sub("", text)
+        found[name] = ceil(Decimal(number) * _FACTORS[text[len(number) :]] * 1000)
+    return found
+
+
+def requests(spec: Item) -> Counter[str]:
+    """What the scheduler reserves for a pod: PodRequests in k8s.io/component-helpers/resource/helpers.go."""
+    sidecars: Counter[str] = Counter()
+    starting: Counter[str] = Counter()
+    for container in spec.get("initContainers", ()):
+        starting |= sidecars + _requested(container)
+        if container.get("restartPolicy") == "Always":
+            sidecars += _requested(container)
+    running = sum(map(_requested, spec.get("containers", ())), sidecars)
+    return (running | starting | _requested(spec)) + amounts({**spec.get("overhead", {}), "pods": "1"})
+
+
+def _requested(owner: Item) -> Counter[str]:
+    return amounts(owner.get("resources", {}).get("requests"))
+
+
+class _Places:
+    """The nodes on which pods may run. Many pods have the same constraints, so each is evaluated once."""
+
+    def __init__(self, nodes: Sequence[Item], volumes: Iterable[storage.Volume]) -> None:
+        self.indexes: dict[frozenset[str], int] = {}
+        self._labels = {_name(node): _labels(node) for node in nodes}
+        self._open = [node for node in nodes if _is_open(model.node(node))]
+        self._volumes = {volume.claim: volume.nodes for volume in volumes}
+        self._admitting: dict[str, frozenset[str]] = {}
+
+    def index(self, pod: model.Pod, spec: Item) -> int:
+        """The number of the set of nodes that could take this pod's replacement."""
+        domains = {key: value for key in _topology_keys(spec) if (value := self._labels[pod.node].get(key))}
+        terms = spec.get("affinity", {}).get("nodeAffinity", {}).get(REQUIRED, {}).get("nodeSelectorTerms", ())
+        rules = ({**domains, **spec.get("nodeSelector", {})}, terms, spec.get("tolerations", ()))
+        if repr(rules) not in self._admitting:
+            self._admitting[repr(rules)] = frozenset(_name(node) for node in self._open if _admits(node, *rules))
+        names = self._admitting[repr(rules)]
+        for claim in pod.claims:
+            names &= self._volumes.get(f"{pod.namespace}/{claim}", names)
+        return self.indexes.setdefault(names, len(self.indexes))
+
+
+def _topology_keys(spec: Item) -> list[str]:
+    """Labels of the domains, such as the zone, that a pod is assumed to stay in, since its rules hold there now."""
+    rules = [one for one in spec.get("topologySpreadConstraints", ()) if one["whenUnsatisfiable"] == "DoNotSchedule"]
+    for kind in ("podAffinity", "podAntiAffinity"):
+        rules += spec.get("affinity", {}).get(kind, {}).get(REQUIRED, ())
+    return [rule["topologyKey"] for rule in rules if rule["topologyKey"] != model.HOSTNAME]
+
+
+def _is_open(node: model.Node) -> bool:
+    """An upgrade first uncordons the nodes that an interrupted one has left."""
+    return node.ready and (not node.unschedulable or node.cordoned_by == "upgrade_cluster")
+
+
+def _admits(node: Item, labels: Mapping[str, str], terms: Sequence[Item], tolerations: Sequence[Item]) -> bool:
+    taints = [one for one in node.get("spec", {}).get("taints", ()) if one["effect"] in model.REPELLING_EFFECTS]
+    return (
+        model.selected({"matchLabels": labels}, _labels(node))
+        and (not terms or storage.node_matches(terms, node))
+        and all(taint["key"] == CORDON_TAINT or api_object.is_tolerated(taint, tolerations) for taint in taints)
+    )
+
+
+def _name(node: Item) -> str:
+    return str(node["metadata"]["name"])
+
+
+def _labels(node: Item) -> dict[str, Any]:
+    return dict(node["metadata"].get("labels", {}))

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Where a run checks the applications' URLs, and when it reads the cluster's capacity."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from .test_upgrade_cluster_run import patching
+
+PATCH = [{"include_role": {"name": "kubeops.cluster.patch_nodes"}}]
+URLS = ["http://127.0.0.1/healthz"]
+
+
+@pytest.mark.oldest_core
+def test_a_url_that_fails_already_changes_nothing(tmp_path: Path) -> None:
+    stage = patching(tmp_path, api_probe={"failed": True})
+    assert stage.run(PATCH, upgrade_cluster_urls=URLS).returncode != 0
+    assert [call.module for call in stage.calls[-3:]] == ["submit_plan", "api_probe", "cluster_lock"]
+    assert [call.asked["capacity"] for call in stage.calls if call.module == "upgrade_cluster_facts"] == [False]
+
+
+def test_the_budget_is_checked_before_and_after_each_batch(tmp_path: Path) -> None:
+    stage = patching(tmp_path)
+    groups = [{"hosts": []}, {"hosts": ["w1"], "at_once": "auto"}]
+    run = stage.run(PATCH, upgrade_cluster_urls=URLS, upgrade_cluster_groups=groups)
+    assert run.returncode == 0, run.stdout
+    asked = [call.asked for call in stage.calls if call.module in ("api_probe", "kubelet_upgrade")]
+    batch = ["asked", "running", "asked"]
+    assert [one["state"] for one in asked] == ["responding", "stopped", "started", *batch, *batch, "asked", "stopped"]
+    assert (asked[2]["urls"], int(asked[3]["url_budget"])) == (URLS, 10)
+    assert [call.asked["capacity"] for call in stage.calls if call.module == "upgrade_cluster_facts"] == [True]
