@@ -71,6 +71,7 @@ OUT = [f"load_balancer_server {name} drain" for name in ("cp2", "cp3", "cp1")]
 WORKS = [
     "node_drain cp1 cordoned",
     *OUT,
+    "static_pods cp1 withdrawn",
     "node_drain cp1",
     "node_registration cp1",  # in check mode, to wait for volumes
     "static_pods cp1 stopped",
@@ -119,7 +120,7 @@ BACK = [
 
 
 @pytest.mark.parametrize(
-    ("failing", "calls"), [("load_balancer_server", [*WORKS[:2], *BACK]), ("etcd_member", [*WORKS[:8], *BACK])]
+    ("failing", "calls"), [("load_balancer_server", [*WORKS[:2], *BACK]), ("etcd_member", [*WORKS[:9], *BACK])]
 )
 def test_a_node_that_cannot_leave_serves_again(tmp_path: Path, failing: str, calls: list[str]) -> None:
     scene = stage(tmp_path, **{failing: {"failed": True, "msg": "there is no way."}})

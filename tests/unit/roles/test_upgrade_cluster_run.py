@@ -161,7 +161,7 @@ def test_a_cluster_at_the_version_is_cleaned_up_and_verified(tmp_path: Path) -> 
     steps = [(call.module, call.asked.get("state")) for call in after if call.module != "load_balancer_server"]
     stopped, verified = ("api_probe", "stopped"), ("cluster_verify", None)
     cleaned = [("static_pods", "verified"), ("node_drain", "schedulable"), stopped, stopped]
-    assert steps == [*cleaned, *[verified] * 3, ("cluster_lock", "released")]
+    assert steps == [*[("static_pods", "observed")] * 2, *cleaned, *[verified] * 3, ("cluster_lock", "released")]
 
 
 # Who does what, in order: a module, role or hook, and its state, step or moment.
@@ -174,9 +174,10 @@ cp1: nodes_ready
 cp1 cp1: etcd_snapshot taken
 cp1 w1: hook before_group control_plane
 cp1: nodes_ready, bundle_install, kubeadm_upgrade, hook before_node control_plane, static_pods prepared,
-  kubeadm_upgrade, static_pods verified, hook after_node control_plane, api_probe asked, nodes_ready,
+  static_pods withdrawn, kubeadm_upgrade, static_pods verified,
+  hook after_node control_plane, api_probe asked, nodes_ready,
   hook before_node control_plane,
-  static_pods prepared, node_drain, static_pods prepared,
+  static_pods prepared, static_pods withdrawn, node_drain, static_pods prepared,
   container_runtime install, bundle_install, kubeadm_upgrade, bundle_install,
   newest_packages, node_hardening, hook drained_node control_plane, kubelet_upgrade running, static_pods verified,
   node_drain schedulable, hook after_node control_plane, api_probe asked
@@ -274,7 +275,7 @@ cp1: upgrade_plan, submit_plan, node_drain schedulable, api_probe stopped, api_p
   nodes_ready, node_drain drainable
 w1: container_runtime download
 cp1 cp1: nodes_ready
-cp1: static_pods prepared, node_drain, static_pods prepared,
+cp1: static_pods prepared, static_pods withdrawn, node_drain, static_pods prepared,
   newest_packages, node_hardening, patch_facts, kubelet_upgrade running,
   static_pods verified, node_drain schedulable, api_probe asked, nodes_ready
 w1: node_drain, container_runtime install, node_hardening, patch_facts, kubelet_upgrade running, node_drain schedulable
