@@ -122,6 +122,7 @@ from ..module_utils._kubeadm import (
     journal,
     kubelet_server,
     local_health,
+    own_etcd,
     probe,
 )
 
@@ -157,9 +158,10 @@ def prepared(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
 
 def withdrawn(module: AnsibleModule, names: list[str]) -> dict[str, Any]:
     """An API server that stops tells its clients to reconnect. One that loses its etcd lets them wait."""
-    if not module.check_mode:
+    # Without a reconciler, nothing would add the address again.
+    if not module.check_mode and own_etcd.api_server().argument("endpoint-reconciler-type") != "none":
         url = api.own_url()
-        with api_service.client() as client:
+        with journal.exclusive(LOCK_SECONDS), api_service.client() as client:
             out = api_service.withdraw(client, probe.own_node_name(), url, module.params["others"], LINGER_SECONDS)
         if out and local_health.ETCD in names:
             connections.close_lasting(Runner(module), urlsplit(url).port or 0)

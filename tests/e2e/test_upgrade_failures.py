@@ -64,7 +64,9 @@ def kill_upgrade_apply(cluster: Cluster) -> None:
     while not (found := [name for name in CONTROL_PLANES if cluster.sh(name, f"pgrep -f {pattern}", check=False)]):
         assert time.monotonic() < deadline, "no control plane ran kubeadm upgrade apply"
         time.sleep(2)
-    time.sleep(30)
+    while not new_api_servers(cluster):
+        assert time.monotonic() < deadline, "kubeadm did not replace the API server"
+        time.sleep(1)
     cluster.sh(found[0], f"pkill -KILL -f {pattern}")
 
 
@@ -81,7 +83,7 @@ class TestControlPlanes:
         (tmp_path / "kube-scheduler+json.json").write_text(json.dumps(patch))
         skip = {"gate.drift": "the patch is new"}
         run = upgrade(
-            five, upgrade_cluster_patches=str(tmp_path), plan_upgrade_skip=skip, upgrade_cluster_manifests_timeout=90
+            five, upgrade_cluster_patches=str(tmp_path), plan_upgrade_skip=skip, upgrade_cluster_manifests_timeout=120
         )
         assert "kube-scheduler is not ready" in run.refusals, run.tail()
         assert f"it was rolled back to v{five.version} and is ready" in run.refusals, run.tail()

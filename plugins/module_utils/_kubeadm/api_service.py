@@ -101,6 +101,11 @@ def withdraw(api: ApiClient, node: str, url: str, others: int, linger: float) ->
         lambda: api.get(SLICE), lambda found: len(addresses(found) - {address}) >= others, OTHERS_SECONDS, POLL_SECONDS
     )
     staying, owner = addresses(seen) - {address}, api.get(object_path("nodes", node))
+    if len(staying) < others:
+        raise KubeopsError(
+            f"the Service kubernetes lists only {len(staying)} of the {others} other API servers",
+            fix="check their logs for 'unable to sync kubernetes service'",
+        )
     if not (staying and owner and address):
         return False
     enforce(api, owner, address, staying)
