@@ -53,7 +53,7 @@ options:
       - C(capacity) of RV(kubeops.cluster.upgrade_cluster_facts#module:cluster). With it, O(at_once) may be V(auto), for
         as many workers of one zone as PodDisruptionBudgets and free capacity allow.
     type: dict
-    version_added: 1.1.0
+    version_added: 1.2.0
 extends_documentation_fragment: kubeops.cluster.compatibility
 """
 

@@ -31,7 +31,7 @@ options:
         V(stopped) does the same, and stops the client.
       - V(held) takes the lock for O(holder), and counts nothing. It fails if a run other than O(former) has the lock.
         Only V(stopped) with the same O(holder) releases it.
-      - V(responding) requests each of O(urls) once, also in check mode, and fails if one of them fails.
+      - V(responding) fails unless all O(urls) respond within a minute, or at once in check mode.
     type: str
     choices: [held, started, running, asked, stopped, responding]
     required: true
@@ -48,14 +48,14 @@ options:
     type: list
     elements: str
     default: []
-    version_added: 1.1.0
+    version_added: 1.2.0
   url_budget:
     description:
       - How many requests to each URL may fail. A negative number accepts any count.
       - While a URL fails, O(state=asked) waits until it recovers or exceeds this number.
     type: int
     default: -1
-    version_added: 1.1.0
+    version_added: 1.2.0
   hours:
     description: Hours after which the client stops.
     type: int
@@ -139,7 +139,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     runner, params = Runner(module), module.params
     state = params["state"]
     if state == "responding":
-        unit.require_responding(params["urls"])
+        unit.require_responding(params["urls"], 0.0 if module.check_mode else unit.START_SECONDS)
         return {"changed": False}
     if module.check_mode:
         return {"changed": False, "account": {}, "blind": ""}

@@ -30,7 +30,7 @@ options:
     description: Whether to also read the nodes' zones and free resources, and the pods' requests.
     type: bool
     default: false
-    version_added: 1.1.0
+    version_added: 1.2.0
 """
 
 EXAMPLES = r"""

@@ -11,7 +11,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from .._core import clock, files, paths
+from .._core import clock, files, paths, workdir
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import service_data
@@ -40,6 +40,8 @@ LEFTOVERS = (
     "Port-2379",
     "Port-2380",
 )
+# Of the directories in which first_member.py creates etcd's data.
+WORK_PREFIX = ".first-member-"
 
 
 def tolerant(node: config.Node) -> config.Node:
@@ -95,6 +97,7 @@ def reset(runner: Runner, node: config.Node, role: str) -> list[output.Phase]:
     phases = command.run(runner, [*argv, *socket], TIMEOUT_SECONDS)
     if not of_service:
         set_aside(data)
+        workdir.sweep(data, WORK_PREFIX)
     journal.end()
     return phases
 

@@ -20,9 +20,9 @@ from .._core.runner import Runner
 from .._etcd import initial_flags, programs, temporary_etcd
 from .._kube import static_pod
 from . import act, command, config, generate, journal, output, plan, probe, state
+from .act import WORK_PREFIX
 
 MANIFEST = f"{paths.MANIFESTS}/etcd.yaml"
-WORK_PREFIX = ".first-member-"
 PHASES = ("preflight", "etcd")
 # What a new member stores, or derives its IDs from.
 IDENTITY = ("name", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls", "advertise-client-urls")
@@ -55,6 +55,7 @@ def prepare(runner: Runner, documents: Documents) -> tuple[Documents, list[outpu
 def resume(runner: Runner, documents: Documents) -> Documents:
     """After an unfinished init. Unused data may have outdated settings; a member that has started keeps its flags."""
     live, data = files.read_text(MANIFEST) or "", act.etcd_data()
+    workdir.sweep(data, WORK_PREFIX)
     if probe.has_unused_data(data):
         act.set_aside(data)
     if initial_flags.begins_a_cluster(static_pod.parse(live)) or not Path(data, "member", "wal").is_dir():

@@ -58,14 +58,14 @@ argument_specs:
         type: list
         elements: str
         default: []
-        version_added: 1.1.0
+        version_added: 1.2.0
         description: >-
           URLs of applications that must keep responding with a status of 2xx. A control plane node requests each once a
           second. The run is refused if one fails before it begins.
       upgrade_cluster_url_budget:
         type: int
         default: 10
-        version_added: 1.1.0
+        version_added: 1.2.0
         description: >-
           Number of requests to each of these URLs that may fail. After more, no further node is started. A negative
           value only counts them.

@@ -78,14 +78,6 @@
 - name: Clean up after earlier runs, then upgrade
   when: __upgrade_cluster_mode != 'rollback'
   block:
-    - name: Refuse if an application is not responding
-      kubeops.cluster.api_probe:
-        state: responding
-        urls: "{{ upgrade_cluster_urls }}"
-      delegate_to: "{{ __upgrade_cluster_run.probe_host | default(omit) }}"
-      run_once: true
-      when: upgrade_cluster_urls is truthy and __upgrade_cluster_run.stops | length > 0
-
     - name: Return API servers that an interrupted run left out of the load balancers
       # Runs on the controller, which calls nodes: nodes/maintenance.py:resume
       kubeops.cluster.node_step: {name: resume_maintenance}
@@ -102,6 +94,15 @@
       kubeops.cluster.api_probe:
         state: stopped
       when: inventory_hostname in groups['control_plane']
+
+    # After the clean-up, because the application may need a node that was left cordoned.
+    - name: Refuse if an application is not responding
+      kubeops.cluster.api_probe:
+        state: responding
+        urls: "{{ upgrade_cluster_urls }}"
+      delegate_to: "{{ __upgrade_cluster_run.probe_host | default(omit) }}"
+      run_once: true
+      when: upgrade_cluster_urls is truthy and __upgrade_cluster_run.stops | length > 0
 
     - name: Remove the etcd image tag from the cluster's configuration
       # Runs control_plane_version on any control plane node that responds: upgrade/upgrade_steps.py

@@ -28,6 +28,11 @@ def test_the_budget_is_checked_before_and_after_each_batch(tmp_path: Path) -> No
     assert run.returncode == 0, run.stdout
     asked = [call.asked for call in stage.calls if call.module in ("api_probe", "kubelet_upgrade")]
     batch = ["asked", "running", "asked"]
-    assert [one["state"] for one in asked] == ["responding", "stopped", "started", *batch, *batch, "asked", "stopped"]
+    assert [one["state"] for one in asked] == ["stopped", "responding", "started", *batch, *batch, "asked", "stopped"]
     assert (asked[2]["urls"], int(asked[3]["url_budget"])) == (URLS, 10)
     assert [call.asked["capacity"] for call in stage.calls if call.module == "upgrade_cluster_facts"] == [True]
+
+
+def test_automatic_batches_need_drains(tmp_path: Path) -> None:
+    run = patching(tmp_path).run(PATCH, upgrade_cluster_at_once="auto", upgrade_cluster_drain=False)
+    assert run.returncode != 0 and "batches.drain" in run.stdout

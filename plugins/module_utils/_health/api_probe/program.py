@@ -282,17 +282,25 @@ def watch_service(send: Callable[[str], str], service: Target, stop: threading.E
     run(send, service, SERVICE_RATE, "", stop, writes=False)
 
 
-def watch_url(url: Target, stop: threading.Event) -> None:
-    """Count the responses of an application."""
+def watch_url(url: Target, stop: threading.Event, unrouted: Callable[[], object] = bool) -> None:
+    """Count the responses of an application. unrouted: whether this node still lacks the rules for cluster IPs."""
+    deadline = time.monotonic() + SERVICE_SECONDS
+    while unrouted() and time.monotonic() < deadline:
+        if stop.wait(1.0):
+            return
     run(lambda _kind: fetch(url.address), url, URL_RATE, "", stop, writes=False)
 
 
 def measure(client: Client, rate: float, path: str, stop: threading.Event) -> None:
     """Measure all targets until stop is set. Each has its own threads, so one that hangs delays no other."""
     accounts = continued(path)
-    watches = [partial(watch_url, url) for url in accounts.urls]
-    if accounts.service and accounts.service.address:
-        watches.append(partial(watch_service, replace(client, server=accounts.service.address).send, accounts.service))
+    service = accounts.service or Target("")
+    send = replace(client, server=service.address).send
+    # After a reboot of this node, kube-proxy has to start first.
+    resumed = bool(service.requests)
+    watches = [partial(watch_url, url, unrouted=lambda: resumed and send(READ)) for url in accounts.urls]
+    if service.address:
+        watches.append(partial(watch_service, send, service))
     threads = [threading.Thread(target=watch, args=(stop,)) for watch in watches]
     for thread in threads:
         thread.start()

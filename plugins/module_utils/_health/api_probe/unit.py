@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import operator
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -76,13 +77,16 @@ def service(api: ApiClient) -> program.Target:
     return program.Target(now, address=f"{host}:{spec['ports'][0]['port']}", unmeasured="it had not responded yet")
 
 
-def require_responding(urls: Sequence[str]) -> None:
-    """Raise Refusal if a request to one of the URLs fails."""
-    with ThreadPoolExecutor() as pool:
-        failed = [f"{url}: {why}" for url, why in zip(urls, pool.map(program.fetch, urls)) if why]
-    if failed:
+def require_responding(urls: Sequence[str], seconds: float = 0.0) -> None:
+    """Raise Refusal unless all URLs respond within this time."""
+
+    def failures() -> list[str]:
+        with ThreadPoolExecutor() as pool:
+            return [f"{url}: {why}" for url, why in zip(urls, pool.map(program.fetch, urls)) if why]
+
+    if failed := clock.watch(failures, operator.not_, seconds):
         raise Refusal(
-            "a URL of upgrade_cluster_urls fails already, so nothing was changed",
+            "a URL of upgrade_cluster_urls fails already, so no node is started",
             seen="; ".join(failed),
             fix="repair the application, or correct or remove the URL. This control plane node must reach it without "
             "a proxy, trust its certificate, and get a status of 2xx",

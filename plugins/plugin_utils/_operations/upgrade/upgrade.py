@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ....module_utils._core.errors import KubeopsError
+from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import WARNING, some
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.etcd_pin import etcd_pin
@@ -20,6 +20,7 @@ from ..._run.inputs import Result
 from ..._run.run_result import reported
 from ..._run.step import Plans
 from . import application_urls, maintenance_window
+from .upgrade_order import AUTO
 
 # When hooks run.
 MOMENTS = ("before_hop", "after_hop", "before_group", "after_group", "before_node", "drained_node", "after_node")
@@ -56,7 +57,21 @@ def refuse_request(host: Host) -> None:
     refuse_hooks(host)
     refuse_mode(host)
     application_urls.require_valid(host.get("upgrade_cluster_urls") or ())
+    refuse_batches(host)
     maintenance_window.closed(host)
+
+
+def refuse_batches(host: Host) -> None:
+    """Automatic batches assume that pods move to other nodes."""
+    groups = [one for one in host.get("upgrade_cluster_groups") or () if isinstance(one, Mapping)]
+    sizes = [host.get("upgrade_cluster_at_once"), *(one.get("at_once") for one in groups)]
+    if AUTO in sizes and not host.yes("upgrade_cluster_drain"):
+        raise Refusal(
+            f"the batch size {AUTO} needs drains, or all replicas of an application could stop together",
+            seen="upgrade_cluster_drain is false",
+            fix="remove upgrade_cluster_drain, or set a number as the batch size",
+            rule="batches.drain",
+        )
 
 
 def mode(host: Host) -> str:

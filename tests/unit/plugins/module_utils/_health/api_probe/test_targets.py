@@ -80,6 +80,13 @@ def test_a_failing_url_is_awaited_until_it_spends_its_budget_or_recovers(tmp_pat
     assert program.continued(unit.ACCOUNT).as_dict() == seen, "a reboot loses nothing"
 
 
+def test_a_url_is_not_counted_until_its_node_routes_services(site: str) -> None:
+    stop, url = threading.Event(), program.Target("then", address=f"{site}/gone")
+    threading.Timer(0.3, stop.set).start()
+    program.watch_url(url, stop, unrouted=lambda: "no route")
+    assert url.requests == 0
+
+
 def test_an_unreachable_service_is_not_counted(tmp_path: Path, site: str) -> None:
     with probing(tmp_path, f"{site}/healthz", service=site.removeprefix("http://")):
         until(lambda seen: seen["service"]["unmeasured"])
