@@ -44,6 +44,7 @@ class ActionModule(ActionBase):
         if host in answers["away"] and call[0] not in answers["elsewhere"]:
             raise AnsibleConnectionFailure(f"no route to {host}")
         answer = {"changed": False, **answers.get(call[0], {}), **answers.get(f"{call[0]} {host}", {})}
+        answer.update(answers.get(f"{call[0]} {options.get('state')}", {}))
         for_real = answer.pop("for_real", {})
         return answer if self._task.check_mode else {**answer, **for_real}
 """
@@ -144,9 +145,9 @@ class Call(NamedTuple):
 class Rehearsal:
     """In a directory of its own. groups: of the inventory; away: hosts out of reach.
 
-    answers: by module, or by "module host"; THIS RUN in them stands for the name of the run. elsewhere: modules that a
-    control plane runs for other hosts, which need not be there. An answer's key for_real holds what is added to it
-    outside of check mode.
+    answers: by module, "module host" or "module state"; THIS RUN in them stands for the name of the run.
+    elsewhere: modules that a control plane runs for other hosts, which need not be there.
+    An answer's key for_real holds what is added to it outside of check mode.
 
     roles: those that run their real tasks. The others write down the variables that watched names.
     decisions: which of node_step and role_plan are real. Their stand-ins go by the name of the step or plan.

@@ -14,10 +14,10 @@ URLS = ["http://127.0.0.1/healthz"]
 
 
 @pytest.mark.oldest_core
-def test_a_url_that_fails_already_changes_nothing(tmp_path: Path) -> None:
-    stage = patching(tmp_path, api_probe={"failed": True})
+def test_a_url_that_fails_already_stops_the_run_after_the_clean_up(tmp_path: Path) -> None:
+    stage = patching(tmp_path, **{"api_probe responding": {"failed": True}})
     assert stage.run(PATCH, upgrade_cluster_urls=URLS).returncode != 0
-    assert [call.module for call in stage.calls[-3:]] == ["submit_plan", "api_probe", "cluster_lock"]
+    assert [call.asked["state"] for call in stage.calls[-4:]] == ["schedulable", "stopped", "responding", "released"]
     assert [call.asked["capacity"] for call in stage.calls if call.module == "upgrade_cluster_facts"] == [False]
 
 
