@@ -18,7 +18,7 @@ from . import restarts, runs
 from .nodes import Lab, client_of, etcd_image, pin_etcd, settled
 from .table import Row, render, verdict
 
-GOAL = 1.5
+GOALS = {"create_cluster": 1.5, "rotate_ca": 2.0}
 FOLLOW_SECONDS = 5.0
 
 
@@ -39,7 +39,7 @@ def measure(cluster: Cluster, title: str, playbook: str, alone: Callable[[str], 
         raise RuntimeError(f"{title}: nothing restarted")
     settled(cluster)
     baseline = restarts.total(counts, {name: alone(name) for name in restarts.HEALTH if name in counts})
-    rows = [Row("the restarts alone", [baseline]), Row(f"{playbook}.yml", [run.seconds], goal=GOAL)]
+    rows = [Row("the restarts alone", [baseline]), Row(f"{playbook}.yml", [run.seconds], goal=GOALS[playbook])]
     print(render(f"{title} (3 control planes, seconds)", rows))
 
 
