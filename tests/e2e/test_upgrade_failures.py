@@ -85,7 +85,7 @@ class TestControlPlanes:
         run = upgrade(
             five, upgrade_cluster_patches=str(tmp_path), plan_upgrade_skip=skip, upgrade_cluster_manifests_timeout=120
         )
-        assert "kube-scheduler is not ready" in run.refusals, run.tail()
+        assert "kube-scheduler has exited" in run.refusals and "flag: --no-such-flag" in run.refusals, run.tail()
         assert f"it was rolled back to v{five.version} and is ready" in run.refusals, run.tail()
         assert run.rc != 0 and new_api_servers(five) == []
         five.assert_healthy(NAMES)

@@ -32,6 +32,7 @@ from . import (
     containers,
     credentials,
     drift,
+    failure,
     generate,
     guard,
     kubelet_flags,
@@ -327,7 +328,9 @@ def kube_proxy_is(version: str) -> bool:
 def _wrong_container(name: str, pod: static_pod.StaticPod) -> str:
     """Compares ids, because the runtime may keep other names for an image."""
     runtime, found = cri.local(), containers.newest().get(name, cri.Container())
-    same = found.running and runtime.image_id(found.image) == runtime.image_id(pod.image) != ""
+    same = (found.running or found.exited) and runtime.image_id(found.image) == runtime.image_id(pod.image) != ""
+    if same and found.exited:  # a rollback removes its log
+        return f"{name} has exited: {failure.of_log(runtime.log(found.id), exited=True).reason or 'its log is empty'}"
     return "" if same else f"no {name} container runs the manifest's image {pod.image}"
 
 
