@@ -189,7 +189,7 @@ IN_THE_WAY = {
     "gate.components": "the static pod kube-controller-manager is missing",
     "gate.webhooks": "policy.example.com",
     "gate.customisations": "hostAliases",
-    "gate.certificates": "certificate apiserver ends in",
+    "gate.certificates": "certificate apiserver expires in",
     "gate.disk": "/var has",
     "gate.drift": "kube-scheduler.yaml differs",
     "removed.flags": "--pod-infra-container-image",
