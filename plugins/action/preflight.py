@@ -201,7 +201,7 @@ class ActionModule(OnceForAllHosts):
 
     def _between_hosts(self, variables: Mapping[str, Any], inventory: Inventory) -> list[Finding]:
         """Cluster-wide variables that differ between hosts."""
-        kept = (variables.get("__preflight_live") or {}).get("kept") or {}
+        kept = observed.live(variables).get("kept") or {}
         found = [*rules_no_effect.of_other_hosts(inventory, kept), *rules_no_effect.of_roles(inventory)]
         return [self._without_secrets(one) for one in found]
 
@@ -258,7 +258,7 @@ class ActionModule(OnceForAllHosts):
         for one in new:
             hosts[one.host].update(one.variables)
         known = {name for values in hosts.values() for name in values} | {finding.variable for finding in broken}
-        play = {**environment(), **self._play(variables, known), **shared(variables.get("__preflight_live") or {})}
+        play = {**environment(), **self._play(variables, known), **shared(observed.live(variables))}
         return Inventory(groups, {host: {**play, **values} for host, values in hosts.items()}), broken
 
     def _host(
@@ -472,7 +472,7 @@ def observe(variables: Mapping[str, Any], inventory: Inventory, around: Surround
     seen = {host: observed.raw(variables["hostvars"], host) for host in answered}
     facts = {host: observed.node(found.get("ansible_facts")) for host, found in seen.items()}
     paths = {host: found.get(reachability) or {} for host, found in seen.items()}
-    live = variables.get("__preflight_live") or {}
+    live = observed.live(variables)
     return Observed(
         inventory=inventory,
         around=around,

@@ -73,11 +73,10 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Callable
 
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.schema import LEFT_ALONE
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed import raw
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed import live, raw
 from jinja2 import pass_context
 
 PLAN = "__cluster_plan"
-LIVE = "__preflight_live"
 BESIDE = ("balancers", "alone")
 # Most short forms are keys of the plan.
 SHORT_FORMS = {
@@ -105,7 +104,7 @@ def hosts_due(context: Mapping[str, Any], names: Sequence[str], which: str = "du
     hostvars = context.get("hostvars") or {}  # --syntax-check and --list-hosts have none
     if which == "kept":
         known = (host for host in hosts if host in hostvars)
-        return [host for host in known if host in raw(hostvars, host).get(LIVE, {}).get("kept", ())]
+        return [host for host in known if host in live(raw(hostvars, host)).get("kept", ())]
     plan = {} if which == "all" else planned(hosts, hostvars)
     if which in BESIDE:
         return list(plan.get(which, ()))

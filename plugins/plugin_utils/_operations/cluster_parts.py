@@ -61,4 +61,4 @@ def answered(host: Host, compared: str) -> Mapping[str, Mapping[str, Any]] | Non
 
 
 def _control_plane(host: Host) -> str:
-    return str((host.get("__preflight_live") or {}).get("control_plane") or "")
+    return str(host.live.get("control_plane") or "")

@@ -18,7 +18,7 @@ from ansible.plugins.action import ActionBase
 from ...module_utils._core import clock
 from ...module_utils._core.errors import KubeopsError
 from .._ansible import actions, delegation, required
-from . import several_lines
+from . import observed, several_lines
 from .host import LEAVING, named
 
 GROUP = "control_plane"
@@ -27,7 +27,7 @@ PATIENCE_SECONDS = 60.0
 PAUSE_SECONDS = 3.0
 NOT_READY = "control_plane_not_healthy"
 # Results that name a control plane which has responded in this run.
-ANSWERED = ("__preflight_live", "__registered_nodes")
+ANSWERED = (observed.LIVE, "__registered_nodes")
 # After these errors, another control plane may succeed.
 TRY_NEXT = (NOT_READY, "not_a_control_plane", "admin_conf_missing")
 

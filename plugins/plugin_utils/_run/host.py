@@ -23,7 +23,7 @@ from . import observed
 ROLES = Path(__file__).parents[3] / "roles"
 # Not templated here. Ansible templates other hosts' variables on access; templating all of them would be slow, and
 # would fail if any is invalid. The others contain no templates; preflight's results have an entry for every host.
-AS_THEY_ARE = ("hostvars", "groups", "ansible_facts", "__preflight_inventory", "__preflight_live")
+AS_THEY_ARE = ("hostvars", "groups", "ansible_facts", observed.INVENTORY, observed.LIVE)
 # Hosts that this play removes from the cluster. They stay in the inventory until the user deletes them.
 LEAVING = "kubeops_leaving"
 WINDOWS = "windows_workers"
@@ -78,6 +78,11 @@ class Host:
     def node(self) -> Mapping[str, Any]:
         """The host's facts from this run."""
         return observed.node(self.get("ansible_facts"))
+
+    @property
+    def live(self) -> Mapping[str, Any]:
+        """The live cluster's settings, as preflight has read them; empty if it has not."""
+        return observed.live(self.variables)
 
     def node_of(self, name: str) -> Mapping[str, Any]:
         """Another host's facts from this run."""

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Node facts gathered in this run. Cached facts may describe a machine that has since been rebuilt."""
+"""What this run has observed. Cached facts may describe a machine that has since been rebuilt."""
 
 from __future__ import annotations
 
@@ -13,6 +13,8 @@ from .runs import this_run
 
 FACT = "kubeops_node"
 RUN = "run"
+# The role preflight registers these once, for the whole run: the live cluster's settings, and the checked inventory.
+LIVE, INVENTORY = "__preflight_live", "__preflight_inventory"
 
 
 def stamped(facts: Mapping[str, Any]) -> dict[str, Any]:
@@ -23,6 +25,12 @@ def stamped(facts: Mapping[str, Any]) -> dict[str, Any]:
 def raw(hostvars: Mapping[str, Any], host: str) -> Mapping[str, Any]:
     """A host's untemplated variables, for facts and results. These contain no templates, and templating is slow."""
     return variables.untemplated(hostvars, host)
+
+
+def live(task_vars: Mapping[str, Any]) -> Mapping[str, Any]:
+    """The result of the module live_settings; empty if the run has not read them."""
+    found: Mapping[str, Any] = task_vars.get(LIVE) or {}
+    return found
 
 
 def node(facts: Mapping[str, Any] | None) -> Mapping[str, Any]:

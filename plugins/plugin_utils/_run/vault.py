@@ -25,8 +25,6 @@ from .host import Host
 
 # The class of a !vault value since ansible-core 2.19, and before.
 INLINE = ("EncryptedString", "AnsibleVaultEncryptedUnicode")
-# The result of live_settings. It lists the variables that have since been replaced by facts with their plain values.
-LIVE = "__preflight_live"
 HEADER = b"$ANSIBLE_VAULT;"
 NOT_THE_USERS = ("groups", "ansible_facts", "vars")
 # playbooks/common/inventory.yml derives this variable, and stores its plain value.
@@ -59,7 +57,8 @@ class Vault:
 
     @cached_property
     def _names(self) -> frozenset[str]:
-        found = {*(self._host.get(LIVE) or {}).get("encrypted", ())}
+        # These variables have since been replaced by facts with their plain values.
+        found = {*self._host.live.get("encrypted", ())}
         uses: dict[str, set[str]] = {}
         for name, value in self._definitions():
             code = " ".join(part for one in _leaves(value) if isinstance(one, str) for part in _JINJA.findall(one))

@@ -103,7 +103,7 @@ def _cluster_problems(host: Host, found: Mapping[str, Mapping[str, Any]]) -> Ite
     yield patched and not host.get("kubeops_patches"), f"the kubeadm patches of {some(patched)} would be lost", fix
     started = [name for name in found if (host.node_of(name).get("installation") or {}).get("start_overridden")]
     yield started, f"a drop-in sets the kubelet's ExecStart on {some(started)}", "move its flags to kubelet.env"
-    manual = "; ".join(manual_settings(host["__preflight_live"].get("manual") or {}))
+    manual = "; ".join(manual_settings(host.live.get("manual") or {}))
     yield manual, f"static pods were edited manually: {manual}", "set kubeops_manual_settings to keep or drop"
 
 

@@ -145,10 +145,9 @@ def pod_network(host: Host) -> dict[str, Any] | None:
 
 def uses_node_ip(host: Host) -> bool:
     """Whether the pod network is told each node's address. If not, it keeps detecting one itself."""
-    live = host.get("__preflight_live") or {}
     if host["cni_plugin"] == "flannel":
-        return not other_family_first(live.get("pod_subnets") or ())
-    return not live.get("own_autodetection")
+        return not other_family_first(host.live.get("pod_subnets") or ())
+    return not host.live.get("own_autodetection")
 
 
 def check_manifest(host: Host) -> None:
@@ -167,7 +166,7 @@ def windows_pods(host: Host) -> dict[str, Any] | None:
 
 def unneeded_windows(host: Host) -> dict[str, Any] | None:
     """What runs flannel and kube-proxy on Windows nodes, after the last of them; None where there is nothing."""
-    idle = (host.get("__preflight_live") or {}).get("idle_windows")
+    idle = host.live.get("idle_windows")
     if host.group(WINDOWS) or not idle or not has_control_plane(host):
         return None
     return {"content": only_for_windows(), "state": "absent"}
@@ -219,7 +218,7 @@ def bridge(host: Host) -> dict[str, Any] | None:
     if host["cni_plugin"] != "bridge":
         return None
     read = host.get("__cni_subnets")
-    nodes = read["nodes"] if read else host["__preflight_live"]["pod_subnets"]
+    nodes = read["nodes"] if read else host.live["pod_subnets"]
     return {"node_name": node_name(host), "nodes": nodes, "mtu": host["cni_bridge_mtu"]}
 
 
@@ -239,7 +238,7 @@ def test_pods(host: Host) -> dict[str, Any]:
     With static routes, control planes outside this run cannot reach the pods of new nodes.
     """
     whole = host.joining is None
-    tested = looked_at(host) if whole else unique([host["__preflight_live"]["control_plane"]], in_run(host))
+    tested = looked_at(host) if whole else unique([host.live["control_plane"]], in_run(host))
     return {
         "nodes": nodes(host, linux(host, tested)),
         "whole": whole,

@@ -77,7 +77,7 @@ def _bundled(host: Host) -> str:
 
 def live(host: Host, name: str) -> str:
     """A value that a control plane of the live cluster reported; empty for a new cluster."""
-    return str((host.get("__preflight_live") or {}).get(name) or "")
+    return str(host.live.get(name) or "")
 
 
 def another_version(host: Host) -> bool:

@@ -69,7 +69,7 @@ def etcd_endpoints(host: Host) -> list[str]:
     if own:
         urls = {str(member["client_url"]) for member in etcd_members(own, host.hostvars)}
         # Another order would restart every API server.
-        live = str((host.get("__preflight_live") or {}).get("etcd_servers") or _own_etcd_servers(host)).split(",")
+        live = str(host.live.get("etcd_servers") or _own_etcd_servers(host)).split(",")
         return unique([url for url in live if url in urls], sorted(urls))
     return list(etcd_of_others(host).get("endpoints") or ())
 
@@ -227,7 +227,7 @@ def cluster(host: Host) -> dict[str, Any]:
         "addons": host["control_plane_addons"],
         "extra": host["control_plane_kubeadm_extra"],
     }
-    return as_stored.applied(wanted, (host.get("__preflight_live") or {}).get("as_stored") or {})
+    return as_stored.applied(wanted, host.live.get("as_stored") or {})
 
 
 def node(host: Host) -> dict[str, Any]:
@@ -356,7 +356,7 @@ def settings(host: Host) -> dict[str, Any]:
         "patch_files": patches(host, "control_plane"),
         "drain": drain(host),
         "recreate_addons": _lists_addons(host),
-        "manual": (host.get("__preflight_live") or {}).get("manual") or {},
+        "manual": host.live.get("manual") or {},
     }
 
 
@@ -367,7 +367,7 @@ def drain(host: Host) -> str:
 
 def _lists_addons(host: Host) -> bool:
     """Whether the user has named the add-ons. The value that a run keeps from the cluster is a variable too."""
-    kept = ((host.get("__preflight_live") or {}).get("kept") or {}).get(host.name) or {}
+    kept = (host.live.get("kept") or {}).get(host.name) or {}
     return any(host.in_inventory(name) and name not in kept for name in ("kubeops_addons", "control_plane_addons"))
 
 

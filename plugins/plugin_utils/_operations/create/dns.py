@@ -46,7 +46,7 @@ def only_cache(host: Host) -> dict[str, Any] | None:
 
 def before_kubelets(host: Host) -> dict[str, Any] | None:
     """In a live cluster, the cache has to work before the kubelets give its address to pods."""
-    live = (host.get("__preflight_live") or {}).get("pod_subnets")
+    live = host.live.get("pod_subnets")
     return only_cache(host) if live and host.joining is None and not host["ansible_check_mode"] else None
 
 

@@ -22,6 +22,7 @@ from ..._inventory.host_networks import host_networks
 from ..._inventory.model import MONITOR_PORT, parse_endpoint
 from ..._plan.decide import Change
 from ..._rules.preflight.targets import KUBELET, POD_NETWORK
+from ..._run import observed
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.step import RoleStep, Steps, on_demand
 
@@ -52,7 +53,7 @@ def rules(host: Host) -> dict[str, Any] | None:
 
 def sources(host: Host) -> list[str]:
     """The cluster's hosts. Preflight lists them once for the run, so that not every host reads all others."""
-    listed = (host.get("__preflight_inventory") or {}).get("host_networks")
+    listed = (host.get(observed.INVENTORY) or {}).get("host_networks")
     if listed:
         return list(listed)
     hosts = cluster_nodes(unique(*map(host.group, GROUPS)), host.hostvars)
@@ -78,7 +79,7 @@ def _is_node(host: Host) -> bool:
 
 def _network_unknown(host: Host) -> bool:
     """Without the live cluster's settings, as in a restore, defaults would replace a joined node's working rules."""
-    read = (host.get("__preflight_live") or {}).get("control_plane")
+    read = host.live.get("control_plane")
     given = all(map(host.get, ("kubeops_cni", "kubeops_pod_subnet", "kubeops_service_subnet")))
     return _is_node(host) and host.member and not (read or given)
 

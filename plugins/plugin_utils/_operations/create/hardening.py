@@ -33,7 +33,7 @@ def name(host: Host) -> str:
 
 
 def _kept(host: Host) -> str:
-    told, control_planes = (host.get("__preflight_live") or {}).get("hardening"), host.group("control_plane")
+    told, control_planes = host.live.get("hardening"), host.group("control_plane")
     # Reading other hosts' variables is slow, and there may be a thousand workers.
     asked = control_planes if not told or host.name in control_planes else []
     seen = [host.node_of(other).get("kubernetes") or {} for other in asked]

@@ -206,7 +206,7 @@ def proxy_settings(host: Host) -> dict[str, Any]:
 
 def proxy_mode(host: Host) -> dict[str, Any] | None:
     """Options of the module kube_proxy_mode; None if this run cannot change the mode of a live cluster."""
-    live = (host.get("__preflight_live") or {}).get("pod_subnets")
+    live = host.live.get("pod_subnets")
     if not live or host.joining is not None or not cluster.has_control_plane(host):
         return None
     if "kube-proxy" not in host["control_plane_addons"]:

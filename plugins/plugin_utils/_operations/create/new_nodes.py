@@ -22,7 +22,7 @@ def are_tainted(host: Host, verified_later: bool) -> bool:
     Not while the cluster lacks a pod network or DNS: their pods may need the new nodes, and verification needs them.
     verified_later: whether cluster_verify runs after this play. Nothing else would remove the taint.
     """
-    in_service = (host.get("__preflight_live") or {}).get("in_service")
+    in_service = host.live.get("in_service")
     return bool(verified_later and in_service and host.get("cluster_verify_depth") != "quick")
 
 

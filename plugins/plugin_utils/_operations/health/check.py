@@ -134,7 +134,7 @@ def _backup_settings(host: Host) -> set[str]:
 
 def _backup_name(host: Host) -> str:
     """Empty, for any name, if only the cluster knows its name: backup_etcd does not read it from there."""
-    kept = (host.get("__preflight_live") or {}).get("kept", {}).get(host.name, {})
+    kept = host.live.get("kept", {}).get(host.name, {})
     return "" if "kubeops_cluster_name" in kept else str(host.setting("kubeops_cluster_name"))
 
 

@@ -49,8 +49,7 @@ def _hosts_of(host: Host, nodes: Sequence[str]) -> list[str]:
 
 def drift(host: Host) -> list[Change]:
     """Nodes that are only in the cluster or only in the inventory. Reachable hosts join in this run."""
-    live = host.get("__preflight_live") or {}
-    registered = {node["name"]: "" for node in live.get("pod_subnets") or ()}
+    registered = {node["name"]: "" for node in host.live.get("pod_subnets") or ()}
     if not registered or host.joining is not None:
         return []
     silent = [name for name in missing(host, registered) if name not in host["ansible_play_hosts"]]

@@ -29,7 +29,7 @@ def lock(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[
         return {"interrupted": False}
     cluster = maintenance.lock_of(nodes, host)
     # Only create_cluster plans before it takes the lock. Its first observation is that of the live settings.
-    planned = (host.get("__preflight_live") or {}) if host.get("playbook_locks_if_due") else {}
+    planned = host.live if host.get("playbook_locks_if_due") else {}
     interrupted = cluster.take(cluster_lock.this_holder(host), planned.get("observed_at"))
     if cluster.unreachable and len(cluster.unreachable) == len(host["groups"].get(GROUP) or ()):
         reasons = "; ".join(f"{name}: {reason}" for name, reason in cluster.unreachable.items())

@@ -32,7 +32,7 @@ def leaving(host: Host) -> list[str]:
 
 def machines(host: Host) -> dict[str, dict[str, Any]]:
     """The hosts that leave, as the filter cluster_nodes returns them, with the names that the cluster knows."""
-    live = (host.get("__preflight_live") or {}).get("kept") or {}
+    live = host.live.get("kept") or {}
     known = {name: live.get(name, {}).get("kubeops_node_name") for name in leaving(host)}
     return {node["host"]: {**node, "name": known[node["host"]] or node["name"]} for node in _nodes(host, leaving(host))}
 
