@@ -37,7 +37,9 @@
       run_once: true
 
     - name: Require the cluster's name
-      kubeops.cluster.role_plan: {role: reset_cluster}
+      kubeops.cluster.role_plan:
+        role: reset_cluster
+        inputs: {cluster: "{{ __reset_identity }}"}
       run_once: true
 
     - name: Plan the reset
@@ -55,7 +57,9 @@
   gather_facts: false
   tasks:
     - name: Find out whether there is data to save
-      kubeops.cluster.role_plan: {role: reset_cluster_snapshot}
+      kubeops.cluster.role_plan:
+        role: reset_cluster_snapshot
+        per_host: {resets: __reset_node}
       register: __reset_snapshot
       run_once: true
 
@@ -71,10 +75,12 @@
       rescue:
         - name: Record why the snapshot failed
           ansible.builtin.set_fact:
-            __reset_unsaved: "{{ ansible_failed_result.msg | default(ansible_failed_task.name) }}"
+            __reset_unsaved: {msg: "{{ ansible_failed_result.msg | default(ansible_failed_task.name) }}"}
 
     - name: Refuse to continue without a snapshot
-      kubeops.cluster.role_plan: {role: reset_cluster_saved}
+      kubeops.cluster.role_plan:
+        role: reset_cluster_saved
+        per_host: {failures: __reset_unsaved}
       register: __reset_saved
       run_once: true
       when: __reset_snapshot.needed and not ansible_check_mode

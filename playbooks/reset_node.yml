@@ -47,7 +47,11 @@
         - __reset_options | length > 0
 
     - name: Refuse members of a running cluster
-      kubeops.cluster.role_plan: {role: reset_node}
+      kubeops.cluster.role_plan:
+        role: reset_node
+        inputs:
+          cluster: "{{ __reset_identity }}"
+          etcd_status: "{{ __reset_etcd }}"
 
     - name: Plan the reset
       ansible.builtin.include_role:

@@ -3,12 +3,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import inputs
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 from tests.role_variables import host
@@ -31,6 +32,11 @@ def seen_by(role: str, hosts: Mapping[str, Mapping[str, Any]], **given: Any) -> 
         "groups": groups, "hostvars": hostvars, "ansible_play_hosts": list(hosts), "ansible_check_mode": False,
     }  # fmt: skip
     return host(role, first, **{**known, **hostvars[first], **given})
+
+
+def with_results(function: Callable[..., Any], here: Host, *names: str) -> Any:
+    """Call the function with per-host inputs, which the hosts have as variables of the same names."""
+    return function(here, **inputs.of_task(here, {}, {name: name for name in names}))
 
 
 def refused(message: str) -> AbstractContextManager[Any]:

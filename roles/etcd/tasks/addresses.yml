@@ -9,12 +9,12 @@
     get_mime: false
     get_attributes: false
   loop: ["{{ etcd_data_dir }}/member/snap/db", /etc/etcd/started]
-  register: __etcd_looked
+  register: __etcd_data_stats
 
 - name: Read the member's current addresses
   ansible.builtin.command:
     argv: [grep, --extended-regexp, ^ETCD_(ADVERTISE_CLIENT_URLS|INITIAL_ADVERTISE_PEER_URLS|DATA_DIR)=, /etc/etcd/etcd.env]
-  register: __etcd_told
+  register: __etcd_current_settings
   changed_when: false
   # grep fails on a new host, which has no such file.
   failed_when: false
@@ -22,7 +22,11 @@
 
 - name: Refuse to move members that hold data
   # Decides on the controller: etcd/etcd.py:refuse_moves
-  kubeops.cluster.role_plan: {role: etcd_addresses}
+  kubeops.cluster.role_plan:
+    role: etcd_addresses
+    per_host:
+      stats: __etcd_data_stats
+      settings: __etcd_current_settings
   any_errors_fatal: true
 
 - name: Refuse to replace an externally managed etcd

@@ -2,7 +2,7 @@
 ---
 - name: Refuse an empty cluster if data is missing
   ansible.builtin.include_tasks: refuse.yml
-  when: __etcd_looked is not defined
+  when: __etcd_data_stats is not defined
 
 # An empty plan has compared them, and its run does not hold the cluster lock.
 - name: Install binaries and certificates
@@ -16,12 +16,15 @@
       # Runs etcd_instance on the host: etcd/etcd.py:member
       kubeops.cluster.node_step:
         name: etcd_member
+        inputs: {bundled: "{{ __etcd_bundled.needed | default([]) }}"}
         options: {state: observed}
       register: __etcd_observed
 
     - name: Decide which members act at the same time
       # Decides on the controller: etcd/etcd.py:turns
-      kubeops.cluster.role_plan: {role: etcd_turns}
+      kubeops.cluster.role_plan:
+        role: etcd_turns
+        per_host: {inspected: __etcd_observed}
       register: __etcd
 
     - name: Configure, start, join or restart members, one at a time

@@ -50,7 +50,11 @@
 
 - name: Ensure that the etcd CA exists
   # Runs cert_authority on the host: etcd/etcd.py:authority
-  kubeops.cluster.node_step: {name: etcd_authority}
+  kubeops.cluster.node_step:
+    name: etcd_authority
+    per_host:
+      ca_files: __etcd_ca_file
+      ca_keys: __etcd_ca_key
 
 - name: Issue certificates
   # Runs cert_issue on the host: etcd/etcd.py:certificates

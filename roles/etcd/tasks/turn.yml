@@ -13,6 +13,7 @@
   # Runs etcd_instance on the host: etcd/etcd.py:member
   kubeops.cluster.node_step:
     name: etcd_member
+    inputs: {bundled: "{{ __etcd_bundled.needed | default([]) }}"}
     options: {first: "{{ __etcd.first }}"}
   when: inventory_hostname in __etcd_turn
   any_errors_fatal: true

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ....module_utils._core.errors import KubeopsError, Refusal
@@ -15,6 +15,7 @@ from ....module_utils._operations.etcd_instance import unit
 from ..._inventory.etcd_group import etcd_group
 from ..._inventory.etcd_members import etcd_members
 from ..._run.host import Host, unique
+from ..._run.inputs import PerHost, Result
 from ..._run.step import Plans, RoleStep, Steps, on_demand
 from ..create.control_plane import etcd_of_others, external_etcd
 from .environment_file import environment_file
@@ -69,12 +70,6 @@ def left_out(host: Host) -> list[str]:
     return [name for name in unique(hosts(host), host.group("control_plane")) if name not in host["ansible_play_hosts"]]
 
 
-def result(host: Host, name: str, of: str) -> Mapping[str, Any]:
-    """Return a registered result of a host; empty if there is none."""
-    found: Mapping[str, Any] = host.hostvars[of].get(name) or {}
-    return found
-
-
 def listed(names: Iterable[str], none: str = "none") -> str:
     """Join names for a message."""
     return ", ".join(names) or none
@@ -93,12 +88,12 @@ def bundle(host: Host, role: str) -> dict[str, Any] | None:
     }
 
 
-def authority(host: Host) -> dict[str, Any] | None:
+def authority(host: Host, *, ca_files: PerHost, ca_keys: PerHost) -> dict[str, Any] | None:
     """Return cert_authority options. A CA is created only if no host has one: a second would split the members."""
     if host.name != host["etcd_ca_host"]:
         return None
-    found = [result(host, "__etcd_ca_file", name).get("stat", {}).get("exists", True) for name in host.group("etcd")]
-    keys = {name: result(host, "__etcd_ca_key", name).get("stat", {}).get("exists") for name in host.group("etcd")}
+    found = [ca_files[name].get("stat", {}).get("exists", True) for name in host.group("etcd")]
+    keys = {name: ca_keys[name].get("stat", {}).get("exists") for name in host.group("etcd")}
     if any(found) and keys.pop(host.name) is False and any(exists is not False for exists in keys.values()):
         return None  # the inventory was reordered; cert_issue finds the host that has the key
     return {
@@ -170,21 +165,21 @@ def unit_files(host: Host) -> dict[str, Any]:
     }
 
 
-def version(host: Host) -> str:
+def version(host: Host, bundled: Sequence[str]) -> str:
     """Return text that contains the etcd version, for check mode. Paths in a bundle include the version."""
     if host["etcd_source"] == "bundle":
-        return " ".join((host.get("__etcd_bundled") or {}).get("needed") or ())
+        return " ".join(bundled)
     return str(host["etcd_version"])
 
 
-def member(host: Host) -> dict[str, Any]:
-    """Options of etcd_instance."""
+def member(host: Host, *, bundled: Sequence[str] = ()) -> dict[str, Any]:
+    """Options of etcd_instance. bundled: the files that bundle_install needs."""
     same = ("name", "address", "data_dir", "client_port", "peer_port", "settings", "replace", "timeout")
     return {
         **{name: host[f"etcd_{name}"] for name in same},
         **connection(host),
         "binary": f"{host['__etcd_bin']}/etcd",
-        "version": version(host),
+        "version": version(host, bundled),
         "files": files(host),
     }
 
@@ -210,37 +205,36 @@ def agreed(host: Host) -> dict[str, Any]:
     return {**verification(host), "timeout": 0}
 
 
-def turns(host: Host) -> dict[str, Any]:
+def turns(host: Host, *, inspected: PerHost) -> dict[str, Any]:
     """Group the hosts into batches that run in order, by the condition that etcd_instance reported.
 
     first: the member that bootstraps a new cluster. It is set only if every host was checked and none has data.
     """
     waiting: dict[str, list[str]] = {"down": [], "ill": [], "due": [], "settled": []}
     for name in host["ansible_play_hosts"]:
-        waiting[result(host, "__etcd_observed", name)["condition"]].append(name)
+        waiting[inspected[name]["condition"]].append(name)
     alone = [[name] for name in waiting["ill"] + waiting["due"]]
-    data = [result(host, "__etcd_observed", name).get("has_data", True) for name in host.group("etcd")]
+    data = [inspected[name].get("has_data", True) for name in host.group("etcd")]
     return {
         "turns": ([waiting["down"]] if waiting["down"] else []) + alone,
         "first": "" if any(data) else members(host)[0]["name"],
     }
 
 
-def _looked(host: Host, name: str) -> list[bool | None]:
+def _data_state(stats: Result) -> list[bool | None]:
     """Return whether a host has data, and whether etcd has ever run there; None if it was not checked."""
-    seen = result(host, "__etcd_looked", name).get("results") or [{}, {}]
-    return [one.get("stat", {}).get("exists") for one in seen]
+    return [one.get("stat", {}).get("exists") for one in stats.get("results") or [{}, {}]]
 
 
-def _configured(host: Host, name: str) -> dict[str, str]:
+def _configured(settings: Result) -> dict[str, str]:
     """The URLs and the data directory in a host's environment file."""
-    return dict(line.split("=", 1) for line in result(host, "__etcd_told", name).get("stdout_lines") or ())
+    return dict(line.split("=", 1) for line in settings.get("stdout_lines") or ())
 
 
-def _refuse_empty_directory(host: Host) -> None:
+def _refuse_empty_directory(host: Host, stats: Result, settings: Result) -> None:
     """A member that is pointed at another, empty directory loses its data."""
-    present, wanted = _configured(host, host.name).get("ETCD_DATA_DIR", "").strip('"'), host["etcd_data_dir"]
-    has_data, has_run = _looked(host, host.name)
+    present, wanted = _configured(settings).get("ETCD_DATA_DIR", "").strip('"'), host["etcd_data_dir"]
+    has_data, has_run = _data_state(stats)
     overridden = "ETCD_DATA_DIR" in (host.get("etcd_settings") or {})
     if present and present.rstrip("/") != wanted.rstrip("/") and has_run and not (has_data or overridden):
         raise Refusal(
@@ -251,7 +245,7 @@ def _refuse_empty_directory(host: Host) -> None:
         )
 
 
-def moved(host: Host) -> dict[str, list[str]]:
+def moved(host: Host, stats: PerHost, settings: PerHost) -> dict[str, list[str]]:
     """Return the hosts with data whose member URLs would change, each with the changes."""
     found = {}
     for one in members(host):
@@ -260,18 +254,18 @@ def moved(host: Host) -> dict[str, list[str]]:
             "ETCD_INITIAL_ADVERTISE_PEER_URLS": one["peer_url"],
             **(host.hostvars[one["host"]].get("etcd_settings") or {}),
         }
-        told = {name: url for name, url in _configured(host, one["host"]).items() if name.endswith("_URLS")}
-        changes = [f"{name} is {url} and would be {wanted[name]}" for name, url in told.items() if url != wanted[name]]
-        if changes and _looked(host, one["host"])[0]:
+        urls = {name: url for name, url in _configured(settings[one["host"]]).items() if name.endswith("_URLS")}
+        changes = [f"{name} is {url} and would be {wanted[name]}" for name, url in urls.items() if url != wanted[name]]
+        if changes and _data_state(stats[one["host"]])[0]:
             found[one["host"]] = changes
     return found
 
 
-def refuse_moves(host: Host) -> None:
+def refuse_moves(host: Host, *, stats: PerHost, settings: PerHost) -> None:
     """Refuse address changes: peers keep using the old URL, and new certificates would not cover it."""
     if not host.yes("etcd_replace"):
-        _refuse_empty_directory(host)
-    found = moved(host)
+        _refuse_empty_directory(host, stats[host.name], settings[host.name])
+    found = moved(host, stats, settings)
     if host.name not in found or (host.yes("etcd_replace") and len(found) == 1):
         return
     raise Refusal(
@@ -292,12 +286,12 @@ def control_planes(host: Host) -> tuple[list[str], list[str]]:
     return used_by, [name for name, node in seen.items() if not node]
 
 
-def refuse_lost_data(host: Host) -> None:
+def refuse_lost_data(host: Host, *, stats: PerHost) -> None:
     """Refuse to bootstrap over lost data: with an empty etcd, the kubelets would stop every pod."""
-    looked = {name: _looked(host, name) for name in host.group("etcd")}
+    states = {name: _data_state(stats[name]) for name in host.group("etcd")}
     used_by, unasked = control_planes(host)
-    was_on = [name for name, (__, started) in looked.items() if started]
-    somewhere = any(data is not False for data, __ in looked.values())
+    was_on = [name for name, (__, started) in states.items() if started]
+    somewhere = any(data is not False for data, __ in states.values())
     if host.yes("etcd_new_cluster") or somewhere or not (was_on or used_by or unasked):
         return
     raise Refusal(

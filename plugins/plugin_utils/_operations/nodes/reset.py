@@ -18,6 +18,7 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._etcd import snapshot_store
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host
+from ..._run.inputs import PerHost, Result
 from ..._run.output_path import output_path
 from ..._run.step import Plans
 from ..etcd import etcd
@@ -32,23 +33,23 @@ def cluster_name(host: Host) -> str:
     return str(host.setting("kubeops_cluster_name"))
 
 
-def _refuse_unconfirmed(host: Host, what: str) -> None:
+def _refuse_unconfirmed(host: Host, identity: Result, what: str) -> None:
     """Check mode needs no confirmation."""
     name, confirm = cluster_name(host), host.get("kubeops_confirm") or ""
     if confirm != name and not host["ansible_check_mode"]:
         raise Refusal(
             what,
-            f"this is {host['__reset_identity']['text']}; kubeops_confirm is {json.dumps(confirm)}",
+            f"this is {identity['text']}; kubeops_confirm is {json.dumps(confirm)}",
             f"check that these are the right machines, then run with -e kubeops_confirm={name}",
         )
 
 
-def refuse_node(host: Host) -> None:
+def refuse_node(host: Host, *, cluster: Result, etcd_status: Result) -> None:
     """Refuse to reset a node that is still a member of a cluster."""
     _refuse_unconfirmed(
-        host, "A reset deletes all Kubernetes state on the machine, including etcd data, and must be confirmed"
+        host, cluster, "A reset deletes all Kubernetes state on the machine, including etcd data, and must be confirmed"
     )
-    cluster, kubernetes = host["__reset_identity"], host.node["kubernetes"]
+    kubernetes = host.node["kubernetes"]
     markers = kubernetes["markers"]
     own = {cluster_nodes([host.name], host.hostvars)[0]["name"], kubernetes["node_name"]}
     others = [name for name in cluster["nodes"] if name not in own]
@@ -69,7 +70,7 @@ def refuse_node(host: Host) -> None:
             "recover the cluster first (playbook rescue_etcd); to delete the cluster, run the playbook reset_cluster",
             rule="reset.etcd_data",
         )
-    _refuse_etcd(host)
+    _refuse_etcd(host, etcd_status)
     if cluster["nodes"] and host.group("load_balancers") == [host.name]:
         raise Refusal(
             f"{host.name} cannot be reset: it is the only load balancer of a running cluster",
@@ -89,11 +90,11 @@ def _membership(markers: Mapping[str, Any], text: str, listed: bool) -> str:
     return "; ".join(words for words, true in seen.items() if true)
 
 
-def _refuse_etcd(host: Host) -> None:
+def _refuse_etcd(host: Host, status: Result) -> None:
     """Refuse to reset a host of the group etcd that is still a member of a working etcd cluster."""
-    asked, member = host.get("__reset_etcd") or {}, etcd.own(host)
-    others = [name for name in asked.get("members") or () if name != member.get("name")]
-    if host.name in host.group("etcd") and not asked.get("quorum_lost", True) and others:
+    member = etcd.own(host)
+    others = [name for name in status.get("members") or () if name != member.get("name")]
+    if host.name in host.group("etcd") and not status.get("quorum_lost", True) and others:
         raise Refusal(
             f"{host.name} is still a member of a running etcd cluster",
             f"the other members are {', '.join(others)}",
@@ -103,10 +104,10 @@ def _refuse_etcd(host: Host) -> None:
         )
 
 
-def refuse_cluster(host: Host) -> None:
+def refuse_cluster(host: Host, *, cluster: Result) -> None:
     """Require the cluster name as confirmation, and refuse --limit."""
     _refuse_unconfirmed(
-        host, "This deletes the cluster, its data and the snapshots on its machines, and must be confirmed"
+        host, cluster, "This deletes the cluster, its data and the snapshots on its machines, and must be confirmed"
     )
     groups = ("control_plane", "workers", "windows_workers", "etcd", "load_balancers")
     left_out = [name for group in groups for name in host.group(group) if name not in host["ansible_play_hosts_all"]]
@@ -124,9 +125,9 @@ def snapshot_directory(host: Host) -> str:
     return str(given or output_path(host.variables, "snapshots") or LAST_SNAPSHOTS)
 
 
-def last_snapshot(host: Host) -> dict[str, Any]:
+def last_snapshot(host: Host, *, resets: PerHost) -> dict[str, Any]:
     """Whether there is etcd data to save, and where it goes."""
-    plans = [etcd.result(host, "__reset_node", name).get("plan") or () for name in etcd.hosts(host)]
+    plans = [resets[name].get("plan") or () for name in etcd.hosts(host)]
     data = any(step["target"].endswith("/member") for plan in plans for step in plan)
     return {
         "needed": data and boolean(host.get("reset_cluster_snapshot", True)),
@@ -134,17 +135,17 @@ def last_snapshot(host: Host) -> dict[str, Any]:
     }
 
 
-def refuse_unsaved(host: Host) -> dict[str, Any]:
+def refuse_unsaved(host: Host, *, failures: PerHost) -> dict[str, Any]:
     """Require a snapshot on the controller, from this run or from a recent interrupted one."""
     directory, name = snapshot_directory(host), cluster_name(host)
     present, __ = snapshot_store.dated(str(Path(directory).expanduser()), name)
     newest = present[-1] if present else None
     if newest and clock.now() - newest.taken_at < STILL_THE_LAST:
         return {"line": f"The last snapshot of {name} is {newest.path} on the controller"}
-    said = {one: host.hostvars[one].get("__reset_unsaved") for one in host["ansible_play_hosts_all"]}
+    reasons = {one: failures[one].get("msg") for one in host["ansible_play_hosts_all"]}
     raise Refusal(
         "The final etcd snapshot could not be saved, so nothing was deleted",
-        "; ".join(f"{one}: {why}" for one, why in said.items() if why)
+        "; ".join(f"{one}: {why}" for one, why in reasons.items() if why)
         or f"{directory} has no snapshot from the last 24 hours",
         "fix that error; to delete the cluster without a snapshot, add -e reset_cluster_snapshot=false",
         rule="reset.snapshot",

@@ -21,8 +21,7 @@ INTERFACES = dict.fromkeys(ADDRESSES.values(), "eth0")
 
 
 def member(role: str, group: str, order: tuple[str, ...], name: str = "b", **given: Any) -> Host:
-    own = given.pop("own", {})
-    hostvars = {one: {"ansible_host": ADDRESSES[one], **own.get(one, {})} for one in order}
+    hostvars = {one: {"ansible_host": ADDRESSES[one]} for one in order}
     return host(role, name, groups={group: list(order)}, hostvars=hostvars, **given)
 
 
@@ -75,11 +74,9 @@ def test_api_servers_keep_the_order_of_etcd_endpoints(live: str, expected: str) 
 
 @pytest.mark.parametrize(("holder", "checked_here"), [("c", False), ("a", True), ("nobody", True)])
 def test_the_etcd_ca_may_be_on_a_host_that_is_not_first(holder: str, checked_here: bool) -> None:
-    own = {
-        name: {"__etcd_ca_file": {"stat": {"exists": True}}, "__etcd_ca_key": {"stat": {"exists": name == holder}}}
-        for name in ADDRESSES
-    }
-    step = etcd.authority(member("etcd", "etcd", ORDERS[0], "a", own=own))
+    files = {name: {"stat": {"exists": True}} for name in ADDRESSES}
+    keys = {name: {"stat": {"exists": name == holder}} for name in ADDRESSES}
+    step = etcd.authority(member("etcd", "etcd", ORDERS[0], "a"), ca_files=files, ca_keys=keys)
     assert (step is not None) is checked_here
     assert not (step or {}).get("make")
 

@@ -10,7 +10,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._operations.etcd_i
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import runs
 
-from tests.etcd_hosts import refused, seen_by
+from tests.etcd_hosts import refused, seen_by, with_results
 
 
 @pytest.mark.parametrize(
@@ -38,7 +38,7 @@ def test_whether_a_member_is_well(works: dict[str, bool], message: str) -> None:
 
 
 def looked(data: bool, started: bool) -> dict[str, Any]:
-    return {"__etcd_looked": {"results": [{"stat": {"exists": data}}, {"stat": {"exists": started}}]}}
+    return {"stats": {"results": [{"stat": {"exists": data}}, {"stat": {"exists": started}}]}}
 
 
 def control_plane(role: str) -> dict[str, Any]:
@@ -71,8 +71,8 @@ GONE, EMPTY, KEPT = looked(False, True), looked(False, False), looked(True, True
 )
 def test_no_empty_cluster_begins_where_there_was_one(hosts: dict[str, dict[str, Any]], message: str) -> None:
     with refused(message):
-        etcd.refuse_lost_data(seen_by("etcd", hosts))
-    etcd.refuse_lost_data(seen_by("etcd", hosts, etcd_new_cluster="true"))
+        with_results(etcd.refuse_lost_data, seen_by("etcd", hosts), "stats")
+    with_results(etcd.refuse_lost_data, seen_by("etcd", hosts, etcd_new_cluster="true"), "stats")
 
 
 @pytest.mark.parametrize(
@@ -85,25 +85,25 @@ def test_no_empty_cluster_begins_where_there_was_one(hosts: dict[str, dict[str, 
     ],
 )
 def test_one_turn_after_the_other(conditions: list[str], turns: list[list[str]]) -> None:
-    hosts = {f"e{at}": {"__etcd_observed": {"condition": each}} for at, each in enumerate(conditions, 1)}
-    assert etcd.turns(seen_by("etcd", hosts))["turns"] == turns
+    hosts = {f"e{at}": {"inspected": {"condition": each}} for at, each in enumerate(conditions, 1)}
+    assert with_results(etcd.turns, seen_by("etcd", hosts), "inspected")["turns"] == turns
 
 
 @pytest.mark.parametrize(("data", "first"), [((False, False), "e1"), ((False, True), ""), ((False, None), "")])
 def test_a_cluster_begins_only_where_every_host_was_asked(data: tuple[bool | None, ...], first: str) -> None:
-    hosts = {f"e{at}": {"__etcd_observed": {"has_data": each, "condition": "due"}} for at, each in enumerate(data, 1)}
-    asked = {name: seen if seen["__etcd_observed"]["has_data"] is not None else {} for name, seen in hosts.items()}
+    hosts = {f"e{at}": {"inspected": {"has_data": each, "condition": "due"}} for at, each in enumerate(data, 1)}
+    asked = {name: seen if seen["inspected"]["has_data"] is not None else {} for name, seen in hosts.items()}
     here = [name for name, seen in asked.items() if seen]
-    assert etcd.turns(seen_by("etcd", asked, ansible_play_hosts=here))["first"] == first
+    assert with_results(etcd.turns, seen_by("etcd", asked, ansible_play_hosts=here), "inspected")["first"] == first
 
 
 @pytest.mark.parametrize(("exists", "made"), [((False, False), True), ((False, True), False), ((False, None), False)])
 def test_a_ca_is_made_only_where_no_host_has_one(exists: tuple[bool | None, ...], made: bool) -> None:
-    hosts = {f"e{at}": {"__etcd_ca_file": {"stat": {"exists": each}}} for at, each in enumerate(exists, 1)}
-    asked = {name: seen if seen["__etcd_ca_file"]["stat"]["exists"] is not None else {} for name, seen in hosts.items()}
-    authority = etcd.authority(seen_by("etcd", asked, etcd_ca_host="e1"))
+    hosts = {f"e{at}": {"ca_files": {"stat": {"exists": each}}} for at, each in enumerate(exists, 1)}
+    asked = {name: seen if seen["ca_files"]["stat"]["exists"] is not None else {} for name, seen in hosts.items()}
+    authority = with_results(etcd.authority, seen_by("etcd", asked, etcd_ca_host="e1"), "ca_files", "ca_keys")
     assert authority is not None and authority["make"] is made
-    assert etcd.authority(seen_by("etcd", asked, etcd_ca_host="e2")) is None
+    assert with_results(etcd.authority, seen_by("etcd", asked, etcd_ca_host="e2"), "ca_files", "ca_keys") is None
 
 
 @pytest.mark.parametrize(
@@ -111,7 +111,7 @@ def test_a_ca_is_made_only_where_no_host_has_one(exists: tuple[bool | None, ...]
     [("repository", [], "3.6.8"), ("bundle", ["tools/etcd/v3.5.26/amd64/etcd"], "3.5.26"), ("bundle", [], None)],
 )
 def test_the_version_that_would_be_installed(source: str, needed: list[str], version: str | None) -> None:
-    told = etcd.version(seen_by("etcd", {"e1": {}}, etcd_source=source, __etcd_bundled={"needed": needed}))
+    told = etcd.version(seen_by("etcd", {"e1": {}}, etcd_source=source), needed)
     assert versions.parse(told) == (tuple(int(part) for part in version.split(".")) if version else None)
 
 
@@ -148,8 +148,8 @@ TOLD = [
     ids=["as it was", "address", "port", "no data", "no member", "a setting"],
 )  # fmt: skip
 def test_members_that_would_move(now: dict[str, Any], told: list[str], data: bool, changes: list[str]) -> None:
-    own = {"ansible_host": "192.0.2.41", "__etcd_told": {"stdout_lines": told}, **looked(data, True), **now}
-    found = etcd.moved(seen_by("etcd", {"e1": own, "e2": {}}))
+    own = {"ansible_host": "192.0.2.41", "settings": {"stdout_lines": told}, **looked(data, True), **now}
+    found = with_results(etcd.moved, seen_by("etcd", {"e1": own, "e2": {}}), "stats", "settings")
     assert [change.rpartition("https://")[2] for change in found.get("e1", [])] == changes
     assert set(found) <= {"e1"}
 
@@ -165,9 +165,9 @@ def test_members_that_would_move(now: dict[str, Any], told: list[str], data: boo
     ],
 )
 def test_one_member_moves_at_a_time(moved: list[str], replaced: bool, message: str) -> None:
-    hosts = {name: {"__etcd_told": {"stdout_lines": TOLD}, **looked(name in moved, True)} for name in ("e1", "e2")}
+    hosts = {name: {"settings": {"stdout_lines": TOLD}, **looked(name in moved, True)} for name in ("e1", "e2")}
     with refused(message):
-        etcd.refuse_moves(seen_by("etcd", hosts, etcd_replace=replaced))
+        with_results(etcd.refuse_moves, seen_by("etcd", hosts, etcd_replace=replaced), "stats", "settings")
 
 
 def test_the_mark_of_a_started_etcd_is_made_once_it_is_ready() -> None:
@@ -181,6 +181,8 @@ def test_the_mark_of_a_started_etcd_is_made_once_it_is_ready() -> None:
     [("/var/lib/etcd/", False, ""), ("/srv/etcd", True, ""), ("/srv/etcd", False, "set etcd_data_dir: /var/lib/etcd ")],
 )
 def test_a_member_is_not_moved_to_an_empty_directory(wanted: str, data: bool, message: str) -> None:
-    hosts = {"e1": {"__etcd_told": {"stdout_lines": ["ETCD_DATA_DIR=/var/lib/etcd"]}, **looked(data, True)}}
+    hosts = {"e1": {"settings": {"stdout_lines": ["ETCD_DATA_DIR=/var/lib/etcd"]}, **looked(data, True)}}
     with refused(message):
-        etcd.refuse_moves(seen_by("etcd", hosts, etcd_data_dir=wanted, etcd_replace=False))
+        with_results(
+            etcd.refuse_moves, seen_by("etcd", hosts, etcd_data_dir=wanted, etcd_replace=False), "stats", "settings"
+        )

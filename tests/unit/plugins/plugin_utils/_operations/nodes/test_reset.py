@@ -13,7 +13,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.nodes 
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import observed
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
-from tests.etcd_hosts import refused, seen_by
+from tests.etcd_hosts import refused, seen_by, with_results
 
 DATA = {"plan": [{"action": "delete", "target": "/var/lib/etcd/member", "reason": ""}]}
 
@@ -26,10 +26,14 @@ def machine(
     return seen_by(
         "reset_node",
         {host: {"ansible_facts": facts}},
-        __reset_identity={"text": "the cluster prod (API https://192.0.2.9:8443)", "nodes": list(nodes)},
+        identity={"text": "the cluster prod (API https://192.0.2.9:8443)", "nodes": list(nodes)},
         kubeops_cluster_name="prod",
         kubeops_confirm=confirm,
     )
+
+
+def refuse_node(here: Host, **etcd_status: Any) -> None:
+    reset.refuse_node(here, cluster=here["identity"], etcd_status=etcd_status)
 
 
 @pytest.mark.parametrize(
@@ -50,7 +54,7 @@ def machine(
 )
 def test_a_member_of_a_cluster_that_works_is_not_cleaned(seen: Host, message: str) -> None:
     with refused(message):
-        reset.refuse_node(seen)
+        refuse_node(seen)
 
 
 @pytest.mark.parametrize(
@@ -61,7 +65,7 @@ def test_the_last_load_balancer_stays(balancers: list[str], message: str) -> Non
     seen = machine()
     groups = {**seen.variables["groups"], "load_balancers": balancers}
     with refused(message):
-        reset.refuse_node(Host({**seen.variables, "groups": groups}))
+        refuse_node(Host({**seen.variables, "groups": groups}))
 
 
 @pytest.mark.parametrize(
@@ -74,9 +78,8 @@ def test_the_last_load_balancer_stays(balancers: list[str], message: str) -> Non
     ],
 )
 def test_a_member_of_an_external_etcd_leaves_first(asked: dict[str, Any], message: str) -> None:
-    host = machine("e1")
     with refused(message):
-        reset.refuse_node(Host({**host.variables, "__reset_etcd": asked}))
+        refuse_node(machine("e1"), **asked)
 
 
 @pytest.mark.parametrize(
@@ -89,10 +92,10 @@ def test_a_member_of_an_external_etcd_leaves_first(asked: dict[str, Any], messag
     ],
 )
 def test_a_cluster_goes_as_a_whole_and_by_its_name(given: dict[str, Any], message: str) -> None:
-    known = {"__reset_identity": {"text": "the cluster prod"}, "kubeops_cluster_name": "prod"}
+    known = {"ansible_play_hosts_all": ["cp1", "w1"], "kubeops_cluster_name": "prod"}
     hosts: dict[str, dict[str, Any]] = {"cp1": {}, "w1": {}}
     with refused(message):
-        reset.refuse_cluster(seen_by("reset_node", hosts, **{"ansible_play_hosts_all": [*hosts], **known, **given}))
+        reset.refuse_cluster(seen_by("reset_node", hosts, **{**known, **given}), cluster={"text": "the cluster prod"})
 
 
 @pytest.mark.parametrize(
@@ -106,8 +109,8 @@ def test_a_cluster_goes_as_a_whole_and_by_its_name(given: dict[str, Any], messag
     ],
 )
 def test_data_is_saved_where_there_is_any(plans: dict[str, Any], given: dict[str, Any], needed: bool) -> None:
-    hosts = {name: {"__reset_node": plan} for name, plan in plans.items()}
-    assert reset.last_snapshot(seen_by("reset_node", hosts, **given))["needed"] is needed
+    hosts = {name: {"resets": plan} for name, plan in plans.items()}
+    assert with_results(reset.last_snapshot, seen_by("reset_node", hosts, **given), "resets")["needed"] is needed
 
 
 @pytest.mark.parametrize(
@@ -122,10 +125,12 @@ def test_data_is_saved_where_there_is_any(plans: dict[str, Any], given: dict[str
 def test_nothing_is_deleted_without_a_last_snapshot(tmp_path: Path, hours: int, cluster: str, message: str) -> None:
     taken_at = clock.now() - timedelta(hours=hours)
     (tmp_path / f"etcd-{cluster}-{taken_at:%Y%m%dT%H%M%SZ}-manual.db").touch()
-    hosts = {"cp1": {"__reset_unsaved": "no member answers"}, "cp2": {}}
+    hosts = {"cp1": {"failures": {"msg": "no member answers"}}, "cp2": {}}
     given = {"etcd_backup_controller_directory": str(tmp_path), "kubeops_cluster_name": "prod"}
     with refused(message):
-        reset.refuse_unsaved(seen_by("reset_node", hosts, ansible_play_hosts_all=[*hosts], **given))
+        with_results(
+            reset.refuse_unsaved, seen_by("reset_node", hosts, ansible_play_hosts_all=[*hosts], **given), "failures"
+        )
 
 
 def test_machines_that_did_not_answer_are_named() -> None:
