@@ -22,7 +22,9 @@
       register: __registered_nodes
 
     - name: Choose the hosts that join
-      kubeops.cluster.role_plan: {role: add_nodes}
+      kubeops.cluster.role_plan:
+        role: add_nodes
+        inputs: {registered: "{{ __registered_nodes }}"}
       run_once: true
       register: __add_nodes
 

@@ -29,7 +29,9 @@
       changed_when: false
 
     - name: List the changes of the load balancers
-      kubeops.cluster.role_plan: {role: change_address}
+      kubeops.cluster.role_plan:
+        role: change_address
+        per_host: {planned: __node_address}
       register: __node_address_balancers
       run_once: true
 
@@ -47,7 +49,9 @@
   any_errors_fatal: true
   tasks:
     - name: Change the address of the kubelet and the control plane
-      kubeops.cluster.node_step: {name: node_address}
+      kubeops.cluster.node_step:
+        name: node_address
+        inputs: {planned: "{{ __node_address }}"}
       when: __node_address.plan | length > 0
 
 - name: Load balancers - update backend and peer addresses

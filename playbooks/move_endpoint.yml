@@ -40,7 +40,9 @@
       changed_when: false
 
     - name: Check that the virtual address is unused
-      kubeops.cluster.node_step: {name: virtual_address_unused}
+      kubeops.cluster.node_step:
+        name: virtual_address_unused
+        inputs: {preflight: "{{ __preflight_reachability | default({}) }}"}
 
     - name: Check the firewalls of the load balancers
       kubeops.cluster.node_step: {name: endpoint_firewall}
@@ -68,7 +70,11 @@
       changed_when: false
 
     - name: Refuse to remove the old endpoint while nodes are unreachable
-      kubeops.cluster.role_plan: {role: move_endpoint_plan}
+      kubeops.cluster.role_plan:
+        role: move_endpoint_plan
+        per_host:
+          balancers: __endpoint_balancer
+          config_maps: __endpoint_cluster
       run_once: true
 
     - name: Report the plan
@@ -135,7 +141,9 @@
   gather_facts: false
   tasks:
     - name: Find nodes that were not moved
-      kubeops.cluster.role_plan: {role: move_endpoint_end}
+      kubeops.cluster.role_plan:
+        role: move_endpoint_end
+        per_host: {config_maps: __endpoint_cluster}
       run_once: true
       register: __endpoint_end
 

@@ -4,6 +4,7 @@
   # Runs reachability on the host: create/virtual_address.py:probe_unused
   kubeops.cluster.node_step:
     name: virtual_address_unused
+    inputs: {preflight: "{{ __preflight_reachability | default({}) }}"}
   any_errors_fatal: true
 
 - name: Find missing packages
@@ -48,5 +49,6 @@
   # Decides on the controller: create/virtual_address.py:require_one_holder
   kubeops.cluster.role_plan:
     role: virtual_address
+    per_host: {elections: __load_balancer_election}
   run_once: true
   any_errors_fatal: true

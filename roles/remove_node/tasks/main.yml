@@ -11,7 +11,9 @@
 
 - name: Require the cluster's name, and a control plane that stays
   # Decides on the controller: nodes/remove_node.py:request
-  kubeops.cluster.role_plan: {role: remove_node_request}
+  kubeops.cluster.role_plan:
+    role: remove_node_request
+    inputs: {identity: "{{ __remove_node_identity }}"}
   run_once: true
 
 - name: Plan
@@ -64,7 +66,9 @@
 
 - name: List the remaining manual steps
   # Decides on the controller: nodes/remove_node.py:left
-  kubeops.cluster.role_plan: {role: remove_node_left}
+  kubeops.cluster.role_plan:
+    role: remove_node_left
+    inputs: {decided: "{{ __remove_node }}"}
   register: __remove_node_left
   run_once: true
   when: not ansible_check_mode

@@ -32,7 +32,9 @@
 
 - name: Find Ready nodes whose kubelet could not be checked
   # Decides on the controller: nodes/remove_node.py:doubts
-  kubeops.cluster.role_plan: {role: remove_node_doubts}
+  kubeops.cluster.role_plan:
+    role: remove_node_doubts
+    inputs: {queried: "{{ __remove_node_cluster }}"}
   register: __remove_node_doubts
   run_once: true
 
@@ -48,7 +50,12 @@
 
 - name: Decide the order, and refuse unsafe removals
   # Decides on the controller: nodes/remove_node.py:plan
-  kubeops.cluster.role_plan: {role: remove_node}
+  kubeops.cluster.role_plan:
+    role: remove_node
+    inputs:
+      queried: "{{ __remove_node_cluster }}"
+      kubelets: "{{ __remove_node_kubelets }}"
+    per_host: {resets: __reset_node}
   register: __remove_node
   run_once: true
 

@@ -16,8 +16,10 @@
       when: __remove_node_turn.restartable
 
     - name: Return the API server to the load balancers
-      # Runs on the controller, which calls nodes: nodes/maintenance.py:run
-      kubeops.cluster.node_step: {name: removal_abort}
+      # Runs on the controller, which calls nodes: nodes/remove_node.py:abort
+      kubeops.cluster.node_step:
+        name: removal_abort
+        inputs: {turn: "{{ __remove_node_turn }}"}
 
     - name: Uncordon the nodes that were to be removed
       kubeops.cluster.node_drain:

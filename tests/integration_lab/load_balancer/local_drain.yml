@@ -3,8 +3,9 @@
 - name: Take one API server out of all local load balancers
   hosts: cp1
   gather_facts: false
-  vars:
-    __remove_node_turn: {node: cp1, balanced: true, balancers: []}
   tasks:
     - name: Begin the maintenance
-      kubeops.cluster.node_step: {name: removal_begin}
+      kubeops.cluster.node_step:
+        name: removal_begin
+        inputs:
+          turn: {node: cp1, stopped: false, balanced: true, balancers: []}

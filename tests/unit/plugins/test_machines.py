@@ -138,12 +138,12 @@ def test_an_endpoint_that_cilium_uses(server: Any, old: list[str], named: bool, 
         kubeops_old_endpoints=old,
         kubeops_node_ip="192.0.2.11",
         ansible_play_hosts_all=["cp1"],
-        __endpoint_balancer={"plan": [{"action": "write"}]},
-        __endpoint_cluster={"cilium": direct_endpoints([{"spec": {"containers": [{"env": env}]}}])},
     )
-    assert ("Cilium still uses" in endpoint.end(node)["line"]) == named
+    balancers = {name: {"plan": [{"action": "write"}]} for name in node["ansible_play_hosts"]}
+    config_maps = {"cp1": {"cilium": direct_endpoints([{"spec": {"containers": [{"env": env}]}}])}}
+    assert ("Cilium still uses" in endpoint.end(node, config_maps=config_maps)["line"]) == named
     if refused:
         with pytest.raises(Refusal, match="while Cilium uses it"):
-            endpoint.refuse_dropping(node)
+            endpoint.refuse_dropping(node, balancers=balancers, config_maps=config_maps)
     else:
-        endpoint.refuse_dropping(node)
+        endpoint.refuse_dropping(node, balancers=balancers, config_maps=config_maps)

@@ -12,12 +12,11 @@ from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._network.reachability import OPEN
 from ..._rules.preflight import rules_vip
-from ..._run import observed
 from ..._run.host import Host
+from ..._run.inputs import PerHost, Result
 from ..._run.step import Plans, Steps, on_demand
 from . import load_balancer
 
-ELECTION = "__load_balancer_election"
 # keepalived needs two successful health checks, and then three missed advertisements, before it takes the address.
 STARTUP_SECONDS = 20.0
 ADVERTISEMENTS = 5
@@ -36,9 +35,9 @@ def _balancers(host: Host) -> dict[str, Mapping[str, Any]]:
     return {name: host.node_of(name) for name in load_balancer.hosts(host)}
 
 
-def probe_unused(host: Host) -> dict[str, Any] | None:
+def probe_unused(host: Host, *, preflight: Result) -> dict[str, Any] | None:
     """Probe a new address, unless preflight has done so or the user ignores the rule."""
-    probed = "virtual_address" in (host.get("__preflight_reachability") or {})
+    probed = "virtual_address" in preflight
     if not vip(host) or not load_balancer.here(host) or probed or rules_vip.IN_USE in host.get("preflight_ignore", ()):
         return None
     balancers = _balancers(host).values()
@@ -66,9 +65,9 @@ def election(host: Host) -> dict[str, Any] | None:
     return {"virtual_address": vip(host), "election_timeout": seconds}
 
 
-def require_one_holder(host: Host) -> None:
+def require_one_holder(host: Host, *, elections: PerHost) -> None:
     """Raise KubeopsError unless exactly one machine holds the address. It may be outside this run."""
-    results = {name: observed.raw(host.hostvars, name).get(ELECTION) or {} for name in host["ansible_play_hosts"]}
+    results = {name: elections[name] for name in host["ansible_play_hosts"]}
     seen = {name: result["virtual_address"] for name, result in results.items() if "virtual_address" in result}
     if rules_vip.IN_USE in host.get("preflight_ignore", ()):
         # With proxy ARP, the network itself responds for the address.

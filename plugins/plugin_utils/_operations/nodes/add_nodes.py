@@ -12,6 +12,7 @@ from ..._plan import decide
 from ..._plan.decide import Change
 from ..._run import local_balancers
 from ..._run.host import Host, named, unique
+from ..._run.inputs import Result
 from ..._run.step import Plans
 from ..create import control_plane, firewall
 
@@ -33,11 +34,10 @@ def unknown(host: Host, registered: Mapping[str, str]) -> list[str]:
     return sorted(left - {node["name"] for node in cluster_nodes(renamed, host.hostvars)})
 
 
-def chosen(host: Host) -> dict[str, list[str]]:
+def chosen(host: Host, *, registered: Result) -> dict[str, list[str]]:
     """The hosts that join (those given, or all that have not joined), and the unjoined hosts that are skipped."""
-    seen = host["__registered_nodes"]
-    lacking = missing(host, seen["nodes"])
-    hosts = named(host.get("node")) or [*lacking, *_hosts_of(host, seen["unfinished"])]
+    lacking = missing(host, registered["nodes"])
+    hosts = named(host.get("node")) or [*lacking, *_hosts_of(host, registered["unfinished"])]
     return {"hosts": hosts, "waiting": [name for name in lacking if name not in hosts]}
 
 

@@ -14,8 +14,9 @@ from ....module_utils._operations.endpoint.plan import OLD
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.model import parse_endpoint
 from ..._plan.decide import Change
-from ..._run import local_balancers, observed
+from ..._run import local_balancers
 from ..._run.host import Host
+from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import Disruption, DryRun, of_plan
 from ..._run.step import Plans, Steps, cluster_step_on_demand, on_demand
 from ..create import firewall
@@ -65,15 +66,14 @@ def address(host: Host) -> dict[str, Any]:
     }
 
 
-def address_disruption(host: Host, _dry_run: DryRun) -> Disruption | None:
+def address_disruption(_host: Host, dry_run: DryRun, *, planned: Result | None = None) -> Disruption | None:
     """The old address may be gone already, so the module applies the guard where it can."""
-    return of_plan(host["__node_address"], repair=True)
+    return of_plan(planned or dry_run(), repair=True)
 
 
-def balancer_changes(host: Host) -> dict[str, Any]:
+def balancer_changes(host: Host, *, planned: PerHost) -> dict[str, Any]:
     """What change_address does to the load balancers after the nodes have their new addresses."""
-    results = {name: observed.raw(host.hostvars, name).get("__node_address") for name in host["ansible_play_hosts"]}
-    moving = [name for name, result in results.items() if result and result.get("plan")]
+    moving = [name for name in host["ansible_play_hosts"] if planned[name].get("plan")]
     control_planes, dedicated = host.group("control_plane"), host.group("load_balancers")
     needed = len(control_planes) > 1 or dedicated or host.get("kubeops_vip")
     central = (dedicated or control_planes) if needed and host.setting("kubeops_load_balancer") == "haproxy" else []
@@ -112,10 +112,9 @@ def _require_loopback(host: Host) -> None:
         )
 
 
-def _cilium_behind(host: Host) -> list[str]:
+def _cilium_behind(host: Host, config_maps: PerHost) -> list[str]:
     """Cilium's endpoints other than the new one."""
-    results = (observed.raw(host.hostvars, name).get("__endpoint_cluster") for name in host["ansible_play_hosts_all"])
-    used = [endpoint for result in results for endpoint in (result or {}).get("cilium", ())]
+    used = [one for name in host["ansible_play_hosts_all"] for one in config_maps[name].get("cilium", ())]
     return [one for one in used if parse_endpoint(one) != parse_endpoint(str(host["kubeops_endpoint"]))]
 
 
@@ -125,13 +124,12 @@ def _is_api_server(host: Host, endpoint: str) -> bool:
     return parse_endpoint(endpoint) in [(one["address"], port) for one in nodes]
 
 
-def refuse_dropping(host: Host) -> None:
+def refuse_dropping(host: Host, *, balancers: PerHost, config_maps: PerHost) -> None:
     """Unreachable nodes and Cilium may know only the endpoint that would be removed."""
     silent = [name for name in host["ansible_play_hosts_all"] if name not in host["ansible_play_hosts"]]
-    results = [host.hostvars[name].get("__endpoint_balancer") or {} for name in host["ansible_play_hosts"]]
-    if old(host) or not any(result.get("plan") for result in results):
+    if old(host) or not any(balancers[name].get("plan") for name in host["ansible_play_hosts"]):
         return
-    if behind := [endpoint for endpoint in _cilium_behind(host) if not _is_api_server(host, endpoint)]:
+    if behind := [endpoint for endpoint in _cilium_behind(host, config_maps) if not _is_api_server(host, endpoint)]:
         raise Refusal(
             "the old endpoint cannot be removed while Cilium uses it",
             f"its agents connect to {some(behind)}",
@@ -147,13 +145,13 @@ def refuse_dropping(host: Host) -> None:
         )
 
 
-def end(host: Host) -> dict[str, str]:
+def end(host: Host, *, config_maps: PerHost) -> dict[str, str]:
     """The remaining manual steps."""
     silent = [name for name in host["ansible_play_hosts_all"] if name not in host["ansible_play_hosts"]]
     lines = [f"All nodes use {host['kubeops_endpoint']}."]
     if silent:
         lines = [f"Not moved, because they are unreachable: {some(silent)}. Run the same playbook again for them."]
-    if behind := _cilium_behind(host):
+    if behind := _cilium_behind(host, config_maps):
         lines.append(f"Cilium still uses {some(behind)}: {MOVE_CILIUM}.")
     if old(host):
         lines.append(

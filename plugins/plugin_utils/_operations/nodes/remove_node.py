@@ -15,12 +15,13 @@ from ....module_utils._etcd.model import Member
 from ....module_utils._network.load_balancer.kind import LOCAL
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._rules import removal
-from ..._run import local_balancers, observed
+from ..._run import local_balancers
+from ..._run.control_plane import ControlPlanes
 from ..._run.host import LEAVING, Host, named, unique
-from ..._run.maintenance import Disruption
-from ..._run.step import Plans, Steps
+from ..._run.inputs import PerHost, Result
+from ..._run.maintenance import Disruption, Maintenance
+from ..._run.step import Plans, Steps, procedure
 from ..etcd.etcd import listed
-from . import maintenance
 
 CONTROL_PLANE = "control_plane"
 
@@ -41,13 +42,13 @@ def _nodes(host: Host, names: list[str]) -> list[dict[str, Any]]:
     return cluster_nodes(names, host.hostvars)
 
 
-def request(host: Host) -> None:
+def request(host: Host, *, identity: Result) -> None:
     """What can be refused without asking the cluster."""
     name, confirm, going = host["remove_node_cluster_name"], host["remove_node_confirm"], leaving(host)
     if confirm != name:
         raise Refusal(
             "Removing a node must be confirmed with the cluster's name",
-            f"this is {host['__remove_node_identity']['text']}; kubeops_confirm is {json.dumps(confirm)}; "
+            f"this is {identity['text']}; kubeops_confirm is {json.dumps(confirm)}; "
             f"{listed(going)} would be removed from it",
             f"run with -e kubeops_confirm={name}",
         )
@@ -95,12 +96,12 @@ def refuse_two_plans(host: Host) -> None:
         )
 
 
-def doubts(host: Host) -> dict[str, Any]:
+def doubts(host: Host, *, queried: Result) -> dict[str, Any]:
     """Names of Nodes that are Ready although no healthy kubelet was observed.
 
     Either only Ansible cannot reach their hosts, or these were powered off or reinstalled a moment ago.
     """
-    ready = {node["name"] for node in _facts(host)["nodes"] if node["ready"]}
+    ready = {node["name"] for node in _facts(queried)["nodes"] if node["ready"]}
     unseen = [node["name"] for name, node in machines(host).items() if not _kubelet_works(host.node_of(name))]
     return {"names": [name for name in unseen if name in ready]}
 
@@ -109,25 +110,24 @@ def _kubelet_works(facts: Mapping[str, Any]) -> bool:
     return bool((facts.get("kubernetes") or {}).get("kubelet_healthy"))
 
 
-def _facts(host: Host) -> Mapping[str, Any]:
+def _facts(queried: Result) -> Mapping[str, Any]:
     """The cluster facts from a remaining control plane; refuses if there are none."""
-    told = host["__remove_node_cluster"]
-    if told.get("failed") or "ansible_facts" not in told:
+    if queried.get("failed") or "ansible_facts" not in queried:
         raise Refusal(
             "none of the remaining control plane nodes can be queried",
-            told.get("seen") or told.get("msg") or "none responded",
+            queried.get("seen") or queried.get("msg") or "none responded",
             "bring one back; if etcd has lost its quorum, run rescue_etcd; if none of them has joined yet, run "
             "add_nodes first",
             rule="remove.nobody_to_ask",
         )
-    found: Mapping[str, Any] = told["ansible_facts"]["kubeops_cluster"]
+    found: Mapping[str, Any] = queried["ansible_facts"]["kubeops_cluster"]
     return found
 
 
-def cluster(host: Host) -> removal.Cluster:
+def cluster(host: Host, queried: Result, kubelets: Result) -> removal.Cluster:
     """The cluster as the planner wants it."""
-    facts, asked = _facts(host), host["__remove_node_cluster"]["control_plane"]
-    silent = (host.get("__remove_node_kubelets") or {}).get("nodes", {}).get("silent", ())
+    facts, asked = _facts(queried), queried["control_plane"]
+    silent = kubelets.get("nodes", {}).get("silent", ())
     return removal.Cluster(
         authority=_authority(host.node_of(asked)),
         endpoint=facts["endpoint"],
@@ -148,20 +148,19 @@ def _member(told: Mapping[str, Any]) -> Member:
     return Member(**own, peer_urls=urls[0], client_urls=urls[1], full=told["works"] and not told["healthy"])
 
 
-def plan(host: Host) -> dict[str, Any]:
-    """The removal plan.
+def plan(host: Host, *, queried: Result, kubelets: Result, resets: PerHost) -> dict[str, Any]:
+    """The removal plan, from the results of cluster_facts, stale_nodes and the dry runs of the resets.
 
     turns: one for each host to remove. drained: Nodes to drain. balancers: remaining hosts whose haproxy may list a
     removed node. taking_part: hosts with any task. silent: unreachable hosts to remove. deaf: unreachable load
     balancers. control_planes: how many remain. changes: the steps for display.
     """
     _refuse_failed(host)
-    found = cluster(host)
-    going = machines(host)
-    turns = removal.plan(
-        [_leaving(host, node) for node in going.values()], found, host.yes("remove_node_single_control_plane")
-    )
-    staying = [name for name in _balancers(host) if _balances(host, name, found)]
+    found = cluster(host, queried, kubelets)
+    going, balancers = machines(host), _balancers(host, queried["control_plane"])
+    nodes = [_leaving(host, node, resets[name]) for name, node in going.items()]
+    turns = removal.plan(nodes, found, host.yes("remove_node_single_control_plane"))
+    staying = [name for name in balancers if _balances(host, name, found)]
     if not staying:
         turns = [replace(turn, balanced=False) for turn in turns]
     told = staying if set(going) & set(host.variables["groups"][CONTROL_PLANE]) else []
@@ -180,10 +179,10 @@ def plan(host: Host) -> dict[str, Any]:
         "drained": [turn.node for turn in turns if turn.drained],
         "balancers": told,
         "silent": [name for name in going if not host.node_of(name)],
-        "deaf": [name for name in _balancers(host) if told and not host.node_of(name)],
+        "deaf": [name for name in balancers if told and not host.node_of(name)],
         "taking_part": unique(leaving(host), staying, _members(host, found)),
         "control_planes": len(found.control_planes - {turn.node for turn in turns}),
-        "asked": host["__remove_node_cluster"]["control_plane"],
+        "asked": queried["control_plane"],
         "changes": [change.as_dict() for change in removal.changes(turns)],
     }
 
@@ -194,15 +193,15 @@ def _refuse_failed(host: Host) -> None:
         raise KubeopsError(f"{listed(failed)} failed (see the errors above), so nothing was removed")
 
 
-def _leaving(host: Host, node: Mapping[str, Any]) -> removal.Leaving:
-    facts, reset = host.node_of(node["host"]), observed.raw(host.hostvars, node["host"]).get("__reset_node")
+def _leaving(host: Host, node: Mapping[str, Any], reset: Result) -> removal.Leaving:
+    facts = host.node_of(node["host"])
     return removal.Leaving(
         host=node["host"],
         node=node["name"],
         addresses=tuple(node["addresses"]),
         answers=bool(facts),
         authority=_authority(facts),
-        dirty=reset is None or bool(reset.get("plan")),
+        dirty=not reset or bool(reset.get("plan")),
     )
 
 
@@ -217,12 +216,11 @@ def _local(host: Host) -> list[str]:
     return local_balancers.hosts(host) if set(leaving(host)) & set(host["groups"][CONTROL_PLANE]) else []
 
 
-def _balancers(host: Host) -> list[str]:
+def _balancers(host: Host, staying: str) -> list[str]:
     """Hosts that may have a haproxy of ours. One that stays knows what the cluster has."""
     if local_balancers.in_use(host):
         return _local(host)
-    asked = host.hostvars[host["__remove_node_cluster"]["control_plane"]]
-    kind = asked.get("kubeops_load_balancer") or host.setting("kubeops_load_balancer")
+    kind = host.hostvars[staying].get("kubeops_load_balancer") or host.setting("kubeops_load_balancer")
     return (host.group("load_balancers") or host.group(CONTROL_PLANE)) if kind == "haproxy" else []
 
 
@@ -245,9 +243,8 @@ def _told(host: Host, staying: list[str], turns: list[removal.Turn]) -> list[str
     return unique(staying, own)
 
 
-def left(host: Host) -> dict[str, str]:
+def left(host: Host, *, decided: Result) -> dict[str, str]:
     """What the user has to do now."""
-    decided = host["__remove_node"]
     silent, deaf = decided["silent"], decided["deaf"]
     gone = [name for name in leaving(host) if name not in named(host["remove_node_returning"])]
     lines = {
@@ -262,14 +259,30 @@ def left(host: Host) -> dict[str, str]:
     return {"text": " ".join(line for line, due in lines.items() if due)}
 
 
-def disruption(host: Host) -> Disruption | None:
+def disruption(host: Host, turn: Result) -> Disruption | None:
     """The plan has checked that the cluster can spare the node permanently, and the node may be down."""
-    turn = host["__remove_node_turn"]
     due = turn["stopped"] or turn["balancers"] or (turn["balanced"] and local_balancers.in_use(host))
     return Disruption(node=turn["node"], repair=True, load_balancers=turn["balancers"]) if due else None
 
 
-STEPS: Steps = maintenance.steps("removal", disruption)
+def begin(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, turn: Result) -> Mapping[str, Any]:
+    """Take the node's API server out of service."""
+    if found := disruption(host, turn):
+        Maintenance(nodes, host, host.name, found).begin()
+    return {}
+
+
+def abort(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, turn: Result) -> Mapping[str, Any]:
+    """Put it back into service after a failed removal."""
+    if found := disruption(host, turn):
+        Maintenance(nodes, host, host.name, found).abort()
+    return {}
+
+
+STEPS: Steps = {
+    "removal_begin": procedure("remove_node", begin),
+    "removal_abort": procedure("remove_node", abort),
+}
 
 PLANS: Plans = {
     "remove_node_request": request,

@@ -13,19 +13,19 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import H
 IGNORED = {"vip.in_use": "the switch does proxy ARP"}
 
 
-def holders(*names: str, **given: Any) -> Host:
+def require_one_holder(*names: str, **given: Any) -> None:
     seen = {"held": True, "responders": ["02:00:00:00:00:01"], "advertised_by": "", "detail": ""}
-    hostvars = {name: {virtual_address.ELECTION: {"virtual_address": seen}} for name in names}
+    elections = {name: {"virtual_address": seen} for name in names}
     role = {"load_balancer_vip": "10.0.0.100", "load_balancer_type": "haproxy"}
-    return Host({"hostvars": hostvars, "ansible_play_hosts": names, **role, **given})
+    virtual_address.require_one_holder(Host({"ansible_play_hosts": names, **role, **given}), elections=elections)
 
 
 def test_another_responder_fails_unless_the_rule_is_ignored() -> None:
     with pytest.raises(KubeopsError, match="so does another machine"):
-        virtual_address.require_one_holder(holders("cp1"))
-    virtual_address.require_one_holder(holders("cp1", preflight_ignore=IGNORED))
+        require_one_holder("cp1")
+    require_one_holder("cp1", preflight_ignore=IGNORED)
 
 
 def test_split_brain_cannot_be_ignored() -> None:
     with pytest.raises(KubeopsError, match="Several load balancers"):
-        virtual_address.require_one_holder(holders("cp1", "cp2", preflight_ignore=IGNORED))
+        require_one_holder("cp1", "cp2", preflight_ignore=IGNORED)

@@ -36,7 +36,7 @@ def test_who_joins(
     nodes: dict[str, str], unfinished: list[str], given: dict[str, Any], hosts: list[str], waiting: list[str]
 ) -> None:
     seen = {"nodes": nodes, "unfinished": unfinished}
-    assert add_nodes.chosen(here(__registered_nodes=seen, **given)) == {"hosts": hosts, "waiting": waiting}
+    assert add_nodes.chosen(here(**given), registered=seen) == {"hosts": hosts, "waiting": waiting}
 
 
 def test_a_node_may_have_another_name_than_its_host() -> None:

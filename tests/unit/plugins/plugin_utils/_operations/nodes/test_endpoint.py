@@ -10,6 +10,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import control_plane, load_balancer
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.nodes import endpoint
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import NO_RESULTS
 
 from tests import role_variables
 
@@ -56,12 +57,13 @@ def test_what_is_no_endpoint(given: dict[str, Any], refused: str) -> None:
 def test_no_node_loses_the_only_endpoint_that_it_knows(
     old: list[str], present: list[str], plan: list[str], refused: bool
 ) -> None:
-    here = host(kubeops_old_endpoints=old, ansible_play_hosts=present, __endpoint_balancer={"plan": plan})
+    here = host(kubeops_old_endpoints=old, ansible_play_hosts=present)
+    results = {"balancers": {name: {"plan": plan} for name in present}, "config_maps": NO_RESULTS}
     if not refused:
-        endpoint.refuse_dropping(here)
+        endpoint.refuse_dropping(here, **results)
         return
     with pytest.raises(Refusal) as error:
-        endpoint.refuse_dropping(here)
+        endpoint.refuse_dropping(here, **results)
     assert error.value.seen == "w1"
 
 
@@ -74,12 +76,11 @@ def test_the_old_endpoint_stays_until_it_is_taken_out() -> None:
 
 
 def test_what_is_left_to_do() -> None:
-    line = endpoint.end(host(ansible_play_hosts=["cp1", "cp2"]))["line"]
+    line = endpoint.end(host(ansible_play_hosts=["cp1", "cp2"]), config_maps=NO_RESULTS)["line"]
     assert "they are unreachable: w1" in line
     assert OLD in line
-    assert endpoint.end(host(kubeops_old_endpoints=[], ansible_play_hosts=["cp1", "cp2", "w1"]))["line"].endswith(
-        f"{NEW}."
-    )
+    finished = host(kubeops_old_endpoints=[], ansible_play_hosts=["cp1", "cp2", "w1"])
+    assert endpoint.end(finished, config_maps=NO_RESULTS)["line"].endswith(f"{NEW}.")
 
 
 def test_the_address_of_a_node() -> None:

@@ -10,6 +10,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.nodes import remove_node
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import observed
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import NO_RESULTS
 
 from tests.role_variables import Variables
 
@@ -55,10 +56,21 @@ def host(leaving: str, off: str = "", ready: str = "", **given: Any) -> Host:
         "ansible_play_hosts": names,
         "kubeops_leaving": leaving,
         "kubeops_confirm": "kubernetes",
-        "__remove_node_identity": {"text": "the cluster kubernetes"},
-        "__remove_node_cluster": {"ansible_facts": {"kubeops_cluster": cluster}, "control_plane": "cp3"},
+        "queried": {"ansible_facts": {"kubeops_cluster": cluster}, "control_plane": "cp3"},
     }
     return Host(Variables("remove_node", **{**known, **given}))
+
+
+def request(here: Host) -> None:
+    remove_node.request(here, identity={"text": "the cluster kubernetes"})
+
+
+def doubts(here: Host) -> dict[str, Any]:
+    return remove_node.doubts(here, queried=here["queried"])
+
+
+def plan(here: Host, **kubelets: Any) -> dict[str, Any]:
+    return remove_node.plan(here, queried=here["queried"], kubelets=kubelets, resets=NO_RESULTS)
 
 
 @pytest.mark.parametrize(
@@ -74,38 +86,38 @@ def host(leaving: str, off: str = "", ready: str = "", **given: Any) -> Host:
     ],
 )
 def test_what_is_refused_without_the_cluster(given: dict[str, Any], message: str) -> None:
-    remove_node.request(host("cp1"))
+    request(host("cp1"))
     with pytest.raises(Refusal) as refused:
-        remove_node.request(host(**{"leaving": "cp1", **given}))
+        request(host(**{"leaving": "cp1", **given}))
     assert message in str(refused.value)
 
 
 def test_nobody_that_stays_answers() -> None:
     told = {"failed": True, "msg": "no", "seen": "cp2: unreachable"}
     with pytest.raises(Refusal, match=r"cp2: unreachable.*rescue_etcd"):
-        remove_node.doubts(host("cp1", __remove_node_cluster=told))
+        doubts(host("cp1", queried=told))
 
 
 def test_a_host_that_failed_meanwhile() -> None:
     with pytest.raises(KubeopsError, match=r"cp1 failed \(see the errors above\)"):
-        remove_node.plan(host("cp1,cp2", ansible_play_hosts=["cp2", "cp3"]))
+        plan(host("cp1,cp2", ansible_play_hosts=["cp2", "cp3"]))
 
 
 def test_a_live_control_plane() -> None:
-    found = remove_node.plan(host("cp1"))
+    found = plan(host("cp1"))
     (turn,) = found["turns"]
     assert (turn["member"], turn["drained"], turn["cleaned"]) == ("id-cp1", True, True)
     # Its own haproxy may have the virtual address. That of cp4 does not run yet.
     assert turn["balancers"] == ["cp2", "cp3", "cp1"]
     assert found["balancers"] == ["cp2", "cp3"]
     assert found["taking_part"] == ["cp1", "cp2", "cp3"]
-    assert remove_node.plan(host("w1"))["balancers"] == []
+    assert plan(host("w1"))["balancers"] == []
 
 
 def test_names_and_load_balancers_as_the_cluster_has_them() -> None:
     kept = {"kept": {"cp1": {"kubeops_node_name": "cp2"}}}
-    assert remove_node.plan(host("cp1", __preflight_live=kept))["turns"][0]["member"] == "id-cp2"
-    found = remove_node.plan(host("cp1", kubeops_load_balancer="external"))
+    assert plan(host("cp1", __preflight_live=kept))["turns"][0]["member"] == "id-cp2"
+    found = plan(host("cp1", kubeops_load_balancer="external"))
     assert (found["balancers"], found["turns"][0]["balancers"], found["taking_part"]) == ([], [], ["cp1", "cp2", "cp3"])
 
 
@@ -114,12 +126,12 @@ def test_a_machine_that_was_reinstalled_a_moment_ago() -> None:
     bare = {"kubeops_node": observed.stamped({"binaries": PROGRAMS, "kubernetes": {"kubelet_healthy": None}})}
     seen = host("cp1")
     hostvars = {**seen.hostvars, "cp1": {"ansible_facts": bare}}
-    assert remove_node.doubts(seen) == {"names": []}
-    assert remove_node.doubts(host("cp1", hostvars=hostvars)) == {"names": ["cp1"]}
+    assert doubts(seen) == {"names": []}
+    assert doubts(host("cp1", hostvars=hostvars)) == {"names": ["cp1"]}
 
 
 def test_a_dead_one_beside_a_worker() -> None:
-    found = remove_node.plan(host("cp2,w1", off="cp2"))
+    found = plan(host("cp2,w1", off="cp2"))
     worker, dead = found["turns"]
     assert (worker["host"], worker["balancers"], worker["cordoned"]) == ("w1", [], ["w1"])
     assert (dead["host"], dead["balancers"], dead["drained"], dead["cleaned"]) == ("cp2", [], False, False)
@@ -128,10 +140,10 @@ def test_a_dead_one_beside_a_worker() -> None:
 
 def test_a_machine_that_was_switched_off_a_moment_ago() -> None:
     late = host("cp1", off="cp1", ready="cp1")
-    assert remove_node.doubts(late) == {"names": ["cp1"]}
-    assert remove_node.plan(late)["drained"] == ["cp1"]  # only Ansible does not reach it
+    assert doubts(late) == {"names": ["cp1"]}
+    assert plan(late)["drained"] == ["cp1"]  # only Ansible does not reach it
     silent = {"nodes": {"silent": ["cp1"]}}
-    assert remove_node.plan(host("cp1", off="cp1", ready="cp1", __remove_node_kubelets=silent))["drained"] == []
+    assert plan(host("cp1", off="cp1", ready="cp1"), **silent)["drained"] == []
 
 
 LAST = "Now delete these hosts from the inventory:"
@@ -150,14 +162,14 @@ NOTHING = {"silent": [], "deaf": [], "balancers": ["cp3"], "control_planes": 3}
 )
 def test_what_is_left_for_the_user(leaving: str, decided: dict[str, Any], text: str) -> None:
     """The machine was cleaned by then, and what was seen of it is forgotten."""
-    found = remove_node.left(host(leaving, off=leaving, __remove_node={**NOTHING, **decided}))["text"]
+    found = remove_node.left(host(leaving, off=leaving), decided={**NOTHING, **decided})["text"]
     assert found.startswith(text) and found.count(".") <= text.count(".") + 2
-    again = host(leaving, remove_node_returning=[leaving], __remove_node=NOTHING)
-    assert remove_node.left(again) == {"text": ""}
+    again = host(leaving, remove_node_returning=[leaving])
+    assert remove_node.left(again, decided=NOTHING) == {"text": ""}
 
 
 def test_who_did_not_answer() -> None:
-    found = remove_node.plan(host("cp2,w1", off="cp2"))
+    found = plan(host("cp2,w1", off="cp2"))
     assert (found["silent"], found["deaf"]) == (["cp2"], [])
-    found = remove_node.plan(host("cp1", hostvars={**host("cp1").hostvars, "cp2": {"ansible_facts": {}}}))
+    found = plan(host("cp1", hostvars={**host("cp1").hostvars, "cp2": {"ansible_facts": {}}}))
     assert (found["silent"], found["deaf"], found["control_planes"]) == ([], ["cp2"], 2)
