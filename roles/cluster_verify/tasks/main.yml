@@ -21,6 +21,10 @@
   # Decides on the controller: create/cluster.py:verification_plan
   kubeops.cluster.role_plan:
     role: cluster_verify
+    inputs:
+      verified: "{{ __cluster_verify_cluster }}"
+      chart: "{{ __cni_chart | default({}) }}"
+    per_host: {networks: __cni_result}
   run_once: true
   register: __cluster_verify
 

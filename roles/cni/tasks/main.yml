@@ -8,6 +8,7 @@
   # Runs kube_proxy_mode on any control plane node that responds: create/network_rollout.py:finish_proxy_mode
   kubeops.cluster.node_step:
     name: finish_kube_proxy_mode
+    inputs: {switched: "{{ __cni_proxy_mode | default({}) }}"}
   run_once: true
 
 - name: Apply the pod network manifest
@@ -53,6 +54,7 @@
   # Runs pod_addresses on the host: create/cluster.py:recreated_pods
   kubeops.cluster.node_step:
     name: recreated_pods
+    inputs: {unreachable: "{{ __cni_unreachable }}"}
   when: __cni_unreachable.pods | length > 0
 
 - name: Configure CoreDNS and the DNS cache

@@ -16,6 +16,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.node_metadata import node_metadata
 from ..._rules.preflight.rules_cni import other_family_first
 from ..._run.host import WINDOWS, Host, unique
+from ..._run.inputs import PerHost, Result
 from ..._run.step import Plans, RoleStep, Steps, cluster_step, cluster_step_on_demand, on_demand
 from ..charts import cilium
 from ..windows import windows_worker
@@ -213,12 +214,14 @@ def pod_subnets(host: Host) -> dict[str, Any]:
     return {"wait_for": [node["name"] for node in cluster_nodes(in_run(host), host.hostvars)]}
 
 
-def bridge(host: Host) -> dict[str, Any] | None:
-    """This node's own bridge and its routes to the others; None with another pod network."""
+def bridge(host: Host, *, subnets: Result | None = None) -> dict[str, Any] | None:
+    """This node's own bridge and its routes to the others; None with another pod network.
+
+    subnets: the result of pod_cidr_info. The plan has only the pod CIDRs that preflight has read.
+    """
     if host["cni_plugin"] != "bridge":
         return None
-    read = host.get("__cni_subnets")
-    nodes = read["nodes"] if read else host.live["pod_subnets"]
+    nodes = subnets["nodes"] if subnets else host.live["pod_subnets"]
     return {"node_name": node_name(host), "nodes": nodes, "mtu": host["cni_bridge_mtu"]}
 
 
@@ -227,9 +230,9 @@ def node_name(host: Host) -> str:
     return str(cluster_nodes([host.name], host.hostvars)[0]["name"])
 
 
-def recreated_pods(host: Host) -> dict[str, Any] | None:
+def recreated_pods(host: Host, *, unreachable: Result) -> dict[str, Any] | None:
     """This node's pods with an unreachable address; None where there are none."""
-    return unreachable_pods(host) if node_name(host) in host["__cni_unreachable"]["pods"] else None
+    return unreachable_pods(host) if node_name(host) in unreachable["pods"] else None
 
 
 def test_pods(host: Host) -> dict[str, Any]:
@@ -269,27 +272,25 @@ def components(host: Host) -> dict[str, Any] | None:
     return {"node_name": node_name(host)} if host.name in host.group("control_plane") else None
 
 
-def view_from_node(host: Host) -> dict[str, Any]:
+def view_from_node(host: Host, *, verified: Result, started: Result) -> dict[str, Any]:
     """Pods of other nodes, and DNS, as this node sees them."""
-    seen = host["__cluster_verify_cluster"]
     return {
         "node_name": node_name(host),
-        "pods": host["__cluster_verify_pods"]["pods"],
+        "pods": started["pods"],
         "peers": host["cluster_verify_peers"],
         "pod_to_pod": _routed(host, [*host.group("control_plane"), *host.group("workers")]),
         "egress": _egress(host),
-        "dns_address": seen["dns_address"] if host.yes("cluster_verify_dns") else "",
+        "dns_address": verified["dns_address"] if host.yes("cluster_verify_dns") else "",
         "dns_name": f"kubernetes.default.svc.{host['cluster_verify_dns_domain']}",
     }
 
 
-def verification_plan(host: Host) -> dict[str, Any]:
+def verification_plan(host: Host, *, verified: Result, networks: PerHost, chart: Result) -> dict[str, Any]:
     """Whether pods are tested: if requested, the network changed, or a node never passed."""
-    seen, depth = host["__cluster_verify_cluster"], host["cluster_verify_depth"]
-    changed = any((host.hostvars[name].get("__cni_result") or {}).get("changed") for name in host["ansible_play_hosts"])
-    changed = changed or bool((host.get("__cni_chart") or {}).get("changed"))
-    due = depth == "full" or (depth == "auto" and (changed or bool(seen["unverified"])))
-    return {"pods": due and not seen["awaits_network"]}
+    depth = host["cluster_verify_depth"]
+    changed = bool(chart.get("changed")) or any(networks[name].get("changed") for name in host["ansible_play_hosts"])
+    due = depth == "full" or (depth == "auto" and (changed or bool(verified["unverified"])))
+    return {"pods": due and not verified["awaits_network"]}
 
 
 STEPS: Steps = {

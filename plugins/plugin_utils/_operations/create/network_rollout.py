@@ -23,6 +23,7 @@ from ....module_utils._network.proxy_mode import DEFAULT_MODE
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.control_plane import PATIENCE_SECONDS, ControlPlanes
 from ..._run.host import Host, unique
+from ..._run.inputs import Result
 from ..._run.maintenance import error_of
 from ..._run.step import COLLECTION, Steps, cluster_step, cluster_step_on_demand
 from . import cluster
@@ -294,9 +295,9 @@ def metrics_address(configuration: Mapping[str, Any]) -> str:
     return f"{bracket({'': default, '0.0.0.0': '127.0.0.1', '::': '::1'}.get(address, address))}:{port}"
 
 
-def finish_proxy_mode(host: Host) -> dict[str, Any] | None:
+def finish_proxy_mode(host: Host, *, switched: Result) -> dict[str, Any] | None:
     """Options that remove the temporary settings; None unless this run had nodes to switch, or a change to finish."""
-    mode = (host.get("__cni_proxy_mode") or {}).get("mode")
+    mode = switched.get("mode")
     return {"mode": mode, "state": "finished", "timeout": host["cluster_verify_timeout"]} if mode else None
 
 

@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import cluster
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import NO_RESULTS
 
 from tests.role_variables import Variables, host
 
@@ -53,10 +54,11 @@ def test_when_pods_are_tested(
     depth: str, unverified: list[str], changed: bool, awaits_network: bool, expected: bool
 ) -> None:
     seen = {"unverified": unverified, "awaits_network": awaits_network}
-    given = host(
-        "cluster_verify", cluster_verify_depth=depth, __cluster_verify_cluster=seen, __cni_result={"changed": changed}
-    )
-    assert cluster.verification_plan(given) == {"pods": expected}
+    given = host("cluster_verify", cluster_verify_depth=depth)
+    networks = {name: {"changed": changed and name == "w1"} for name in given["ansible_play_hosts"]}
+    assert cluster.verification_plan(given, verified=seen, networks=networks, chart={}) == {"pods": expected}
+    chart = {"changed": changed}
+    assert cluster.verification_plan(given, verified=seen, networks=NO_RESULTS, chart=chart) == {"pods": expected}
 
 
 def test_nodes_outside_the_run_may_be_down() -> None:
@@ -145,9 +147,8 @@ def test_traffic_to_and_from_the_pod_of_a_new_node_is_always_tested(plugin: str,
         ansible_play_hosts=["w1"],
         kubeops_joining=["w1"],
         __preflight_live={"control_plane": "cp1"},
-        __cluster_verify_cluster={"dns_address": ""},
-        __cluster_verify_pods={"pods": []},
     )
-    inbound, outbound = cluster.test_pods(given), cluster.view_from_node(given)
+    inbound = cluster.test_pods(given)
+    outbound = cluster.view_from_node(given, verified={"dns_address": ""}, started={"pods": []})
     assert (inbound["through_api"], inbound["through_node"], inbound["kubelets"]) == (routed, not routed, True)
     assert (outbound["pod_to_pod"], outbound["egress"]) == (routed, ["cp1:6443", "cp2:6443"])
