@@ -32,9 +32,8 @@ def diagnose(case: Data) -> Data:
     groups = {"control_plane": [n for n in names if n.startswith("cp")], "workers": [n for n in names if n[0] == "w"]}
     hosts = case.get("limit", names)
     hostvars: dict[str, Data] = {name: {"ansible_host": name} for name in names}
-    for name in hosts:
-        hostvars[name][diagnosis.EVIDENCE] = result(case, name)
-        hostvars[name][diagnosis.PATHS] = {"paths": case.get("paths", {}).get(name, [])}
+    collected = {name: result(case, name) if name in hosts else {} for name in names}
+    probed = {name: {"paths": case.get("paths", {}).get(name, [])} for name in hosts}
     variables = {
         "inventory_hostname": hosts[0],
         "groups": groups,
@@ -45,7 +44,7 @@ def diagnose(case: Data) -> Data:
         "kubeops_endpoint": case.get("endpoint", ""),
         **case.get("variables", {}),
     }
-    return diagnosis.conclude(Host(variables))
+    return diagnosis.conclude(Host(variables), collected=collected, probed=probed)
 
 
 def mistakes(case: Data) -> list[str]:

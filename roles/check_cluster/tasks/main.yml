@@ -51,13 +51,21 @@
   # Runs node_health on the host: health/check.py:node
   kubeops.cluster.node_step:
     name: node_health
+    inputs: {cluster_health: "{{ __check_cluster_whole }}"}
   register: __check_cluster_node
   # An error becomes a finding in the result below.
   failed_when: false
 
 - name: Show the result of each check, and what is wrong
   # Decides on the controller: health/check.py:report
-  kubeops.cluster.role_plan: {role: check_cluster}
+  kubeops.cluster.role_plan:
+    role: check_cluster
+    inputs:
+      start: "{{ __check_cluster_begin }}"
+      owner: "{{ __check_cluster_owner }}"
+      plan: "{{ __cluster_plan | default({}) }}"
+      cluster_health: "{{ __check_cluster_whole }}"
+    per_host: {node_health: __check_cluster_node}
   run_once: true
   register: __check_cluster
 

@@ -16,6 +16,7 @@
   # Runs node_paths on the host: health/diagnosis.py:paths
   kubeops.cluster.node_step:
     name: pod_paths
+    per_host: {collected: __diagnose_cluster_evidence}
   register: __diagnose_cluster_paths
   timeout: 120
   when: __diagnose_cluster_evidence.evidence is defined
@@ -27,4 +28,7 @@
   # Decides on the controller: health/diagnosis.py:conclude
   kubeops.cluster.role_plan:
     role: diagnose_cluster
+    per_host:
+      collected: __diagnose_cluster_evidence
+      probed: __diagnose_cluster_paths
   run_once: true

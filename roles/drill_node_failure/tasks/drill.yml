@@ -50,5 +50,11 @@
 
 - name: Compare with the targets
   # Decides on the controller: health/drill.py:result
-  kubeops.cluster.role_plan: {role: drill_node_failure_result}
+  kubeops.cluster.role_plan:
+    role: drill_node_failure_result
+    inputs:
+      plan: "{{ __drill_node_failure }}"
+      pods: "{{ __drill_node_failure_pods }}"
+      moved: "{{ __drill_node_failure_moved }}"
+      returned: "{{ __drill_node_failure_returned }}"
   register: drill_node_failure_result

@@ -16,7 +16,9 @@
 
 - name: Choose the hosts and the snapshot
   # Decides on the controller: health/drill_restore.py:chosen
-  kubeops.cluster.role_plan: {role: drill_restore}
+  kubeops.cluster.role_plan:
+    role: drill_restore
+    inputs: {stored: "{{ __drill_restore_found }}"}
   run_once: true
   register: __drill_restore
 

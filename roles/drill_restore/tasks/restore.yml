@@ -33,7 +33,12 @@
 
     - name: Compare with the targets
       # Decides on the controller: health/drill_restore.py:result
-      kubeops.cluster.role_plan: {role: drill_restore_result}
+      kubeops.cluster.role_plan:
+        role: drill_restore_result
+        inputs:
+          stored: "{{ __drill_restore_found }}"
+          plan: "{{ __drill_restore }}"
+          done: "{{ __drill_restore_done }}"
       register: drill_restore_result
   always:
     - name: Remove the control plane and the data

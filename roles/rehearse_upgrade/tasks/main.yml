@@ -16,7 +16,10 @@
 
 - name: Report
   # Decides on the controller: upgrade/rehearsal.py:result
-  kubeops.cluster.role_plan: {role: rehearse_upgrade_result}
+  kubeops.cluster.role_plan:
+    role: rehearse_upgrade_result
+    inputs: {plan: "{{ __rehearse_upgrade }}"}
+    per_host: {copies: __rehearse_upgrade_found}
   register: rehearse_upgrade_result
   run_once: true
   when: not ansible_check_mode

@@ -23,14 +23,13 @@ from ..._rules.check import document, judge
 from ..._rules.check.model import Limits, Seen
 from ..._run import observed
 from ..._run.host import Host, unique
+from ..._run.inputs import PerHost, Result
 from ..._run.run_result import reported
 from ..._run.step import Plans, Steps, cluster_step_on_demand, on_demand
 from ..create import cluster
 from ..etcd import etcd
 from ..etcd.etcd_backup_settings import etcd_backup_settings
 from . import diagnosis
-
-CLUSTER, HEALTH, PLAN = "__check_cluster_whole", "__check_cluster_node", "__cluster_plan"
 
 
 def limits(host: Host) -> Limits:
@@ -78,13 +77,12 @@ def whole(host: Host) -> dict[str, Any]:
     return {"expected": cluster.verification(host)}
 
 
-def node(host: Host) -> dict[str, Any]:
+def node(host: Host, *, cluster_health: Result) -> dict[str, Any]:
     """Options of node_health."""
     endpoint = str(host.get("kubeops_endpoint") or "").rpartition(":")[0].strip("[]")
     external = host.name in host.group("etcd")
     groups = [name for name in ("control_plane", "workers", "etcd") if host.name in host.group(name)]
-    told = host.get(CLUSTER) or {}
-    members = [node["name"] for node in told["versions"]["nodes"]] if "versions" in told else []
+    members = [node["name"] for node in cluster_health["versions"]["nodes"]] if "versions" in cluster_health else []
     return {
         "facts": {name: host.node[name] for name in SECTIONS if name in host.node},
         "disks": [str(host["etcd_data_dir"])] if external and host.get("etcd_data_dir") else [],
@@ -99,7 +97,7 @@ def node(host: Host) -> dict[str, Any]:
         "backup_directory": host["check_cluster_backup_directory"],
         "cluster_name": _backup_name(host),
         "target_credentials": _target_credentials(host),
-        "paths": diagnosis.path_options(host, told.get("targets"), members) or {},
+        "paths": diagnosis.path_options(host, cluster_health.get("targets"), members) or {},
     }
 
 
@@ -138,30 +136,30 @@ def _backup_name(host: Host) -> str:
     return "" if "kubeops_cluster_name" in kept else str(host.setting("kubeops_cluster_name"))
 
 
-def report(host: Host) -> dict[str, Any]:
+def report(
+    host: Host, *, start: Result, owner: Result, plan: Result, cluster_health: Result, node_health: PerHost
+) -> dict[str, Any]:
     """The report as lines, data and file contents, and the checks that fail the run."""
     hosts = unique(host.group("control_plane"), host.group("workers"), host.group("etcd"))
     took_part = [name for name in hosts if name in host["ansible_play_hosts_all"]]
-    answers = {name: host.hostvars[name].get(HEALTH) or {} for name in took_part}
-    told: Mapping[str, Any] = host.get(CLUSTER) or {}
-    plan = host.get(PLAN) or {}
+    answers = {name: node_health[name] for name in took_part}
     now = clock.now()
     seen = Seen(
         now=now,
-        cluster=told if "versions" in told else {},
-        why=" ".join(str(told.get("msg") or "").split()),
+        cluster=cluster_health if "versions" in cluster_health else {},
+        why=" ".join(str(cluster_health.get("msg") or "").split()),
         nodes={name: answer["health"] for name, answer in answers.items() if "health" in answer},
         names={name: cluster_nodes([name], host.hostvars)[0]["name"] for name in took_part},
         changes=[Change(**change) for change in plan["changes"]] if "changes" in plan else None,
         not_reached=[name for name, answer in answers.items() if "health" not in answer],
         etcd_hosts=etcd.hosts(host) if etcd.stacked(host) else host.group("etcd"),
-        kubespray=bool((host.get("__check_cluster_owner") or {}).get("kubespray")),
+        kubespray=bool(owner.get("kubespray")),
         backup_settings=_backup_settings(host),
     )
     made = document.Document(
         cluster=str(host.setting("kubeops_cluster_name")),
         checked_at=f"{now:%Y-%m-%dT%H:%M:%SZ}",
-        seconds=round(now.timestamp() - host["__check_cluster_begin"]["began"], 1),
+        seconds=round(now.timestamp() - start["began"], 1),
         hosts=tuple(seen.nodes),
         not_reached=tuple(seen.not_reached),
         checks=tuple(judge.check(seen, limits(host))),

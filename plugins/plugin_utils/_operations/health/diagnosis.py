@@ -17,6 +17,7 @@ from ..._rules.diagnosis import rank
 from ..._rules.diagnosis.model import ENDPOINT, Evidence, Node
 from ..._run import commands
 from ..._run.host import Host, unique
+from ..._run.inputs import NO_RESULTS, PerHost, Result
 from ..._run.output_path import as_json
 from ..._run.run_result import reported
 from ..._run.step import Plans, Steps, on_demand
@@ -24,7 +25,6 @@ from ..._run.vault import Vault
 from ..create.cluster import node_name
 from ..etcd import etcd
 
-EVIDENCE, PATHS = "__diagnose_cluster_evidence", "__diagnose_cluster_paths"
 OWN_PREFIX = "diagnose_cluster_"
 INLINE_VARIABLES = "Add this run's -e options to these commands. They are not repeated, because they can be secret."
 
@@ -48,40 +48,47 @@ def _peers(host: Host) -> Iterator[dict[str, Any]]:
             yield {"host": node["host"], "address": node["address"], "ports": ports}
 
 
-def paths(host: Host) -> dict[str, Any] | None:
+def paths(host: Host, *, collected: PerHost) -> dict[str, Any] | None:
     """Options of node_paths; None if no API server has reported the targets."""
-    reported_by_api = _cluster(host)
-    return path_options(host, reported_by_api.get("targets"), reported_by_api.get("nodes") or ())
+    reported_by_api = _cluster(host, collected)
+    return path_options(host, reported_by_api.get("targets"), reported_by_api.get("nodes") or (), collected)
 
 
-def path_options(host: Host, targets: Mapping[str, Any] | None, nodes: Collection[str]) -> dict[str, Any] | None:
+def path_options(
+    host: Host, targets: Mapping[str, Any] | None, nodes: Collection[str], collected: PerHost = NO_RESULTS
+) -> dict[str, Any] | None:
     """Options of node_paths for these targets; None for a host that has not joined and so cannot reach pods."""
     if not targets or node_name(host) not in nodes:
         return None
     return {
         **{name: targets[name] for name in ("dns_address", "dns_pods", "api_address")},
-        "dns_name": f"kubernetes.default.svc.{_dns_domain(host)}",
+        "dns_name": f"kubernetes.default.svc.{_dns_domain(host, collected)}",
         "endpoint": str(host.get("kubeops_endpoint") or ""),
         "pod": targets["sources"].get(node_name(host)),
     }
 
 
-def _dns_domain(host: Host) -> str:
+def _dns_domain(host: Host, collected: PerHost) -> str:
     """The domain in the inventory, or else the one that a control plane node's kubelet has."""
     if host.get("kubeops_dns_domain"):
         return str(host["kubeops_dns_domain"])
-    nodes = ((_observed(host, name).get("facts") or {}).get("kubernetes") or {} for name in host.group("control_plane"))
+    nodes = (_kubernetes(collected[name]) for name in host.group("control_plane"))
     return next(filter(None, (node.get("made_with", {}).get("dns_domain") for node in nodes)), "cluster.local")
 
 
-def _observed(host: Host, name: str) -> Mapping[str, Any]:
-    found: Mapping[str, Any] = (host.hostvars[name].get(EVIDENCE) or {}).get("evidence") or {}
+def _observed(answer: Result) -> Mapping[str, Any]:
+    found: Mapping[str, Any] = answer.get("evidence") or {}
     return found
 
 
-def _cluster(host: Host) -> Mapping[str, Any]:
+def _kubernetes(answer: Result) -> Mapping[str, Any]:
+    found: Mapping[str, Any] = (_observed(answer).get("facts") or {}).get("kubernetes") or {}
+    return found
+
+
+def _cluster(host: Host, collected: PerHost) -> Mapping[str, Any]:
     """The cluster state from the first API server that could list the Nodes."""
-    reported_by_api = (_observed(host, name).get("cluster") or {} for name in host.group("control_plane"))
+    reported_by_api = (_observed(collected[name]).get("cluster") or {} for name in host.group("control_plane"))
     return next((found for found in reported_by_api if "nodes" in found), {})
 
 
@@ -90,9 +97,9 @@ def _unreachable(answer: Mapping[str, Any]) -> str:
     return "" if "evidence" in answer else " ".join(str(answer.get("msg") or "no response").split())
 
 
-def _with_probe_error(host: Host, name: str) -> Mapping[str, Any]:
+def _with_probe_error(answer: Result, result: Result) -> Mapping[str, Any]:
     """The host's evidence, with a note if node_paths failed there."""
-    found, result = _observed(host, name), host.hostvars[name].get(PATHS) or {}
+    found = _observed(answer)
     if "paths" in result or result.get("skipped") or not result.get("msg"):
         return found
     return {**found, "notes": {**(found.get("notes") or {}), "network probes": " ".join(str(result["msg"]).split())}}
@@ -105,9 +112,8 @@ def _load_balancer(host: Host) -> str:
     return ""
 
 
-def _by_kubespray(host: Host, names: Collection[str]) -> bool:
-    nodes = ((_observed(host, name).get("facts") or {}).get("kubernetes") or {} for name in names)
-    return any(node.get("kubespray") for node in nodes)
+def _by_kubespray(collected: PerHost, names: Collection[str]) -> bool:
+    return any(_kubernetes(collected[name]).get("kubespray") for name in names)
 
 
 def _for_commands(host: Host) -> dict[str, Any]:
@@ -126,7 +132,7 @@ def _for_commands(host: Host) -> dict[str, Any]:
     }
 
 
-def conclude(host: Host) -> dict[str, Any]:
+def conclude(host: Host, *, collected: PerHost, probed: PerHost) -> dict[str, Any]:
     """The causes, as data and as lines of text."""
     inventory = unique(host.group("control_plane"), host.group("workers"), host.group("etcd"))
     hosts = [name for name in inventory if name in host["ansible_play_hosts_all"]]
@@ -141,17 +147,17 @@ def conclude(host: Host) -> dict[str, Any]:
                 name=names[name],
                 control_plane=name in host.group("control_plane"),
                 member=name in host.group("control_plane") + host.group("workers"),
-                observed=_with_probe_error(host, name),
-                unreachable=_unreachable(host.hostvars[name].get(EVIDENCE) or {}),
+                observed=_with_probe_error(collected[name], probed[name]),
+                unreachable=_unreachable(collected[name]),
                 kubeadm_output=kubeadm_output,
             )
             for name in hosts
         ],
-        cluster=_cluster(host),
-        paths={name: (host.hostvars[name].get(PATHS) or {}).get("paths") or () for name in hosts},
+        cluster=_cluster(host, collected),
+        paths={name: probed[name].get("paths") or () for name in hosts},
         endpoint=str(host.get("kubeops_endpoint") or ""),
         load_balancer=_load_balancer(host),
-        manages_cni=host.setting("kubeops_cni") != "none" and not _by_kubespray(host, hosts),
+        manages_cni=host.setting("kubeops_cni") != "none" and not _by_kubespray(collected, hosts),
         wants_kube_proxy="kube-proxy" in host.get("kubeops_addons", ["kube-proxy"]),
         partial=not set(skipped).isdisjoint(host.group("control_plane") + host.group("etcd")),
         commands=commands.of_run(),

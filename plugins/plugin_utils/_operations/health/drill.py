@@ -14,6 +14,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._rules.inventory import rules_environment
 from ..._rules.inventory.rules_environment import VARIABLE
 from ..._run.host import Host, named, unique
+from ..._run.inputs import Result
 from ..._run.step import Plans
 
 ROLE = "drill_node_failure"
@@ -78,12 +79,11 @@ def chosen(host: Host) -> dict[str, Any]:
     }
 
 
-def result(host: Host) -> dict[str, Any]:
+def result(host: Host, *, plan: Result, pods: Result, moved: Result, returned: Result) -> dict[str, Any]:
     """Return the measured times; raises KubeopsError if a target was missed."""
-    led = host[f"__{ROLE}_pods"]["leases"]
-    seconds = {**host[f"__{ROLE}_moved"]["seconds"], **host[f"__{ROLE}_returned"]["seconds"]}
-    wanted = {name: target for name, target in targets(host).items() if name != "leader" or led}
-    return judged(f"Failure of {host[f'__{ROLE}']['host']}", seconds, wanted, fail=host.yes(f"{ROLE}_fail"))
+    seconds = {**moved["seconds"], **returned["seconds"]}
+    wanted = {name: target for name, target in targets(host).items() if name != "leader" or pods["leases"]}
+    return judged(f"Failure of {plan['host']}", seconds, wanted, fail=host.yes(f"{ROLE}_fail"))
 
 
 def targets(host: Host) -> dict[str, int]:

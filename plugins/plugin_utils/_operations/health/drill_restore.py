@@ -17,6 +17,7 @@ from ....module_utils._etcd.snapshot import read_manifest
 from ....module_utils._operations.rehearsal import place
 from ..._inventory.schema import GROUPS
 from ..._run.host import Host, named
+from ..._run.inputs import Result
 from ..._run.step import Plans
 from ..etcd import decrypted
 from . import drill
@@ -25,7 +26,7 @@ ROLE = "drill_restore"
 ARCHIVE = f"{paths.STATE}/control-plane-programs.tar.gz"
 
 
-def chosen(host: Host) -> dict[str, Any]:
+def chosen(host: Host, *, stored: Result) -> dict[str, Any]:
     """Select the spare host, the control plane that supplies the binaries, the snapshot, and the files to copy."""
     drill.refuse_production(host)
     present, names = host["ansible_play_hosts"], named(host[f"{ROLE}_host"])
@@ -40,7 +41,7 @@ def chosen(host: Host) -> dict[str, Any]:
             "set -e drill_restore_host=HOST to one inventory host that is in none of the cluster's groups",
             rule="drill.hosts",
         )
-    newest = host[f"__{ROLE}_found"]["newest_snapshot"] if host[f"{ROLE}_directory"] else {}
+    newest = stored["newest_snapshot"] if host[f"{ROLE}_directory"] else {}
     snapshot = str(host[f"{ROLE}_snapshot"] or newest.get("path") or "")
     if not snapshot:
         raise Refusal(
@@ -92,9 +93,8 @@ def _place(name: str) -> str:
     return f"{place.DIRECTORY}/{name}"
 
 
-def result(host: Host) -> dict[str, Any]:
+def result(host: Host, *, stored: Result, plan: Result, done: Result) -> dict[str, Any]:
     """Return the measured times; raises KubeopsError if a target was missed or data is unreadable."""
-    plan, done = host[f"__{ROLE}"], host[f"__{ROLE}_done"]
     fail = host.yes(f"{ROLE}_fail")
     findings = [Finding(**{**one, "hosts": (plan["host"],)}) for one in done["findings"]]
     if fail and any(one.level == ERROR for one in findings):
@@ -104,7 +104,7 @@ def result(host: Host) -> dict[str, Any]:
     if "api" in done["seconds"]:
         # Reading all objects does not count as restore time.
         seconds["restore"] = round(all_of_it - done["seconds"]["all"] + done["seconds"]["api"], 1)
-    taken = host[f"__{ROLE}_found"]["newest_snapshot"] if not host[f"{ROLE}_snapshot"] else {}
+    taken = stored["newest_snapshot"] if not host[f"{ROLE}_snapshot"] else {}
     if taken:
         seconds["age"] = round(backup_age.seconds(taken["taken_at"], clock.now()))
     targets = {"restore": int(host["drill_restore_target"])}

@@ -5,13 +5,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import ERROR, Finding, table
 from ..._run.host import Host
+from ..._run.inputs import PerHost, Result
 from ..._run.step import Plans, Steps, on_demand
 from ..create.control_plane import patches as patch_files_of
 from ..create.control_plane import patches_directory
@@ -50,10 +50,10 @@ def _patches(host: Host) -> list[dict[str, str]]:
     return patch_files_of(host, ROLE, PATCHES)
 
 
-def result(host: Host) -> dict[str, Any]:
+def result(host: Host, *, plan: Result, copies: PerHost) -> dict[str, Any]:
     """Return the lines to print, and whether the upgrade would work; raises KubeopsError if it would not."""
-    chosen_host = host[f"__{ROLE}"]["host"]
-    found: Mapping[str, Any] = host.hostvars[chosen_host][f"__{ROLE}_found"]
+    chosen_host = plan["host"]
+    found = copies[chosen_host]
     findings = [Finding(**{**one, "hosts": (chosen_host,)}) for one in found["findings"]]
     works = not any(one.level == ERROR for one in findings)
     tried = f"Kubernetes {found['version']} with etcd {found['etcd_version']} on a copy of the data, on {chosen_host}"

@@ -18,7 +18,7 @@ TARGETS = {
 
 
 def answer(**cluster: Any) -> dict[str, Any]:
-    return {diagnosis.EVIDENCE: {"evidence": {"cluster": cluster}}}
+    return {"cp1": {"evidence": {"cluster": cluster}}, "cp2": {}}
 
 
 def test_the_endpoint_and_other_control_planes_are_tried() -> None:
@@ -29,15 +29,15 @@ def test_the_endpoint_and_other_control_planes_are_tried() -> None:
 
 
 def test_paths_are_those_that_a_control_plane_names() -> None:
-    assert diagnosis.paths(host("diagnose_cluster", **answer(ready=False))) is None
+    assert diagnosis.paths(host("diagnose_cluster"), collected=answer(ready=False)) is None
     told = answer(ready=True, targets=TARGETS, nodes={"cp1": {}})
-    found = diagnosis.paths(host("diagnose_cluster", **told))
+    found = diagnosis.paths(host("diagnose_cluster"), collected=told)
     assert found and found["pod"]["name"] == "a"
-    assert diagnosis.paths(host("diagnose_cluster", "w1", **told)) is None  # no node yet, so it reaches no pods
+    assert diagnosis.paths(host("diagnose_cluster", "w1"), collected=told) is None  # it has not joined
 
 
 def test_a_host_without_an_answer_is_silent() -> None:
-    given = {diagnosis.EVIDENCE: {"msg": "no route\nto host"}, "ansible_play_hosts_all": ["cp1"]}
-    found = diagnosis.conclude(host("diagnose_cluster", **given))
+    given = host("diagnose_cluster", ansible_play_hosts_all=["cp1"])
+    found = diagnosis.conclude(given, collected={"cp1": {"msg": "no route\nto host"}, "cp2": {}}, probed={"cp1": {}})
     assert {"node.silent"} == {cause["rule"] for cause in found["causes"]}
     assert "no route to host" in str(found["causes"][0]["evidence"])

@@ -63,14 +63,14 @@ def test_requests_that_cannot_be_meant_so(given: dict[str, Any], rule: str) -> N
 )
 def test_times_and_targets(leases: list[str], moved: Any, returned: Any, missed: list[str]) -> None:
     seen = {
-        "__drill_node_failure": {"host": "w1"},
-        "__drill_node_failure_pods": {"leases": leases},
-        "__drill_node_failure_moved": {"seconds": moved},
-        "__drill_node_failure_returned": {"seconds": returned},
+        "plan": {"host": "w1"},
+        "pods": {"leases": leases},
+        "moved": {"seconds": moved},
+        "returned": {"seconds": returned},
     }
-    assert drill.result(host(**seen, drill_node_failure_fail=False))["missed"] == missed
+    assert drill.result(host(drill_node_failure_fail=False), **seen)["missed"] == missed
     if missed:
         with pytest.raises(KubeopsError, match=f"{len(missed)} of"):
-            drill.result(host(**seen))
+            drill.result(host(), **seen)
     else:
-        assert "all targets met" in drill.result(host(**seen))["shown"][0]
+        assert "all targets met" in drill.result(host(), **seen)["shown"][0]

@@ -32,18 +32,21 @@ def snapshot(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path / "etcd-1.db"
 
 
-def host(snapshot: Path | None, **given: Any) -> Host:
-    newest = {"path": str(snapshot), "taken_at": f"{NOW - timedelta(hours=1):%Y-%m-%dT%H:%M:%S+00:00}"}
-    seen = {"__drill_restore_found": {"newest_snapshot": newest if snapshot else {}}}
+def newest(snapshot: Path) -> dict[str, Any]:
+    found = {"path": str(snapshot), "taken_at": f"{NOW - timedelta(hours=1):%Y-%m-%dT%H:%M:%S+00:00}"}
+    return {"newest_snapshot": found}
+
+
+def host(**given: Any) -> Host:
     wanted = {"drill_restore_host": "spare", "drill_restore_directory": "/backups"}
     present = ["cp2", "w1", "spare"]
     hostvars = {name: {} for name in ("cp1", *present)}
-    return role_host("drill_restore", ansible_play_hosts=present, **{"hostvars": hostvars, **seen, **wanted, **given})
+    return role_host("drill_restore", ansible_play_hosts=present, **{"hostvars": hostvars, **wanted, **given})
 
 
 def test_the_newest_backup_with_its_manifest_and_key(snapshot: Path) -> None:
     (snapshot.parent / "key").touch()
-    plan = drill_restore.chosen(host(snapshot, drill_restore_encryption_file="key"))
+    plan = drill_restore.chosen(host(drill_restore_encryption_file="key"), stored=newest(snapshot))
     assert (plan["host"], plan["source"]) == ("spare", "cp2")
     assert [file["src"] for file in plan["files"]] == [str(snapshot), f"{snapshot}.json", str(snapshot.parent / "key")]
     assert plan["encryption_file"] == plan["files"][2]["dest"] != "" == plan["decryption_file"]
@@ -56,15 +59,20 @@ def test_the_newest_backup_with_its_manifest_and_key(snapshot: Path) -> None:
         ({"drill_restore_host": "w1"}, "drill.hosts"),
         ({"drill_restore_host": "elsewhere"}, "drill.hosts"),
         ({"kubeops_environment": "production"}, "environment.drill"),
-        ({"__drill_restore_found": {"newest_snapshot": {}}}, "drill.snapshot"),
         ({"drill_restore_snapshot": "etcd-2.db"}, "drill.files"),
         ({"drill_restore_decryption_file": "key"}, "drill.files"),
     ],
 )
 def test_what_is_refused_before_anything_is_copied(snapshot: Path, given: dict[str, Any], rule: str) -> None:
     with pytest.raises(Refusal) as refused:
-        drill_restore.chosen(host(snapshot, **given))
+        drill_restore.chosen(host(**given), stored=newest(snapshot))
     assert refused.value.rule == rule
+
+
+def test_a_directory_without_a_snapshot_is_refused() -> None:
+    with pytest.raises(Refusal) as refused:
+        drill_restore.chosen(host(), stored={"newest_snapshot": {}})
+    assert refused.value.rule == "drill.snapshot"
 
 
 def test_reading_all_objects_is_no_part_of_the_time(snapshot: Path) -> None:
@@ -74,12 +82,12 @@ def test_reading_all_objects_is_no_part_of_the_time(snapshot: Path) -> None:
         "began": f"{NOW - timedelta(seconds=70):%Y-%m-%dT%H:%M:%S+00:00}",
     }
     done = {"findings": [], "objects": 9, "seconds": {"api": 20.0, "all": 30.0}}
-    seen = {"__drill_restore": plan, "__drill_restore_done": done}
-    assert drill_restore.result(host(snapshot, **seen))["seconds"] == {"restore": 60.0, "age": 3600}
+    seen = {"stored": newest(snapshot), "plan": plan, "done": done}
+    assert drill_restore.result(host(), **seen)["seconds"] == {"restore": 60.0, "age": 3600}
     with pytest.raises(KubeopsError, match="1 of"):
-        drill_restore.result(host(snapshot, **seen, drill_restore_target=59))
+        drill_restore.result(host(drill_restore_target=59), **seen)
     with pytest.raises(KubeopsError, match="cannot be used"):
-        drill_restore.result(host(snapshot, **{**seen, "__drill_restore_done": {**done, "findings": [BROKEN]}}))
+        drill_restore.result(host(), **{**seen, "done": {**done, "findings": [BROKEN]}})
 
 
 @pytest.mark.skipif(not shutil.which("age"), reason="age is not installed")
@@ -90,10 +98,10 @@ def test_the_key_of_a_complete_backup_stays_on_the_controller(snapshot: Path) ->
     digest = hashlib.sha256(stored.read_bytes()).hexdigest()
     manifest = {"rebuild": {}, "stored": {"sha256": digest, "size": stored.stat().st_size}}
     Path(f"{stored}.json").write_text(json.dumps(manifest))
-    here = host(stored, drill_restore_decryption_file="key", ansible_check_mode=False)
-    plan = drill_restore.chosen(here)
+    here = host(drill_restore_decryption_file="key", ansible_check_mode=False)
+    plan = drill_restore.chosen(here, stored=newest(stored))
     assert [Path(file["src"]).read_bytes() for file in plan["files"]] == [b"data"]
     assert (plan["decryption_file"], plan["backup"], Path(plan["snapshot"]).name) == ("", str(stored), "etcd-1.db")
     stored.write_bytes(b"damaged")
     with pytest.raises(KubeopsError, match="does not match its manifest"):
-        drill_restore.chosen(here)
+        drill_restore.chosen(here, stored=newest(stored))

@@ -12,17 +12,19 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.upgrad
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 
-def host(*findings: Finding, **given: Any) -> Host:
+def result(finding: Finding, **given: Any) -> dict[str, Any]:
     found = {
         "version": "v1.36.3", "etcd_version": "3.6.8", "objects": 212, "seconds": {"all": 21.0},
-        "findings": [one.as_dict() for one in findings],
+        "findings": [finding.as_dict()],
     }  # fmt: skip
+    return rehearsal.result(host(**given), plan={"host": "cp2"}, copies={"cp2": found})
+
+
+def host(**given: Any) -> Host:
     variables = {
         "inventory_hostname": "cp2",
         "groups": {"control_plane": ["cp1", "cp2", "cp3"]},
         "ansible_play_hosts": ["cp2", "cp3"],
-        "hostvars": {"cp2": {"__rehearse_upgrade_found": found}},
-        "__rehearse_upgrade": {"host": "cp2"},
         "rehearse_upgrade_version": "v1.36.3",
         "rehearse_upgrade_package_source": "bundle",
         "rehearse_upgrade_patches": "",
@@ -51,7 +53,7 @@ def test_patches_do_not_replace_those_of_the_control_plane(tmp_path: Any) -> Non
 
 def test_a_warning_keeps_nothing_from_working() -> None:
     ignored = Finding("rehearsal.feature_gates", "warning", "Old is ignored", "take it out")
-    found = rehearsal.result(host(ignored))
+    found = result(ignored)
     assert found["works"]
     assert "The upgrade would work: Kubernetes v1.36.3 with etcd 3.6.8" in found["shown"][0]
     assert any("Old is ignored" in line for line in found["shown"])
@@ -60,6 +62,6 @@ def test_a_warning_keeps_nothing_from_working() -> None:
 def test_an_error_fails_the_run() -> None:
     removed = Finding("rehearsal.flags", "error", "--old is unknown", "take it out")
     with pytest.raises(KubeopsError, match=r"would fail(.|\n)*--old is unknown"):
-        rehearsal.result(host(removed))
-    found = rehearsal.result(host(removed, rehearse_upgrade_fail=False))
+        result(removed)
+    found = result(removed, rehearse_upgrade_fail=False)
     assert not found["works"]
