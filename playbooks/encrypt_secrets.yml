@@ -87,7 +87,9 @@
   any_errors_fatal: true
   tasks:
     - name: Check the key of every Secret, and find snapshots that need old keys
-      kubeops.cluster.node_step: {name: encryption_verify}
+      kubeops.cluster.node_step:
+        name: encryption_verify
+        inputs: {stages: "{{ __encrypt_secrets.stages }}"}
       register: __encrypt_secrets_result
       run_once: true
 

@@ -41,7 +41,9 @@
       ansible.builtin.import_role: {name: kubeops.cluster.cni, tasks_from: variables, rolespec_validate: false}
 
     - name: Turn the settings into variables
-      kubeops.cluster.role_plan: {role: take_over}
+      kubeops.cluster.role_plan:
+        role: take_over
+        per_host: {read: __take_over_found}
       register: __take_over
       run_once: true
 
@@ -61,7 +63,9 @@
     container_runtime_adopt: true
   tasks:
     - name: Plan the change of the inventory
-      kubeops.cluster.node_step: {name: take_over_inventory}
+      kubeops.cluster.node_step:
+        name: take_over_inventory
+        inputs: {decided: "{{ __take_over }}"}
       register: __take_over_inventory
       when: inventory_hostname == ansible_play_hosts | first
       check_mode: true
@@ -78,7 +82,9 @@
       when: inventory_hostname in groups['control_plane']
 
     - name: Plan the take-over of the node
-      kubeops.cluster.node_step: {name: take_over_plan}
+      kubeops.cluster.node_step:
+        name: take_over_plan
+        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
       register: __take_over_parts
       check_mode: true
       changed_when: ansible_check_mode and __take_over_parts.changed
@@ -112,7 +118,12 @@
           changed_when: false
 
     - name: Decide whether anything is left to take over
-      kubeops.cluster.role_plan: {role: take_over_due}
+      kubeops.cluster.role_plan:
+        role: take_over_due
+        inputs: {decided: "{{ __take_over }}"}
+        per_host:
+          read: __take_over_found
+          parts: __take_over_parts
       register: __take_over_due
       run_once: true
 
@@ -158,14 +169,20 @@
       kubeops.cluster.node_step: {name: control_plane_files}
 
     - name: Pull etcd's image, and issue its certificates
-      kubeops.cluster.node_step: {name: take_over_etcd_files}
+      kubeops.cluster.node_step:
+        name: take_over_etcd_files
+        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
     - name: Write the new variables to the inventory
-      kubeops.cluster.node_step: {name: take_over_inventory}
+      kubeops.cluster.node_step:
+        name: take_over_inventory
+        inputs: {decided: "{{ __take_over }}"}
       run_once: true
 
     - name: Disable Kubespray's renewal timer
-      kubeops.cluster.node_step: {name: take_over_timer}
+      kubeops.cluster.node_step:
+        name: take_over_timer
+        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
 # Control planes and the first worker one at a time, then the other workers in batches of 25%.
 - name: Kubelets - use kubeadm's unit and files
@@ -175,7 +192,9 @@
   any_errors_fatal: true
   tasks:
     - name: Restart the kubelet with kubeadm's unit
-      kubeops.cluster.node_step: {name: take_over_kubelet}
+      kubeops.cluster.node_step:
+        name: take_over_kubelet
+        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
 - name: Nodes - kernel, Kubernetes packages, container runtime, load balancer
   hosts: *nodes
@@ -191,7 +210,9 @@
     - kubeops.cluster.load_balancer
   tasks:
     - name: Remove Kubespray's binaries if others replace them
-      kubeops.cluster.node_step: {name: take_over_binaries}
+      kubeops.cluster.node_step:
+        name: take_over_binaries
+        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
       throttle: 1
 
     - name: Reissue the API server certificate
@@ -225,11 +246,15 @@
       run_once: true
 
     - name: Point Calico at the new endpoint
-      kubeops.cluster.node_step: {name: take_over_clients}
+      kubeops.cluster.node_step:
+        name: take_over_clients
+        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
       run_once: true
 
     - name: Take, verify and test a snapshot
-      kubeops.cluster.node_step: {name: take_over_snapshot}
+      kubeops.cluster.node_step:
+        name: take_over_snapshot
+        per_host: {read: __take_over_found}
 
 - name: Members of etcd - become static pods, one at a time
   hosts: *control_planes
@@ -241,7 +266,9 @@
       ansible.builtin.import_role: *settings
 
     - name: Replace the etcd service with a static pod
-      kubeops.cluster.node_step: {name: take_over_etcd}
+      kubeops.cluster.node_step:
+        name: take_over_etcd
+        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
 - name: API servers - use their node's etcd, one at a time
   hosts: *control_planes
@@ -253,7 +280,9 @@
       ansible.builtin.import_role: *settings
 
     - name: Point the API server at its node's etcd
-      kubeops.cluster.node_step: {name: take_over_api_server}
+      kubeops.cluster.node_step:
+        name: take_over_api_server
+        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
 - name: Control planes - CoreDNS, kubeadm's configuration and the renewal timer
   hosts: *control_planes
@@ -265,7 +294,9 @@
       ansible.builtin.import_role: *settings
 
     - name: Replace CoreDNS with kubeadm's
-      kubeops.cluster.node_step: {name: take_over_dns}
+      kubeops.cluster.node_step:
+        name: take_over_dns
+        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
     - name: Start the DNS cache before kubelets use it
       kubeops.cluster.node_step: {name: dns_cache}
@@ -284,7 +315,9 @@
   any_errors_fatal: true
   tasks:
     - name: Remove nginx-proxy once it has no clients
-      kubeops.cluster.node_step: {name: take_over_proxy}
+      kubeops.cluster.node_step:
+        name: take_over_proxy
+        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
 - name: Apply the inventory to the cluster, and verify it
   ansible.builtin.import_playbook: create_cluster.yml

@@ -20,9 +20,10 @@ from ..._inventory import adoption, extra_vars, secret_text
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.schema import BY_NAME, CONTROL_PLANE, WORKERS
 from ..._rules.installation import PACKAGES_BIN_DIR
-from ..._run import approval, local_balancers, observed
+from ..._run import approval, local_balancers
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import WINDOWS, Host, unique
+from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import API_SERVER, Disruption, Disrupts, DryRun, of_plan
 from ..._run.step import SHOWN, Plans, RoleStep, Steps, on_demand, procedure
 from ..._run.vault import Vault
@@ -46,12 +47,8 @@ def _nodes(host: Host) -> list[str]:
     return unique(host.group(CONTROL_PLANE), host.group(WORKERS))
 
 
-def _result(host: Host, variable: str, name: str) -> Mapping[str, Any]:
-    return observed.raw(host.hostvars, name).get(variable) or {}
-
-
-def _found(host: Host) -> dict[str, Mapping[str, Any]]:
-    return {name: _result(host, "__take_over_found", name)["found"] for name in _nodes(host)}
+def _found(host: Host, read: PerHost) -> dict[str, Mapping[str, Any]]:
+    return {name: read[name]["found"] for name in _nodes(host)}
 
 
 def _refuse_first(problems: Iterator[tuple[Any, str, str]], rule: str) -> None:
@@ -135,9 +132,9 @@ def etcd_problems(
         yield down, f"the etcd members {some(down)} are not healthy", "repair them first"
 
 
-def decide(host: Host) -> dict[str, Any]:
+def decide(host: Host, *, read: PerHost) -> dict[str, Any]:
     """Refuse what is unsafe. Returns the inventory's new variables, and each host's facts that put them into effect."""
-    found, control_planes = _found(host), cluster_nodes(host.group(CONTROL_PLANE), host.hostvars)
+    found, control_planes = _found(host, read), cluster_nodes(host.group(CONTROL_PLANE), host.hostvars)
     _refuse_first(_cluster_problems(host, found), "take_over.cluster")
     seen = _seen(host, found, [node[key] for node in control_planes for key in ("name", "address")])
     addresses = {node["host"]: node["address"] for node in control_planes}
@@ -202,10 +199,10 @@ def _variable_problems(host: Host, seen: carried.Seen, values: Mapping[str, Any]
     yield secret, f"{some(secret)} would contain credentials", "add that setting to the variable, in Ansible Vault"
 
 
-def inventory(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[str, Any]:
+def inventory(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, decided: Result) -> dict[str, Any]:
     """Write the new variables, so that an interrupted run and all later ones have them."""
     directory = str(host.hostvars[host.group(CONTROL_PLANE)[0]].get("inventory_dir") or "")
-    values, edits = (host["__take_over"][key] for key in ("variables", "edits"))
+    values, edits = decided["variables"], decided["edits"]
     result = inventory_update.update(directory, values, edits, extra_vars.current(), check=nodes.check_mode).as_result()
     return {key: result[key] for key in ("changed", "plan", "diff")}
 
@@ -215,12 +212,12 @@ def observation(host: Host) -> dict[str, Any]:
     return {"service_subnet": host.setting("kubeops_service_subnet")} if host.name in host.group(CONTROL_PLANE) else {}
 
 
-def _options(host: Host, parts: Sequence[str]) -> dict[str, Any]:
+def _options(host: Host, parts: Sequence[str], old_endpoints: Sequence[str]) -> dict[str, Any]:
     from_bundle = host.get("kubernetes_packages_source", host.setting("kubeops_package_source")) == "bundle"
     return {
         "parts": list(parts),
         "endpoint": host["kubeops_endpoint"],
-        "old_endpoints": host["__take_over"]["old_endpoints"],
+        "old_endpoints": list(old_endpoints),
         "api_port": host.setting("kubeops_api_port"),
         "unit_files": kubelet_unit.files(BIN_DIR),
         "bin_dir": (from_bundle and host.get("kubernetes_packages_bin_dir")) or PACKAGES_BIN_DIR,
@@ -228,17 +225,17 @@ def _options(host: Host, parts: Sequence[str]) -> dict[str, Any]:
     }
 
 
-def everything(host: Host) -> dict[str, Any]:
+def everything(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
     """All parts of a host, for the plan. One control plane node also plans those of the cluster."""
     control_planes = host.group(CONTROL_PLANE)
     own = CONTROL_PLANE_PARTS * (host.name in control_planes) + CLUSTER_PARTS * (host.name == control_planes[0])
-    return _options(host, (*NODE_PARTS, *own))
+    return _options(host, (*NODE_PARTS, *own), old_endpoints)
 
 
-def due(host: Host) -> dict[str, Any]:
+def due(host: Host, *, decided: Result, read: PerHost, parts: PerHost) -> dict[str, Any]:
     """The hosts for the plays that act; none if nothing is left. An etcd member that is down comes first."""
-    decided, found = host["__take_over"], _found(host)
-    planned = any(_result(host, "__take_over_parts", name).get("plan") for name in found)
+    found = _found(host, read)
+    planned = any(parts[name].get("plan") for name in found)
     if not (planned or decided["moves"] or decided["runtimes"] or decided["variables"]):
         return {"hosts": [], "changes": []}
     last = {"change": "run create_cluster", "reason": "it applies the inventory, and verifies the cluster"}
@@ -248,9 +245,9 @@ def due(host: Host) -> dict[str, Any]:
     }
 
 
-def snapshot(host: Host) -> dict[str, Any] | None:
+def snapshot(host: Host, *, read: PerHost) -> dict[str, Any] | None:
     """On one host that still has the service, with Kubespray's client certificate and binaries."""
-    services = {name: one["etcd"] for name, one in _found(host).items() if one.get("etcd")}
+    services = {name: one["etcd"] for name, one in _found(host, read).items() if one.get("etcd")}
     if list(services)[:1] != [host.name]:
         return None
     urls = [url for member in services[host.name]["members"] for url in member["client_urls"]]
@@ -275,7 +272,10 @@ def summary(host: Host) -> dict[str, Any]:
 
 
 def _part(name: str, disrupts: Disrupts | None = None) -> RoleStep:
-    return on_demand(ROLE, "take_over", lambda host: _options(host, [name]), disrupts=disrupts)
+    def options(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
+        return _options(host, [name], old_endpoints)
+
+    return on_demand(ROLE, "take_over", options, disrupts=disrupts)
 
 
 STEPS: Steps = {

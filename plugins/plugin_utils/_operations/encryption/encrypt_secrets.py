@@ -198,14 +198,14 @@ def carry_out(nodes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> d
     return run.call(host.name, state="recorded" if stage == keys.RECORD else "rewritten", names=list(step.keys))
 
 
-def verify(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[str, Any]:
+def verify(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, stages: Sequence[str]) -> dict[str, Any]:
     """Require an empty plan, and describe the keys. In check mode, describe them as they are."""
     run = Run(nodes, host)
     if run.steps and not host["ansible_check_mode"]:
         raise _unfinished(run.steps[0])
     old = {key: run.needing(key) for key in run.cluster.keys if key not in (IDENTITY, *run.cluster.writers)}
     lines = summary(run.cluster, old)
-    if host["__encrypt_secrets"]["stages"] and not host["ansible_check_mode"]:
+    if stages and not host["ansible_check_mode"]:
         lines.append(f"Save {paths.ENCRYPTION} outside the cluster now, then run backup_etcd (docs/encryption.md).")
     return {"lines": lines, "secrets": dict(run.cluster.secrets), "old_keys": old}
 

@@ -46,7 +46,7 @@ def nodes(monkeypatch: pytest.MonkeyPatch) -> Nodes:
 
 
 def host(name: str = "cp1", **more: object) -> Host:
-    run = {"ansible_play_hosts": HOSTS, "ansible_check_mode": False, "__encrypt_secrets": {"stages": []}}
+    run = {"ansible_play_hosts": HOSTS, "ansible_check_mode": False}
     inventory = {"groups": {"control_plane": HOSTS}, "hostvars": {one: {} for one in HOSTS}}
     return Host({"inventory_hostname": name, **inventory, **run, **more})
 
@@ -55,7 +55,7 @@ def play(nodes: Any, **variables: object) -> dict[str, Any]:
     for stage in encrypt_secrets.plan(nodes, host(**variables), {})["stages"]:
         for name in HOSTS:
             encrypt_secrets.carry_out(nodes, host(name, **variables), {"stage": stage})
-    return encrypt_secrets.verify(nodes, host(**variables), {})
+    return encrypt_secrets.verify(nodes, host(**variables), {}, stages=[])
 
 
 def test_an_old_key_stays_as_long_as_its_snapshot(nodes: Nodes) -> None:
