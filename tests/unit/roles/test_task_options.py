@@ -24,11 +24,19 @@ PLANS = [task for task in TASKS if task.module == f"{COLLECTION}role_plan"]
 REGISTERED = {task.content.get("register") for task in TASKS} | {
     name for task in TASKS if task.module == "ansible.builtin.set_fact" for name in task.options
 }
-# Roles that name the module of every task that can, and pass all results as inputs.
+# Roles that name the module of every task that can.
 READABLE = (
     *("control_plane", "worker", "container_runtime", "windows_worker", "etcd_backup", "etcd_restore", "etcd_rescue"),
     *("check_certificates", "renew_certificates", "external_ca", "kubelet_client", "kubelet_serving"),
-    *("issue_kubeconfig", "node_prep", "kubernetes_packages"),
+    *(
+        "issue_kubeconfig",
+        "node_prep",
+        "kubernetes_packages",
+        "upgrade_cluster",
+        "plan_upgrade",
+        "rotate_ca",
+        "etcd_fetch",
+    ),
 )
 
 
@@ -98,10 +106,13 @@ def test_a_task_passes_the_inputs_that_its_functions_take() -> None:
     assert not wrong, "\n".join(wrong)
 
 
-def test_python_reads_no_result_of_these_roles_by_name() -> None:
-    prefixes = "|".join(READABLE)
-    for file in (paths.ROOT / "plugins/plugin_utils").rglob("*.py"):
-        assert not re.findall(rf"""["']__(?:{prefixes})\w*["']""", file.read_text()), file
+def test_steps_and_decisions_read_no_result_by_name() -> None:
+    """They get results as inputs. What preflight has observed is the property Host.live."""
+    files = list((paths.ROOT / "plugins/plugin_utils/_operations").rglob("*.py"))
+    named = {(file.name, name) for file in files for name in re.findall(r"""["'](__[\w{}]+)["']""", file.read_text())}
+    assert len(files) > 50 and named
+    patterns = {(file, re.sub(r"\{\w+\}", r"\\w+", name)) for file, name in named}
+    assert [(file, one) for file, name in patterns for one in REGISTERED if re.fullmatch(name, str(one))] == []
 
 
 def test_every_private_variable_that_python_names_is_set_somewhere() -> None:
