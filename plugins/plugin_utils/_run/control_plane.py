@@ -27,7 +27,7 @@ PATIENCE_SECONDS = 60.0
 PAUSE_SECONDS = 3.0
 NOT_READY = "control_plane_not_healthy"
 # Results that name a control plane which has responded in this run.
-ANSWERED = (observed.LIVE, "__registered_nodes")
+ANSWERED = (observed.LIVE, observed.NODES)
 # After these errors, another control plane may succeed.
 TRY_NEXT = (NOT_READY, "not_a_control_plane", "admin_conf_missing")
 

@@ -15,6 +15,8 @@ FACT = "kubeops_node"
 RUN = "run"
 # The role preflight registers these once, for the whole run: the live cluster's settings, and the checked inventory.
 LIVE, INVENTORY = "__preflight_live", "__preflight_inventory"
+# add_nodes asks a control plane for the Nodes before preflight runs.
+NODES = "__registered_nodes"
 
 
 def stamped(facts: Mapping[str, Any]) -> dict[str, Any]:

@@ -51,7 +51,7 @@
   # Runs node_health on the host: health/check.py:node
   kubeops.cluster.node_step:
     name: node_health
-    inputs: {cluster_health: "{{ __check_cluster_whole }}"}
+    per_host: {clusters: __check_cluster_whole}
   register: __check_cluster_node
   # An error becomes a finding in the result below.
   failed_when: false

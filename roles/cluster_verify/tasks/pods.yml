@@ -13,9 +13,9 @@
       # Runs node_verify on the host: create/cluster.py:view_from_node
       kubeops.cluster.node_step:
         name: view_from_node
-        inputs:
-          verified: "{{ __cluster_verify_cluster }}"
-          started: "{{ __cluster_verify_pods }}"
+        per_host:
+          verified: __cluster_verify_cluster
+          started: __cluster_verify_pods
   always:
     - name: Remove the test pods
       kubeops.cluster.verify_pods:

@@ -11,7 +11,7 @@
   # Runs cni_bridge on the host: create/cluster.py:bridge
   kubeops.cluster.node_step:
     name: bridge
-    inputs: {subnets: "{{ __cni_subnets }}"}
+    per_host: {subnets: __cni_subnets}
   register: __cni_result
 
 - name: List the nodes outside this run

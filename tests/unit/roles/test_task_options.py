@@ -107,8 +107,8 @@ def test_a_task_passes_the_inputs_that_its_functions_take() -> None:
 
 
 def test_steps_and_decisions_read_no_result_by_name() -> None:
-    """They get results as inputs. What preflight has observed is the property Host.live."""
-    files = list((paths.ROOT / "plugins/plugin_utils/_operations").rglob("*.py"))
+    """They get results as inputs. Only observed.py names some: those that hold for the whole run."""
+    files = [file for file in (paths.ROOT / "plugins/plugin_utils").rglob("*.py") if file.name != "observed.py"]
     named = {(file.name, name) for file in files for name in re.findall(r"""["'](__[\w{}]+)["']""", file.read_text())}
     assert len(files) > 50 and named
     patterns = {(file, re.sub(r"\{\w+\}", r"\\w+", name)) for file, name in named}

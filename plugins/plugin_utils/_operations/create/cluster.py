@@ -16,7 +16,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.node_metadata import node_metadata
 from ..._rules.preflight.rules_cni import other_family_first
 from ..._run.host import WINDOWS, Host, unique
-from ..._run.inputs import PerHost, Result
+from ..._run.inputs import NO_RESULTS, PerHost, Result
 from ..._run.step import Plans, RoleStep, Steps, cluster_step, cluster_step_on_demand, on_demand
 from ..charts import cilium
 from ..windows import windows_worker
@@ -214,14 +214,15 @@ def pod_subnets(host: Host) -> dict[str, Any]:
     return {"wait_for": [node["name"] for node in cluster_nodes(in_run(host), host.hostvars)]}
 
 
-def bridge(host: Host, *, subnets: Result | None = None) -> dict[str, Any] | None:
+def bridge(host: Host, *, subnets: PerHost = NO_RESULTS) -> dict[str, Any] | None:
     """This node's own bridge and its routes to the others; None with another pod network.
 
     subnets: the result of pod_cidr_info. The plan has only the pod CIDRs that preflight has read.
     """
     if host["cni_plugin"] != "bridge":
         return None
-    nodes = subnets["nodes"] if subnets else host.live["pod_subnets"]
+    read = subnets[host.name]
+    nodes = read["nodes"] if read else host.live["pod_subnets"]
     return {"node_name": node_name(host), "nodes": nodes, "mtu": host["cni_bridge_mtu"]}
 
 
@@ -272,15 +273,15 @@ def components(host: Host) -> dict[str, Any] | None:
     return {"node_name": node_name(host)} if host.name in host.group("control_plane") else None
 
 
-def view_from_node(host: Host, *, verified: Result, started: Result) -> dict[str, Any]:
+def view_from_node(host: Host, *, verified: PerHost, started: PerHost) -> dict[str, Any]:
     """Pods of other nodes, and DNS, as this node sees them."""
     return {
         "node_name": node_name(host),
-        "pods": started["pods"],
+        "pods": started[host.name]["pods"],
         "peers": host["cluster_verify_peers"],
         "pod_to_pod": _routed(host, [*host.group("control_plane"), *host.group("workers")]),
         "egress": _egress(host),
-        "dns_address": verified["dns_address"] if host.yes("cluster_verify_dns") else "",
+        "dns_address": verified[host.name]["dns_address"] if host.yes("cluster_verify_dns") else "",
         "dns_name": f"kubernetes.default.svc.{host['cluster_verify_dns_domain']}",
     }
 

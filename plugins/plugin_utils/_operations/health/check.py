@@ -77,11 +77,12 @@ def whole(host: Host) -> dict[str, Any]:
     return {"expected": cluster.verification(host)}
 
 
-def node(host: Host, *, cluster_health: Result) -> dict[str, Any]:
+def node(host: Host, *, clusters: PerHost) -> dict[str, Any]:
     """Options of node_health."""
     endpoint = str(host.get("kubeops_endpoint") or "").rpartition(":")[0].strip("[]")
     external = host.name in host.group("etcd")
     groups = [name for name in ("control_plane", "workers", "etcd") if host.name in host.group(name)]
+    cluster_health = clusters[host.name]
     members = [node["name"] for node in cluster_health["versions"]["nodes"]] if "versions" in cluster_health else []
     return {
         "facts": {name: host.node[name] for name in SECTIONS if name in host.node},

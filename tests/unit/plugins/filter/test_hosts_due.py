@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.filter.group_pattern import group_pattern
-from ansible_collections.kubeops.cluster.plugins.filter.hosts_due import LIVE, PLAN, SHORT_FORMS, hosts_due
+from ansible_collections.kubeops.cluster.plugins.filter.hosts_due import PLAN, SHORT_FORMS, hosts_due
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed import LIVE
 
 from tools import paths
 

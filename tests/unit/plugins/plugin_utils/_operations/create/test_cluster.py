@@ -149,6 +149,6 @@ def test_traffic_to_and_from_the_pod_of_a_new_node_is_always_tested(plugin: str,
         __preflight_live={"control_plane": "cp1"},
     )
     inbound = cluster.test_pods(given)
-    outbound = cluster.view_from_node(given, verified={"dns_address": ""}, started={"pods": []})
+    outbound = cluster.view_from_node(given, verified={"w1": {"dns_address": ""}}, started={"w1": {"pods": []}})
     assert (inbound["through_api"], inbound["through_node"], inbound["kubelets"]) == (routed, not routed, True)
     assert (outbound["pod_to_pod"], outbound["egress"]) == (routed, ["cp1:6443", "cp2:6443"])

@@ -11,6 +11,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import check
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.check.model import Limits
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import NO_RESULTS
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed import stamped
 
 from tests.rehearsal import Rehearsal
@@ -33,27 +34,27 @@ def test_text_from_the_command_line_counts_and_nonsense_is_refused() -> None:
 )
 def test_certificates_of_a_year_are_warned_of_by_days(days: int | str, warning: str) -> None:
     """Of the two, the one that comes later counts."""
-    given = check.node(host("check_cluster", check_cluster_certificate_days=days), cluster_health={})
+    given = check.node(host("check_cluster", check_cluster_certificate_days=days), clusters=NO_RESULTS)
     assert given["certificates"]["warning"] == warning
 
 
 def test_a_host_that_is_no_node_tries_no_ways_of_pods() -> None:
     targets = {"dns_address": "10.96.0.10", "api_address": "", "dns_pods": [], "sources": {}}
-    told = {"versions": {"nodes": [{"name": "cp1"}]}, "targets": targets}
-    assert check.node(host("check_cluster", "cp1"), cluster_health=told)["paths"]["dns_address"] == "10.96.0.10"
-    assert check.node(host("check_cluster", "w1"), cluster_health=told)["paths"] == {}
+    told = {name: {"versions": {"nodes": [{"name": "cp1"}]}, "targets": targets} for name in ("cp1", "w1")}
+    assert check.node(host("check_cluster", "cp1"), clusters=told)["paths"]["dns_address"] == "10.96.0.10"
+    assert check.node(host("check_cluster", "w1"), clusters=told)["paths"] == {}
 
 
 def test_versions_that_this_run_has_read_are_not_read_again() -> None:
     facts = {"kubeops_node": stamped({"binaries": {"kubelet": {"version": "v1.36.3"}}, "kernel": "6.1"})}
-    given = check.node(host("check_cluster", ansible_facts=facts), cluster_health={})["facts"]
+    given = check.node(host("check_cluster", ansible_facts=facts), clusters=NO_RESULTS)["facts"]
     assert given == {"binaries": {"kubelet": {"version": "v1.36.3"}}}
 
 
 def test_a_member_that_is_no_static_pod_has_metrics_and_data_elsewhere() -> None:
-    assert check.node(host("check_cluster"), cluster_health={})["etcd_metrics"] == ""
+    assert check.node(host("check_cluster"), clusters=NO_RESULTS)["etcd_metrics"] == ""
     groups = {"control_plane": ["cp2"], "etcd": ["cp1"]}
-    given = check.node(host("check_cluster", groups=groups, etcd_data_dir="/srv/etcd"), cluster_health={})
+    given = check.node(host("check_cluster", groups=groups, etcd_data_dir="/srv/etcd"), clusters=NO_RESULTS)
     assert (given["etcd_metrics"], given["disks"]) == ("http://127.0.0.1:2381", ["/srv/etcd"])
 
 
@@ -93,7 +94,7 @@ def test_drift_is_not_compared_with_the_inventory_of_kubespray(group: str, expec
 def test_one_host_reads_the_targets_and_a_missing_secret_stops_no_check(tmp_path: Path) -> None:
     target = {"type": "s3", "endpoint": "e", "bucket": "b", "access_key": "a", "secret_key": "{{ vaulted }}"}
     variables = yaml.safe_load((paths.ROOT / "roles/check_cluster/defaults/main.yml").read_text())
-    task = {"kubeops.cluster.node_step": {"name": "node_health", "inputs": {"cluster_health": {}}}}
+    task = {"kubeops.cluster.node_step": {"name": "node_health", "per_host": {"clusters": "unset"}}}
     stage = Rehearsal(tmp_path, {"control_plane": ["cp1", "cp2"]})
     done = stage.run([task, {**task, "vars": {"vaulted": "secret"}}], **variables, etcd_backup_targets=[target])
     assert done.returncode == 0, done.stdout + done.stderr
