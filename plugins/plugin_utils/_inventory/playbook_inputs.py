@@ -52,8 +52,9 @@ _WORD = re.compile(r"\w+")
 _COMMENT = re.compile(r"^\s*#.*", re.MULTILINE)
 _ROLE = re.compile(r"""(?:name:|role:|-) ["']?kubeops\.cluster\.(\w+)(?![\w:])""")
 _IMPORT = re.compile(r"import_playbook: (\S+)\.yml")
-# How plugins read a variable whose role may not be part of the play.
-_OPTIONAL_READ = re.compile(r'\.(?:get|setting|says)\(\s*"(\w+)"')
+# The methods of Host with which plugins read a variable whose role may not be part of the play.
+READERS = ("get", "setting", "in_inventory")
+_OPTIONAL_READ = re.compile(rf'\.(?:{"|".join(READERS)})\(\s*"(\w+)"')
 # Code that any playbook may run. Every collection-wide variable that it names counts as read.
 SHARED_CODE = ("action", "plugin_utils/_run")
 _QUOTED = re.compile(rf'"({PREFIX}\w+)"')

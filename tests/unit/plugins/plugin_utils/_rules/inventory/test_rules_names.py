@@ -13,6 +13,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import 
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.schema import RESULTS
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory.rules_names import Given, check
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import playbook_run
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 from tools import paths
 
@@ -102,3 +103,7 @@ def test_playbooks_that_a_user_imports(
     (tmp_path / "site.yml").write_text(own)
     monkeypatch.setattr(context, "CLIARGS", {"args": [str(tmp_path / "site.yml")]})
     assert playbook_run.playbooks(DataLoader()) == expected
+
+
+def test_the_methods_by_which_optional_reads_are_found_exist() -> None:
+    assert [name for name in playbook_inputs.READERS if not callable(getattr(Host, name, None))] == []
