@@ -173,10 +173,10 @@ def _runtime(observed: Observation, line: Minor) -> Iterator[Finding]:
             continue
         required = line >= CONTAINERD_2_REQUIRED_SINCE
         if required or line >= CONTAINERD_2_WANTED_SINCE:
-            says = "rejects it" if required else f"warns about it, and {CONTAINERD_2_REQUIRED_SINCE} rejects it"
+            effect = "rejects it" if required else f"warns about it, and {CONTAINERD_2_REQUIRED_SINCE} rejects it"
             message = (
                 f"{node.runtime} {node.runtime_version} does not support the CRI RuntimeConfig call; kubelet {line} "
-                f"{says}"
+                f"{effect}"
             )
             level = ERROR if required else WARNING
             yield Finding(

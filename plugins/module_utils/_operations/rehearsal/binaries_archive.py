@@ -20,6 +20,7 @@ from ..._kube import kubeconfig, static_pod
 from ..._kubeadm import config
 from . import copy, place, pod
 
+# By this name, a run also removes what interrupted runs of earlier releases have left.
 PREFIX = ".parcel-"
 # Flags that affect how stored objects are read. The others name files, or are irrelevant without nodes.
 KEPT = ("etcd-prefix", "feature-gates", "runtime-config", "service-cluster-ip-range", "storage-media-type")
