@@ -355,7 +355,13 @@ end, text = time.monotonic() + 1300, b"x" * 65536
 while time.monotonic() < end:
     text = hashlib.sha256(text).digest() * 2048
 """
-ETCD_TAG = "3.6.8-0"
+
+
+def kubeadms_etcd_tag(version: str) -> str:
+    kubeadm = BUNDLE / f"kubernetes/v{version}/amd64/kubeadm"
+    argv = [str(kubeadm), "config", "images", "list", "--kubernetes-version", version]
+    images = subprocess.run(argv, capture_output=True, text=True, check=True).stdout.split()
+    return next(image.rpartition(":")[2] for image in images if "/etcd:" in image)
 
 
 @contextlib.contextmanager
@@ -375,16 +381,17 @@ def busy() -> Iterator[None]:
 def test_on_a_busy_machine_with_an_etcd_of_its_own(make_cluster: Callable[[str, str, str], Cluster]) -> None:
     """The etcd that the next version asks for comes first, and stays until the inventory names it no more."""
     made = make_cluster(LAB, bundle_versions()[-2], "cp1:control_plane,w1:workers").created()
-    import_image(made, "cp1", f"/etcd:{ETCD_TAG}")
-    pinned = {"kubeops_kubeadm_extra": {"ClusterConfiguration": {"etcd": {"local": {"imageTag": ETCD_TAG}}}}}
+    tag = kubeadms_etcd_tag(target())
+    import_image(made, "cp1", f"/etcd:{tag}")
+    pinned = {"kubeops_kubeadm_extra": {"ClusterConfiguration": {"etcd": {"local": {"imageTag": tag}}}}}
     run = made.run(extra=pinned)
-    assert run.rc == 0 and etcd_image(made).endswith(ETCD_TAG), run.tail()
+    assert run.rc == 0 and etcd_image(made).endswith(tag), run.tail()
     assert made.run(extra=pinned).changed_hosts == {}
     with busy():
         run = made.run(playbook="upgrade_cluster", extra={"kubeops_version": target(), **pinned})
     print(f"{made.version} to {target()} on a busy machine in {run.seconds:.0f} s")
     assert run.rc == 0, run.tail()
-    assert etcd_image(made).endswith(ETCD_TAG) and cordoned(made) == []
+    assert etcd_image(made).endswith(tag) and cordoned(made) == []
     done = Cluster(LAB, target(), made.extra_vars)
     done.assert_healthy(("cp1", "w1"))
     run = done.run(extra=pinned)  # the sandbox image of the new version
