@@ -17,13 +17,13 @@
   gather_facts: false
   tasks:
     - name: Ask a control plane for the nodes of the cluster
-      kubeops.cluster.node_step: {name: registered_nodes}
+      kubeops.cluster.node_step: {function: "create/cluster.py:registered_nodes"}
       run_once: true
       register: __registered_nodes
 
     - name: Choose the hosts that join
       kubeops.cluster.role_plan:
-        role: add_nodes
+        function: nodes/add_nodes.py:chosen
         inputs: {registered: "{{ __registered_nodes }}"}
       run_once: true
       register: __add_nodes

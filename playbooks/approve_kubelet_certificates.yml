@@ -19,7 +19,7 @@
 
     - name: Refuse if kubelets use self-signed serving certificates
       kubeops.cluster.role_plan:
-        role: approve_kubelet_certificates
+        function: create/cluster.py:refuse_self_signed
       run_once: true
   roles:
     - kubeops.cluster.kubelet_serving

@@ -21,7 +21,7 @@
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
     - name: Download the charts, and list their images
-      kubeops.cluster.role_plan: {role: bundle_charts}
+      kubeops.cluster.role_plan: {function: "charts/bundle.py:plan"}
       register: __bundle_charts
 
     - name: Build

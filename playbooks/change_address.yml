@@ -23,14 +23,14 @@
   any_errors_fatal: true
   tasks:
     - name: Compare the nodes with the inventory
-      kubeops.cluster.node_step: {name: node_address}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:address"}
       register: __node_address
       check_mode: true
       changed_when: false
 
     - name: List the changes of the load balancers
       kubeops.cluster.role_plan:
-        role: change_address
+        function: nodes/endpoint.py:balancer_changes
         per_host: {planned: __node_address}
       register: __node_address_balancers
       run_once: true
@@ -50,7 +50,7 @@
   tasks:
     - name: Change the address of the kubelet and the control plane
       kubeops.cluster.node_step:
-        name: node_address
+        function: nodes/endpoint.py:address
         inputs: {planned: "{{ __node_address }}"}
       when: __node_address.plan | length > 0
 

@@ -189,7 +189,7 @@
   tasks:
     - name: Labels and taints
       kubeops.cluster.node_step:
-        name: metadata
+        function: create/cluster.py:metadata
       run_once: true
 
 - name: Kubelets - approve serving certificates
@@ -213,7 +213,7 @@
     - kubeops.cluster.cluster_verify
   tasks:
     - name: Spread CoreDNS replicas onto the verified nodes
-      kubeops.cluster.node_step: {name: dns}
+      kubeops.cluster.node_step: {function: "create/cluster.py:dns"}
       run_once: true
       when: __cluster_verify_passed.untainted | default([]) | length > 0
 

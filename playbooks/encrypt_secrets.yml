@@ -21,7 +21,7 @@
   any_errors_fatal: true
   tasks:
     - name: Read the keys of all control planes and all Secrets
-      kubeops.cluster.node_step: {name: encryption_plan}
+      kubeops.cluster.node_step: {function: "encryption/encrypt_secrets.py:plan"}
       register: __encrypt_secrets
       run_once: true
 
@@ -38,7 +38,7 @@
   any_errors_fatal: true
   tasks:
     - name: Add the key and restart the API server
-      kubeops.cluster.node_step: {name: encryption_stage, options: {stage: add}}
+      kubeops.cluster.node_step: {function: "encryption/encrypt_secrets.py:carry_out", options: {stage: add}}
       when: "'add' in __encrypt_secrets.stages and not ansible_check_mode"
 
 - name: Keys - configure kubeadm for joins and upgrades
@@ -47,7 +47,7 @@
   any_errors_fatal: true
   tasks:
     - name: Add the flag to the kubeadm-config ConfigMap
-      kubeops.cluster.node_step: {name: encryption_stage, options: {stage: record}}
+      kubeops.cluster.node_step: {function: "encryption/encrypt_secrets.py:carry_out", options: {stage: record}}
       run_once: true
       when: "'record' in __encrypt_secrets.stages and not ansible_check_mode"
 
@@ -58,7 +58,7 @@
   any_errors_fatal: true
   tasks:
     - name: Put the key first and restart the API server
-      kubeops.cluster.node_step: {name: encryption_stage, options: {stage: switch}}
+      kubeops.cluster.node_step: {function: "encryption/encrypt_secrets.py:carry_out", options: {stage: switch}}
       when: "'switch' in __encrypt_secrets.stages and not ansible_check_mode"
 
 - name: Secrets - encrypt all with the new key
@@ -67,7 +67,7 @@
   any_errors_fatal: true
   tasks:
     - name: Rewrite the Secrets
-      kubeops.cluster.node_step: {name: encryption_stage, options: {stage: rewrite}}
+      kubeops.cluster.node_step: {function: "encryption/encrypt_secrets.py:carry_out", options: {stage: rewrite}}
       run_once: true
       when: "'rewrite' in __encrypt_secrets.stages and not ansible_check_mode"
 
@@ -78,7 +78,7 @@
   any_errors_fatal: true
   tasks:
     - name: Remove old keys and restart the API server
-      kubeops.cluster.node_step: {name: encryption_stage, options: {stage: remove}}
+      kubeops.cluster.node_step: {function: "encryption/encrypt_secrets.py:carry_out", options: {stage: remove}}
       when: "'remove' in __encrypt_secrets.stages and not ansible_check_mode"
 
 - name: Verify - read every Secret in etcd
@@ -88,7 +88,7 @@
   tasks:
     - name: Check the key of every Secret, and find snapshots that need old keys
       kubeops.cluster.node_step:
-        name: encryption_verify
+        function: encryption/encrypt_secrets.py:verify
         inputs: {stages: "{{ __encrypt_secrets.stages }}"}
       register: __encrypt_secrets_result
       run_once: true

@@ -17,7 +17,7 @@
   gather_facts: false
   pre_tasks:
     - name: Verify the bundle's signature
-      kubeops.cluster.role_plan: {role: addons_signatures}
+      kubeops.cluster.role_plan: {function: "create/signatures.py:of_addons"}
       run_once: true
       when: kubeops_bundle_signers is defined
   roles:

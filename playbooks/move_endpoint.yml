@@ -20,7 +20,7 @@
   any_errors_fatal: true
   tasks:
     - name: Validate the endpoints
-      kubeops.cluster.role_plan: {role: move_endpoint}
+      kubeops.cluster.role_plan: {function: "nodes/endpoint.py:refuse_malformed"}
       run_once: true
 
     - name: Skip unreachable nodes
@@ -34,36 +34,36 @@
       ansible.builtin.import_role: {name: kubeops.cluster.load_balancer, tasks_from: variables}
 
     - name: Check the SANs of the API server certificates
-      kubeops.cluster.node_step: {name: endpoint_certificate}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:certificate"}
       register: __endpoint_certificate
       check_mode: true
       changed_when: false
 
     - name: Check that the virtual address is unused
       kubeops.cluster.node_step:
-        name: virtual_address_unused
+        function: create/virtual_address.py:probe_unused
         inputs: {preflight: "{{ __preflight_reachability | default({}) }}"}
 
     - name: Check the firewalls of the load balancers
-      kubeops.cluster.node_step: {name: endpoint_firewall}
+      kubeops.cluster.node_step: {function: "create/firewall.py:of_endpoint"}
       register: __endpoint_firewall
       check_mode: true
       changed_when: false
 
     - name: Check the load balancers
-      kubeops.cluster.node_step: {name: load_balancer}
+      kubeops.cluster.node_step: {function: "create/load_balancer.py:balancer"}
       register: __endpoint_balancer
       check_mode: true
       changed_when: false
 
     - name: Check the kubeconfigs of the nodes
-      kubeops.cluster.node_step: {name: endpoint_node}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:node"}
       register: __endpoint_node
       check_mode: true
       changed_when: false
 
     - name: Check the endpoint in the cluster's ConfigMaps
-      kubeops.cluster.node_step: {name: endpoint_cluster}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:cluster"}
       register: __endpoint_cluster
       when: inventory_hostname == ansible_play_hosts | first
       check_mode: true
@@ -71,7 +71,7 @@
 
     - name: Refuse to remove the old endpoint while nodes are unreachable
       kubeops.cluster.role_plan:
-        role: move_endpoint_plan
+        function: nodes/endpoint.py:refuse_dropping
         per_host:
           balancers: __endpoint_balancer
           config_maps: __endpoint_cluster
@@ -94,7 +94,7 @@
   any_errors_fatal: true
   tasks:
     - name: Reissue the API server certificate
-      kubeops.cluster.node_step: {name: endpoint_certificate}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:certificate"}
       throttle: 1
 
 - name: Load balancers - serve both endpoints
@@ -112,7 +112,7 @@
   any_errors_fatal: true
   tasks:
     - name: Connect to an API server at the new endpoint
-      kubeops.cluster.node_step: {name: endpoint_reached}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:reached"}
 
 # Control planes and the first worker one at a time, then the other workers in batches of 25%.
 - name: Nodes - use the new endpoint
@@ -122,7 +122,7 @@
   any_errors_fatal: true
   tasks:
     - name: Update the kubeconfigs and the kubelet
-      kubeops.cluster.node_step: {name: endpoint_node}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:node"}
 
 - name: Cluster - update the endpoint for kube-proxy, joining nodes and kubeadm
   hosts: control_plane
@@ -130,7 +130,7 @@
   any_errors_fatal: true
   tasks:
     - name: Update the ConfigMaps
-      kubeops.cluster.node_step: {name: endpoint_cluster}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:cluster"}
       run_once: true
 
     - name: Save the admin kubeconfig
@@ -142,7 +142,7 @@
   tasks:
     - name: Find nodes that were not moved
       kubeops.cluster.role_plan:
-        role: move_endpoint_end
+        function: nodes/endpoint.py:end
         per_host: {config_maps: __endpoint_cluster}
       run_once: true
       register: __endpoint_end

@@ -18,5 +18,5 @@
     - kubeops.cluster.plan_upgrade
   post_tasks:
     - name: Report the result to workflows
-      kubeops.cluster.role_plan: {role: plan_upgrade_outcome}
+      kubeops.cluster.role_plan: {function: "upgrade/upgrade_steps.py:planned"}
       run_once: true

@@ -24,7 +24,7 @@
       ansible.builtin.ping:
 
     - name: Refuse if signed plans are required
-      kubeops.cluster.role_plan: {role: replace_control_plane}
+      kubeops.cluster.role_plan: {function: "nodes/remove_node.py:refuse_two_plans"}
       run_once: true
 
 - name: Replace - check machines that are new to the cluster

@@ -38,7 +38,7 @@
 
     - name: Require the cluster's name
       kubeops.cluster.role_plan:
-        role: reset_cluster
+        function: nodes/reset.py:refuse_cluster
         inputs: {cluster: "{{ __reset_identity }}"}
       run_once: true
 
@@ -58,7 +58,7 @@
   tasks:
     - name: Find out whether there is data to save
       kubeops.cluster.role_plan:
-        role: reset_cluster_snapshot
+        function: nodes/reset.py:last_snapshot
         per_host: {resets: __reset_node}
       register: __reset_snapshot
       run_once: true
@@ -79,7 +79,7 @@
 
     - name: Refuse to continue without a snapshot
       kubeops.cluster.role_plan:
-        role: reset_cluster_saved
+        function: nodes/reset.py:refuse_unsaved
         per_host: {failures: __reset_unsaved}
       register: __reset_saved
       run_once: true
@@ -100,7 +100,7 @@
         name: kubeops.cluster.reset_node
 
     - name: Find machines that are not clean
-      kubeops.cluster.role_plan: {role: reset_cluster_left}
+      kubeops.cluster.role_plan: {function: "nodes/reset.py:left"}
       register: __reset_left
       run_once: true
       when: not ansible_check_mode

@@ -20,7 +20,7 @@
   any_errors_fatal: true
   tasks:
     - name: Refuse Windows workers without connection variables
-      kubeops.cluster.role_plan: {role: windows_connection}
+      kubeops.cluster.role_plan: {function: "windows/linux_only.py:refuse_unconnected"}
       run_once: true
 
     - name: Show which cluster this is
@@ -52,7 +52,7 @@
 
     - name: Refuse members of a running cluster
       kubeops.cluster.role_plan:
-        role: reset_node
+        function: nodes/reset.py:refuse_node
         inputs:
           cluster: "{{ __reset_identity }}"
           etcd_status: "{{ __reset_etcd }}"

@@ -30,11 +30,11 @@
       kubeops.cluster.node_facts:
 
     - name: Refuse a cluster that cannot be taken over
-      kubeops.cluster.role_plan: {role: take_over_request}
+      kubeops.cluster.role_plan: {function: "adopt/take_over.py:refuse_request"}
       run_once: true
 
     - name: Read Kubespray's settings
-      kubeops.cluster.node_step: {name: take_over_found}
+      kubeops.cluster.node_step: {function: "adopt/take_over.py:observation"}
       register: __take_over_found
 
     - name: Variables of cni
@@ -42,7 +42,7 @@
 
     - name: Turn the settings into variables
       kubeops.cluster.role_plan:
-        role: take_over
+        function: adopt/take_over.py:decide
         per_host: {read: __take_over_found}
       register: __take_over
       run_once: true
@@ -64,7 +64,7 @@
   tasks:
     - name: Plan the change of the inventory
       kubeops.cluster.node_step:
-        name: take_over_inventory
+        function: adopt/take_over.py:inventory
         inputs: {decided: "{{ __take_over }}"}
       register: __take_over_inventory
       when: inventory_hostname == ansible_play_hosts | first
@@ -78,19 +78,19 @@
       ansible.builtin.import_role: {name: kubeops.cluster.cluster_plan, tasks_from: variables, rolespec_validate: false}
 
     - name: Validate the kubeadm configuration
-      kubeops.cluster.node_step: {name: kubeadm_validate}
+      kubeops.cluster.node_step: {function: "create/control_plane.py:documents"}
       when: inventory_hostname in groups['control_plane']
 
     - name: Plan the take-over of the node
       kubeops.cluster.node_step:
-        name: take_over_plan
+        function: adopt/take_over.py:everything
         inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
       register: __take_over_parts
       check_mode: true
       changed_when: ansible_check_mode and __take_over_parts.changed
 
     - name: Plan containerd's configuration
-      kubeops.cluster.node_step: {name: container_runtime_files}
+      kubeops.cluster.node_step: {function: "create/container_runtime.py:files"}
       register: __take_over_runtime
       when: inventory_hostname in __take_over.runtimes
       check_mode: true
@@ -102,24 +102,24 @@
       vars: &moving {kubeops_old_endpoints: "{{ __take_over.old_endpoints }}"}
       block:
         - name: Check the load balancers
-          kubeops.cluster.node_step: {name: load_balancer}
+          kubeops.cluster.node_step: {function: "create/load_balancer.py:balancer"}
           register: __take_over_balancer
           changed_when: false
 
         - name: Check the kubeconfigs of the nodes
-          kubeops.cluster.node_step: {name: endpoint_node}
+          kubeops.cluster.node_step: {function: "nodes/endpoint.py:node"}
           register: __take_over_kubeconfigs
           changed_when: false
 
         - name: Check the endpoint in the cluster's ConfigMaps
-          kubeops.cluster.node_step: {name: endpoint_cluster}
+          kubeops.cluster.node_step: {function: "nodes/endpoint.py:cluster"}
           register: __take_over_endpoint
           when: inventory_hostname == ansible_play_hosts | first
           changed_when: false
 
     - name: Decide whether anything is left to take over
       kubeops.cluster.role_plan:
-        role: take_over_due
+        function: adopt/take_over.py:due
         inputs: {decided: "{{ __take_over }}"}
         per_host:
           read: __take_over_found
@@ -163,10 +163,10 @@
       ansible.builtin.import_role: &settings {name: kubeops.cluster.control_plane, tasks_from: variables}
 
     - name: Import the images of the bundle
-      kubeops.cluster.node_step: {name: bundle, options: {kinds: [image]}}
+      kubeops.cluster.node_step: {function: "create/kubernetes_packages.py:bundle", options: {kinds: [image]}}
 
     - name: Write files that kubeadm and the API server read
-      kubeops.cluster.node_step: {name: control_plane_files}
+      kubeops.cluster.node_step: {function: "create/control_plane.py:files"}
 
     - name: Pull etcd's image, and issue its certificates
       kubeops.cluster.node_step:
@@ -175,7 +175,7 @@
 
     - name: Write the new variables to the inventory
       kubeops.cluster.node_step:
-        name: take_over_inventory
+        function: adopt/take_over.py:inventory
         inputs: {decided: "{{ __take_over }}"}
       run_once: true
 
@@ -216,11 +216,11 @@
       throttle: 1
 
     - name: Reissue the API server certificate
-      kubeops.cluster.node_step: {name: endpoint_certificate}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:certificate"}
       throttle: 1
 
     - name: Connect to an API server at the new endpoint
-      kubeops.cluster.node_step: {name: endpoint_reached}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:reached"}
 
 - name: Nodes - use the new endpoint
   hosts: *nodes
@@ -230,7 +230,7 @@
   vars: *moving
   tasks:
     - name: Update the kubeconfigs and the kubelet
-      kubeops.cluster.node_step: {name: endpoint_node}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:node"}
 
 - name: Cluster - use the new endpoint, and take a snapshot
   hosts: *control_planes
@@ -242,7 +242,7 @@
       ansible.builtin.import_role: *settings
 
     - name: Update the ConfigMaps
-      kubeops.cluster.node_step: {name: endpoint_cluster}
+      kubeops.cluster.node_step: {function: "nodes/endpoint.py:cluster"}
       run_once: true
 
     - name: Point Calico at the new endpoint
@@ -253,7 +253,7 @@
 
     - name: Take, verify and test a snapshot
       kubeops.cluster.node_step:
-        name: take_over_snapshot
+        function: adopt/take_over.py:snapshot
         per_host: {read: __take_over_found}
 
 - name: Members of etcd - become static pods, one at a time
@@ -299,11 +299,11 @@
         inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
     - name: Start the DNS cache before kubelets use it
-      kubeops.cluster.node_step: {name: dns_cache}
+      kubeops.cluster.node_step: {function: "create/dns.py:before_kubelets"}
 
     # The manual edits that the start of the run saw were only the previous etcd flags.
     - name: Store the cluster's new configuration
-      kubeops.cluster.node_step: {name: control_plane_settings, options: {manual: {}}}
+      kubeops.cluster.node_step: {function: "create/control_plane.py:settings", options: {manual: {}}}
 
     - name: Install the renewal timer
       ansible.builtin.include_role: {name: kubeops.cluster.renew_certificates, tasks_from: timer}
@@ -331,7 +331,7 @@
   gather_facts: false
   tasks:
     - name: List the remaining manual steps
-      kubeops.cluster.role_plan: {role: take_over_summary}
+      kubeops.cluster.role_plan: {function: "adopt/take_over.py:summary"}
       run_once: true
 
 - name: Unlock

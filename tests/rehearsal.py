@@ -36,7 +36,7 @@ class ActionModule(ActionBase):
         module, environment = pathlib.Path(__file__).stem, {}
         self._compute_environment_string(environment)
         options.update({"proxy": environment["https_proxy"]} if environment.get("https_proxy") else {})
-        named_by = {"node_step": "name", "role_plan": "role", "stand_in": "role"}.get(module)
+        named_by = {"node_step": "function", "role_plan": "function", "stand_in": "role"}.get(module)
         call = [options.pop(named_by, module), host, options]
         with open("calls", "a") as calls:
             calls.write(json.dumps(call) + "\\n")
@@ -150,7 +150,7 @@ class Rehearsal:
     An answer's key for_real holds what is added to it outside of check mode.
 
     roles: those that run their real tasks. The others write down the variables that watched names.
-    decisions: which of node_step and role_plan are real. Their stand-ins go by the name of the step or plan.
+    decisions: which of node_step and role_plan are real. Their stand-ins go by the task's function.
     builtins: STAND_IN or IN_PROCESS, to replace Ansible's own modules in those roles. Only STAND_IN touches nothing.
     """
 

@@ -3,10 +3,8 @@
 
 from __future__ import annotations
 
-import inspect
-import re
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cache
 from importlib import import_module
@@ -90,23 +88,7 @@ def lookups(task: Task) -> Iterator[Lookup]:
 
 
 def registry() -> Any:
-    """The collection's tables of steps and decisions."""
+    """The collection's functions and steps."""
     if str(paths.COLLECTIONS) not in sys.path:
         sys.path.insert(0, str(paths.COLLECTIONS))
     return import_module("ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.registry")
-
-
-def named(task: Task) -> list[str]:
-    """The step of a node_step, or the decision of a role_plan. Of a template, each name that its literals can make."""
-    given = str(task.options.get("name") or task.options["role"])
-    template = re.fullmatch(r"(.*)\{\{(.*)\}\}(.*)", given)
-    if not template:
-        return [given]
-    known = registry().STEPS if "name" in task.options else registry().PLANS
-    names = (template[1] + literal + template[3] for literal in re.findall(r"'(\w+)'", template[2]))
-    return [name for name in names if name in known]
-
-
-def source(function: Callable[..., Any]) -> Path:
-    """The file that defines the function, relative to the collection."""
-    return Path(inspect.getfile(function)).resolve().relative_to(paths.ROOT.resolve())

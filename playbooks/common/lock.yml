@@ -12,12 +12,12 @@
   tags: always
   tasks:
     - name: Take the cluster lock
-      kubeops.cluster.node_step: {name: lock}
+      kubeops.cluster.node_step: {function: "nodes/maintenance.py:lock"}
       run_once: true
       register: __cluster_lock
 
     - name: Return API servers that an interrupted run left out of the load balancers
-      kubeops.cluster.node_step: {name: resume_maintenance}
+      kubeops.cluster.node_step: {function: "nodes/maintenance.py:resume"}
       run_once: true
       # The plan of create_cluster lists all drained API servers, regardless of who drained them.
       when: __cluster_lock.interrupted | default(false) or playbook_locks_if_due | default(false)

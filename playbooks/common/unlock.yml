@@ -9,5 +9,5 @@
   tags: always
   tasks:
     - name: Release the cluster lock
-      kubeops.cluster.node_step: {name: unlock}
+      kubeops.cluster.node_step: {function: "nodes/maintenance.py:unlock"}
       run_once: true

@@ -15,7 +15,8 @@ from ansible.plugins.loader import action_loader
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..plugin_utils._ansible import actions
-from ..plugin_utils._operations.registry import STEPS, fits
+from ..plugin_utils._operations.registry import fits, step_of
+from ..plugin_utils._operations.released_names import STEPS
 from ..plugin_utils._run import host, inputs, several_lines
 from ..plugin_utils._run.control_plane import ControlPlanes
 from ..plugin_utils._run.maintenance import Maintenance, error_of
@@ -33,16 +34,19 @@ class ActionModule(ActionBase):
         result: dict[str, Any] = super().run(tmp, task_vars)
         __, given = self.validate_argument_spec(
             {
-                "name": {"type": "str", "required": True, "choices": list(STEPS)},
+                "name": {"type": "str", "choices": list(STEPS)},
                 "options": {"type": "dict", "default": {}},
                 **inputs.OPTIONS,
-            }
+            },
+            required_one_of=[("function", "name")],
+            mutually_exclusive=[("function", "name")],
         )
         here = host.of_task(self, task_vars or {})
-        step = STEPS[given["name"]].given(inputs.of_task(here, given["inputs"], given["per_host"]))
         if here.windows:
             host.without_sudo(self)
         try:
+            step = STEPS[given["name"]] if given["name"] else step_of(given["function"])
+            step = step.given(inputs.of_task(here, given["inputs"], given["per_host"]))
             options = step.options(here) if fits(step, here) else None
         except KubeopsError as error:
             return several_lines.shown({**result, "failed": True, **failure(error)})

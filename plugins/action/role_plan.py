@@ -12,7 +12,8 @@ from ansible.utils.display import Display
 
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
-from ..plugin_utils._operations.registry import PLANS
+from ..plugin_utils._operations.registry import function
+from ..plugin_utils._operations.released_names import DECISIONS
 from ..plugin_utils._run import host, inputs, output_path, several_lines
 from ..plugin_utils._run.step import SHOWN, WRITTEN
 
@@ -29,12 +30,15 @@ class ActionModule(ActionBase):
         """Return the values, or fail with the refusal."""
         result: dict[str, Any] = super().run(tmp, task_vars)
         __, options = self.validate_argument_spec(
-            {"role": {"type": "str", "required": True, "choices": list(PLANS)}, **inputs.OPTIONS}
+            {"role": {"type": "str", "choices": list(DECISIONS)}, **inputs.OPTIONS},
+            required_one_of=[("function", "role")],
+            mutually_exclusive=[("function", "role")],
         )
         here = host.of_task(self, task_vars or {})
         given = inputs.of_task(here, options["inputs"], options["per_host"])
         try:
-            decided = dict(PLANS[options["role"]](here, **given) or {})
+            decide = function(DECISIONS[options["role"]] if options["role"] else options["function"])
+            decided = dict(decide(here, **given) or {})
             for path, text in decided.pop(WRITTEN, {}).items():
                 if path and not self._task.check_mode:
                     output_path.write(path, text)

@@ -17,10 +17,15 @@ description:
 author:
   - kubeops.cluster contributors (@kubeops)
 options:
-  name:
-    description: Name of the step, as in a table C(STEPS) under C(plugins/plugin_utils/_operations).
+  function:
+    description:
+      - The function, as C(FILE:NAME). The file is relative to C(plugins/plugin_utils/_operations).
+      - The file's table C(STEPS) gives its module, and says where that runs.
     type: str
-    required: true
+    version_added: 1.2.0
+  name:
+    description: A name from an earlier release, instead of O(function).
+    type: str
   options:
     description: Additional options for the module.
     type: dict
@@ -40,9 +45,9 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Swap, kernel modules and sysctls, by the variables of the role node_prep
+- name: Set labels and taints through any control plane node that responds
   kubeops.cluster.node_step:
-    name: kernel
+    function: create/cluster.py:metadata
 """
 
 RETURN = r"""

@@ -17,10 +17,15 @@ description:
 author:
   - kubeops.cluster contributors (@kubeops)
 options:
-  role:
-    description: Name of the decision, as in a table C(PLANS) under C(plugins/plugin_utils/_operations).
+  function:
+    description:
+      - The function, as C(FILE:NAME). The file is relative to C(plugins/plugin_utils/_operations).
+      - It returns the values for the role, or raises a refusal.
     type: str
-    required: true
+    version_added: 1.2.0
+  role:
+    description: A name from an earlier release, instead of O(function).
+    type: str
   inputs:
     description: Keyword arguments for the decision's function, such as results of earlier tasks.
     type: dict
@@ -38,8 +43,8 @@ extends_documentation_fragment:
 EXAMPLES = r"""
 - name: Decide what is to be installed
   kubeops.cluster.role_plan:
-    role: kubernetes_packages
-  register: __kubernetes_packages
+    function: create/container_runtime_program.py:plan
+  register: __container_runtime
 """
 
 RETURN = r"""

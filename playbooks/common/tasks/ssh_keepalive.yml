@@ -2,7 +2,7 @@
 # playbook_contacts: the groups whose hosts the playbook connects to, if not all that it needs.
 ---
 - name: Find hosts without SSH keep-alive
-  kubeops.cluster.role_plan: {role: ssh_keepalive}
+  kubeops.cluster.role_plan: {function: "nodes/connections.py:keepalive"}
   register: __ssh_keepalive
   run_once: true
 

@@ -26,7 +26,7 @@ from .report.state import Failure, Run
 COLLECTION = "kubeops.cluster."
 PREFLIGHT = "preflight playbook"
 # The option that selects what each of these tasks does.
-ASKED = ("role", "name", "state", "phase")
+ASKED = ("function", "state", "phase")
 ACTIONS = ("role_plan", "node_step", "api_probe", "etcd_snapshot", "preflight")
 SILENT = "the host is unreachable"
 

@@ -14,7 +14,11 @@ from . import observed
 from .host import Host
 
 # The options of node_step and role_plan.
-OPTIONS = {"inputs": {"type": "dict", "default": {}}, "per_host": {"type": "dict", "default": {}}}
+OPTIONS = {
+    "function": {"type": "str"},
+    "inputs": {"type": "dict", "default": {}},
+    "per_host": {"type": "dict", "default": {}},
+}
 
 T = TypeVar("T")
 Result = Mapping[str, Any]

@@ -1,14 +1,14 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""How an operation declares its steps, for the module node_step, and its decisions, for the module role_plan."""
+"""How an operation declares its steps, for the modules node_step and node_compare."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Optional
+from typing import Any
 
 from .control_plane import PATIENCE_SECONDS
 from .inputs import bound
@@ -48,6 +48,11 @@ class RoleStep:
     procedure: Procedure | None = None
 
     @property
+    def function(self) -> Callable[..., Any]:
+        """The one that its tasks name."""
+        return self.procedure or self.options
+
+    @property
     def functions(self) -> dict[str, Callable[..., Any]]:
         """Those that the step has, by field."""
         names = ("options", "refuse", "disrupts", "procedure")
@@ -69,5 +74,3 @@ cluster_step = partial(RoleStep, whole_cluster=True)
 cluster_step_on_demand = partial(RoleStep, compared=False, whole_cluster=True)
 
 Steps = Mapping[str, RoleStep]
-# A decision raises a Refusal if the role must not continue, and returns None if it has no values for the role.
-Plans = Mapping[str, Callable[..., Optional[Mapping[str, Any]]]]

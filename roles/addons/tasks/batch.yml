@@ -1,16 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Apply or remove {{ __addons_batch.label }}
-  # Runs on the controller, which calls nodes: create/addons.py:apply
   kubeops.cluster.node_step:
-    name: addons
+    function: create/addons.py:apply
     options: {batch: "{{ __addons_index }}"}
   run_once: true
 
 - name: Wait for the add-ons to roll out
-  # Runs nodes_ready on the host: create/addons.py:rollout
   kubeops.cluster.node_step:
-    name: addons_rollout
+    function: create/addons.py:rollout
     options:
       workloads: ["{{ item }}"]
   loop: "{{ __addons_batch.workloads }}"

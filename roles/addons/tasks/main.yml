@@ -4,8 +4,7 @@
   ansible.builtin.ping:
 
 - name: Load and verify the add-ons
-  # Decides on the controller: create/addons.py:plan
-  kubeops.cluster.role_plan: {role: addons}
+  kubeops.cluster.role_plan: {function: "create/addons.py:plan"}
   register: __addons
   run_once: true
 

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Compare the add-ons with the cluster
-  # Runs on the controller, which calls nodes: create/addons.py:apply
   kubeops.cluster.node_step:
-    name: addons
+    function: create/addons.py:apply
     options: {batch: "{{ __addons_index }}"}
   loop: "{{ __addons.batches }}"
   loop_control:
@@ -16,9 +15,8 @@
   run_once: true
 
 - name: List the changes
-  # Decides on the controller: create/addons.py:changes
   kubeops.cluster.role_plan:
-    role: addons_changes
+    function: create/addons.py:changes
     inputs: {compared: "{{ __addons_compared }}"}
   register: __addons_planned
   run_once: true

@@ -9,9 +9,8 @@
   when: check_certificates_metric_directory | length > 0
 
 - name: Collect the results of all hosts, for kubeops_report
-  # Decides on the controller: certificates/certificates.py:checked
   kubeops.cluster.role_plan:
-    role: check_certificates
+    function: certificates/certificates.py:checked
     per_host:
       results: __check_certificates_result
   run_once: true

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Collect the results of all hosts
-  # Decides on the controller: certificates/certificates.py:checked
   kubeops.cluster.role_plan:
-    role: check_certificates
+    function: certificates/certificates.py:checked
     per_host:
       results: __check_certificates_result
   register: __check_certificates_all

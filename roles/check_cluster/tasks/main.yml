@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Validate the thresholds
-  # Decides on the controller: health/check.py:begin
   kubeops.cluster.role_plan:
-    role: check_cluster_begin
+    function: health/check.py:begin
   run_once: true
   register: __check_cluster_begin
 
@@ -14,8 +13,7 @@
   when: kubeops_version is not defined
   block:
     - name: Read the version of the control planes
-      # Decides on the controller: health/check.py:running_version
-      kubeops.cluster.role_plan: {role: check_cluster_version}
+      kubeops.cluster.role_plan: {function: "health/check.py:running_version"}
       run_once: true
       register: __check_cluster_version
 
@@ -25,8 +23,7 @@
         kubeops_version: "{{ __check_cluster_version.version }}"
 
 - name: Check whether Kubespray manages the cluster
-  # Decides on the controller: health/check.py:ownership
-  kubeops.cluster.role_plan: {role: check_cluster_owner}
+  kubeops.cluster.role_plan: {function: "health/check.py:ownership"}
   run_once: true
   register: __check_cluster_owner
 
@@ -39,27 +36,24 @@
   when: not __check_cluster_owner.kubespray
 
 - name: Check the cluster as a whole
-  # Runs cluster_health on any control plane node that responds: health/check.py:whole
   kubeops.cluster.node_step:
-    name: cluster_health
+    function: health/check.py:whole
   run_once: true
   register: __check_cluster_whole
   # An error becomes a finding in the result below.
   failed_when: false
 
 - name: Check the node
-  # Runs node_health on the host: health/check.py:node
   kubeops.cluster.node_step:
-    name: node_health
+    function: health/check.py:node
     per_host: {clusters: __check_cluster_whole}
   register: __check_cluster_node
   # An error becomes a finding in the result below.
   failed_when: false
 
 - name: Show the result of each check, and what is wrong
-  # Decides on the controller: health/check.py:report
   kubeops.cluster.role_plan:
-    role: check_cluster
+    function: health/check.py:report
     inputs:
       start: "{{ __check_cluster_begin }}"
       owner: "{{ __check_cluster_owner }}"

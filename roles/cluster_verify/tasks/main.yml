@@ -5,22 +5,19 @@
   run_once: true
 
 - name: Wait for flannel and kube-proxy on Windows nodes
-  # Runs windows_verify on any control plane node that responds: windows/windows_verify.py:network
   kubeops.cluster.node_step:
-    name: windows_network
+    function: windows/windows_verify.py:network
   run_once: true
 
 - name: Check the cluster as a whole
-  # Runs cluster_verify on any control plane node that responds: create/cluster.py:verification
   kubeops.cluster.node_step:
-    name: verification
+    function: create/cluster.py:verification
   run_once: true
   register: __cluster_verify_cluster
 
 - name: Decide whether pods are tested
-  # Decides on the controller: create/cluster.py:verification_plan
   kubeops.cluster.role_plan:
-    role: cluster_verify
+    function: create/cluster.py:verification_plan
     inputs:
       verified: "{{ __cluster_verify_cluster }}"
       chart: "{{ __cni_chart | default({}) }}"
@@ -35,7 +32,6 @@
     - not ansible_check_mode
 
 - name: Check the components of this control plane
-  # Runs node_verify on the host: create/cluster.py:components
   kubeops.cluster.node_step:
-    name: components
+    function: create/cluster.py:components
   when: not __cluster_verify.pods or ansible_check_mode

@@ -3,16 +3,14 @@
 - name: Check pods and the network between them
   block:
     - name: Start a test pod on each node, and test traffic to it
-      # Runs verify_pods on any control plane node that responds: create/cluster.py:test_pods
       kubeops.cluster.node_step:
-        name: test_pods
+        function: create/cluster.py:test_pods
       run_once: true
       register: __cluster_verify_pods
 
     - name: Check pods of other nodes, DNS and components from this node
-      # Runs node_verify on the host: create/cluster.py:view_from_node
       kubeops.cluster.node_step:
-        name: view_from_node
+        function: create/cluster.py:view_from_node
         per_host:
           verified: __cluster_verify_cluster
           started: __cluster_verify_pods
@@ -24,9 +22,8 @@
 
 # Outside the block: hosts that failed in it are not in this run any more.
 - name: Annotate the nodes that passed
-  # Runs verify_pods on any control plane node that responds: create/cluster.py:test_pods
   kubeops.cluster.node_step:
-    name: test_pods
+    function: create/cluster.py:test_pods
     options: {state: verified}
   run_once: true
   register: __cluster_verify_passed

@@ -1,16 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Read the pod CIDRs of the nodes
-  # Runs pod_cidr_info on any control plane node that responds: create/cluster.py:pod_subnets
   kubeops.cluster.node_step:
-    name: pod_subnets
+    function: create/cluster.py:pod_subnets
   register: __cni_subnets
   run_once: true
 
 - name: Configure the bridge and the routes to other nodes
-  # Runs cni_bridge on the host: create/cluster.py:bridge
   kubeops.cluster.node_step:
-    name: bridge
+    function: create/cluster.py:bridge
     per_host: {subnets: __cni_subnets}
   register: __cni_result
 

@@ -10,8 +10,7 @@
   run_once: true
 
 - name: Change kube-proxy's mode, one node at a time
-  # Runs kube_proxy_mode on the controller, which calls nodes: create/network_rollout.py:switch_proxy_mode
   kubeops.cluster.node_step:
-    name: kube_proxy_mode
+    function: create/network_rollout.py:switch_proxy_mode
   register: __cni_proxy_mode
   run_once: true

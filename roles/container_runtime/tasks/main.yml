@@ -5,9 +5,8 @@
   when: not ansible_facts | kubeops.cluster.observed_node
 
 - name: Check the installed container runtime
-  # Decides on the controller: create/container_runtime_program.py:plan
   kubeops.cluster.role_plan:
-    role: container_runtime
+    function: create/container_runtime_program.py:plan
   register: __container_runtime
 
 - name: Install the runtime
@@ -27,9 +26,8 @@
     - __container_runtime_options | length > 0
 
 - name: Plan the rolling restart
-  # Decides on the controller: create/container_runtime.py:restarts
   kubeops.cluster.role_plan:
-    role: container_runtime_restarts
+    function: create/container_runtime.py:restarts
     per_host:
       installed: __container_runtime_program
       written: __container_runtime_files

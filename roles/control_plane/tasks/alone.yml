@@ -2,9 +2,8 @@
 # For the control plane that was the only one until others joined. Everything else on it stays as it is.
 ---
 - name: Check whether its etcd could bootstrap a new cluster
-  # Decides on the controller: create/control_plane.py:plan
   kubeops.cluster.role_plan:
-    role: control_plane
+    function: create/control_plane.py:plan
   register: __control_plane
 
 - name: Update the initial flags of etcd

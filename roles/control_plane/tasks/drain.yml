@@ -14,9 +14,8 @@
   any_errors_fatal: true
 
 - name: Apply the settings to the drained node
-  # Runs kubeadm_reconfigure on the host, in maintenance if necessary: create/control_plane.py:settings
   kubeops.cluster.node_step:
-    name: control_plane_settings
+    function: create/control_plane.py:settings
     options: {drain: done}
   when: __control_plane_settings.needs_drain and not ansible_check_mode
   any_errors_fatal: true

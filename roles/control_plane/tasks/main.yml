@@ -5,9 +5,8 @@
   when: not ansible_facts | kubeops.cluster.observed_node
 
 - name: Find control plane nodes that are incomplete or down
-  # Decides on the controller: create/control_plane.py:revival
   kubeops.cluster.role_plan:
-    role: control_plane_revival
+    function: create/control_plane.py:revival
   register: __control_plane_revival
 
 - name: Recreate what they are missing
@@ -21,9 +20,8 @@
     - not ansible_facts.kubeops_node.kubernetes.api_ready
 
 - name: Refuse to create a second cluster, or to change one without a healthy control plane
-  # Decides on the controller: create/control_plane.py:plan
   kubeops.cluster.role_plan:
-    role: control_plane
+    function: create/control_plane.py:plan
   register: __control_plane
 
 - name: Files that kubeadm and the API server read
@@ -60,9 +58,8 @@
   any_errors_fatal: true
 
 - name: Start the DNS cache before kubelets use it
-  # Runs cluster_dns on any control plane node that responds: create/dns.py:before_kubelets
   kubeops.cluster.node_step:
-    name: dns_cache
+    function: create/dns.py:before_kubelets
   run_once: true
 
 # Before anyone joins: kubeadm configures the newcomer as the cluster is configured then.
@@ -107,9 +104,8 @@
   when: __control_plane_options | length > 0
 
 - name: Labels and taints
-  # Runs node_metadata on any control plane node that responds: create/cluster.py:metadata
   kubeops.cluster.node_step:
-    name: metadata
+    function: create/cluster.py:metadata
     inputs:
       verified_later: "{{ __cluster_verify_follows | default(false) }}"
   run_once: true

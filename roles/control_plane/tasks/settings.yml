@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Apply changed settings
-  # Runs kubeadm_reconfigure on the host, in maintenance if necessary: create/control_plane.py:settings
   kubeops.cluster.node_step:
-    name: control_plane_settings
+    function: create/control_plane.py:settings
     options: {revive_only: "{{ __control_plane_revive_only | default(false) }}"}
   register: __control_plane_settings
   # A setting that fails here must not reach another node.

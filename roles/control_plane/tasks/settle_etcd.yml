@@ -3,9 +3,8 @@
 # API server would serve the empty cluster. Unless kubeadm_init has replaced those flags, the member is restarted once.
 ---
 - name: Prevent etcd from bootstrapping a new cluster
-  # Runs etcd_instance on the host, in maintenance if necessary: create/control_plane.py:settle_etcd
   kubeops.cluster.node_step:
-    name: settle_etcd
+    function: create/control_plane.py:settle_etcd
   any_errors_fatal: true
   when:
     - inventory_hostname == __control_plane_turn

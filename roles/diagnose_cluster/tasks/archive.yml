@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Collect logs, configuration and events
-  # Runs node_records on the host: health/archive.py:records
   kubeops.cluster.node_step:
-    name: records
+    function: health/archive.py:records
     per_host: {diagnosed: __diagnose_cluster}
   register: __diagnose_cluster_records
   timeout: 120
@@ -15,9 +14,8 @@
   failed_when: false
 
 - name: Write the archive
-  # Decides on the controller: health/archive.py:save
   kubeops.cluster.role_plan:
-    role: diagnose_cluster_archive
+    function: health/archive.py:save
     per_host:
       diagnosed: __diagnose_cluster
       collected: __diagnose_cluster_records

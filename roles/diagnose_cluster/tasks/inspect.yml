@@ -2,9 +2,8 @@
 # An unreachable host is a finding, so it does not fail the run.
 ---
 - name: Collect evidence on every host
-  # Runs node_evidence on the host: health/diagnosis.py:evidence
   kubeops.cluster.node_step:
-    name: evidence
+    function: health/diagnosis.py:evidence
   register: __diagnose_cluster_evidence
   # A hanging disk or container runtime must not block the diagnosis.
   timeout: 240
@@ -13,9 +12,8 @@
   failed_when: false
 
 - name: Test DNS, Service and pod connectivity
-  # Runs node_paths on the host: health/diagnosis.py:paths
   kubeops.cluster.node_step:
-    name: pod_paths
+    function: health/diagnosis.py:paths
     per_host: {collected: __diagnose_cluster_evidence}
   register: __diagnose_cluster_paths
   timeout: 120
@@ -25,9 +23,8 @@
   failed_when: false
 
 - name: Find the components that fail
-  # Decides on the controller: health/repair.py:suspects
   kubeops.cluster.role_plan:
-    role: diagnose_cluster_suspects
+    function: health/repair.py:suspects
     inputs: {repairing: "{{ __diagnose_cluster_repairing }}"}
     per_host:
       collected: __diagnose_cluster_evidence

@@ -4,9 +4,8 @@
   ansible.builtin.import_tasks: inspect.yml
 
 - name: Show the causes
-  # Decides on the controller: health/diagnosis.py:conclude
   kubeops.cluster.role_plan:
-    role: diagnose_cluster
+    function: health/diagnosis.py:conclude
     per_host:
       collected: __diagnose_cluster_evidence
       probed: __diagnose_cluster_paths

@@ -49,9 +49,8 @@
       kubeops.cluster.recovery_time: {state: absent}
 
 - name: Compare with the targets
-  # Decides on the controller: health/drill.py:result
   kubeops.cluster.role_plan:
-    role: drill_node_failure_result
+    function: health/drill.py:result
     inputs:
       plan: "{{ __drill_node_failure }}"
       pods: "{{ __drill_node_failure_pods }}"

@@ -9,8 +9,7 @@
   run_once: true
 
 - name: Select the node and an observing control plane
-  # Decides on the controller: health/drill.py:chosen
-  kubeops.cluster.role_plan: {role: drill_node_failure}
+  kubeops.cluster.role_plan: {function: "health/drill.py:chosen"}
   register: __drill_node_failure
   run_once: true
 

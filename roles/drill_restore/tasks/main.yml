@@ -22,9 +22,8 @@
   when: drill_restore_snapshot | length > 0 and '/' not in drill_restore_snapshot and drill_restore_snapshot is not file
 
 - name: Choose the hosts and the snapshot
-  # Decides on the controller: health/drill_restore.py:chosen
   kubeops.cluster.role_plan:
-    role: drill_restore
+    function: health/drill_restore.py:chosen
     inputs:
       stored: "{{ __drill_restore_found }}"
       fetched: "{{ '' if __drill_restore_fetch is skipped else etcd_fetch_result.path }}"

@@ -32,9 +32,8 @@
       register: __drill_restore_done
 
     - name: Compare with the targets
-      # Decides on the controller: health/drill_restore.py:result
       kubeops.cluster.role_plan:
-        role: drill_restore_result
+        function: health/drill_restore.py:result
         inputs:
           stored: "{{ __drill_restore_found }}"
           plan: "{{ __drill_restore }}"

@@ -21,9 +21,8 @@
   check_mode: false
 
 - name: Refuse to move members that hold data
-  # Decides on the controller: etcd/etcd.py:refuse_moves
   kubeops.cluster.role_plan:
-    role: etcd_addresses
+    function: etcd/etcd.py:refuse_moves
     per_host:
       stats: __etcd_data_stats
       settings: __etcd_current_settings

@@ -13,17 +13,15 @@
   any_errors_fatal: true
   block:
     - name: Inspect the member, and refuse an unsafe version change
-      # Runs etcd_instance on the host: etcd/etcd.py:member
       kubeops.cluster.node_step:
-        name: etcd_member
+        function: etcd/etcd.py:member
         inputs: {bundled: "{{ __etcd_bundled.needed | default([]) }}"}
         options: {state: observed}
       register: __etcd_observed
 
     - name: Decide which members act at the same time
-      # Decides on the controller: etcd/etcd.py:turns
       kubeops.cluster.role_plan:
-        role: etcd_turns
+        function: etcd/etcd.py:turns
         per_host: {inspected: __etcd_observed}
       register: __etcd
 
@@ -34,7 +32,6 @@
         loop_var: __etcd_turn
 
 - name: Verify that all members are one healthy cluster
-  # Runs etcd_verify on the host: etcd/etcd.py:verification
-  kubeops.cluster.node_step: {name: etcd_verification}
+  kubeops.cluster.node_step: {function: "etcd/etcd.py:verification"}
   run_once: true
   when: not ansible_check_mode

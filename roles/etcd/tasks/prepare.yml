@@ -5,8 +5,7 @@
   when: not ansible_facts | kubeops.cluster.observed_node
 
 - name: Open the firewall
-  # Runs node_firewall on the host: create/firewall.py:rules
-  kubeops.cluster.node_step: {name: firewall}
+  kubeops.cluster.node_step: {function: "create/firewall.py:rules"}
 
 - name: Configure needrestart and SELinux for etcd
   kubeops.cluster.managed_files:
@@ -24,8 +23,7 @@
   when: not ansible_facts.kubeops_node.python.cryptography
 
 - name: Install binaries from the bundle
-  # Runs bundle_install on the host: etcd/etcd.py
-  kubeops.cluster.node_step: {name: etcd_bundle}
+  kubeops.cluster.node_step: {function: "etcd/etcd.py:binaries"}
   register: __etcd_bundled
 
 - name: Install binaries
@@ -49,13 +47,11 @@
   register: __etcd_ca_key
 
 - name: Ensure that the etcd CA exists
-  # Runs cert_authority on the host: etcd/etcd.py:authority
   kubeops.cluster.node_step:
-    name: etcd_authority
+    function: etcd/etcd.py:authority
     per_host:
       ca_files: __etcd_ca_file
       ca_keys: __etcd_ca_key
 
 - name: Issue certificates
-  # Runs cert_issue on the host: etcd/etcd.py:certificates
-  kubeops.cluster.node_step: {name: etcd_certificates}
+  kubeops.cluster.node_step: {function: "etcd/etcd.py:certificates"}

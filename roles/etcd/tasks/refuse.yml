@@ -6,8 +6,7 @@
 
 # With an empty etcd, the kubelets would stop every pod.
 - name: Refuse to replace a lost cluster with an empty one
-  # Decides on the controller: etcd/etcd.py:refuse_lost_data
   kubeops.cluster.role_plan:
-    role: etcd_data
+    function: etcd/etcd.py:refuse_lost_data
     per_host: {stats: __etcd_data_stats}
   run_once: true

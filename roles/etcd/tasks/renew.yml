@@ -6,23 +6,20 @@
 
 # Also works if the members serve expired certificates. They load new files without a restart.
 - name: Issue certificates
-  # Runs cert_issue on the host: etcd/etcd.py:certificates
-  kubeops.cluster.node_step: {name: etcd_certificates}
+  kubeops.cluster.node_step: {function: "etcd/etcd.py:certificates"}
 
 - name: Check that the new certificates are in use
   when: not ansible_check_mode
   block:
     - name: Compare served certificates with those on disk
-      # Runs cert_check on the host: etcd/etcd.py
-      kubeops.cluster.node_step: {name: etcd_served}
+      kubeops.cluster.node_step: {function: "etcd/etcd.py:served_certificates"}
       register: __etcd_served
       until: __etcd_served is not failed
       retries: 30
       delay: 2
 
     - name: Check the member's health
-      # Runs etcd_member on the host: etcd/etcd.py:health
-      kubeops.cluster.node_step: {name: etcd_health}
+      kubeops.cluster.node_step: {function: "etcd/etcd.py:health"}
       register: __etcd_health
       until: __etcd_health is not failed
       retries: 30

@@ -2,17 +2,15 @@
 ---
 # create_cluster runs this role even with an empty plan, for which it takes no lock.
 - name: Take the cluster lock for a change that the plan did not have
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:lock
-  kubeops.cluster.node_step: {name: lock}
+  kubeops.cluster.node_step: {function: "nodes/maintenance.py:lock"}
   run_once: true
   any_errors_fatal: true
   when: __cluster_plan_empty | default(false)
 
 # A failure on one host stops the rollout.
 - name: Configure, then start, join, restart or replace the member
-  # Runs etcd_instance on the host: etcd/etcd.py:member
   kubeops.cluster.node_step:
-    name: etcd_member
+    function: etcd/etcd.py:member
     inputs: {bundled: "{{ __etcd_bundled.needed | default([]) }}"}
     options: {first: "{{ __etcd.first }}"}
   when: inventory_hostname in __etcd_turn

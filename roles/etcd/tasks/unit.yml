@@ -2,5 +2,4 @@
 # For a restore: a member starts only once it has data.
 ---
 - name: Write settings and unit
-  # Runs managed_files on the host: etcd/etcd.py:unit_files
-  kubeops.cluster.node_step: {name: etcd_unit}
+  kubeops.cluster.node_step: {function: "etcd/etcd.py:unit_files"}

@@ -5,8 +5,7 @@
   ansible.builtin.ping:
 
 - name: Select the nodes that must reconnect
-  # Decides on the controller: etcd/etcd_aftermath.py:awaited
-  kubeops.cluster.role_plan: {role: etcd_aftermath_awaited}
+  kubeops.cluster.role_plan: {function: "etcd/etcd_aftermath.py:awaited"}
   register: __etcd_aftermath
   run_once: true
 
@@ -29,9 +28,8 @@
   register: __etcd_aftermath_pods
 
 - name: Collect the findings of all hosts
-  # Decides on the controller: etcd/etcd_aftermath.py:left
   kubeops.cluster.role_plan:
-    role: etcd_aftermath_left
+    function: etcd/etcd_aftermath.py:left
     inputs:
       nodes: "{{ __etcd_aftermath_nodes.nodes }}"
       wanted: "{{ __etcd_aftermath.awaited }}"
@@ -51,9 +49,8 @@
   run_once: true
 
 - name: Warn if the data is from another Kubernetes version
-  # Decides on the controller: etcd/etcd_aftermath.py:versions
   kubeops.cluster.role_plan:
-    role: etcd_aftermath_versions
+    function: etcd/etcd_aftermath.py:versions
     inputs: {seen: "{{ __etcd_aftermath_versions }}"}
   run_once: true
 
@@ -68,8 +65,7 @@
   run_once: true
 
 - name: Wait until every node is Ready
-  # Runs nodes_ready on the host: etcd/etcd_aftermath.py:readiness
   kubeops.cluster.node_step:
-    name: etcd_aftermath_readiness
+    function: etcd/etcd_aftermath.py:readiness
     inputs: {wanted: "{{ __etcd_aftermath.awaited }}"}
   run_once: true

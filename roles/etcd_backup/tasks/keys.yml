@@ -2,8 +2,7 @@
 # With external etcd, the host that takes the snapshot gets the other hosts' keys from etcd.
 ---
 - name: Validate the recipients
-  # Decides on the controller: etcd/etcd_backup.py:refuse
-  kubeops.cluster.role_plan: {role: etcd_backup_request}
+  kubeops.cluster.role_plan: {function: "etcd/etcd_backup.py:refuse"}
 
 - name: Recipients
   ansible.builtin.import_tasks: recipients.yml

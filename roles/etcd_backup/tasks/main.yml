@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Validate the timer settings and the controller directory
-  # Decides on the controller: etcd/etcd_backup.py:refuse
-  kubeops.cluster.role_plan: {role: etcd_backup_request}
+  kubeops.cluster.role_plan: {function: "etcd/etcd_backup.py:refuse"}
 
 # Unreachable hosts leave the play here, so that another host can take the snapshot. Pruning first frees space if the
 # retention was lowered because the disk is full.
@@ -53,9 +52,8 @@
   failed_when: false
 
 - name: Choose the host, or fail if none reaches etcd
-  # Decides on the controller: etcd/etcd_backup.py:taker
   kubeops.cluster.role_plan:
-    role: etcd_backup_taker
+    function: etcd/etcd_backup.py:taker
     per_host:
       asked: __etcd_backup_choice
       installed: __etcd_backup_installed
@@ -97,9 +95,8 @@
   when: inventory_hostname == __etcd_backup_taker.host
 
 - name: Plan the remaining steps
-  # Decides on the controller: etcd/etcd_backup.py:parts
   kubeops.cluster.role_plan:
-    role: etcd_backup_parts
+    function: etcd/etcd_backup.py:parts
     inputs:
       taken: "{{ __etcd_backup_taken }}"
       chosen: "{{ __etcd_backup_taker.host }}"
@@ -123,9 +120,8 @@
   when: __etcd_backup.line | length > 0 and __etcd_backup_failed | length == 0
 
 - name: Report the result to workflows
-  # Decides on the controller: etcd/etcd_backup.py:outcome
   kubeops.cluster.role_plan:
-    role: etcd_backup_outcome
+    function: etcd/etcd_backup.py:outcome
     inputs:
       taken: "{{ __etcd_backup_taken }}"
       failures: "{{ __etcd_backup.unproven + __etcd_backup_failed }}"

@@ -2,8 +2,7 @@
 # Uploads an existing snapshot.
 ---
 - name: Validate the backup settings
-  # Decides on the controller: etcd/etcd_backup.py:refuse
-  kubeops.cluster.role_plan: {role: etcd_backup_request}
+  kubeops.cluster.role_plan: {function: "etcd/etcd_backup.py:refuse"}
 
 # The snapshot of the previous job in a workflow, or else this host's newest.
 - name: Verify the snapshot
@@ -14,8 +13,7 @@
   register: __etcd_backup_taken
 
 - name: Select the destinations
-  # Decides on the controller: etcd/etcd_backup.py:places
-  kubeops.cluster.role_plan: {role: etcd_backup_places}
+  kubeops.cluster.role_plan: {function: "etcd/etcd_backup.py:places"}
   register: __etcd_backup
 
 - name: Start with an empty list of failures
@@ -29,9 +27,8 @@
     loop_var: __etcd_backup_part
 
 - name: Report the result to workflows
-  # Decides on the controller: etcd/etcd_backup.py:outcome
   kubeops.cluster.role_plan:
-    role: etcd_backup_outcome
+    function: etcd/etcd_backup.py:outcome
     inputs:
       taken: "{{ __etcd_backup_taken }}"
       failures: "{{ __etcd_backup.unproven + __etcd_backup_failed }}"

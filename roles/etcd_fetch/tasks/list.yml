@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: List the snapshots on the targets
-  # Decides on the controller: etcd/etcd_fetch.py:listing
-  kubeops.cluster.role_plan: {role: etcd_fetch_listing}
+  kubeops.cluster.role_plan: {function: "etcd/etcd_fetch.py:listing"}
   register: __etcd_fetch_listing
   run_once: true
 

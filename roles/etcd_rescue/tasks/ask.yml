@@ -20,9 +20,8 @@
   failed_when: false
 
 - name: Decide whether there is a quorum
-  # Decides on the controller: etcd/etcd_rescue.py:quorum
   kubeops.cluster.role_plan:
-    role: etcd_rescue_quorum
+    function: etcd/etcd_rescue.py:quorum
     per_host:
       asked: __etcd_rescue_asked
       disks: __etcd_rescue_disk

@@ -7,9 +7,8 @@
   run_once: true
 
 - name: Require the cluster's name and exactly one member
-  # Decides on the controller: etcd/etcd_rescue.py:refuse_member
   kubeops.cluster.role_plan:
-    role: etcd_rescue_member
+    function: etcd/etcd_rescue.py:refuse_member
     inputs:
       identity: "{{ __etcd_rescue_identity }}"
   register: __etcd_rescue_self
@@ -26,9 +25,8 @@
   register: __etcd_rescue_disk
 
 - name: Compare names and addresses with those of the members
-  # Decides on the controller: etcd/etcd_restore.py:refuse_settings
   kubeops.cluster.role_plan:
-    role: etcd_rescue_settings
+    function: etcd/etcd_restore.py:refuse_settings
     inputs:
       found: "{{ __etcd_rescue_disk }}"
 
@@ -44,9 +42,8 @@
   when: __etcd_restore.bare | length > 0
 
 - name: Remove the member, and let it join again
-  # Runs etcd_instance on the host, in maintenance if necessary: etcd/etcd_rescue.py:replacement
   kubeops.cluster.node_step:
-    name: etcd_rescue_replacement
+    function: etcd/etcd_rescue.py:replacement
     inputs:
       found: "{{ __etcd_rescue_disk }}"
   throttle: 1

@@ -40,9 +40,8 @@
   failed_when: false
 
 - name: Refuse to stop a running member without a snapshot
-  # Decides on the controller: etcd/etcd_rescue.py:refuse_unsaved
   kubeops.cluster.role_plan:
-    role: etcd_rescue_saved
+    function: etcd/etcd_rescue.py:refuse_unsaved
     per_host:
       asked: __etcd_rescue_asked
       disks: __etcd_rescue_disk
@@ -83,9 +82,8 @@
   failed_when: false
 
 - name: Choose the newest data, and refuse to lose unreadable newer data
-  # Decides on the controller: etcd/etcd_rescue.py:choose
   kubeops.cluster.role_plan:
-    role: etcd_rescue_choice
+    function: etcd/etcd_rescue.py:choose
     per_host:
       disks: __etcd_rescue_disk
       running: __etcd_rescue_running

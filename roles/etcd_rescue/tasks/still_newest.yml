@@ -6,9 +6,8 @@
   ansible.builtin.include_tasks: ask.yml
 
 - name: Refuse to lose data written in the meantime
-  # Decides on the controller: etcd/etcd_rescue.py:refuse_older
   kubeops.cluster.role_plan:
-    role: etcd_rescue_newest
+    function: etcd/etcd_rescue.py:refuse_older
     per_host:
       asked: __etcd_rescue_asked
       disks: __etcd_rescue_disk

@@ -14,9 +14,8 @@
   run_once: true
 
 - name: Require the cluster's name and every host
-  # Decides on the controller: etcd/etcd_rescue.py:refuse_request
   kubeops.cluster.role_plan:
-    role: etcd_rescue_request
+    function: etcd/etcd_rescue.py:refuse_request
     inputs:
       identity: "{{ __etcd_rescue_identity }}"
 
@@ -24,9 +23,8 @@
   ansible.builtin.include_tasks: ask.yml
 
 - name: Compare names and addresses with those of the members
-  # Decides on the controller: etcd/etcd_restore.py:refuse_settings
   kubeops.cluster.role_plan:
-    role: etcd_rescue_settings
+    function: etcd/etcd_restore.py:refuse_settings
     inputs:
       found: "{{ __etcd_rescue_disk }}"
 
@@ -62,9 +60,8 @@
   when: "'etcd' in group_names and __etcd_rescue_disk.data.has_data | default(false)"
 
 - name: Refuse if there is a quorum, or may be one
-  # Decides on the controller: etcd/etcd_rescue.py:refuse_quorum
   kubeops.cluster.role_plan:
-    role: etcd_rescue_permission
+    function: etcd/etcd_rescue.py:refuse_quorum
     per_host:
       asked: __etcd_rescue_asked
       disks: __etcd_rescue_disk

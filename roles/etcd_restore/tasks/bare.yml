@@ -11,9 +11,8 @@
   when: "'etcd' in group_names"
 
 - name: Decide which hosts can start a member
-  # Decides on the controller: etcd/etcd_restore.py:roles
   kubeops.cluster.role_plan:
-    role: etcd_restore_roles
+    function: etcd/etcd_restore.py:roles
     inputs:
       bare: "{{ __etcd_restore_bare }}"
     per_host:

@@ -12,9 +12,8 @@
   run_once: true
 
 - name: Require the cluster's name, a snapshot and every host
-  # Decides on the controller: etcd/etcd_restore.py:refuse_request
   kubeops.cluster.role_plan:
-    role: etcd_restore_request
+    function: etcd/etcd_restore.py:refuse_request
     inputs:
       identity: "{{ __etcd_restore_identity }}"
 
@@ -29,9 +28,8 @@
   register: __etcd_restore_disk
 
 - name: Compare names, addresses and directories with those of the members
-  # Decides on the controller: etcd/etcd_restore.py:refuse_data_dir
   kubeops.cluster.role_plan:
-    role: etcd_restore_settings
+    function: etcd/etcd_restore.py:refuse_data_dir
     inputs:
       found: "{{ __etcd_restore_disk }}"
 
@@ -50,9 +48,8 @@
   register: __etcd_restore_checked
 
 - name: Refuse unusable certificates
-  # Decides on the controller: etcd/etcd_restore.py:refuse_unfit
   kubeops.cluster.role_plan:
-    role: etcd_restore_certificates
+    function: etcd/etcd_restore.py:refuse_unfit
     inputs:
       checked: "{{ __etcd_restore_checked }}"
   when: __etcd_restore_checked is not skipped
@@ -95,9 +92,8 @@
   run_once: true
 
 - name: Refuse a snapshot of another cluster, or one that is not the newest
-  # Decides on the controller: etcd/etcd_restore.py:refuse_snapshot
   kubeops.cluster.role_plan:
-    role: etcd_restore_snapshot
+    function: etcd/etcd_restore.py:refuse_snapshot
     inputs:
       fetched: "{{ etcd_fetch_result }}"
       verified: "{{ __etcd_restore_verified }}"

@@ -2,6 +2,5 @@
 ---
 # In a block with `always`, ansible-core 2.16 lets other hosts go on after any_errors_fatal; a failed run_once stops all.
 - name: Continue only if every host succeeded
-  # Decides on the controller: etcd/etcd_restore.py:refuse_partial
-  kubeops.cluster.role_plan: {role: etcd_restore_together}
+  kubeops.cluster.role_plan: {function: "etcd/etcd_restore.py:refuse_partial"}
   run_once: true

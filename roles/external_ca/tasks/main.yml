@@ -20,9 +20,8 @@
 
 # kubeadm writes super-admin.conf on only one control plane, so each node skips what it does not have.
 - name: Find requested certificates that no control plane has
-  # Decides on the controller: certificates/certificates.py:requested
   kubeops.cluster.role_plan:
-    role: external_ca
+    function: certificates/certificates.py:requested
     per_host:
       results: __external_ca_result
   register: __external_ca_nowhere

@@ -2,7 +2,6 @@
 # Runs on workers after they have joined.
 ---
 - name: Point the kubelet at the local load balancer
-  # Runs load_balancer on the host: create/load_balancer.py:after_join
   kubeops.cluster.node_step:
-    name: load_balancer_kubelet
+    function: create/load_balancer.py:after_join
   when: load_balancer_type == 'local'

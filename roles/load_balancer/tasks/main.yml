@@ -1,16 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Check that the virtual address is unused
-  # Runs reachability on the host: create/virtual_address.py:probe_unused
   kubeops.cluster.node_step:
-    name: virtual_address_unused
+    function: create/virtual_address.py:probe_unused
     inputs: {preflight: "{{ __preflight_reachability | default({}) }}"}
   any_errors_fatal: true
 
 - name: Find missing packages
-  # Decides on the controller: create/load_balancer.py:plan
   kubeops.cluster.role_plan:
-    role: load_balancer
+    function: create/load_balancer.py:plan
   register: __load_balancer
 
 - name: Install haproxy and keepalived
@@ -22,9 +20,8 @@
   when: __load_balancer.missing | length > 0
 
 - name: Open the firewall
-  # Runs node_firewall on the host: create/firewall.py:rules
   kubeops.cluster.node_step:
-    name: firewall
+    function: create/firewall.py:rules
   when: load_balancer_type != 'local'
 
 - name: Exclude haproxy and keepalived from needrestart
@@ -35,20 +32,17 @@
   when: __load_balancer_options | length > 0
 
 - name: Configure haproxy and keepalived
-  # Runs load_balancer on the host: create/load_balancer.py:balancer
   kubeops.cluster.node_step:
-    name: load_balancer
+    function: create/load_balancer.py:balancer
 
 - name: Wait for keepalived to elect the holder of the virtual address
-  # Runs reachability on the host: create/virtual_address.py:election
   kubeops.cluster.node_step:
-    name: virtual_address_election
+    function: create/virtual_address.py:election
   register: __load_balancer_election
 
 - name: Verify that exactly one host holds the virtual address
-  # Decides on the controller: create/virtual_address.py:require_one_holder
   kubeops.cluster.role_plan:
-    role: virtual_address
+    function: create/virtual_address.py:require_one_holder
     per_host: {elections: __load_balancer_election}
   run_once: true
   any_errors_fatal: true

@@ -14,9 +14,8 @@
   ignore_unreachable: true
 
 - name: Fail if no host is reachable
-  # Decides on the controller: etcd/maintain_etcd.py:require_hosts
   kubeops.cluster.role_plan:
-    role: maintain_etcd_hosts
+    function: etcd/maintain_etcd.py:require_hosts
     per_host: {locks: __maintain_etcd_lock}
   run_once: true
 
@@ -53,9 +52,8 @@
   failed_when: false
 
 - name: Plan the maintenance
-  # Runs on the controller, which calls nodes: etcd/maintain_etcd.py:plan
   kubeops.cluster.node_step:
-    name: maintain_etcd_plan
+    function: etcd/maintain_etcd.py:plan
     per_host: {seen: __maintain_etcd_seen, disks: __maintain_etcd_disk, locks: __maintain_etcd_lock}
   register: __maintain_etcd
   run_once: true
@@ -71,8 +69,7 @@
   when: __maintain_etcd.locks and not ansible_check_mode
 
 - name: Show the databases
-  # Decides on the controller: etcd/maintain_etcd.py:summary
   kubeops.cluster.role_plan:
-    role: maintain_etcd_summary
+    function: etcd/maintain_etcd.py:summary
     inputs: {before: "{{ __maintain_etcd_seen }}", after: "{{ __maintain_etcd_cleared }}"}
   when: inventory_hostname == __maintain_etcd.asker

@@ -1,14 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Take the cluster lock
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:lock
-  kubeops.cluster.node_step: {name: lock}
+  kubeops.cluster.node_step: {function: "nodes/maintenance.py:lock"}
   register: __maintain_etcd_locked
   run_once: true
 
 - name: Return API servers that an interrupted run left out of the load balancers
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:resume
-  kubeops.cluster.node_step: {name: resume_maintenance}
+  kubeops.cluster.node_step: {function: "nodes/maintenance.py:resume"}
   run_once: true
   when: __maintain_etcd_locked.interrupted
 
@@ -34,11 +32,9 @@
   any_errors_fatal: true
 
 - name: Write through an API server
-  # Runs on the controller, which calls nodes: etcd/maintain_etcd.py:verify
-  kubeops.cluster.node_step: {name: maintain_etcd_verify}
+  kubeops.cluster.node_step: {function: "etcd/maintain_etcd.py:verify"}
   run_once: true
 
 - name: Release the cluster lock
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:unlock
-  kubeops.cluster.node_step: {name: unlock}
+  kubeops.cluster.node_step: {function: "nodes/maintenance.py:unlock"}
   run_once: true

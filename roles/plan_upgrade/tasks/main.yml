@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Refuse a missing package source and unreadable files
-  # Decides on the controller: upgrade/upgrade_steps.py:refuse_request
-  kubeops.cluster.role_plan: {role: plan_upgrade_request}
+  kubeops.cluster.role_plan: {function: "upgrade/upgrade_steps.py:refuse_request"}
   run_once: true
 
 - name: Observe nodes and cluster
@@ -53,12 +52,10 @@
   register: plan_upgrade_result
 
 - name: Verify the signatures of what will be installed
-  # Decides on the controller: create/signatures.py:of_upgrade
-  kubeops.cluster.role_plan: {role: upgrade_signatures}
+  kubeops.cluster.role_plan: {function: "create/signatures.py:of_upgrade"}
   run_once: true
   when: kubeops_signatures is defined or kubeops_bundle_signers is defined
 
 - name: Write the plan as JSON
-  # Decides on the controller: upgrade/upgrade_steps.py:plan_file
-  kubeops.cluster.role_plan: {role: plan_upgrade}
+  kubeops.cluster.role_plan: {function: "upgrade/upgrade_steps.py:plan_file"}
   run_once: true

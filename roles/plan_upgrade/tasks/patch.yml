@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Refuse unknown kinds of work and unreadable files
-  # Decides on the controller: upgrade/patch.py:refuse_request
-  kubeops.cluster.role_plan: {role: patch_nodes_request}
+  kubeops.cluster.role_plan: {function: "upgrade/patch.py:refuse_request"}
   run_once: true
 
 - name: Observe nodes and cluster
@@ -19,18 +18,16 @@
   register: __plan_upgrade_pending
 
 - name: Decide what the node needs
-  # Decides on the controller: upgrade/patch.py:needs
   kubeops.cluster.role_plan:
-    role: patch_nodes
+    function: upgrade/patch.py:needs
     inputs:
       pending: "{{ __plan_upgrade_pending }}"
       seen: "{{ __plan_upgrade_seen }}"
   register: __plan_upgrade_needs
 
 - name: Refuse reboots that would turn swap on
-  # Decides on the controller: upgrade/patch.py:refuse_swap
   kubeops.cluster.role_plan:
-    role: patch_nodes_swap
+    function: upgrade/patch.py:refuse_swap
     per_host: {needed: __plan_upgrade_needs, pending: __plan_upgrade_pending}
   run_once: true
 

@@ -9,8 +9,7 @@
   register: __preflight_inventory
 
 - name: Verify the signatures of what will be installed
-  # Decides on the controller: create/signatures.py:of_inventory
-  kubeops.cluster.role_plan: {role: signatures}
+  kubeops.cluster.role_plan: {function: "create/signatures.py:of_inventory"}
   run_once: true
   when: kubeops_signatures is defined or kubeops_bundle_signers is defined
 

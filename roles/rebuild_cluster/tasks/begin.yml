@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Require every host to be prepared
-  # Decides on the controller: etcd/etcd_restore.py:refuse_partial
-  kubeops.cluster.role_plan: {role: etcd_restore_together}
+  kubeops.cluster.role_plan: {function: "etcd/etcd_restore.py:refuse_partial"}
   run_once: true
 
 - name: Record the unfinished rebuild

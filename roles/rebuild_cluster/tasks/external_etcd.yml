@@ -51,9 +51,8 @@
     no_block: true
 
 - name: Wait until all members form one healthy cluster
-  # Runs etcd_verify on the host: etcd/etcd.py:verification
   kubeops.cluster.node_step:
-    name: etcd_verification
+    function: etcd/etcd.py:verification
     options: {timeout: "{{ etcd_timeout }}"}
   run_once: true
 

@@ -15,8 +15,7 @@
 
 # The record stays on all hosts until none needs another run.
 - name: Require every host to be rebuilt
-  # Decides on the controller: etcd/etcd_restore.py:refuse_partial
-  kubeops.cluster.role_plan: {role: etcd_restore_together}
+  kubeops.cluster.role_plan: {function: "etcd/etcd_restore.py:refuse_partial"}
   run_once: true
 
 - name: Remove the snapshot, and the record of the rebuild

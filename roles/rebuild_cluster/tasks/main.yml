@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Require the cluster's name, a backup and every host
-  # Decides on the controller: rebuild/plan.py:request
-  kubeops.cluster.role_plan: {role: rebuild_cluster_request}
+  kubeops.cluster.role_plan: {function: "rebuild/plan.py:request"}
   run_once: true
 
 - name: Get the backup
@@ -11,9 +10,8 @@
     etcd_fetch_snapshot: "{{ rebuild_cluster_snapshot }}"
 
 - name: Verify the backup and its keys
-  # Decides on the controller: rebuild/backup.py:verified
   kubeops.cluster.role_plan:
-    role: rebuild_cluster_backup
+    function: rebuild/backup.py:verified
     inputs:
       path: "{{ etcd_fetch_result.path }}"
   register: __rebuild_cluster_backup
@@ -24,9 +22,8 @@
   run_once: true
 
 - name: Compare the backup with the inventory
-  # Decides on the controller: rebuild/plan.py:inventory
   kubeops.cluster.role_plan:
-    role: rebuild_cluster_inventory
+    function: rebuild/plan.py:inventory
     inputs:
       backup: "{{ __rebuild_cluster_backup }}"
   run_once: true
@@ -46,9 +43,8 @@
   register: __rebuild_cluster_observed
 
 - name: Refuse while any of it exists, and plan the rebuild
-  # Decides on the controller: rebuild/plan.py:decide
   kubeops.cluster.role_plan:
-    role: rebuild_cluster
+    function: rebuild/plan.py:decide
     inputs:
       backup: "{{ __rebuild_cluster_backup }}"
     per_host:

@@ -5,8 +5,7 @@
   ansible.builtin.ping:
 
 - name: Choose a control plane
-  # Decides on the controller: upgrade/rehearsal.py:chosen
-  kubeops.cluster.role_plan: {role: rehearse_upgrade}
+  kubeops.cluster.role_plan: {function: "upgrade/rehearsal.py:chosen"}
   register: __rehearse_upgrade
   run_once: true
 
@@ -15,9 +14,8 @@
   when: inventory_hostname == __rehearse_upgrade.host
 
 - name: Report
-  # Decides on the controller: upgrade/rehearsal.py:result
   kubeops.cluster.role_plan:
-    role: rehearse_upgrade_result
+    function: upgrade/rehearsal.py:result
     inputs: {plan: "{{ __rehearse_upgrade }}"}
     per_host: {copies: __rehearse_upgrade_found}
   register: rehearse_upgrade_result

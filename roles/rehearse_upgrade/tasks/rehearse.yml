@@ -21,8 +21,7 @@
   when: not ansible_check_mode
   block:
     - name: Write kubeadm patches to a separate directory
-      # Runs managed_files on the host: upgrade/rehearsal.py:patches
-      kubeops.cluster.node_step: {name: rehearsal_patches}
+      kubeops.cluster.node_step: {function: "upgrade/rehearsal.py:patches"}
       changed_when: false
 
     - name: Copy this control plane

@@ -10,9 +10,8 @@
   run_once: true
 
 - name: Require the cluster's name, and a control plane that stays
-  # Decides on the controller: nodes/remove_node.py:request
   kubeops.cluster.role_plan:
-    role: remove_node_request
+    function: nodes/remove_node.py:request
     inputs: {identity: "{{ __remove_node_identity }}"}
   run_once: true
 
@@ -47,8 +46,7 @@
   when: inventory_hostname in __remove_node.turns | map(attribute='host')
 
 - name: Take the removed nodes out of haproxy's configuration
-  # Runs load_balancer on the host: create/load_balancer.py:balancer
-  kubeops.cluster.node_step: {name: load_balancer}
+  kubeops.cluster.node_step: {function: "create/load_balancer.py:balancer"}
   when: inventory_hostname in __remove_node.balancers
 
 - name: Finish on workers that were only needed as load balancers
@@ -65,9 +63,8 @@
   when: not ansible_check_mode
 
 - name: List the remaining manual steps
-  # Decides on the controller: nodes/remove_node.py:left
   kubeops.cluster.role_plan:
-    role: remove_node_left
+    function: nodes/remove_node.py:left
     inputs: {decided: "{{ __remove_node }}"}
   register: __remove_node_left
   run_once: true

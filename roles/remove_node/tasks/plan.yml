@@ -31,9 +31,8 @@
   failed_when: false
 
 - name: Find Ready nodes whose kubelet could not be checked
-  # Decides on the controller: nodes/remove_node.py:doubts
   kubeops.cluster.role_plan:
-    role: remove_node_doubts
+    function: nodes/remove_node.py:doubts
     inputs: {queried: "{{ __remove_node_cluster }}"}
   register: __remove_node_doubts
   run_once: true
@@ -49,9 +48,8 @@
   when: __remove_node_doubts.names | length > 0
 
 - name: Decide the order, and refuse unsafe removals
-  # Decides on the controller: nodes/remove_node.py:plan
   kubeops.cluster.role_plan:
-    role: remove_node
+    function: nodes/remove_node.py:plan
     inputs:
       queried: "{{ __remove_node_cluster }}"
       kubelets: "{{ __remove_node_kubelets }}"
@@ -76,8 +74,7 @@
   run_once: true
 
 - name: Find the nodes in haproxy's configuration
-  # Runs load_balancer on the host: create/load_balancer.py:balancer
-  kubeops.cluster.node_step: {name: load_balancer}
+  kubeops.cluster.node_step: {function: "create/load_balancer.py:balancer"}
   register: __remove_node_haproxy
   check_mode: true
   changed_when: false

@@ -8,9 +8,8 @@
     - name: Take the node out of service
       block:
         - name: Take the API server out of the load balancers
-          # Runs on the controller, which calls nodes: nodes/remove_node.py:begin
           kubeops.cluster.node_step:
-            name: removal_begin
+            function: nodes/remove_node.py:begin
             inputs: {turn: "{{ __remove_node_turn }}"}
 
         - name: Drain the node

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Record the failure
-  # Decides on the controller: upgrade/upgrade.py:last_failure
-  kubeops.cluster.role_plan: {role: remove_node_failure}
+  kubeops.cluster.role_plan: {function: "upgrade/upgrade.py:last_failure"}
   register: __remove_node_failure
 
 - name: Put the nodes back into service
@@ -16,9 +15,8 @@
       when: __remove_node_turn.restartable
 
     - name: Return the API server to the load balancers
-      # Runs on the controller, which calls nodes: nodes/remove_node.py:abort
       kubeops.cluster.node_step:
-        name: removal_abort
+        function: nodes/remove_node.py:abort
         inputs: {turn: "{{ __remove_node_turn }}"}
 
     - name: Uncordon the nodes that were to be removed

@@ -12,9 +12,8 @@
 
 # kubeadm writes super-admin.conf on only one control plane, so each node skips what it does not have.
 - name: Find requested certificates that no control plane has
-  # Decides on the controller: certificates/certificates.py:renewed
   kubeops.cluster.role_plan:
-    role: renew_certificates
+    function: certificates/certificates.py:renewed
     per_host:
       results: __renew_certificates_result
   register: __renew_certificates_end

@@ -5,9 +5,8 @@
   vars: {__diagnose_cluster_repairing: true}
 
 - name: Plan the repair
-  # Decides on the controller: health/repair.py:plan
   kubeops.cluster.role_plan:
-    role: repair_cluster
+    function: health/repair.py:plan
     per_host:
       collected: __diagnose_cluster_evidence
       probed: __diagnose_cluster_paths
@@ -28,9 +27,8 @@
     loop_var: __repair_cluster_batch
 
 - name: Restore API objects
-  # Runs node_repair on the host, in maintenance if necessary: health/repair.py:restore_objects
   kubeops.cluster.node_step:
-    name: repair_objects
+    function: health/repair.py:restore_objects
     inputs: {planned: "{{ __repair_cluster }}"}
 
 - name: Report what could not be repaired

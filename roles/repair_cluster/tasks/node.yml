@@ -2,8 +2,7 @@
 # All nodes get their files before any is verified, because etcd members need each other.
 ---
 - name: Take the API server out of service
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:run
-  kubeops.cluster.node_step: {name: repair_cluster_begin}
+  kubeops.cluster.node_step: {function: "nodes/maintenance.py:begin", inputs: {repair: true}}
   when: inventory_hostname in __repair_cluster.in_maintenance
 
 - name: Restore binaries, keys, certificates and kubeadm's files
@@ -32,9 +31,8 @@
   when: "'kernel' in __repair_cluster_due | map(attribute='source')"
 
 - name: Restore haproxy and keepalived
-  # Runs load_balancer on the host: create/load_balancer.py:balancer
   kubeops.cluster.node_step:
-    name: load_balancer
+    function: create/load_balancer.py:balancer
   when: "'load_balancer' in __repair_cluster_due | map(attribute='source')"
 
 - name: Restore the bridge and the routes to other nodes
@@ -54,6 +52,5 @@
     differences: "{{ __repair_cluster_due }}"
 
 - name: Verify the API server and return it to service
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:run
-  kubeops.cluster.node_step: {name: repair_cluster_end}
+  kubeops.cluster.node_step: {function: "nodes/maintenance.py:end", inputs: {repair: true}}
   when: inventory_hostname in __repair_cluster.in_maintenance

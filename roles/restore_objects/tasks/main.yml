@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Check the request
-  # Decides on the controller: objects/restore_objects.py:refuse_request
-  kubeops.cluster.role_plan: {role: restore_objects_request}
+  kubeops.cluster.role_plan: {function: "objects/restore_objects.py:refuse_request"}
   run_once: true
 
 - name: Get the snapshot
@@ -12,9 +11,8 @@
     etcd_fetch_snapshot: "{{ restore_objects_snapshot }}"
 
 - name: Verify and unpack the snapshot
-  # Decides on the controller: objects/source.py:opened
   kubeops.cluster.role_plan:
-    role: restore_objects_source
+    function: objects/source.py:opened
     inputs: {path: "{{ etcd_fetch_result.path }}"}
   register: __restore_objects_source
   run_once: true
@@ -31,9 +29,8 @@
   ignore_unreachable: true
 
 - name: Choose a control plane node
-  # Decides on the controller: objects/source.py:chosen
   kubeops.cluster.role_plan:
-    role: restore_objects_node
+    function: objects/source.py:chosen
     inputs: {source: "{{ __restore_objects_source }}"}
     per_host: {checked: __restore_objects_checked}
   register: __restore_objects

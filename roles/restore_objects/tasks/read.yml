@@ -27,8 +27,7 @@
   diff: false
 
 - name: Remove decrypted files from the controller
-  # Decides on the controller: objects/source.py:discard
-  kubeops.cluster.role_plan: {role: restore_objects_discard}
+  kubeops.cluster.role_plan: {function: "objects/source.py:discard"}
 
 - name: Start an API server on the snapshot, and read the selected objects
   kubeops.cluster.snapshot_objects:
@@ -42,9 +41,8 @@
     labels: "{{ restore_objects_labels }}"
 
 - name: Evaluate the query
-  # Runs on the controller, which calls nodes: objects/restore_objects.py:matched
   kubeops.cluster.node_step:
-    name: restore_objects_query
+    function: objects/restore_objects.py:matched
     options: {snapshot: "{{ __restore_objects.snapshot }}"}
   register: __restore_objects_queried
   when: restore_objects_query | length > 0

@@ -11,15 +11,13 @@
   check_mode: true
 
 - name: Show the differences
-  # Decides on the controller: objects/restore_objects.py:differences
   kubeops.cluster.role_plan:
-    role: restore_objects_differences
+    function: objects/restore_objects.py:differences
     inputs: {planned: "{{ restore_objects_result }}", source: "{{ __restore_objects_source }}"}
 
 - name: Plan the changes
-  # Decides on the controller: objects/restore_objects.py:changes
   kubeops.cluster.role_plan:
-    role: restore_objects_changes
+    function: objects/restore_objects.py:changes
     inputs: {planned: "{{ restore_objects_result }}", source: "{{ __restore_objects_source }}"}
   register: __restore_objects_plan
 
@@ -33,9 +31,8 @@
   when: __restore_objects_plan.changes | length > 0 and not ansible_check_mode
   block:
     - name: Export the objects
-      # Runs on the controller, which calls nodes: objects/restore_objects.py:exported
       kubeops.cluster.node_step:
-        name: restore_objects_export
+        function: objects/restore_objects.py:exported
         options:
           snapshot: "{{ __restore_objects.snapshot }}"
           matches: "{{ __restore_objects_queried.matches | default('') | string }}"
@@ -56,9 +53,8 @@
       when: restore_objects_dest | length == 0
 
 - name: Show the result
-  # Decides on the controller: objects/restore_objects.py:outcome
   kubeops.cluster.role_plan:
-    role: restore_objects_outcome
+    function: objects/restore_objects.py:outcome
     inputs:
       planned: "{{ restore_objects_result }}"
       done: "{{ __restore_objects_exported if restore_objects_dest else __restore_objects_restored }}"

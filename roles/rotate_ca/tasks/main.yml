@@ -5,9 +5,8 @@
   when: rotate_ca_stage == 'observed'
 
 - name: Find out what this stage does
-  # Decides on the controller: certificates/rotate_ca.py:stage
   kubeops.cluster.role_plan:
-    role: rotate_ca_stage
+    function: certificates/rotate_ca.py:stage
     inputs: {started: "{{ __rotate_ca_started }}"}
   register: __rotate_ca_now
 

@@ -2,7 +2,6 @@
 ---
 # Runs the module ca_rotation, in maintenance if it restarts etcd or the API server.
 - name: "Stage {{ rotate_ca_stage }}"
-  # Runs ca_rotation on the host, in maintenance if necessary: certificates/rotate_ca.py:node_stage
   kubeops.cluster.node_step:
-    name: ca_rotation_stage
+    function: certificates/rotate_ca.py:node_stage
     inputs: {started: "{{ __rotate_ca_started }}"}

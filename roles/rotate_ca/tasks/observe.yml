@@ -10,9 +10,8 @@
   when: inventory_hostname in groups['control_plane']
 
 - name: Choose the CAs and the host with the new ones
-  # Decides on the controller: certificates/rotate_ca.py:start
   kubeops.cluster.role_plan:
-    role: rotate_ca_start
+    function: certificates/rotate_ca.py:start
     per_host: {found: __rotate_ca_found}
   run_once: true
   register: __rotate_ca_started
@@ -31,9 +30,8 @@
   run_once: true
 
 - name: Compare the stages of all nodes
-  # Decides on the controller: certificates/rotate_ca.py:progress
   kubeops.cluster.role_plan:
-    role: rotate_ca_progress
+    function: certificates/rotate_ca.py:progress
     inputs: {started: "{{ __rotate_ca_started }}", cluster: "{{ __rotate_ca_cluster }}"}
     per_host: {seen: __rotate_ca_seen}
   run_once: true

@@ -8,9 +8,8 @@
   register: __rotate_ca_probe
 
 - name: Summarize the measurement
-  # Decides on the controller: certificates/rotate_ca.py:clients
   kubeops.cluster.role_plan:
-    role: rotate_ca_clients
+    function: certificates/rotate_ca.py:clients
     inputs: {probe: "{{ __rotate_ca_probe }}"}
   run_once: true
   register: __rotate_ca_clients

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Confirm the cluster lock
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:lock
-  kubeops.cluster.node_step: {name: lock}
+  kubeops.cluster.node_step: {function: "nodes/maintenance.py:lock"}
   run_once: true
   any_errors_fatal: true
 
@@ -19,9 +18,8 @@
 
 # In a block with `always`, ansible-core 2.16 lets other hosts go on after any_errors_fatal; a failed run_once stops all.
 - name: Stop if too many nodes have failed or are unavailable
-  # Decides on the controller: upgrade/upgrade.py:next_turn
   kubeops.cluster.role_plan:
-    role: upgrade_cluster_next_turn
+    function: upgrade/upgrade.py:next_turn
     inputs:
       run: "{{ __upgrade_cluster_run }}"
       readiness: "{{ __upgrade_cluster_readiness }}"

@@ -27,12 +27,10 @@
 #     roll_back_node.yml               for each control plane node
 ---
 - name: Refuse unusable hooks and maintenance windows
-  # Decides on the controller: upgrade/upgrade.py:refuse_request
-  kubeops.cluster.role_plan: {role: upgrade_cluster_request}
+  kubeops.cluster.role_plan: {function: "upgrade/upgrade.py:refuse_request"}
 
 - name: Take the cluster lock
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:lock
-  kubeops.cluster.node_step: {name: lock}
+  kubeops.cluster.node_step: {function: "nodes/maintenance.py:lock"}
   run_once: true
 
 # A malformed file or a missing module must fail now, not in the middle of an upgrade.
@@ -64,9 +62,8 @@
 
     # A refusal has ended the run by now. With nothing to upgrade, or with gate.observed skipped, hosts may be absent.
     - name: Choose the hosts that take part
-      # Decides on the controller: upgrade/upgrade.py:participants
       kubeops.cluster.role_plan:
-        role: upgrade_cluster_participants
+        function: upgrade/upgrade.py:participants
         inputs: {seen: "{{ __plan_upgrade_seen }}"}
       run_once: true
       register: __upgrade_cluster_run
@@ -79,8 +76,7 @@
   when: __upgrade_cluster_mode != 'rollback'
   block:
     - name: Return API servers that an interrupted run left out of the load balancers
-      # Runs on the controller, which calls nodes: nodes/maintenance.py:resume
-      kubeops.cluster.node_step: {name: resume_maintenance}
+      kubeops.cluster.node_step: {function: "nodes/maintenance.py:resume"}
       run_once: true
 
     - name: Uncordon nodes that an interrupted run left cordoned
@@ -105,8 +101,7 @@
       when: upgrade_cluster_urls is truthy and __upgrade_cluster_run.stops | length > 0
 
     - name: Remove the etcd image tag from the cluster's configuration
-      # Runs control_plane_version on any control plane node that responds: upgrade/upgrade_steps.py
-      kubeops.cluster.node_step: {name: upgrade_unpin_etcd}
+      kubeops.cluster.node_step: {function: "upgrade/upgrade_steps.py:unpin_etcd"}
       run_once: true
       when: upgrade_cluster_unpin_etcd | bool and __upgrade_cluster_playbook == 'upgrade_cluster'
 
@@ -137,8 +132,7 @@
           when: __upgrade_cluster_mode == 'trial'
 
         - name: Check that the target was reached
-          # Decides on the controller: upgrade/upgrade.py:refuse_short
-          kubeops.cluster.role_plan: {role: upgrade_cluster_target}
+          kubeops.cluster.role_plan: {function: "upgrade/upgrade.py:refuse_short"}
           run_once: true
 
         - name: Stop if too many requests failed
@@ -152,9 +146,8 @@
           register: __upgrade_cluster_probe
 
         - name: Summarize the measurement
-          # Decides on the controller: upgrade/upgrade.py:api_seen
           kubeops.cluster.role_plan:
-            role: upgrade_cluster_clients
+            function: upgrade/upgrade.py:api_seen
             inputs:
               probe: "{{ __upgrade_cluster_probe }}"
               run: "{{ __upgrade_cluster_run }}"
@@ -175,8 +168,7 @@
       when: plan_upgrade_result.road.hops | length == 0
   always:
     - name: Release the cluster lock
-      # Runs on the controller, which calls nodes: nodes/maintenance.py:unlock
-      kubeops.cluster.node_step: {name: unlock}
+      kubeops.cluster.node_step: {function: "nodes/maintenance.py:unlock"}
       run_once: true
 
 - name: Roll back a trial
@@ -200,6 +192,5 @@
         cluster_verify_depth: "{{ upgrade_cluster_verify_depth }}"
   always:
     - name: Release the cluster lock
-      # Runs on the controller, which calls nodes: nodes/maintenance.py:unlock
-      kubeops.cluster.node_step: {name: unlock}
+      kubeops.cluster.node_step: {function: "nodes/maintenance.py:unlock"}
       run_once: true

@@ -17,9 +17,8 @@
 
 # The same module, in maintenance.
 - name: Replace the static pods
-  # Runs control_plane_version on the host, in maintenance if necessary: upgrade/upgrade_steps.py:static_pods
   kubeops.cluster.node_step:
-    name: upgrade_static_pods
+    function: upgrade/upgrade_steps.py:static_pods
     inputs:
       state: "{{ __upgrade_cluster_pods.state }}"
       version: "{{ __upgrade_cluster_pods.version | default('') }}"

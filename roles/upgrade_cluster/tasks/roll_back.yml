@@ -6,9 +6,8 @@
   when: inventory_hostname in groups['control_plane']
 
 - name: Plan the rollback
-  # Decides on the controller: upgrade/upgrade_trial.py:rollback
   kubeops.cluster.role_plan:
-    role: upgrade_cluster_rollback
+    function: upgrade/upgrade_trial.py:rollback
     per_host: {versions: __upgrade_cluster_versions}
   run_once: true
   register: __upgrade_cluster_rollback
@@ -22,8 +21,7 @@
   when: __upgrade_cluster_mode == 'rollback'
 
 - name: Return API servers that an interrupted run left out of the load balancers
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:resume
-  kubeops.cluster.node_step: {name: resume_maintenance}
+  kubeops.cluster.node_step: {function: "nodes/maintenance.py:resume"}
   run_once: true
 
 # The kubelet may have deleted them as unused.

@@ -7,6 +7,5 @@
   when: inventory_hostname == __upgrade_cluster_host
 
 - name: Stop the rollback if a control plane has failed
-  # Decides on the controller: upgrade/upgrade_trial.py:require_control_planes
-  kubeops.cluster.role_plan: {role: upgrade_cluster_control_planes}
+  kubeops.cluster.role_plan: {function: "upgrade/upgrade_trial.py:require_control_planes"}
   run_once: true

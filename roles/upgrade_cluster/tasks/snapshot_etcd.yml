@@ -18,9 +18,8 @@
   register: __upgrade_cluster_choice
 
 - name: Find the member's host
-  # Decides on the controller: upgrade/upgrade_steps.py:snapshot_host
   kubeops.cluster.role_plan:
-    role: upgrade_cluster_snapshot
+    function: upgrade/upgrade_steps.py:snapshot_host
     inputs: {choice: "{{ __upgrade_cluster_choice }}"}
   run_once: true
   register: __upgrade_cluster_snapshot

@@ -6,8 +6,7 @@
     __upgrade_cluster_hop_begun: false
 
 - name: Refuse a trial without every control plane
-  # Decides on the controller: upgrade/upgrade_trial.py:require_control_planes
-  kubeops.cluster.role_plan: {role: upgrade_cluster_control_planes}
+  kubeops.cluster.role_plan: {function: "upgrade/upgrade_trial.py:require_control_planes"}
   run_once: true
 
 - name: Download the new version to the control planes
@@ -39,16 +38,14 @@
         cluster_verify_depth: "{{ upgrade_cluster_verify_depth }}"
   rescue:
     - name: Record the failed verification
-      # Decides on the controller: upgrade/upgrade.py:last_failure
       kubeops.cluster.role_plan:
-        role: upgrade_cluster_failure
+        function: upgrade/upgrade.py:last_failure
         inputs: {task: "{{ __upgrade_cluster_failed_task }}"}
       register: __upgrade_cluster_trial_failure
 
 - name: Check whether the trial has failed
-  # Decides on the controller: upgrade/upgrade_trial.py:failure
   kubeops.cluster.role_plan:
-    role: upgrade_cluster_trial_failure
+    function: upgrade/upgrade_trial.py:failure
     inputs:
       run: "{{ __upgrade_cluster_run }}"
       budget: "{{ __upgrade_cluster_trial_budget }}"
@@ -61,8 +58,7 @@
   when: __upgrade_cluster_trial.cause | length > 0
 
 - name: Report the result of the trial
-  # Decides on the controller: upgrade/upgrade_trial.py:conclude
   kubeops.cluster.role_plan:
-    role: upgrade_cluster_trial_result
+    function: upgrade/upgrade_trial.py:conclude
     inputs: {trial: "{{ __upgrade_cluster_trial }}"}
   run_once: true

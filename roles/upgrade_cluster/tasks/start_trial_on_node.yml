@@ -10,9 +10,8 @@
         __upgrade_cluster_pods: {state: trial, version: "{{ upgrade_cluster_hop.to }}"}
   rescue:
     - name: Note the failure of the control plane
-      # Decides on the controller: upgrade/upgrade.py:last_failure
       kubeops.cluster.role_plan:
-        role: upgrade_cluster_failure
+        function: upgrade/upgrade.py:last_failure
         inputs: {task: "{{ __upgrade_cluster_failed_task }}"}
       register: __upgrade_cluster_trial_failure
 
@@ -28,9 +27,8 @@
   failed_when: false
 
 - name: Check whether the trial has failed
-  # Decides on the controller: upgrade/upgrade_trial.py:failure
   kubeops.cluster.role_plan:
-    role: upgrade_cluster_trial_failure
+    function: upgrade/upgrade_trial.py:failure
     inputs:
       run: "{{ __upgrade_cluster_run }}"
       budget: "{{ __upgrade_cluster_trial_budget }}"

@@ -28,9 +28,8 @@
   register: __upgrade_cluster_probe
 
 - name: Summarize the measurement
-  # Decides on the controller: upgrade/upgrade.py:api_seen
   kubeops.cluster.role_plan:
-    role: upgrade_cluster_clients
+    function: upgrade/upgrade.py:api_seen
     inputs:
       probe: "{{ __upgrade_cluster_probe }}"
       run: "{{ __upgrade_cluster_run }}"
@@ -43,8 +42,7 @@
   run_once: true
 
 - name: Release the cluster lock
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:unlock
-  kubeops.cluster.node_step: {name: unlock}
+  kubeops.cluster.node_step: {function: "nodes/maintenance.py:unlock"}
   run_once: true
 
 - name: Report the nodes that are left

@@ -33,9 +33,8 @@
 
     # The same module with the same options, in maintenance.
     - name: Upgrade the control plane
-      # Runs kubeadm_upgrade on the host, in maintenance if necessary: upgrade/upgrade_steps.py:kubeadm
       kubeops.cluster.node_step:
-        name: upgrade_control_plane
+        function: upgrade/upgrade_steps.py:kubeadm
         inputs: {load_balancers: "{{ __upgrade_cluster_run.load_balancers }}"}
       when: __upgrade_cluster_due.plan | length > 0
 

@@ -6,9 +6,8 @@
   when: upgrade_cluster_hooks.before_node is defined
 
 - name: Take the API server out of service
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:run
   kubeops.cluster.node_step:
-    name: upgrade_begin
+    function: nodes/maintenance.py:begin
     inputs: {load_balancers: "{{ __upgrade_cluster_run.load_balancers }}"}
   when: upgrade_cluster_group == 'control_plane'
 
@@ -31,9 +30,8 @@
       when: upgrade_cluster_drain | bool
 
     - name: Check again that the cluster can spare this node, since the drain may have taken minutes
-      # Runs on the controller, which calls nodes: nodes/maintenance.py:run
       kubeops.cluster.node_step:
-        name: upgrade_guard
+        function: nodes/maintenance.py:guard
         inputs: {load_balancers: "{{ __upgrade_cluster_run.load_balancers }}"}
       when: upgrade_cluster_group == 'control_plane'
 
@@ -138,9 +136,8 @@
           when: upgrade_cluster_reboot_if_required | bool
 
         - name: Hand over etcd leadership and the virtual address
-          # Runs on the controller, which calls nodes: nodes/maintenance.py:run
           kubeops.cluster.node_step:
-            name: upgrade_shutdown
+            function: nodes/maintenance.py:prepare_shutdown
             inputs: {load_balancers: "{{ __upgrade_cluster_run.load_balancers }}"}
           register: __upgrade_cluster_shutdown
           when: __upgrade_cluster_reboots and upgrade_cluster_group == 'control_plane'
@@ -171,16 +168,14 @@
       when: __upgrade_cluster_windows
   rescue:
     - name: Record the failure
-      # Decides on the controller: upgrade/upgrade.py:last_failure
       kubeops.cluster.role_plan:
-        role: upgrade_cluster_failure
+        function: upgrade/upgrade.py:last_failure
         inputs: {task: "{{ __upgrade_cluster_failed_task }}"}
       register: __upgrade_cluster_failure
 
     - name: Return the API server to the load balancers
-      # Runs on the controller, which calls nodes: nodes/maintenance.py:run
       kubeops.cluster.node_step:
-        name: upgrade_abort
+        function: nodes/maintenance.py:abort
         options: {virtual_address: "{{ __upgrade_cluster_shutdown.changed | default(false) }}"}
         inputs: {load_balancers: "{{ __upgrade_cluster_run.load_balancers }}"}
       when: upgrade_cluster_group == 'control_plane'
@@ -190,9 +185,8 @@
         msg: "{{ __upgrade_cluster_failure.cause }}"
 
 - name: Verify the API server, and return it to the load balancers
-  # Runs on the controller, which calls nodes: nodes/maintenance.py:run
   kubeops.cluster.node_step:
-    name: upgrade_end
+    function: nodes/maintenance.py:end
     inputs: {load_balancers: "{{ __upgrade_cluster_run.load_balancers }}"}
   when: upgrade_cluster_group == 'control_plane'
 

@@ -11,9 +11,8 @@
   when: __upgrade_cluster_index > 0
 
 - name: Find nodes that this run skips
-  # Decides on the controller: upgrade/upgrade.py:hop
   kubeops.cluster.role_plan:
-    role: upgrade_cluster_hop
+    function: upgrade/upgrade.py:hop
     inputs: {index: "{{ __upgrade_cluster_index }}"}
   run_once: true
   register: __upgrade_cluster_ahead
@@ -124,22 +123,19 @@
         __upgrade_cluster_ends_group: "{{ __upgrade_cluster_batch == __upgrade_cluster_workers[0].batches | last }}"
 
 - name: Check whether all nodes were upgraded
-  # Decides on the controller: upgrade/upgrade.py:hop_end
   kubeops.cluster.role_plan:
-    role: upgrade_cluster_hop_end
+    function: upgrade/upgrade.py:hop_end
     inputs: {run: "{{ __upgrade_cluster_run }}"}
   run_once: true
   register: __upgrade_cluster_done
 
 - name: Update the image of the DNS cache
-  # Runs cluster_dns on any control plane node that responds: create/dns.py:only_cache
-  kubeops.cluster.node_step: {name: upgrade_dns_cache}
+  kubeops.cluster.node_step: {function: "create/dns.py:only_cache"}
   run_once: true
   when: __upgrade_cluster_done.all
 
 - name: Rebalance the CoreDNS replicas
-  # Runs coredns_spread on any control plane node that responds: create/cluster.py:dns_after_drains
-  kubeops.cluster.node_step: {name: upgrade_dns}
+  kubeops.cluster.node_step: {function: "create/cluster.py:dns_after_drains"}
   run_once: true
   when: __upgrade_cluster_done.all
 

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Plan the changes
-  # Decides on the controller: windows/windows_worker.py:decided
   kubeops.cluster.role_plan:
-    role: windows_worker
+    function: windows/windows_worker.py:decided
     per_host:
       reconfigured: __control_plane_settings
   register: __windows_worker

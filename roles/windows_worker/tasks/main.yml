@@ -8,9 +8,8 @@
   ansible.builtin.import_tasks: converge.yml
 
 - name: Set labels and taints
-  # Runs node_metadata on any control plane node that responds: create/cluster.py:metadata
   kubeops.cluster.node_step:
-    name: metadata
+    function: create/cluster.py:metadata
     inputs:
       verified_later: "{{ __cluster_verify_follows | default(false) }}"
   run_once: true

@@ -5,8 +5,7 @@
   kubeops.cluster.node_facts:
 
 - name: Plan the downloads
-  # Decides on the controller: windows/windows_worker.py:prefetched
-  kubeops.cluster.role_plan: {role: windows_worker_prefetch}
+  kubeops.cluster.role_plan: {function: "windows/windows_worker.py:prefetched"}
   register: __windows_worker
 
 - name: Create the download directory

@@ -8,5 +8,4 @@
   ansible.builtin.import_tasks: converge.yml
 
 - name: Wait for flannel and kube-proxy
-  # Runs windows_verify on any control plane node that responds: windows/windows_verify.py:network_after_upgrade
-  kubeops.cluster.node_step: {name: windows_network_after_upgrade}
+  kubeops.cluster.node_step: {function: "windows/windows_verify.py:network_after_upgrade"}

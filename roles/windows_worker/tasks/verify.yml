@@ -10,17 +10,15 @@
   when: inventory_hostname in groups['windows_workers'] | default([])
 
 - name: Run a test pod on each Windows node
-  # Runs windows_verify on any control plane node that responds: windows/windows_verify.py:workload
-  kubeops.cluster.node_step: {name: windows_test_pods}
+  kubeops.cluster.node_step: {function: "windows/windows_verify.py:workload"}
   register: __windows_worker_checks
   run_once: true
   # The report names the error.
   failed_when: false
 
 - name: Write the report
-  # Decides on the controller: windows/windows_verify.py:make_report
   kubeops.cluster.role_plan:
-    role: verify_windows
+    function: windows/windows_verify.py:make_report
     inputs:
       tested: "{{ __windows_worker_checks }}"
     per_host:

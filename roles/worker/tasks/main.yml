@@ -57,9 +57,8 @@
     __worker_options: "{{ lookup('kubeops.cluster.module_options', 'create/hardening.py:node') }}"
 
 - name: Labels and taints
-  # Runs node_metadata on any control plane node that responds: create/cluster.py:metadata
   kubeops.cluster.node_step:
-    name: metadata
+    function: create/cluster.py:metadata
     inputs:
       verified_later: "{{ __cluster_verify_follows | default(false) }}"
   run_once: true

@@ -6,6 +6,6 @@
   tasks:
     - name: Begin the maintenance
       kubeops.cluster.node_step:
-        name: removal_begin
+        function: nodes/remove_node.py:begin
         inputs:
           turn: {node: cp1, stopped: false, balanced: true, balancers: []}

@@ -13,7 +13,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import settin
 from tests.rehearsal import Rehearsal, play, playbook, role
 
 GROUPS = {"control_plane": ["cp1", "cp2"], "spare": ["spare1"]}
-ANSWERS: dict[str, Any] = {"ssh_keepalive": {"hosts": []}}
+ANSWERS: dict[str, Any] = {"nodes/connections.py:keepalive": {"hosts": []}}
 
 
 def stage(directory: Path, *roles: str, **inventory: str) -> Rehearsal:
@@ -47,7 +47,7 @@ def test_node_and_report_count_only_if_the_run_was_given_them(tmp_path: Path) ->
 def test_a_replacement_removes_one_host_and_adds_the_other(tmp_path: Path, name: str) -> None:
     scene = stage(tmp_path)
     scene.decisions, scene.watched = ("preflight", "role_plan"), ("kubeops_leaving", "remove_node_returning")
-    scene.answers = {"registered_nodes": {"nodes": [], "unfinished": []}}
+    scene.answers = {"create/cluster.py:registered_nodes": {"nodes": [], "unfinished": []}}
     done = scene.run_plays([playbook("replace_control_plane", playbook_skipped=True)], "-e", f"{name}=cp1 new=cp2")
     removal = next(call.asked for call in scene.calls if call.module == "remove_node")
     assert (removal["kubeops_leaving"], removal["remove_node_returning"]) == ("cp1", ["cp2"])
@@ -56,11 +56,17 @@ def test_a_replacement_removes_one_host_and_adds_the_other(tmp_path: Path, name:
 
 def test_a_drill_gets_the_newest_snapshot_from_the_targets(tmp_path: Path) -> None:
     scene = stage(tmp_path, "drill_restore", "etcd_fetch")
-    scene.answers = {**ANSWERS, "etcd_fetch": {"path": "/fetched.db"}, "drill_restore": {"host": "spare1"}}
+    scene.answers = {
+        **ANSWERS,
+        "etcd/etcd_fetch.py:fetch": {"path": "/fetched.db"},
+        "health/drill_restore.py:chosen": {"host": "spare1"},
+    }
     plays = [playbook("drill_restore", kubeops_snapshot="newest"), play("control_plane", role("drill_restore"))]
     done = scene.run_plays(plays, "--check", node="spare1")
     assert done.returncode == 0 and "ok: [spare1]" in done.stdout, done.stdout + done.stderr
-    fetched = [call.asked["inputs"]["fetched"] for call in scene.calls if call.module == "drill_restore"]
+    fetched = [
+        call.asked["inputs"]["fetched"] for call in scene.calls if call.module == "health/drill_restore.py:chosen"
+    ]
     assert fetched == ["/fetched.db", ""]
 
 
@@ -71,7 +77,7 @@ def test_production_needs_approval_to_overwrite_objects(tmp_path: Path, action: 
     change = {"stage": "restore_objects", "host": "cluster", "change": action, "reason": ""}
     scene.answers = {
         "snapshot_objects": {"summary": {"actions": {action: 1}}, "digest": "d"},
-        "restore_objects_changes": {"changes": [change]},
+        "objects/restore_objects.py:changes": {"changes": [change]},
     }
     earlier = {"__restore_objects": {"snapshot": {}}, "__restore_objects_source": {}}
     done = scene.run([role("restore_objects", "restore")], restore_objects_overwrite=True, **earlier)

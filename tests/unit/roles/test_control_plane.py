@@ -27,8 +27,8 @@ def test_one_node_initialises_and_the_others_join_in_order(tmp_path: Path) -> No
     node = {"run": "THIS RUN", "kubernetes": {"state": "absent", "evidence": []}}
     answers: dict[str, Any] = {
         "node_facts": {"ansible_facts": {"kubeops_node": node}},
-        "control_plane_revival": {"due": False, "damaged": []},
-        "control_plane": {"init_host": "cp1", "overlapping": ["cp2", "cp3"], "unsettled": []},
+        "create/control_plane.py:revival": {"due": False, "damaged": []},
+        "create/control_plane.py:plan": {"init_host": "cp1", "overlapping": ["cp2", "cp3"], "unsettled": []},
     }
     groups = {"control_plane": ["cp1", "cp2", "cp3"]}
     scene = Rehearsal(tmp_path, groups, answers=answers, roles=["control_plane"], decisions=())

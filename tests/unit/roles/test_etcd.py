@@ -48,22 +48,32 @@ def fetched(scene: Rehearsal) -> list[str]:
 
 def test_refusals_come_before_certificates_and_members(tmp_path: Path) -> None:
     """Certificates for another address would cost the quorum of all members at once."""
-    scene = stage(tmp_path, {"etcd": ["e1"]}, {"etcd_turns": {"turns": [["e1"]], "first": True}})
+    scene = stage(tmp_path, {"etcd": ["e1"]}, {"etcd/etcd.py:turns": {"turns": [["e1"]], "first": True}})
     done = scene.run_plays([play("etcd", role("etcd"), role("etcd", "renew"))], **SETTINGS)
     assert done.returncode == 0, done.stdout + done.stderr
-    refusals = ["etcd_addresses", OTHER_ETCD]
-    installation = ["etcd_data", "etcd_bundle", "etcd_certificates", "etcd_member observed", "etcd_member"]
-    renewal = ["etcd_certificates", "etcd_served", "etcd_health"]
-    steps = [*refusals, *installation, "etcd_verification", *refusals, *renewal]
+    refusals = ["etcd/etcd.py:refuse_moves", OTHER_ETCD]
+    installation = [
+        "etcd/etcd.py:refuse_lost_data",
+        "etcd/etcd.py:binaries",
+        "etcd/etcd.py:certificates",
+        "etcd/etcd.py:member observed",
+        "etcd/etcd.py:member",
+    ]
+    renewal = ["etcd/etcd.py:certificates", "etcd/etcd.py:served_certificates", "etcd/etcd.py:health"]
+    steps = [*refusals, *installation, "etcd/etcd.py:verification", *refusals, *renewal]
     assert course(scene, steps, "e1") == steps
 
 
 @pytest.mark.parametrize(
     ("whole", "turns", "steps"),
     [
-        (True, [["e1"]], ["lock", "etcd_bundle", "etcd_certificates", "etcd_member"]),
+        (
+            True,
+            [["e1"]],
+            ["nodes/maintenance.py:lock", "etcd/etcd.py:binaries", "etcd/etcd.py:certificates", "etcd/etcd.py:member"],
+        ),
         (False, [], []),
-        (False, [["e1"]], ["lock", "etcd_member"]),
+        (False, [["e1"]], ["nodes/maintenance.py:lock", "etcd/etcd.py:member"]),
     ],
 )
 def test_create_cluster_changes_an_etcd_host_only_with_the_lock(
@@ -73,19 +83,31 @@ def test_create_cluster_changes_an_etcd_host_only_with_the_lock(
     plays = yaml.safe_load((paths.ROOT / "playbooks/create_cluster.yml").read_text())
     (members,) = (one for one in plays if one.get("roles") == ["kubeops.cluster.etcd"])
     planned = play("etcd", {"set_fact": {"__cluster_plan": {"whole": whole, "due": []}}})
-    scene = stage(tmp_path, {"etcd": ["e1"]}, {"etcd_turns": {"turns": turns, "first": ""}})
+    scene = stage(tmp_path, {"etcd": ["e1"]}, {"etcd/etcd.py:turns": {"turns": turns, "first": ""}})
     done = scene.run_plays([planned, playbook("common/lock", playbook_locks_if_due=True), members], **SETTINGS)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert course(scene, ["lock", "etcd_bundle", "etcd_certificates", "etcd_member"], "e1") == steps
+    assert (
+        course(
+            scene,
+            ["nodes/maintenance.py:lock", "etcd/etcd.py:binaries", "etcd/etcd.py:certificates", "etcd/etcd.py:member"],
+            "e1",
+        )
+        == steps
+    )
 
 
 def test_a_backup_makes_room_on_every_host_before_the_snapshot(tmp_path: Path) -> None:
     """Any host may be chosen. The timer writes metrics, so their directory comes first."""
     answers: dict[str, dict[str, Any]] = {
-        "etcd_backup_taker": {"host": "e2", "beside_leader": False},
+        "etcd/etcd_backup.py:taker": {"host": "e2", "beside_leader": False},
         "etcd_snapshot": {"snapshot": SNAPSHOT},
-        "etcd_backup_parts": {"parts": ["timer_present"], "program": "/programs/backup", "line": "", "unproven": []},
-        "etcd_backup_parts e2": {"parts": ["controller"]},
+        "etcd/etcd_backup.py:parts": {
+            "parts": ["timer_present"],
+            "program": "/programs/backup",
+            "line": "",
+            "unproven": [],
+        },
+        "etcd/etcd_backup.py:parts e2": {"parts": ["controller"]},
     }
     scene = stage(tmp_path, {"etcd": ["e1", "e2"]}, answers)
     directories = {"etcd_backup_metric_directory": "/metrics", "etcd_backup_controller_directory": "/controller"}
@@ -104,11 +126,11 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
     """A reinstalled host gets its unit last, because the next run does not set up a host that has one."""
     has = {"member": True, "stacked": False, "unit": True, "first": False, "directory": "/restore", "api": "api"}
     answers: dict[str, dict[str, Any]] = {
-        "etcd_restore_roles": {**has, "bare": ["e1"], "bin_dir": "/bin"},
-        "etcd_rescue_saved": {"salvageable": ["e1"]},
-        "etcd_rescue_choice": {"host": "e1", "snapshot": SNAPSHOT, "line": ""},
-        "etcd_fetch": {"path": SNAPSHOT},
-        "etcd_restore_snapshot": {"files": [SNAPSHOT]},
+        "etcd/etcd_restore.py:roles": {**has, "bare": ["e1"], "bin_dir": "/bin"},
+        "etcd/etcd_rescue.py:refuse_unsaved": {"salvageable": ["e1"]},
+        "etcd/etcd_rescue.py:choose": {"host": "e1", "snapshot": SNAPSHOT, "line": ""},
+        "etcd/etcd_fetch.py:fetch": {"path": SNAPSHOT},
+        "etcd/etcd_restore.py:refuse_snapshot": {"files": [SNAPSHOT]},
         "etcd_data_facts": {"kubernetes_cas": [], "newest_snapshot": None, "postdated_snapshots": [], "data": {}},
         "etcd_snapshot": {"verification": {"sha256": "0" * 64, "revision": 1}},
     }
@@ -116,9 +138,14 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
     done = scene.run_plays([play("etcd", role("etcd_rescue", "save"), role("etcd_restore"))], **SETTINGS)
     assert done.returncode == 0, done.stdout + done.stderr
     look = "stat /etc/systemd/system/etcd.service"
-    set_up = [look, "etcd_certificates", "control_plane", "etcd_unit", look]
-    save = ["etcd_rescue_saved", "systemd_service stopped", "etcd_salvage"]
-    stop = ["etcd_rescue_newest", "static_pods stopped", "systemd_service stopped", "etcd_rescue_newest"]
+    set_up = [look, "etcd/etcd.py:certificates", "control_plane", "etcd/etcd.py:unit_files", look]
+    save = ["etcd/etcd_rescue.py:refuse_unsaved", "systemd_service stopped", "etcd_salvage"]
+    stop = [
+        "etcd/etcd_rescue.py:refuse_older",
+        "static_pods stopped",
+        "systemd_service stopped",
+        "etcd/etcd_rescue.py:refuse_older",
+    ]
     restore = ["etcd_restore restored", "systemd_service started", "static_pods started", "static_pods verified"]
     steps = [*set_up, *save, *set_up, *stop, *restore]
     assert course(scene, steps, "e1") == steps

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations import registry
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations import registry, released_names
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import parameters
 
 from tests.returned_keys import UnreadableError, returned_keys
@@ -91,19 +91,28 @@ def test_a_planned_task_runs_the_planned_module_with_no_other_option() -> None:
 
 def test_every_planned_step_has_a_task() -> None:
     called = {registry.function(lookup.reference) for __, lookup in COMPUTED}
-    named = {task.options["name"] for task in STEPS}
+    called |= {registry.function(task.options["function"]) for task in STEPS}
     steps = {name: step for name, step in registry.STEPS.items() if step.compared and step.role in READABLE}
-    assert [name for name, step in steps.items() if name not in named and step.options not in called] == []
+    assert [name for name, step in steps.items() if step.function not in called] == []
 
 
 def test_a_task_passes_the_inputs_that_its_functions_take() -> None:
     calls = [(task, [registry.function(one.reference)], one.inputs, one.per_host) for task, one in COMPUTED]
     for task in (*STEPS, *PLANS):
-        for name in role_tasks.named(task):
-            functions = [registry.PLANS[name]] if task in PLANS else list(registry.STEPS[name].functions.values())
-            calls.append((task, functions, task.options.get("inputs", {}), task.options.get("per_host", {})))
+        name = task.options["function"]
+        functions = [registry.function(name)] if task in PLANS else list(registry.step_of(name).functions.values())
+        calls.append((task, functions, task.options.get("inputs", {}), task.options.get("per_host", {})))
     wrong = [f"{where(task)}: {text}" for task, *call in calls for text in wrong_inputs(*call)]
     assert not wrong, "\n".join(wrong)
+
+
+def test_a_function_belongs_to_one_step() -> None:
+    functions = [step.function for step in registry.STEPS.values()]
+    assert [name for name, step in registry.STEPS.items() if functions.count(step.function) > 1] == []
+
+
+def test_every_released_name_has_its_function() -> None:
+    assert all(map(registry.function, released_names.DECISIONS.values()))
 
 
 def test_steps_and_decisions_read_no_result_by_name() -> None:
@@ -128,7 +137,7 @@ def test_every_private_variable_that_python_names_is_set_somewhere() -> None:
 def test_these_roles_use_node_step_only_for_what_a_plain_task_cannot_do() -> None:
     for task in STEPS:
         if task.file.parts[0] == "roles" and task.file.parts[1] in READABLE:
-            step = registry.STEPS[task.options["name"]]
+            step = registry.step_of(task.options["function"])
             assert step.whole_cluster or step.disrupts, where(task)
 
 

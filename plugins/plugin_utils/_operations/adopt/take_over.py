@@ -25,7 +25,7 @@ from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import API_SERVER, Disruption, Disrupts, DryRun, of_plan
-from ..._run.step import SHOWN, Plans, RoleStep, Steps, on_demand, procedure
+from ..._run.step import SHOWN, RoleStep, Steps, on_demand, procedure
 from ..._run.vault import Vault
 from ..create import control_plane, kubelet_unit, pod_network_manifest
 from ..create.cluster import manifest_source
@@ -284,11 +284,4 @@ STEPS: Steps = {
     **{f"take_over_{name}": _part(name) for name in (*NODE_PARTS, "etcd_files", *CLUSTER_PARTS)},
     "take_over_etcd": _part("etcd", disrupts=member_disruption),
     "take_over_api_server": _part("api_server", disrupts=lambda _host, dry_run: of_plan(dry_run())),
-}
-
-PLANS: Plans = {
-    "take_over_request": refuse_request,
-    "take_over": decide,
-    "take_over_due": due,
-    "take_over_summary": summary,
 }

@@ -12,7 +12,6 @@ from ..._run.host import WINDOWS, Host, unique
 from ..._run.inputs import PerHost
 from ..._run.output_path import as_json
 from ..._run.run_result import reported
-from ..._run.step import Plans
 from . import table
 
 
@@ -70,10 +69,3 @@ def renewed(host: Host, *, results: PerHost) -> dict[str, Any]:
 def requested(host: Host, *, results: PerHost) -> dict[str, list[str]]:
     """Requested certificates for which no node generated a CSR."""
     return {"certificates": _nowhere(host, results) if host["external_ca_state"] == "requested" else []}
-
-
-PLANS: Plans = {
-    "check_certificates": checked,
-    "renew_certificates": renewed,
-    "external_ca": requested,
-}

@@ -12,7 +12,6 @@ from typing import Any
 from ....module_utils._core import duration
 from ....module_utils._core.errors import Refusal
 from ..._run.host import Host, named
-from ..._run.step import Plans
 
 ROLE = "renew_certificates"
 NAME = "kubeops-renew-certificates"
@@ -126,6 +125,3 @@ def timer(host: Host) -> dict[str, Any]:
         "files": [{"path": path, "content": text} for path, text in texts.items()],
         "services": [{"name": f"{NAME}.timer", "enabled": True, "when_changed": [TIMER]}],
     }
-
-
-PLANS: Plans = {"renewal_timer": request}

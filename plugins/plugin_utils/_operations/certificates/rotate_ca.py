@@ -13,7 +13,7 @@ from ....module_utils._operations.ca_rotation.report import ORDER, PUBLISHED, WI
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import Disruption, DryRun, of_plan
-from ..._run.step import Plans, Steps, on_demand
+from ..._run.step import Steps, on_demand
 from ..upgrade.upgrade import availability
 from ..windows.linux_only import refuse_windows
 
@@ -90,11 +90,4 @@ def clients(host: Host, *, probe: Result) -> dict[str, str]:
 
 STEPS: Steps = {
     "ca_rotation_stage": on_demand("rotate_ca", "ca_rotation", node_stage, disrupts=disruption),
-}
-
-PLANS: Plans = {
-    "rotate_ca_start": start,
-    "rotate_ca_progress": progress,
-    "rotate_ca_stage": stage,
-    "rotate_ca_clients": clients,
 }

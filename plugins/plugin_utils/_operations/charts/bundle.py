@@ -10,7 +10,6 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ..._run.host import Host, named
-from ..._run.step import Plans
 from ..create import addons
 from . import cilium, helm, source
 from .chart import BUNDLE, Chart
@@ -59,8 +58,3 @@ def qualified(image: str) -> str:
     )
     library = "library/" if registry == "docker.io" and "/" not in path else ""
     return f"{registry}/{library}{path}{'' if ':' in path else ':latest'}"
-
-
-PLANS: Plans = {
-    "bundle_charts": plan,
-}

@@ -17,7 +17,6 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.model import networks_or_none, parse_endpoint
 from ..._rules.preflight.rules_cni import cilium_exits
 from ..._run.host import Host
-from ..._run.step import Plans
 from ..create import bundle_files
 from . import chart as charts
 from . import helm, release, source
@@ -171,8 +170,3 @@ def refuse_unsafe(package: Package, force: bool, live: Release) -> None:
             f"set version and sha256 in {VARIABLE} to each minor version in between, and run create_cluster",
             rule="network.cilium_skew",
         )
-
-
-PLANS: Plans = {
-    NAME: validate,
-}

@@ -24,7 +24,7 @@ from ..._plan.sources import of_results
 from ..._run.control_plane import PATIENCE_SECONDS, ControlPlanes
 from ..._run.host import ROLES, Host
 from ..._run.inputs import Result
-from ..._run.step import COLLECTION, Plans, Steps, on_demand, procedure
+from ..._run.step import COLLECTION, Steps, on_demand, procedure
 from ..charts import chart as charts
 from ..charts import deploy, helm, source
 from ..charts.chart import ABSENT, PRESENT, Chart
@@ -259,8 +259,4 @@ def image(host: Host, name: str) -> str:
 STEPS: Steps = {
     "addons": procedure("addons", apply),
     "addons_rollout": on_demand("addons", "nodes_ready", rollout, refuse=require_rolled_out),
-}
-PLANS: Plans = {
-    "addons": plan,
-    "addons_changes": changes,
 }

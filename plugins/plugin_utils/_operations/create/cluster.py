@@ -17,7 +17,7 @@ from ..._inventory.node_metadata import node_metadata
 from ..._rules.preflight.rules_cni import other_family_first
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.inputs import NO_RESULTS, PerHost, Result
-from ..._run.step import Plans, RoleStep, Steps, cluster_step, cluster_step_on_demand, on_demand
+from ..._run.step import RoleStep, Steps, cluster_step, cluster_step_on_demand, on_demand
 from ..charts import cilium
 from ..windows import windows_worker
 from . import hardening, new_nodes
@@ -295,6 +295,11 @@ def verification_plan(host: Host, *, verified: Result, networks: PerHost, chart:
     return {"pods": due and not verified["awaits_network"]}
 
 
+def registered_nodes(_host: Host) -> dict[str, Any]:
+    """The module has no options."""
+    return {}
+
+
 STEPS: Steps = {
     "bridge": RoleStep("cni", "cni_bridge", bridge),
     "components": RoleStep("cluster_verify", "node_verify", components),
@@ -308,12 +313,7 @@ STEPS: Steps = {
     "dns": cluster_step("cni", "coredns_spread", dns),
     "verification": cluster_step("cluster_verify", "cluster_verify", verification),
     "upgrade_dns": cluster_step_on_demand("upgrade_cluster", "coredns_spread", dns_after_drains),
-    "registered_nodes": cluster_step_on_demand("cluster_plan", "registered_nodes", lambda _: {}),
+    "registered_nodes": cluster_step_on_demand("cluster_plan", "registered_nodes", registered_nodes),
     "pod_subnets": cluster_step_on_demand("cni", "pod_cidr_info", pod_subnets),
     "test_pods": cluster_step_on_demand("cluster_verify", "verify_pods", test_pods),
-}
-PLANS: Plans = {
-    "approve_kubelet_certificates": refuse_self_signed,
-    "cluster_verify": verification_plan,
-    "pod_network_manifest": check_manifest,
 }

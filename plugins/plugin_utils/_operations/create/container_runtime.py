@@ -13,7 +13,7 @@ from ..._inventory import bundled_runtime
 from ..._run.host import ROLES, Host
 from ..._run.inputs import PerHost
 from ..._run.maintenance import Disruption, DryRun
-from ..._run.step import Plans, RoleStep, Steps, on_demand
+from ..._run.step import RoleStep, Steps, on_demand
 from .bundle_files import manifest
 from .container_runtime_files import container_runtime_files
 from .runtime_restart_batches import runtime_restart_batches
@@ -214,7 +214,4 @@ def restarts(host: Host, *, installed: PerHost, written: PerHost) -> dict[str, l
 STEPS: Steps = {
     "container_runtime_files": RoleStep("container_runtime", "managed_files", files),
     "container_runtime_restart": on_demand("container_runtime", "runtime_restart", restart, disrupts=disrupts),
-}
-PLANS: Plans = {
-    "container_runtime_restarts": restarts,
 }

@@ -15,7 +15,7 @@ from ....module_utils._host.runtime.model import RUNTIMES
 from ..._inventory.bundled_runtime import SOURCES
 from ..._rules import runtime_upstream
 from ..._run.host import Host
-from ..._run.step import Plans, RoleStep, Steps
+from ..._run.step import RoleStep, Steps
 from .container_runtime import (
     another_version,
     externally_managed,
@@ -248,7 +248,4 @@ def _fallback(host: Host) -> dict[str, Any] | None:
 STEPS: Steps = {
     "container_runtime_package": RoleStep("container_runtime", "packages", packages),
     "container_runtime_bundle": RoleStep("container_runtime", "bundle_install", bundle),
-}
-PLANS: Plans = {
-    "container_runtime": plan,
 }

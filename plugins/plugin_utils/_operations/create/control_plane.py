@@ -22,7 +22,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.etcd_members import etcd_members
 from ..._run.host import ROLES, Host, unique
 from ..._run.maintenance import ETCD, Disruption, DryRun, of_plan
-from ..._run.step import Plans, RoleStep, Steps, on_demand
+from ..._run.step import RoleStep, Steps, on_demand
 from ..nodes import endpoint
 from . import api_server_files, as_stored, dns, hardening, new_nodes
 from .api_server_defaults import api_server_defaults
@@ -389,8 +389,4 @@ STEPS: Steps = {
     "etcd_client": RoleStep("control_plane", "cert_issue", etcd_client),
     "kubeadm_validate": on_demand("control_plane", "kubeadm_validate", documents),
     "settle_etcd": on_demand("control_plane", "etcd_instance", settle_etcd, disrupts=etcd_disruption),
-}
-PLANS: Plans = {
-    "control_plane": plan,
-    "control_plane_revival": revival,
 }

@@ -147,7 +147,7 @@ def _of_load_balancer(host: Host) -> dict[str, Any] | None:
     return _of_etcd_host(host) if _balances(host) and host.name not in host.group("etcd") else None
 
 
-def _of_endpoint(host: Host) -> dict[str, Any] | None:
+def of_endpoint(host: Host) -> dict[str, Any] | None:
     """For the plan of move_endpoint: only load balancers open the endpoint's port."""
     return rules(host) if _balances(host) else None
 
@@ -156,5 +156,5 @@ STEPS: Steps = {
     "firewall": RoleStep("node_prep", "node_firewall", rules),
     "etcd_firewall": RoleStep("etcd", "node_firewall", _of_etcd_host),
     "load_balancer_firewall": RoleStep("load_balancer", "node_firewall", _of_load_balancer),
-    "endpoint_firewall": on_demand("move_endpoint", "node_firewall", _of_endpoint),
+    "endpoint_firewall": on_demand("move_endpoint", "node_firewall", of_endpoint),
 }

@@ -12,7 +12,7 @@ from ....module_utils._etcd.access import CLIENT_PORT
 from ....module_utils._network.load_balancer import kind
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host
-from ..._run.step import Plans, RoleStep, Steps, on_demand
+from ..._run.step import RoleStep, Steps, on_demand
 from ..nodes import endpoint
 
 LOOPBACK = ("127.0.0.1", "::1")
@@ -117,7 +117,4 @@ def after_join(host: Host) -> dict[str, Any] | None:
 STEPS: Steps = {
     "load_balancer": RoleStep("load_balancer", "load_balancer", balancer),
     "load_balancer_kubelet": on_demand("load_balancer", "load_balancer", after_join),
-}
-PLANS: Plans = {
-    "load_balancer": plan,
 }

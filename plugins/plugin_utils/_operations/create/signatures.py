@@ -26,7 +26,6 @@ from ....module_utils._kube.static_pod import KUBERNETES
 from ..._inventory import reading
 from ..._plan import signature
 from ..._run.host import Host, unique
-from ..._run.step import Plans
 
 SIGNERS = "kubeops_bundle_signers"
 SIGN = "run build_bundle with bundle_signing_key, and copy the whole bundle again"
@@ -169,6 +168,3 @@ def of_addons(host: Host) -> None:
     """Charts and manifests are compared with the bundle's manifest when they are read."""
     if host.setting("kubeops_package_source") == "bundle":
         require_signed(host, _bundle(host, host.get("kubeops_bundle")))
-
-
-PLANS: Plans = {"signatures": of_inventory, "upgrade_signatures": of_upgrade, "addons_signatures": of_addons}

@@ -14,7 +14,7 @@ from ....module_utils._network.reachability import OPEN
 from ..._rules.preflight import rules_vip
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
-from ..._run.step import Plans, Steps, on_demand
+from ..._run.step import Steps, on_demand
 from . import load_balancer
 
 # keepalived needs two successful health checks, and then three missed advertisements, before it takes the address.
@@ -125,7 +125,4 @@ STEPS: Steps = {
     "virtual_address_unused": on_demand("load_balancer", "reachability", probe_unused, refuse=refuse_used),
     "virtual_address_election": on_demand("load_balancer", "reachability", election),
     "virtual_address_connection": on_demand("load_balancer", "reachability", connection, refuse=require_connection),
-}
-PLANS: Plans = {
-    "virtual_address": require_one_holder,
 }

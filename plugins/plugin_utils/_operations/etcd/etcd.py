@@ -16,7 +16,7 @@ from ..._inventory.etcd_group import etcd_group
 from ..._inventory.etcd_members import etcd_members
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost, Result
-from ..._run.step import Plans, RoleStep, Steps, on_demand
+from ..._run.step import RoleStep, Steps, on_demand
 from ..create.control_plane import etcd_of_others, external_etcd
 from .environment_file import environment_file
 
@@ -326,19 +326,24 @@ def refuse_unhealthy(host: Host, told: Mapping[str, Any]) -> None:
         raise KubeopsError("the etcd member is not healthy")
 
 
+def binaries(host: Host) -> dict[str, Any] | None:
+    """Options of bundle_install for the role etcd."""
+    return bundle(host, "etcd")
+
+
+def served_certificates(_host: Host) -> dict[str, Any]:
+    """Options of cert_check."""
+    return {"groups": ["etcd"]}
+
+
 STEPS: Steps = {
-    "etcd_bundle": RoleStep("etcd", "bundle_install", lambda host: bundle(host, "etcd")),
+    "etcd_bundle": RoleStep("etcd", "bundle_install", binaries),
     "etcd_certificates": RoleStep("etcd", "cert_issue", certificates),
     "etcd_member": RoleStep("etcd", "etcd_instance", member),
     "etcd_agreed": RoleStep("etcd", "etcd_verify", agreed),
     "etcd_authority": on_demand("etcd", "cert_authority", authority),
-    "etcd_served": on_demand("etcd", "cert_check", lambda _: {"groups": ["etcd"]}, refuse=refuse_unserved),
+    "etcd_served": on_demand("etcd", "cert_check", served_certificates, refuse=refuse_unserved),
     "etcd_health": on_demand("etcd", "etcd_member", health, refuse=refuse_unhealthy),
     "etcd_unit": on_demand("etcd", "managed_files", unit_files),
     "etcd_verification": on_demand("etcd", "etcd_verify", verification),
-}
-PLANS: Plans = {
-    "etcd_addresses": refuse_moves,
-    "etcd_data": refuse_lost_data,
-    "etcd_turns": turns,
 }

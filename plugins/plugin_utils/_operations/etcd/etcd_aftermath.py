@@ -14,7 +14,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.schema import LEFT_ALONE
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.inputs import PerHost, Result
-from ..._run.step import SHOWN, Plans, Steps, on_demand
+from ..._run.step import SHOWN, Steps, on_demand
 from .etcd import listed
 
 
@@ -96,9 +96,4 @@ def _names(host: Host, hosts: list[str]) -> list[str]:
 
 STEPS: Steps = {
     "etcd_aftermath_readiness": on_demand("etcd", "nodes_ready", readiness, refuse=require_ready),
-}
-PLANS: Plans = {
-    "etcd_aftermath_awaited": awaited,
-    "etcd_aftermath_left": left,
-    "etcd_aftermath_versions": versions,
 }

@@ -20,7 +20,6 @@ from ..._run.host import Host, named
 from ..._run.inputs import PerHost, Result
 from ..._run.output_path import warn_if_lost
 from ..._run.run_result import reported
-from ..._run.step import Plans
 from . import etcd
 from .etcd_backup_settings import etcd_backup_settings
 from .etcd_rescue_quorum import etcd_rescue_quorum
@@ -235,12 +234,3 @@ def metrics(host: Host, *, taken: Result, failures: Sequence[str]) -> dict[str, 
     """Return the metric files. The metrics of the last success are kept if this backup failed."""
     texts = status.files(host["etcd_backup_metric_directory"], taken["manifest"], success=not failures)
     return {"files": [{"path": path, "content": text, "backup": False} for path, text in texts.items()]}
-
-
-PLANS: Plans = {
-    "etcd_backup_request": refuse,
-    "etcd_backup_taker": taker,
-    "etcd_backup_parts": parts,
-    "etcd_backup_outcome": outcome,
-    "etcd_backup_places": places,
-}

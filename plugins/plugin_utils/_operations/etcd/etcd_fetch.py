@@ -24,7 +24,7 @@ from ....module_utils._etcd.retention import Entry, is_postdated
 from ....module_utils._etcd.ship import catalog, ship
 from ....module_utils._etcd.ship.proxy import Proxy
 from ..._run.host import Host
-from ..._run.step import SHOWN, Plans
+from ..._run.step import SHOWN
 from .etcd_backup_settings import etcd_backup_settings
 
 NEWEST, BEFORE = "newest", "before:"
@@ -160,6 +160,3 @@ def _on_controller(host: Host, entry: Mapping[str, Any]) -> Mapping[str, Any]:
         what = f"The controller cannot read {path}, the {option} for {entry['host'] or entry['endpoint']}"
         raise Refusal(what, fix=f"set etcd_fetch_{option} to a file on the controller")
     return {**entry, option: str(path)}
-
-
-PLANS: Plans = {"etcd_fetch": fetch, "etcd_fetch_listing": listing}

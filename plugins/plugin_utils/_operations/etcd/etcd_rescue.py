@@ -15,7 +15,7 @@ from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import Disruption, DryRun
 from ..._run.output_path import warn_if_lost
-from ..._run.step import Plans, Steps, on_demand
+from ..._run.step import Steps, on_demand
 from .etcd import connection, external, hosts, left_out, listed, members, own, own_connection
 from .etcd_rescue_choice import etcd_rescue_choice
 from .etcd_rescue_quorum import etcd_rescue_quorum
@@ -277,13 +277,4 @@ def refuse_older(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost
 
 STEPS: Steps = {
     "etcd_rescue_replacement": on_demand("etcd", "etcd_instance", replacement, disrupts=disruption),
-}
-PLANS: Plans = {
-    "etcd_rescue_member": refuse_member,
-    "etcd_rescue_request": refuse_request,
-    "etcd_rescue_quorum": quorum,
-    "etcd_rescue_permission": refuse_quorum,
-    "etcd_rescue_saved": refuse_unsaved,
-    "etcd_rescue_choice": choose,
-    "etcd_rescue_newest": refuse_older,
 }

@@ -16,7 +16,7 @@ from ....module_utils._etcd import access, envelope, packing, snapshot_store
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost, Result
-from ..._run.step import SHOWN, Plans
+from ..._run.step import SHOWN
 from . import decrypted
 from .etcd import bundle, connection, external, hosts, left_out, listed, members, own
 from .etcd_aftermath import version_warning
@@ -322,14 +322,3 @@ def cluster(host: Host, *, bare: Sequence[str]) -> dict[str, Any] | None:
         "members": [member["name"] for member in found],
         "excused": [member["name"] for member in found if member["host"] not in startable(host, bare)],
     }
-
-
-PLANS: Plans = {
-    "etcd_restore_request": refuse_request,
-    "etcd_restore_settings": refuse_data_dir,
-    "etcd_restore_certificates": refuse_unfit,
-    "etcd_restore_snapshot": refuse_snapshot,
-    "etcd_restore_together": refuse_partial,
-    "etcd_restore_roles": roles,
-    "etcd_rescue_settings": refuse_settings,
-}

@@ -23,7 +23,7 @@ from ..._run.control_plane import GROUP, TRY_NEXT, ControlPlanes
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import ETCD, Disruption, Maintenance, error_of
-from ..._run.step import SHOWN, Plans, Steps, procedure
+from ..._run.step import SHOWN, Steps, procedure
 from ..._run.vault import Vault
 from . import etcd
 
@@ -268,4 +268,3 @@ STEPS: Steps = {
     "maintain_etcd_member": procedure(ROLE, defragment),
     "maintain_etcd_verify": procedure(ROLE, verify),
 }
-PLANS: Plans = {"maintain_etcd_hosts": require_hosts, "maintain_etcd_summary": summary}

@@ -23,7 +23,7 @@ from ..._inventory.schema import BY_NAME
 from ..._run import controller_file, observed, output_path
 from ..._run.host import Host
 from ..._run.inputs import PerHost
-from ..._run.step import SHOWN, Plans, Steps, on_demand
+from ..._run.step import SHOWN, Steps, on_demand
 from ..._run.vault import Vault
 
 VARIABLE = "diagnose_cluster_archive"
@@ -131,4 +131,3 @@ def _write(path: Path, data: bytes) -> None:
 
 
 STEPS: Steps = {"records": on_demand("diagnose_cluster", "node_records", records)}
-PLANS: Plans = {"diagnose_cluster_archive": save}

@@ -25,7 +25,7 @@ from ..._run import observed
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost, Result
 from ..._run.run_result import reported
-from ..._run.step import Plans, Steps, cluster_step_on_demand, on_demand
+from ..._run.step import Steps, cluster_step_on_demand, on_demand
 from ..create import cluster
 from ..etcd import etcd
 from ..etcd.etcd_backup_settings import etcd_backup_settings
@@ -189,10 +189,4 @@ def report(
 STEPS: Steps = {
     "node_health": on_demand("check_cluster", "node_health", node),
     "cluster_health": cluster_step_on_demand("check_cluster", "cluster_health", whole, patience=0),
-}
-PLANS: Plans = {
-    "check_cluster_begin": begin,
-    "check_cluster_version": running_version,
-    "check_cluster_owner": ownership,
-    "check_cluster": report,
 }

@@ -21,7 +21,7 @@ from ..._run.host import Host, unique
 from ..._run.inputs import NO_RESULTS, PerHost, Result
 from ..._run.output_path import as_json
 from ..._run.run_result import reported
-from ..._run.step import Plans, Steps, on_demand
+from ..._run.step import Steps, on_demand
 from ..._run.vault import Vault
 from ..create.cluster import node_name
 from ..etcd import etcd
@@ -216,7 +216,4 @@ def conclude(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHo
 STEPS: Steps = {
     "evidence": on_demand("diagnose_cluster", "node_evidence", evidence),
     "pod_paths": on_demand("diagnose_cluster", "node_paths", paths),
-}
-PLANS: Plans = {
-    "diagnose_cluster": conclude,
 }

@@ -15,7 +15,6 @@ from ..._rules.inventory import rules_environment
 from ..._rules.inventory.rules_environment import VARIABLE
 from ..._run.host import Host, named, unique
 from ..._run.inputs import Result
-from ..._run.step import Plans
 
 ROLE = "drill_node_failure"
 RESULT_WIDTH = 7
@@ -103,9 +102,3 @@ def judged(what: str, seconds: Mapping[str, float], targets: Mapping[str, int], 
     if missed and fail:
         raise KubeopsError("\n".join(lines), fix="; ".join(FASTER[name] for name in missed))
     return {"shown": lines, "missed": missed, "seconds": dict(seconds)}
-
-
-PLANS: Plans = {
-    "drill_node_failure": chosen,
-    "drill_node_failure_result": result,
-}

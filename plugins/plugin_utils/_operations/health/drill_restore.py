@@ -18,7 +18,6 @@ from ....module_utils._operations.rehearsal import place
 from ..._inventory.schema import GROUPS
 from ..._run.host import Host, named
 from ..._run.inputs import Result
-from ..._run.step import Plans
 from ..etcd import decrypted
 from . import drill
 
@@ -116,9 +115,3 @@ def result(host: Host, *, stored: Result, plan: Result, done: Result) -> dict[st
     what = f"Restore of {plan['backup']} on {plan['host']}, {done['objects']} objects"
     judged = drill.judged(what, seconds, targets, fail=fail)
     return {**judged, "shown": [*judged["shown"], *table(findings).splitlines()], "findings": done["findings"]}
-
-
-PLANS: Plans = {
-    "drill_restore": chosen,
-    "drill_restore_result": result,
-}

@@ -20,9 +20,8 @@ from ..._run import observed
 from ..._run.host import Host, named
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import Disruption, DryRun
-from ..._run.step import Plans, Steps, on_demand
+from ..._run.step import Steps, on_demand
 from ..create import cluster, container_runtime, control_plane, kubernetes_packages, load_balancer, node_prep
-from ..nodes import maintenance
 from . import diagnosis
 
 # The steps of create_cluster that write each component's files.
@@ -171,11 +170,5 @@ def disruption(_host: Host, _dry_run: DryRun, *, planned: Result) -> Disruption 
 
 
 STEPS: Steps = {
-    # Only the load balancers are told: a damaged node may be unable to leave the Service kubernetes by itself.
-    **maintenance.steps("repair_cluster", lambda _host: Disruption((), repair=True)),
     "repair_objects": on_demand("repair_cluster", "node_repair", restore_objects, disrupts=disruption),
-}
-PLANS: Plans = {
-    "diagnose_cluster_suspects": suspects,
-    "repair_cluster": plan,
 }

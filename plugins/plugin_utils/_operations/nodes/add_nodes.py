@@ -14,7 +14,6 @@ from ..._plan.decide import Change
 from ..._run import local_balancers
 from ..._run.host import Host, named, unique
 from ..._run.inputs import Result
-from ..._run.step import Plans
 from ..create import control_plane, firewall
 from ..windows.linux_only import refuse_unconnected
 
@@ -81,8 +80,3 @@ def changes(host: Host, hosts: Mapping[str, list[str]]) -> Iterator[Change]:
     for name in hosts["alone"]:
         reason = "with its current flags, it would bootstrap a new cluster after a disk loss"
         yield Change("control_plane", name, "restart etcd after other members have joined", reason, 15, False)
-
-
-PLANS: Plans = {
-    "add_nodes": chosen,
-}

@@ -10,7 +10,6 @@ from typing import Any
 from ..._inventory.schema import GROUPS
 from ..._run import local_balancers, ssh_keepalive
 from ..._run.host import Host, named, unique
-from ..._run.step import Plans
 
 # Tasks are delegated to these groups, even outside --limit.
 DELEGATES = ("control_plane", "etcd", "load_balancers")
@@ -26,6 +25,3 @@ def keepalive(host: Host) -> dict[str, Any]:
     delegates = (*DELEGATES, "workers") if local_balancers.in_use(host) else DELEGATES
     hosts = unique(in_run, *(groups.get(name) or () for name in delegates)) if contacts else []
     return {"hosts": ssh_keepalive.host_variables(hosts, host.hostvars)}
-
-
-PLANS: Plans = {"ssh_keepalive": keepalive}

@@ -18,7 +18,7 @@ from ..._run import local_balancers
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import Disruption, DryRun, of_plan
-from ..._run.step import Plans, Steps, cluster_step_on_demand, on_demand
+from ..._run.step import Steps, cluster_step_on_demand, on_demand
 from ..create import firewall
 from ..windows.linux_only import refuse_windows
 
@@ -168,10 +168,4 @@ STEPS: Steps = {
     "endpoint_node": on_demand("move_endpoint", "api_endpoint", node),
     "node_address": on_demand("change_address", "node_address", address, disrupts=address_disruption),
     "endpoint_cluster": cluster_step_on_demand("move_endpoint", "api_endpoint", cluster),
-}
-PLANS: Plans = {
-    "change_address": balancer_changes,
-    "move_endpoint": refuse_malformed,
-    "move_endpoint_plan": refuse_dropping,
-    "move_endpoint_end": end,
 }

@@ -8,19 +8,21 @@ The procedure itself is in _run/maintenance.py.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Any
+from typing import Any, Optional
 
 from ansible.utils.display import Display
 
 from ..._run import cluster_lock, maintenance
 from ..._run.control_plane import GROUP, ControlPlanes
 from ..._run.host import Host
+from ..._run.inputs import Result
 from ..._run.maintenance import Disruption, Maintenance
-from ..._run.step import Procedure, Steps, procedure
+from ..._run.step import Steps, procedure
 
 display = Display()
+Names = Optional[Sequence[str]]
 
 
 def lock(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[str, Any]:
@@ -49,46 +51,56 @@ def resume(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dic
     return {"changed": bool(returned), "returned": returned}
 
 
-def steps(name: str, disruption: Callable[[Host], Disruption | None]) -> Steps:
-    """The steps NAME_begin, NAME_guard, NAME_shutdown, NAME_end and, for a rescue section, NAME_abort.
-
-    Their input load_balancers, if given, replaces that of the disruption.
-    """
-
-    def step(act: Callable[[Maintenance, Mapping[str, Any]], Mapping[str, Any] | None]) -> Procedure:
-        def run(
-            nodes: ControlPlanes, host: Host, options: Mapping[str, Any], *, load_balancers: Sequence[str] | None = None
-        ) -> Mapping[str, Any]:
-            found = disruption(host)
-            if found and load_balancers is not None:
-                found = replace(found, load_balancers=load_balancers)
-            return (act(Maintenance(nodes, host, host.name, found), options) if found else None) or {}
-
-        return run
-
-    return {
-        f"{name}_begin": procedure(name, step(lambda under_way, _options: under_way.begin())),
-        f"{name}_guard": procedure(name, step(lambda under_way, _options: {"others": under_way.prepare()})),
-        f"{name}_shutdown": procedure(name, step(_shutdown)),
-        f"{name}_end": procedure(name, step(lambda under_way, _options: under_way.end())),
-        f"{name}_abort": procedure(name, step(_abort)),
-    }
+def _maintenance(nodes: ControlPlanes, host: Host, load_balancers: Names, repair: bool = False) -> Maintenance:
+    """A repair only tells the load balancers: a damaged node may be unable to leave the Service."""
+    disruption = Disruption((), repair=True) if repair else Disruption()
+    return Maintenance(nodes, host, host.name, replace(disruption, load_balancers=load_balancers))
 
 
-def _shutdown(under_way: Maintenance, _options: Mapping[str, Any]) -> dict[str, Any]:
+def begin(
+    nodes: ControlPlanes, host: Host, _options: Result, *, load_balancers: Names = None, repair: bool = False
+) -> Result:
+    """Take the node out of the load balancers."""
+    _maintenance(nodes, host, load_balancers, repair).begin()
+    return {}
+
+
+def guard(nodes: ControlPlanes, host: Host, _options: Result, *, load_balancers: Names = None) -> Result:
+    """Refuse unless the cluster can spare the node."""
+    return {"others": _maintenance(nodes, host, load_balancers).prepare()}
+
+
+def prepare_shutdown(nodes: ControlPlanes, host: Host, _options: Result, *, load_balancers: Names = None) -> Result:
     """Run the guard again, because installing packages may have taken minutes."""
+    under_way = _maintenance(nodes, host, load_balancers)
     under_way.prepare()
     return {"changed": bool(under_way.hand_over_address().get("changed"))}
 
 
-def _abort(under_way: Maintenance, options: Mapping[str, Any]) -> None:
+def end(
+    nodes: ControlPlanes, host: Host, _options: Result, *, load_balancers: Names = None, repair: bool = False
+) -> Result:
+    """Verify the node, and add it back."""
+    _maintenance(nodes, host, load_balancers, repair).end()
+    return {}
+
+
+def abort(nodes: ControlPlanes, host: Host, options: Result, *, load_balancers: Names = None) -> Result:
+    """End the maintenance after a failure, in a rescue section."""
+    under_way = _maintenance(nodes, host, load_balancers)
     under_way.abort()
     if options.get("virtual_address"):
         under_way.offer_address()
+    return {}
 
 
 STEPS: Steps = {
     "lock": procedure("maintenance", lock),
     "unlock": procedure("maintenance", unlock),
     "resume_maintenance": procedure("maintenance", resume),
+    "maintenance_begin": procedure("maintenance", begin),
+    "maintenance_guard": procedure("maintenance", guard),
+    "maintenance_prepare_shutdown": procedure("maintenance", prepare_shutdown),
+    "maintenance_end": procedure("maintenance", end),
+    "maintenance_abort": procedure("maintenance", abort),
 }

@@ -20,7 +20,7 @@ from ..._run.control_plane import ControlPlanes
 from ..._run.host import LEAVING, Host, named, unique
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import Disruption, Maintenance
-from ..._run.step import Plans, Steps, procedure
+from ..._run.step import Steps, procedure
 from ..etcd.etcd import listed
 
 CONTROL_PLANE = "control_plane"
@@ -282,12 +282,4 @@ def abort(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, turn
 STEPS: Steps = {
     "removal_begin": procedure("remove_node", begin),
     "removal_abort": procedure("remove_node", abort),
-}
-
-PLANS: Plans = {
-    "remove_node_request": request,
-    "remove_node_doubts": doubts,
-    "remove_node": plan,
-    "remove_node_left": left,
-    "replace_control_plane": refuse_two_plans,
 }

@@ -21,7 +21,6 @@ from ..._inventory.schema import LEFT_ALONE
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.output_path import output_path
-from ..._run.step import Plans
 from ..etcd import etcd
 
 LAST_SNAPSHOTS = "~/kubeops-last-snapshots"
@@ -163,12 +162,3 @@ def left(host: Host) -> dict[str, Any]:
     if skipped := host.group(LEFT_ALONE):
         lines.append(f"Not reset, because they have no connection variables: {', '.join(skipped)}.")
     return {"line": " ".join(lines) or "All machines have been reset."}
-
-
-PLANS: Plans = {
-    "reset_node": refuse_node,
-    "reset_cluster": refuse_cluster,
-    "reset_cluster_snapshot": last_snapshot,
-    "reset_cluster_saved": refuse_unsaved,
-    "reset_cluster_left": left,
-}

@@ -19,7 +19,7 @@ from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host
 from ..._run.inputs import Result
 from ..._run.maintenance import error_of
-from ..._run.step import SHOWN, Plans, Steps, procedure
+from ..._run.step import SHOWN, Steps, procedure
 from . import export, query
 from .source import path_of
 
@@ -145,9 +145,3 @@ def _objects(nodes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> It
 
 
 STEPS: Steps = {"restore_objects_query": procedure(ROLE, matched), "restore_objects_export": procedure(ROLE, exported)}
-PLANS: Plans = {
-    "restore_objects_request": refuse_request,
-    "restore_objects_differences": differences,
-    "restore_objects_changes": changes,
-    "restore_objects_outcome": outcome,
-}

@@ -17,7 +17,6 @@ from ....module_utils._etcd import envelope, identity, packing, sealed, snapshot
 from ....module_utils._etcd.packing import Packer
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
-from ..._run.step import Plans
 from ..etcd import decrypted
 
 DIRECTORY = f"{paths.STATE}/snapshot-objects"
@@ -105,6 +104,3 @@ def _packer(host: Host) -> Packer:
 
 def _temporary() -> str:
     return str(decrypted.directory() / secrets.token_hex(8))
-
-
-PLANS: Plans = {"restore_objects_source": opened, "restore_objects_node": chosen, "restore_objects_discard": discard}

@@ -27,7 +27,6 @@ from ....module_utils._operations.rebuild import needs, stored
 from ..._inventory.live_settings import arguments
 from ..._inventory.playbooks import BY_NAME, ENCRYPTION_CONFIG
 from ..._run.host import Host
-from ..._run.step import Plans
 from ..etcd import decrypted
 
 IDENTITY, DECRYPTION = "rebuild_cluster_identity_file", "rebuild_cluster_decryption_file"
@@ -143,6 +142,3 @@ def _refuse_incomplete(path: str, missing: list[str]) -> None:
 def documents(backup: Mapping[str, Any]) -> tuple[dict[str, Any], dict[str, Any]]:
     """The ClusterConfiguration and the KubeletConfiguration of a verified backup."""
     return yaml.safe_load(str(backup["configuration"])), yaml.safe_load(str(backup["kubelet"])) or {}
-
-
-PLANS: Plans = {"rebuild_cluster_backup": verified}

@@ -21,7 +21,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.live_settings import arguments, canonical
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.inputs import PerHost, Result
-from ..._run.step import SHOWN, Plans
+from ..._run.step import SHOWN
 from ..create import control_plane
 from ..etcd import etcd
 from .backup import documents
@@ -204,10 +204,3 @@ def _changes(host: Host, backup: Result, first: str, members: list[str]) -> Iter
     rows += [("control_plane", name, "join, unless it has", "it is a new node") for name in nodes if name != first]
     rows.append(("cluster", "cluster", "apply the inventory, as create_cluster does", "it may differ from the backup"))
     return (dict(zip(("stage", "host", "change", "reason"), row)) for row in rows)
-
-
-PLANS: Plans = {
-    "rebuild_cluster_request": request,
-    "rebuild_cluster_inventory": inventory,
-    "rebuild_cluster": decide,
-}

@@ -12,7 +12,6 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
-from ..._run.step import Plans
 from ..create.container_runtime import NUMBERS
 from ..create.control_plane import patches
 from ..create.repositories import newest
@@ -98,10 +97,3 @@ def refuse_swap(host: Host, *, needed: PerHost, pending: PerHost) -> None:
             fix="run create_cluster, which keeps swap off across reboots, then run patch_nodes again",
             rule="swap_after_reboot",
         )
-
-
-PLANS: Plans = {
-    "patch_nodes_request": refuse_request,
-    "patch_nodes": needs,
-    "patch_nodes_swap": refuse_swap,
-}

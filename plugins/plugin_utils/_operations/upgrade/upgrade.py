@@ -18,7 +18,6 @@ from ..._rules.upgrade import installed, network
 from ..._run.host import Host, unique
 from ..._run.inputs import Result
 from ..._run.run_result import reported
-from ..._run.step import Plans
 from . import application_urls, maintenance_window
 from .upgrade_order import AUTO
 
@@ -349,16 +348,3 @@ def _counted(account: Mapping[str, Any]) -> str:
         f"{account['requests']} requests, {account['failed']} failed; the slowest took {account['slowest']} s, "
         f"the longest outage was {account['longest_outage']} s{f'; then {gap}' if gap else ''}"
     )
-
-
-PLANS: Plans = {
-    "remove_node_failure": last_failure,
-    "upgrade_cluster_request": refuse_request,
-    "upgrade_cluster_participants": participants,
-    "upgrade_cluster_hop": hop,
-    "upgrade_cluster_next_turn": next_turn,
-    "upgrade_cluster_failure": last_failure,
-    "upgrade_cluster_hop_end": hop_end,
-    "upgrade_cluster_target": refuse_short,
-    "upgrade_cluster_clients": api_seen,
-}

@@ -26,10 +26,9 @@ from ..._run.inputs import Result
 from ..._run.maintenance import ETCD, Disruption, DryRun
 from ..._run.output_path import as_json, output_path
 from ..._run.run_result import reported
-from ..._run.step import Plans, Steps, cluster_step_on_demand, on_demand
+from ..._run.step import Steps, cluster_step_on_demand, on_demand
 from ..create.control_plane import client_files, patches, patches_directory
-from ..nodes import maintenance
-from .upgrade import CONTROL_PLANE, hops, mode, names, order, skipped, unpins_etcd
+from .upgrade import hops, mode, names, order, skipped, unpins_etcd
 
 ON_WORKERS = ("kube-proxy", "coredns", "pause")
 # States of the module control_plane_version.
@@ -147,11 +146,6 @@ def kubeadm(host: Host) -> dict[str, Any]:
     }
 
 
-def disruption(host: Host) -> Disruption | None:
-    """A kubelet of another minor version and a reboot both restart every static pod."""
-    return Disruption() if host["upgrade_cluster_group"] == CONTROL_PLANE else None
-
-
 def kubeadm_disruption(_host: Host, _dry_run: DryRun, *, load_balancers: Sequence[str]) -> Disruption:
     """kubeadm restarts every static pod."""
     return Disruption(load_balancers=load_balancers)
@@ -229,19 +223,15 @@ def snapshot_host(host: Host, *, choice: Result) -> dict[str, str]:
     return {"host": taker(choice["member"]["name"], choice.get("leader", ""), dict(zip(hosts, known)))}
 
 
+def unpin_etcd(_host: Host) -> dict[str, Any]:
+    """Options of control_plane_version."""
+    return {"state": "etcd_unpinned"}
+
+
 STEPS: Steps = {
-    "upgrade_unpin_etcd": cluster_step_on_demand(
-        "upgrade_cluster", "control_plane_version", lambda _host: {"state": "etcd_unpinned"}
-    ),
+    "upgrade_unpin_etcd": cluster_step_on_demand("upgrade_cluster", "control_plane_version", unpin_etcd),
     "upgrade_static_pods": on_demand(
         "upgrade_cluster", "control_plane_version", static_pods, disrupts=static_pods_disruption
     ),
     "upgrade_control_plane": on_demand("upgrade_cluster", "kubeadm_upgrade", kubeadm, disrupts=kubeadm_disruption),
-    **maintenance.steps("upgrade", disruption),
-}
-PLANS: Plans = {
-    "plan_upgrade_request": refuse_request,
-    "plan_upgrade": plan_file,
-    "plan_upgrade_outcome": planned,
-    "upgrade_cluster_snapshot": snapshot_host,
 }

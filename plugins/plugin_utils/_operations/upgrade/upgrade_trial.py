@@ -14,7 +14,7 @@ from ....module_utils._version.version import KubeVersion
 from ..._plan.decide import Change
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
-from ..._run.step import SHOWN, Plans
+from ..._run.step import SHOWN
 from ..create.bundle_files import manifest
 from .upgrade import CONTROL_PLANE, OTHER_HOST, failed, hops
 
@@ -125,11 +125,3 @@ def rollback_images(host: Host, *, planned: Result) -> dict[str, Any] | None:
     if host["upgrade_cluster_package_source"] != "bundle" or not bundled:
         return None
     return {"kubernetes_version": version, "socket": RUNTIMES[host["upgrade_cluster_container_runtime"]].socket}
-
-
-PLANS: Plans = {
-    "upgrade_cluster_trial_failure": failure,
-    "upgrade_cluster_trial_result": conclude,
-    "upgrade_cluster_control_planes": require_control_planes,
-    "upgrade_cluster_rollback": rollback,
-}

@@ -9,7 +9,6 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ..._inventory.schema import LEFT_ALONE
 from ..._run.host import WINDOWS, Host, named, unique
-from ..._run.step import Plans
 
 
 def windows_workers(host: Host) -> list[str]:
@@ -39,6 +38,3 @@ def refuse_unconnected(host: Host) -> None:
             "for SSH, write ansible_shell_type: powershell; otherwise set ansible_connection to psrp or winrm",
             rule="windows.connection",
         )
-
-
-PLANS: Plans = {"windows_connection": refuse_unconnected}

@@ -16,7 +16,7 @@ from ....module_utils._core.finding import some
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import ROLES, WINDOWS, Host
 from ..._run.inputs import PerHost, Result
-from ..._run.step import SHOWN, WINDOWS_ROLE, WRITTEN, Plans, Steps, cluster_step, cluster_step_on_demand
+from ..._run.step import SHOWN, WINDOWS_ROLE, WRITTEN, Steps, cluster_step, cluster_step_on_demand
 from ..._windows import report, state
 from ..create import cluster
 
@@ -123,7 +123,4 @@ STEPS: Steps = {
     "windows_network": cluster_step("cluster_verify", "windows_verify", network),
     "windows_network_after_upgrade": cluster_step_on_demand(WINDOWS_ROLE, "windows_verify", network_after_upgrade),
     "windows_test_pods": cluster_step_on_demand(WINDOWS_ROLE, "windows_verify", workload),
-}
-PLANS: Plans = {
-    "verify_windows": make_report,
 }

@@ -15,7 +15,6 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.node_metadata import node_metadata
 from ..._run.host import WINDOWS, Host
 from ..._run.inputs import NO_RESULTS, PerHost
-from ..._run.step import Plans
 from ..._windows import layout, plan, state, support
 from ..._windows.model import Worker
 from ..create.control_plane import cloud_provider
@@ -155,9 +154,3 @@ def _unlabelled(host: Host) -> list[str]:
     nodes = host.live.get("windows_nodes") or {}
     served = [name for name, node in nodes.items() if node["pod_ready"] or (node["has_pod"] and name in hosts)]
     return sorted(name for name in served if not nodes[name]["labelled"] and name not in inspected)
-
-
-PLANS: Plans = {
-    "windows_worker": decided,
-    "windows_worker_prefetch": prefetched,
-}

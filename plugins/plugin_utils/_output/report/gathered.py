@@ -165,10 +165,10 @@ def _snapshot(path: str, told: Mapping[str, Any]) -> Plain:
 SOURCES: Mapping[str, Callable[[Gathered, Told], None]] = {
     "submit_plan": _plan,
     "upgrade_plan": _road,
-    "role_plan upgrade_cluster_hop_end": _reached,
+    "role_plan upgrade/upgrade.py:hop_end": _reached,
     "api_probe stopped": _api,
-    "role_plan check_certificates": _certificates,
-    "role_plan check_cluster": _check,
+    "role_plan certificates/certificates.py:checked": _certificates,
+    "role_plan health/check.py:report": _check,
     "node_facts": _kubelet,
     "upgrade_node_facts": _kubelet,
     "etcd_snapshot pruned": _kept,

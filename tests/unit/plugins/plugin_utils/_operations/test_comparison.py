@@ -64,9 +64,9 @@ def test_create_cluster_does_what_the_cluster_as_a_whole_lacks() -> None:
     whole = [play for play in plays if "'if_anything_changes'" in str(play.get("hosts"))]
     done = {role for play in whole for role in play.get("roles", ())}
     tasks = [task for play in whole for task in play.get("tasks", ())]
-    done |= {task["kubeops.cluster.node_step"]["name"] for task in tasks if "kubeops.cluster.node_step" in task}
+    done |= {registry.step_of(one["function"]) for task in tasks if (one := task.get("kubeops.cluster.node_step"))}
     compared = {name: step for name, step in comparison.CLUSTER_STEPS.items() if step.compared}
-    assert not [name for name, step in compared.items() if not {name, COLLECTION + step.role} & done]
+    assert not [name for name, step in compared.items() if not {step, COLLECTION + step.role} & done]
 
 
 def test_every_compared_step_has_a_place_in_the_order() -> None:
@@ -76,6 +76,6 @@ def test_every_compared_step_has_a_place_in_the_order() -> None:
 def test_two_files_cannot_declare_the_same_name() -> None:
     files = [ModuleType("first"), ModuleType("second")]
     for file in files:
-        file.PLANS = {"same": len}
-    with pytest.raises(ValueError, match="second declares same in PLANS"):
-        registry.collect(files, "PLANS")
+        file.STEPS = {"same": len}
+    with pytest.raises(ValueError, match="second declares the step same"):
+        registry.collect(files)

@@ -88,7 +88,8 @@ def test_a_report_that_cannot_be_written_is_a_warning(callback: report_callback.
 
 def test_tasks_by_what_they_were_asked_for() -> None:
     asked = report_callback.asked_for
-    assert asked("kubeops.cluster.role_plan", {"role": "check_certificates"}) == "role_plan check_certificates"
+    function = "health/check.py:report"
+    assert asked("kubeops.cluster.role_plan", {"function": function}) == f"role_plan {function}"
     assert asked("kubeops.cluster.api_probe", {"server": "a", "state": "stopped"}) == "api_probe stopped"
     assert asked("kubeops.cluster.submit_plan", {"playbook": "a"}) == "submit_plan"
     assert asked("ansible.builtin.copy", {"state": "stopped"}) == ""

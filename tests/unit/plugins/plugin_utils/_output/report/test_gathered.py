@@ -6,9 +6,10 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.registry import PLANS, STEPS
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report import backups
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report.gathered import SOURCES, Gathered, Told
+
+from tools import role_tasks
 
 OLD = "etcd-production-20261101T010000Z-daily.db"
 NAME = "etcd-production-20261121T010000Z-daily.db"
@@ -104,9 +105,9 @@ def test_an_upgrade_began_where_its_first_plan_says() -> None:
 
     found = gathered(
         ("upgrade_plan", "cp1", planned("1.35.6", "1.36.3")),
-        ("role_plan upgrade_cluster_hop_end", "cp1", {"version": "1.36.3"}),
+        ("role_plan upgrade/upgrade.py:hop_end", "cp1", {"version": "1.36.3"}),
         ("upgrade_plan", "cp1", planned("1.36.3", "1.37.1")),
-        ("role_plan upgrade_cluster_hop_end", "cp1", {"version": ""}),
+        ("role_plan upgrade/upgrade.py:hop_end", "cp1", {"version": ""}),
     )
     assert (found.road["from"], found.road["target"], found.reached) == ("1.35.6", "1.37.1", "1.36.3")
     assert found.road["findings"] == [{"message": "no quorum"}]
@@ -115,6 +116,5 @@ def test_an_upgrade_began_where_its_first_plan_says() -> None:
 
 def test_the_tasks_are_there() -> None:
     """Who renames a step has to do it here, too."""
-    asked = [task.partition(" ") for task in SOURCES]
-    assert {name for action, __, name in asked if action == "node_step"} <= {*STEPS}
-    assert {name for action, __, name in asked if action == "role_plan"} <= {*PLANS}
+    called = {f"role_plan {task.options.get('function')}" for task in role_tasks.below("roles/*/tasks/*.yml")}
+    assert {source for source in SOURCES if source.startswith("role_plan")} <= called
