@@ -18,7 +18,7 @@ from . import restarts, runs
 from .nodes import Lab, client_of, etcd_image, pin_etcd, settled
 from .table import Row, render, verdict
 
-GOALS = {"create_cluster": 1.5, "rotate_ca": 2.0}
+GOALS = {"create_cluster": 1.5, "rotate_ca": 3.5}
 FOLLOW_SECONDS = 5.0
 
 

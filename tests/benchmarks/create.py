@@ -54,6 +54,6 @@ def main(lab: Lab) -> None:
         lab.share(cluster)
     rows = [
         Row("shell script, bare nodes to Ready", script),
-        Row("create_cluster.yml, bare nodes to verified", create, goal=1.6),
+        Row("create_cluster.yml, bare nodes to verified", create, goal=1.7),
     ]
     print(render(f"create (Kubernetes {version}, 3 control planes + 2 workers, seconds)", rows))

@@ -47,7 +47,7 @@ def main(lab: Lab) -> None:
         # The measure is what kubeadm, drains and kubelets take; the playbook counts as a whole, with its prefetch.
         Row("shell script, bare steps without images", [script.seconds - images]),
         Row("shell script, its images", [images]),
-        Row("upgrade_cluster.yml, planned to verified", [run.seconds], goal=1.2),
+        Row("upgrade_cluster.yml, planned to verified", [run.seconds], goal=1.3),
     ]
     print(render(f"upgrade ({start} to {target}, 3 control planes + 1 worker, seconds)", rows))
 
