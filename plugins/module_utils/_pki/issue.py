@@ -14,6 +14,7 @@ import ipaddress
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
+from functools import lru_cache
 from typing import Any, Union
 
 from .._core import interpreter
@@ -342,7 +343,9 @@ def _whole(read: Callable[[bytes], Any], pem: bytes, what: str) -> Any:
         raise KubeopsError(what, seen=f"{type(error).__name__}: {error}"[:200]) from error
 
 
+@lru_cache(maxsize=8)
 def _private_key(pem: bytes) -> PrivateKey:
+    """Loading an RSA key tests its primes, and a CA's key signs many certificates."""
     require_cryptography()
     try:
         key = serialization.load_pem_private_key(pem, password=None)

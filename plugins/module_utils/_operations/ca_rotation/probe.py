@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from functools import lru_cache
 from pathlib import Path
 
 from ..._core import files, paths, processes
@@ -159,7 +160,13 @@ def _leaf(name: str, path: str, pem: bytes, signer: model.Authority) -> model.Le
 
 def _public(path: str) -> bytes:
     key = files.read_bytes(path)
-    return load.private_key(key).public_key if key else b""
+    return _public_part(key) if key else b""
+
+
+@lru_cache(maxsize=16)
+def _public_part(key: bytes) -> bytes:
+    """A stage observes the node many times, and cryptography before 39 tests an RSA key's primes at each load."""
+    return load.private_key(key).public_key
 
 
 def _prints(pem: bytes | None) -> tuple[str, ...]:
