@@ -240,10 +240,10 @@ def _go(module: AnsibleModule, valid_for: Any) -> Plan:
 def _carry_out(module: AnsibleModule, planned: Plan, valid_for: Any) -> None:
     stage, runner = module.params["stage"], Runner(module)
     act.carry_out(runner, planned, valid_for, module.params["kubeconfigs"])
-    for step in _restarts(planned, plan.plan(stage, _observe(module))):
+    for group in plan.restart_groups(_restarts(planned, plan.plan(stage, _observe(module)))):
         # The kubelet may have replaced a static pod meanwhile, for its new manifest or after it lost its leader lease.
-        if step.target == act.KUBELET or step.target in {due.target for due in plan.restarts(_observe(module))}:
-            act.restart(runner, step.target)
+        due = {act.KUBELET, *(step.target for step in plan.restarts(_observe(module)))}
+        act.restart_together(runner, [name for name in group if name in due])
     if stage == model.MOVED and (incoming := _observe(module).service_account.incoming):
         tokens.wait_for_pods(incoming)
     _verify(plan.plan(stage, _observe(module)))

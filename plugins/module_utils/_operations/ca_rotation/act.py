@@ -9,6 +9,7 @@ import os
 import ssl
 import tempfile
 from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from pathlib import Path
 
@@ -69,6 +70,14 @@ def require_spare(planned: Plan) -> None:
     """Before the first file changes: raise Refusal unless the cluster can spare the static pods that restart."""
     if pods := [step.target for step in planned.steps if step.action == plan.RESTART and step.target != KUBELET]:
         guard.require_spare(pods)
+
+
+def restart_together(runner: Runner, names: Sequence[str]) -> None:
+    """Restart these components at the same time. An error is raised only when no restart is under way."""
+    with ThreadPoolExecutor() as pool:
+        restarts = [pool.submit(restart, runner, name) for name in names]
+    for one in restarts:
+        one.result()
 
 
 def restart(runner: Runner, name: str) -> None:

@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
+from itertools import groupby
 
 from ..._core import paths
 from ..._core.plan import Plan, Refused, Step
@@ -133,6 +134,13 @@ def restarts(node: Node, touched: Collection[str] = ()) -> list[Step]:
         if began is not None and newer:
             steps.append(Step(RESTART, component, f"it read {', '.join(newer)} when it started"))
     return steps
+
+
+def restart_groups(steps: Sequence[Step]) -> list[list[str]]:
+    """The components in order. The controller manager and the scheduler do not use each other, and form one group."""
+    together = (expected_certificates.CONTROLLER_MANAGER, expected_certificates.SCHEDULER)
+    groups = groupby((step.target for step in steps), lambda name: together if name in together else (name,))
+    return [list(names) for __, names in groups]
 
 
 def _is_new_client(leaf: model.Leaf, touched: Collection[str]) -> bool:

@@ -3,12 +3,13 @@
 
 from __future__ import annotations
 
+from threading import Barrier
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan, Step
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.ca_rotation import act, model
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.renewal import renew, renewal
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import expected_certificates, issue, load
@@ -71,3 +72,25 @@ def test_a_port_that_serves_the_old_certificate_ends_the_run(tmp_path: Any, monk
     assert "restart kube-apiserver on this node" in caught.value.fix
     shown[0] = new
     act.wait_until_served(None)  # type: ignore[arg-type]
+
+
+def test_only_the_controller_manager_and_the_scheduler_restart_together(monkeypatch: pytest.MonkeyPatch) -> None:
+    steps = tuple(Step("restart", name, "") for name in ca_rotation.plan.READ_ONCE)
+    both, restarted = Barrier(2, timeout=10), list[str]()
+
+    def restart(_runner: object, name: str) -> None:
+        if name in ("kube-controller-manager", "kube-scheduler"):
+            assert restarted == ["etcd", "kube-apiserver"]
+            both.wait()
+        if name == "kube-scheduler":
+            raise KubeopsError("the scheduler is crash looping")
+        restarted.append(name)
+
+    monkeypatch.setattr(ca_rotation, "_observe", lambda _module: None)
+    monkeypatch.setattr(ca_rotation.plan, "plan", lambda *_arguments: Plan(steps))
+    monkeypatch.setattr(ca_rotation.plan, "restarts", lambda _node: steps)
+    monkeypatch.setattr(act, "restart", restart)
+    module: Any = SimpleNamespace(params={"stage": "trusted", "kubeconfigs": []})
+    with pytest.raises(KubeopsError, match="crash looping"):
+        ca_rotation._carry_out(module, Plan(steps), None)
+    assert restarted == ["etcd", "kube-apiserver", "kube-controller-manager"]
