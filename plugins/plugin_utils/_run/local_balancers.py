@@ -93,13 +93,19 @@ class LocalBalancers:
         return {name for result in results.values() for name in result.get("drained", ())}
 
     def _call(self, names: Sequence[str], **options: Any) -> Results:
-        def call(name: str) -> Mapping[str, Any]:
-            result = self.nodes.run_on(name, MODULE, options)
-            # Through JSON, because Ansible's own types carry objects that cannot leave the process.
-            plain: Mapping[str, Any] = json.loads(json.dumps({key: result[key] for key in RETURNED if key in result}))
-            return plain
+        return call_each(self.host, names, lambda name: self.nodes.run_on(name, MODULE, options))
 
-        return fan_out.each(names, call, int(self.host.get("ansible_forks") or constants.DEFAULT_FORKS))
+
+def call_each(host: Host, names: Sequence[str], call: fan_out.Call) -> Results:
+    """Call load balancers of any kind in parallel, and return their results of load_balancer_server."""
+
+    def reduced(name: str) -> Mapping[str, Any]:
+        result = call(name)
+        # Through JSON, because Ansible's own types carry objects that cannot leave the process.
+        plain: Mapping[str, Any] = json.loads(json.dumps({key: result[key] for key in RETURNED if key in result}))
+        return plain
+
+    return fan_out.each(names, reduced, int(host.get("ansible_forks") or constants.DEFAULT_FORKS))
 
 
 def _cut_off(results: Results) -> list[str]:

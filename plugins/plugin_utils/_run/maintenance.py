@@ -39,7 +39,7 @@ from .._inventory.cluster_nodes import cluster_nodes
 from . import cluster_lock
 from .control_plane import GROUP, ControlPlanes
 from .host import Host
-from .local_balancers import LocalBalancers
+from .local_balancers import LocalBalancers, Results, call_each
 
 ETCD, API_SERVER = "etcd", "kube-apiserver"
 WHOLE_NODE = (ETCD, *KUBERNETES)
@@ -192,18 +192,20 @@ class Maintenance:
         """No load balancer may send new connections before any closes the open ones: their clients reconnect."""
         patience = None if self.disruption.repair else OTHERS_SECONDS
         LocalBalancers(self.nodes, self.host).drain(self._node, LINGER_SECONDS, patience)
-        drained: dict[str, Result] = {}
+        drained = call_each(self.host, self._balancers, self._drain)
         try:
-            for name in self._balancers:
-                drained[name] = self._drain(name)
+            self._accept(drained)
             busy = [name for name, result in drained.items() if result.get("sessions")]
-            for name in busy:
-                self._tell(name, server.DRAIN, linger=LINGER_SECONDS if name == busy[0] else 0)
+            self._accept(self._set_each(busy, server.DRAIN, linger=LINGER_SECONDS))
         except KubeopsError:
-            for name in drained:
-                if self._set(name, server.READY, timeout=NO_WAIT).get("failed"):
-                    display.warning(f"{self._node} may still be drained on the load balancer {name}.")
+            self._undo_drain()
             raise
+
+    def _undo_drain(self) -> None:
+        """Also where the call failed: it may have lost its connection after the drain."""
+        for name, result in self._set_each(self._balancers, server.READY, timeout=NO_WAIT).items():
+            if result.get("failed"):
+                display.warning(f"{self._node} may still be drained on the load balancer {name}.")
 
     def _leave_service(self) -> None:
         """It needs writes, which a cluster under repair may reject, so it is never required. _verify undoes it."""
@@ -215,30 +217,30 @@ class Maintenance:
             display.warning(f"API requests of pods may fail while {self._node} is in maintenance: {result.get('msg')}")
 
     def _drain(self, balancer: str) -> Result:
-        result = clock.watch(
+        return clock.watch(
             lambda: self._set(balancer, server.DRAIN, linger=NO_WAIT),
             lambda seen: seen.get("rule") != server.LAST_SERVER,
             0.0 if self.disruption.repair else OTHERS_SECONDS,
         )
-        return self._accepted(balancer, result)
 
     def _return(self, *, wait: bool) -> None:
         """Tell every load balancer, even if one fails."""
         LocalBalancers(self.nodes, self.host).restore(self._node, wait=wait)
         options = {} if wait else {"timeout": NO_WAIT}
-        results = {name: self._set(name, server.READY, **options) for name in self._balancers}
-        for name, result in results.items():
-            self._accepted(name, result)
+        self._accept(self._set_each(self._balancers, server.READY, **options))
 
-    def _tell(self, balancer: str, state: str, **options: int) -> Result:
-        return self._accepted(balancer, self._set(balancer, state, **options))
+    def _set_each(self, balancers: Sequence[str], state: str, **options: int) -> Results:
+        return call_each(self.host, balancers, lambda name: self._set(name, state, **options))
 
     def _set(self, balancer: str, state: str, **options: int) -> Result:
         return self._call(balancer, "load_balancer_server", name=self._node, state=state, **options)
 
-    def _accepted(self, balancer: str, result: Result) -> Result:
-        if not result.get("failed"):
-            return result
+    def _accept(self, results: Results) -> None:
+        for balancer, result in results.items():
+            if result.get("failed"):
+                self._refuse_or_warn(balancer, result)
+
+    def _refuse_or_warn(self, balancer: str, result: Mapping[str, Any]) -> None:
         rule = result.get("rule", "")
         if is_fatal(rule, self.disruption):
             raise Refusal(
@@ -249,7 +251,6 @@ class Maintenance:
             )
         if rule not in (server.NO_HAPROXY, server.UNKNOWN_SERVER):  # these send no client to the API server
             display.warning(f"The load balancer {balancer} was not updated for {self._node}: {result.get('msg')}")
-        return result
 
     def _call(self, host: str, module: str, **options: Any) -> Result:
         return self.nodes.run_on(host, f"kubeops.cluster.{module}", options)

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from itertools import groupby
 from pathlib import Path
 from typing import Any
 
@@ -59,15 +60,17 @@ def removed(scene: Rehearsal, names: str, **variables: Any) -> Any:
 
 
 def course(scene: Rehearsal) -> list[str]:
-    """What came after the plan: module, host and state. At its end, the load balancers act at the same time."""
+    """What came after the plan: module, host and state. The load balancers act at the same time."""
     first = next(place for place, call in enumerate(scene.calls) if call.module == "submit_plan")
     calls = [call for call in scene.calls[first:] if call.module in WATCHED]
     lines = [f"{call.module} {call.host} {call.asked.get('state', '')}".strip() for call in calls]
+    rounds = groupby(lines, lambda line: line.split()[-1] if line.startswith("load_balancer_server ") else line)
+    lines = [line for __, parallel in rounds for line in sorted(parallel)]
     together = sorted(line for line in lines if line.startswith("load_balancer "))
     return [*(line for line in lines if line not in together), *together]
 
 
-OUT = [f"load_balancer_server {name} drain" for name in ("cp2", "cp3", "cp1")]
+OUT = [f"load_balancer_server {name} drain" for name in ("cp1", "cp2", "cp3")]
 WORKS = [
     "node_drain cp1 cordoned",
     *OUT,
@@ -111,16 +114,17 @@ def test_a_removal(tmp_path: Path, names: str, off: list[str], calls: list[str],
     assert said in " ".join(run.stdout.split())
 
 
+UNDONE = [f"load_balancer_server {name} ready" for name in ("cp1", "cp2", "cp3")]
 BACK = [
     "static_pods cp1 started",
     "static_pods cp1 verified",
-    *(f"load_balancer_server {name} ready" for name in ("cp2", "cp3", "cp1")),
+    *UNDONE,
     "node_drain cp1 schedulable",
 ]
 
 
 @pytest.mark.parametrize(
-    ("failing", "calls"), [("load_balancer_server", [*WORKS[:2], *BACK]), ("etcd_member", [*WORKS[:9], *BACK])]
+    ("failing", "calls"), [("load_balancer_server", [*WORKS[:4], *UNDONE, *BACK]), ("etcd_member", [*WORKS[:9], *BACK])]
 )
 def test_a_node_that_cannot_leave_serves_again(tmp_path: Path, failing: str, calls: list[str]) -> None:
     scene = stage(tmp_path, **{failing: {"failed": True, "msg": "there is no way."}})

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import maintenance
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import fan_out, maintenance
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.maintenance import Disruption, Maintenance
 
@@ -51,6 +51,11 @@ def no_lock(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(maintenance, "OTHERS_SECONDS", 0.0)
 
 
+@pytest.fixture(autouse=True)
+def one_process(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(fan_out, "each", lambda names, call, _processes: {name: call(name) for name in names})
+
+
 @pytest.mark.parametrize(
     ("disruption", "answers", "calls", "raises"),
     [
@@ -70,14 +75,15 @@ def no_lock(monkeypatch: pytest.MonkeyPatch) -> None:
         ),
         pytest.param(Disruption(), {"lb2 drain": failed("unreachable")}, WHOLE, False, id="a warning"),
         pytest.param(
-            REQUIRED, {"lb2 drain": failed("unreachable")}, [*WHOLE[:3], "lb1 ready"], True, id="required, and undone"
+            REQUIRED, {"lb2 drain": failed("unreachable")}, [*WHOLE[:3], *BACK], True, id="required, and undone"
         ),
         pytest.param(REQUIRED, {"lb1 ready": failed()}, WHOLE, True, id="the other load balancers get it back"),
         pytest.param(
             REQUIRED, {"act": failed(), "lb1 ready": failed()}, WHOLE, False, id="a second failure hides nothing"
         ),
         pytest.param(
-            Disruption(), {"lb1 drain": failed("load_balancer.last_server")}, WHOLE[:2], True, id="the last API server"
+            Disruption(), {"lb1 drain": failed("load_balancer.last_server")}, [*WHOLE[:3], *BACK], True,
+            id="the last API server",
         ),
         pytest.param(
             Disruption(), {"cp1 prepared": {"others": 0}}, ["cp1 prepared", *WHOLE[4:]], False,
