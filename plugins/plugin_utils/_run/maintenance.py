@@ -21,6 +21,7 @@ in _operations/nodes/maintenance.py.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
@@ -128,12 +129,17 @@ class Maintenance:
         return result
 
     def begin(self) -> None:
-        """Steps 1 to 3. If one fails, the API server is in the load balancers as before."""
+        """Steps 1 to 3. If one fails, the API server is returned to service."""
         if not self.host["ansible_check_mode"]:
             lock_of(self.nodes, self.host).take(cluster_lock.this_holder(self.host))
         if self.disruption.repair or self.prepare():
-            self._leave()
-            self._leave_service()
+            busy, since = self._leave(), clock.monotonic()
+            if self.disruption.repair:  # kube-proxy may hang on this API server, and would not see the Service change
+                self._close(busy, since)
+                self._leave_service()
+            else:
+                self._leave_service()
+                self._close(busy, since)
 
     def prepare(self) -> bool:
         """Step 2. Returns whether the cluster has other control planes."""
@@ -188,17 +194,25 @@ class Maintenance:
         given = self.disruption.load_balancers
         return load_balancers(self.host) if given is None else given
 
-    def _leave(self) -> None:
-        """No load balancer may send new connections before any closes the open ones: their clients reconnect."""
+    def _leave(self) -> list[str]:
+        """Stop new connections. Returns the load balancers that still have open ones."""
         patience = None if self.disruption.repair else OTHERS_SECONDS
         LocalBalancers(self.nodes, self.host).drain(self._node, LINGER_SECONDS, patience)
         drained = call_each(self.host, self._balancers, self._drain)
         try:
             self._accept(drained)
-            busy = [name for name, result in drained.items() if result.get("sessions")]
-            self._accept(self._set_each(busy, server.DRAIN, linger=LINGER_SECONDS))
         except KubeopsError:
             self._undo_drain()
+            raise
+        return [name for name, result in drained.items() if result.get("sessions")]
+
+    def _close(self, balancers: Sequence[str], drained_at: float) -> None:
+        """No load balancer may send new connections before any closes the open ones: their clients reconnect."""
+        linger = max(0, math.ceil(drained_at + LINGER_SECONDS - clock.monotonic()))
+        try:
+            self._accept(self._set_each(balancers, server.DRAIN, linger=linger))
+        except KubeopsError:
+            self.abort()
             raise
 
     def _undo_drain(self) -> None:

@@ -61,8 +61,16 @@ def one_process(monkeypatch: pytest.MonkeyPatch) -> None:
     [
         pytest.param(Disruption(), {}, WHOLE, False, id="all is well"),
         pytest.param(
-            Disruption(), {"lb1 drain": {"sessions": 2}}, [*WHOLE[:3], "lb1 close", *WHOLE[3:]], False,
+            Disruption(), {"lb1 drain": {"sessions": 2}}, [*WHOLE[:4], "lb1 close", *WHOLE[4:]], False,
             id="connections are closed only after every load balancer has drained",
+        ),
+        pytest.param(
+            Disruption(repair=True), {"lb1 drain": {"sessions": 2}}, [*OUT, "lb1 close", *WHOLE[3:]], False,
+            id="a repair frees the clients first",
+        ),
+        pytest.param(
+            REQUIRED, {"lb1 drain": {"sessions": 2}, "lb1 close": failed()}, [*WHOLE[:4], "lb1 close", *WHOLE[5:]],
+            True, id="not closed: it also returns to the Service",
         ),
         pytest.param(Disruption(), {"cp1 prepared": failed()}, WHOLE[:1], True, id="the guard refuses"),
         pytest.param(Disruption(), {"cp1 withdrawn": failed()}, WHOLE, False, id="it stays in the Service"),
@@ -100,6 +108,21 @@ def test_around(disruption: Disruption, answers: dict[str, Any], calls: list[str
     else:
         assert under_way.around(nodes.act) == answers.get("act", {"changed": True})
     assert nodes.calls == calls
+
+
+@pytest.mark.parametrize(("withdrawal", "linger"), [(0.0, 3), (1.9, 2), (6.0, 0)])
+def test_requests_in_flight_get_three_seconds(withdrawal: float, linger: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    sent: list[Mapping[str, Any]] = []
+
+    def run_on(_host: str, _module: str, options: Mapping[str, Any]) -> dict[str, Any]:
+        sent.append(options)
+        return {"sessions": 1}
+
+    nodes: Any = Nodes({})
+    nodes.run_on = run_on
+    monkeypatch.setattr(maintenance.clock, "monotonic", lambda: sum(withdrawal for one in sent if "others" in one))
+    Maintenance(nodes, host(), "cp1", Disruption()).begin()
+    assert [options["linger"] for options in sent[-2:]] == [linger, linger]
 
 
 def test_it_returns_when_the_connection_is_lost() -> None:
