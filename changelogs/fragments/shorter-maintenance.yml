@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+minor_changes:
+  - maintenance of control plane nodes - load balancers are updated in parallel, and the API server leaves the Service
+    ``kubernetes`` while their requests finish.
+  - rotate_ca - a node's controller manager and scheduler restart at the same time.
