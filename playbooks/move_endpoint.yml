@@ -34,7 +34,11 @@
       ansible.builtin.import_role: {name: kubeops.cluster.load_balancer, tasks_from: variables}
 
     - name: Check the SANs of the API server certificates
-      kubeops.cluster.node_step: {function: "nodes/endpoint.py:certificate"}
+      kubeops.cluster.api_endpoint:
+        stage: certificate
+        endpoint: "{{ kubeops_endpoint }}"
+        old_endpoints: "{{ kubeops_old_endpoints | default([], true) }}"
+      when: inventory_hostname in groups['control_plane']
       register: __endpoint_certificate
       check_mode: true
       changed_when: false
@@ -45,7 +49,18 @@
         inputs: {preflight: "{{ __preflight_reachability | default({}) }}"}
 
     - name: Check the firewalls of the load balancers
-      kubeops.cluster.node_step: {function: "create/firewall.py:of_endpoint"}
+      kubeops.cluster.node_firewall:
+        sources: "{{ __endpoint_options.sources }}"
+        own_subnets: "{{ __endpoint_options.own_subnets }}"
+        ports: "{{ __endpoint_options.ports }}"
+        public_ports: "{{ __endpoint_options.public_ports }}"
+        public: "{{ __endpoint_options.public }}"
+        pod_subnets: "{{ __endpoint_options.pod_subnets }}"
+        service_subnets: "{{ __endpoint_options.service_subnets }}"
+        interface: "{{ __endpoint_options.interface }}"
+      vars:
+        __endpoint_options: "{{ lookup('kubeops.cluster.module_options', 'create/firewall.py:of_endpoint') }}"
+      when: __endpoint_options | length > 0
       register: __endpoint_firewall
       check_mode: true
       changed_when: false
@@ -57,7 +72,11 @@
       changed_when: false
 
     - name: Check the kubeconfigs of the nodes
-      kubeops.cluster.node_step: {function: "nodes/endpoint.py:node"}
+      kubeops.cluster.api_endpoint:
+        stage: node
+        endpoint: "{{ kubeops_endpoint }}"
+        old_endpoints: "{{ kubeops_old_endpoints | default([], true) }}"
+      when: group_names | intersect(['control_plane', 'workers']) | length > 0
       register: __endpoint_node
       check_mode: true
       changed_when: false
@@ -94,7 +113,10 @@
   any_errors_fatal: true
   tasks:
     - name: Reissue the API server certificate
-      kubeops.cluster.node_step: {function: "nodes/endpoint.py:certificate"}
+      kubeops.cluster.api_endpoint:
+        stage: certificate
+        endpoint: "{{ kubeops_endpoint }}"
+        old_endpoints: "{{ kubeops_old_endpoints | default([], true) }}"
       throttle: 1
 
 - name: Load balancers - serve both endpoints
@@ -112,7 +134,10 @@
   any_errors_fatal: true
   tasks:
     - name: Connect to an API server at the new endpoint
-      kubeops.cluster.node_step: {function: "nodes/endpoint.py:reached"}
+      kubeops.cluster.api_endpoint:
+        stage: reached
+        endpoint: "{{ kubeops_endpoint }}"
+        old_endpoints: "{{ kubeops_old_endpoints | default([], true) }}"
 
 # Control planes and the first worker one at a time, then the other workers in batches of 25%.
 - name: Nodes - use the new endpoint
@@ -122,7 +147,10 @@
   any_errors_fatal: true
   tasks:
     - name: Update the kubeconfigs and the kubelet
-      kubeops.cluster.node_step: {function: "nodes/endpoint.py:node"}
+      kubeops.cluster.api_endpoint:
+        stage: node
+        endpoint: "{{ kubeops_endpoint }}"
+        old_endpoints: "{{ kubeops_old_endpoints | default([], true) }}"
 
 - name: Cluster - update the endpoint for kube-proxy, joining nodes and kubeadm
   hosts: control_plane

@@ -34,7 +34,10 @@
       run_once: true
 
     - name: Read Kubespray's settings
-      kubeops.cluster.node_step: {function: "adopt/take_over.py:observation"}
+      kubeops.cluster.take_over:
+        service_subnet: "{{ __take_over_options.service_subnet | default(omit) }}"
+      vars:
+        __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'adopt/take_over.py:observation') }}"
       register: __take_over_found
 
     - name: Variables of cni
@@ -78,21 +81,42 @@
       ansible.builtin.import_role: {name: kubeops.cluster.cluster_plan, tasks_from: variables, rolespec_validate: false}
 
     - name: Validate the kubeadm configuration
-      kubeops.cluster.node_step: {function: "create/control_plane.py:documents"}
+      kubeops.cluster.kubeadm_validate:
+        cluster: "{{ __take_over_options.cluster }}"
+        node: "{{ __take_over_options.node }}"
+      vars:
+        __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
       when: inventory_hostname in groups['control_plane']
 
     - name: Plan the take-over of the node
-      kubeops.cluster.node_step:
-        function: adopt/take_over.py:everything
-        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
+      kubeops.cluster.take_over:
+        parts: "{{ __take_over_options.parts }}"
+        endpoint: "{{ __take_over_options.endpoint }}"
+        old_endpoints: "{{ __take_over_options.old_endpoints }}"
+        api_port: "{{ __take_over_options.api_port }}"
+        unit_files: "{{ __take_over_options.unit_files }}"
+        bin_dir: "{{ __take_over_options.bin_dir }}"
+        cluster: "{{ __take_over_options.cluster | default(omit) }}"
+        node: "{{ __take_over_options.node | default(omit) }}"
+      vars:
+        __take_over_options: >-
+          {{ lookup('kubeops.cluster.module_options', 'adopt/take_over.py:everything',
+                    old_endpoints=__take_over.old_endpoints) }}
       register: __take_over_parts
       check_mode: true
       changed_when: ansible_check_mode and __take_over_parts.changed
 
     - name: Plan containerd's configuration
-      kubeops.cluster.node_step: {function: "create/container_runtime.py:files"}
+      kubeops.cluster.managed_files:
+        files: "{{ __take_over_options.files }}"
+        prune: "{{ __take_over_options.prune }}"
+        services: "{{ __take_over_options.services }}"
+      vars:
+        __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'create/container_runtime.py:files') }}"
+      when:
+        - inventory_hostname in __take_over.runtimes
+        - __take_over_options | length > 0
       register: __take_over_runtime
-      when: inventory_hostname in __take_over.runtimes
       check_mode: true
       changed_when: ansible_check_mode and __take_over_runtime.changed
 
@@ -107,7 +131,10 @@
           changed_when: false
 
         - name: Check the kubeconfigs of the nodes
-          kubeops.cluster.node_step: {function: "nodes/endpoint.py:node"}
+          kubeops.cluster.api_endpoint:
+            stage: node
+            endpoint: "{{ kubeops_endpoint }}"
+            old_endpoints: "{{ kubeops_old_endpoints | default([], true) }}"
           register: __take_over_kubeconfigs
           changed_when: false
 
@@ -163,15 +190,37 @@
       ansible.builtin.import_role: &settings {name: kubeops.cluster.control_plane, tasks_from: variables}
 
     - name: Import the images of the bundle
-      kubeops.cluster.node_step: {function: "create/kubernetes_packages.py:bundle", options: {kinds: [image]}}
+      kubeops.cluster.bundle_install:
+        kinds: "{{ __take_over_options.kinds }}"
+        bundle: "{{ __take_over_options.bundle }}"
+        bundle_on_node: "{{ __take_over_options.bundle_on_node | default(omit) }}"
+        kubernetes_version: "{{ __take_over_options.kubernetes_version }}"
+        control_plane: "{{ __take_over_options.control_plane }}"
+        test_images: "{{ __take_over_options.test_images }}"
+        runtime: "{{ __take_over_options.runtime }}"
+        socket: "{{ __take_over_options.socket }}"
+        tools: "{{ __take_over_options.tools }}"
+        bin_dir: "{{ __take_over_options.bin_dir }}"
+        cni_bin_dir: "{{ __take_over_options.cni_bin_dir }}"
+        allow_version_change: "{{ __take_over_options.allow_version_change }}"
+      vars:
+        __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'adopt/take_over.py:images') }}"
+      when: __take_over_options | length > 0
 
     - name: Write files that kubeadm and the API server read
-      kubeops.cluster.node_step: {function: "create/control_plane.py:files"}
+      kubeops.cluster.managed_files:
+        files: "{{ __take_over_options.files }}"
+      vars:
+        __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:files') }}"
+      when: __take_over_options | length > 0
 
     - name: Pull etcd's image, and issue its certificates
-      kubeops.cluster.node_step:
-        name: take_over_etcd_files
-        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
+      kubeops.cluster.take_over:
+        parts: [etcd_files]
+        cluster: "{{ __take_over_options.cluster }}"
+        node: "{{ __take_over_options.node }}"
+      vars:
+        __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
 
     - name: Write the new variables to the inventory
       kubeops.cluster.node_step:
@@ -180,9 +229,8 @@
       run_once: true
 
     - name: Disable Kubespray's renewal timer
-      kubeops.cluster.node_step:
-        name: take_over_timer
-        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
+      kubeops.cluster.take_over:
+        parts: [timer]
 
 # Control planes and the first worker one at a time, then the other workers in batches of 25%.
 - name: Kubelets - use kubeadm's unit and files
@@ -192,9 +240,11 @@
   any_errors_fatal: true
   tasks:
     - name: Restart the kubelet with kubeadm's unit
-      kubeops.cluster.node_step:
-        name: take_over_kubelet
-        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
+      kubeops.cluster.take_over:
+        parts: [kubelet]
+        unit_files: "{{ __take_over_options.unit_files }}"
+      vars:
+        __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'adopt/take_over.py:kubelet') }}"
 
 - name: Nodes - kernel, Kubernetes packages, container runtime, load balancer
   hosts: *nodes
@@ -210,17 +260,26 @@
     - kubeops.cluster.load_balancer
   tasks:
     - name: Remove Kubespray's binaries if others replace them
-      kubeops.cluster.node_step:
-        name: take_over_binaries
-        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
+      kubeops.cluster.take_over:
+        parts: [binaries]
+        bin_dir: "{{ __take_over_options.bin_dir }}"
+      vars:
+        __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'adopt/take_over.py:binaries') }}"
       throttle: 1
 
     - name: Reissue the API server certificate
-      kubeops.cluster.node_step: {function: "nodes/endpoint.py:certificate"}
+      kubeops.cluster.api_endpoint:
+        stage: certificate
+        endpoint: "{{ kubeops_endpoint }}"
+        old_endpoints: "{{ kubeops_old_endpoints | default([], true) }}"
+      when: inventory_hostname in groups['control_plane']
       throttle: 1
 
     - name: Connect to an API server at the new endpoint
-      kubeops.cluster.node_step: {function: "nodes/endpoint.py:reached"}
+      kubeops.cluster.api_endpoint:
+        stage: reached
+        endpoint: "{{ kubeops_endpoint }}"
+        old_endpoints: "{{ kubeops_old_endpoints | default([], true) }}"
 
 - name: Nodes - use the new endpoint
   hosts: *nodes
@@ -230,7 +289,10 @@
   vars: *moving
   tasks:
     - name: Update the kubeconfigs and the kubelet
-      kubeops.cluster.node_step: {function: "nodes/endpoint.py:node"}
+      kubeops.cluster.api_endpoint:
+        stage: node
+        endpoint: "{{ kubeops_endpoint }}"
+        old_endpoints: "{{ kubeops_old_endpoints | default([], true) }}"
 
 - name: Cluster - use the new endpoint, and take a snapshot
   hosts: *control_planes
@@ -246,15 +308,30 @@
       run_once: true
 
     - name: Point Calico at the new endpoint
-      kubeops.cluster.node_step:
-        name: take_over_clients
-        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
+      kubeops.cluster.take_over:
+        parts: [clients]
+        endpoint: "{{ kubeops_endpoint }}"
+        old_endpoints: "{{ __take_over.old_endpoints }}"
+        cluster: "{{ __take_over_options.cluster }}"
+        node: "{{ __take_over_options.node }}"
+      vars:
+        __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
       run_once: true
 
     - name: Take, verify and test a snapshot
-      kubeops.cluster.node_step:
-        function: adopt/take_over.py:snapshot
-        per_host: {read: __take_over_found}
+      kubeops.cluster.etcd_snapshot:
+        state: "{{ __take_over_options.state }}"
+        cluster_name: "{{ __take_over_options.cluster_name }}"
+        prove: "{{ __take_over_options.prove }}"
+        endpoints: "{{ __take_over_options.endpoints }}"
+        ca_file: "{{ __take_over_options.ca_file }}"
+        cert_file: "{{ __take_over_options.cert_file }}"
+        key_file: "{{ __take_over_options.key_file }}"
+      vars:
+        __take_over_options: >-
+          {{ lookup('kubeops.cluster.module_options', 'adopt/take_over.py:snapshot',
+                    per_host={'read': '__take_over_found'}) }}
+      when: __take_over_options | length > 0
 
 - name: Members of etcd - become static pods, one at a time
   hosts: *control_planes
@@ -267,7 +344,7 @@
 
     - name: Replace the etcd service with a static pod
       kubeops.cluster.node_step:
-        name: take_over_etcd
+        function: adopt/take_over.py:etcd_member
         inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
 - name: API servers - use their node's etcd, one at a time
@@ -281,7 +358,7 @@
 
     - name: Point the API server at its node's etcd
       kubeops.cluster.node_step:
-        name: take_over_api_server
+        function: adopt/take_over.py:api_server
         inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
 - name: Control planes - CoreDNS, kubeadm's configuration and the renewal timer
@@ -294,9 +371,12 @@
       ansible.builtin.import_role: *settings
 
     - name: Replace CoreDNS with kubeadm's
-      kubeops.cluster.node_step:
-        name: take_over_dns
-        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
+      kubeops.cluster.take_over:
+        parts: [dns]
+        cluster: "{{ __take_over_options.cluster }}"
+        node: "{{ __take_over_options.node }}"
+      vars:
+        __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
 
     - name: Start the DNS cache before kubelets use it
       kubeops.cluster.node_step: {function: "create/dns.py:before_kubelets"}
@@ -315,9 +395,10 @@
   any_errors_fatal: true
   tasks:
     - name: Remove nginx-proxy once it has no clients
-      kubeops.cluster.node_step:
-        name: take_over_proxy
-        inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
+      kubeops.cluster.take_over:
+        parts: [proxy]
+        endpoint: "{{ kubeops_endpoint }}"
+        api_port: "{{ kubeops_api_port | default(6443, true) }}"
 
 - name: Apply the inventory to the cluster, and verify it
   ansible.builtin.import_playbook: create_cluster.yml

@@ -14,11 +14,11 @@ description:
   - With O(state=present), creates the namespace C(kubeops-verify) with a DaemonSet that tolerates every taint, waits
     until its pods are ready and asks each of them through the API server's proxy. What an earlier run has left behind
     is removed first.
-  - With O(state=absent), removes the namespace and waits until it is gone.
+  - With O(state=absent), deletes the namespace, without waiting until it is gone.
   - With O(state=verified), notes O(network) in the annotation C(kubeops.io/verified-network) of the Nodes, where
     M(kubeops.cluster.cluster_verify) finds it. So if a verification fails or is killed, the next run repeats it.
     It also removes their taint C(kubeops.io/unverified).
-  - No change is reported for these temporary objects. Does nothing in check mode.
+  - Only a removed taint is reported as a change. Does nothing in check mode.
 author:
   - kubeops.cluster contributors (@kubeops)
 options:
@@ -61,7 +61,7 @@ options:
     type: str
     default: ''
   timeout:
-    description: Seconds to wait for the pods to be ready, or to be gone.
+    description: Seconds to wait for the pods to be ready, and for those of an earlier run to be gone.
     type: int
     default: 120
 extends_documentation_fragment:
@@ -167,7 +167,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
         if module.params["state"] == "verified":
             nodes = [Node(**node) for node in module.params["nodes"]]
             untainted = pods.remember(client, nodes, module.params["network"])
-            return {"changed": False, "pods": [], "findings": [], "untainted": untainted}
+            return {"changed": bool(untainted), "pods": [], "findings": [], "untainted": untainted}
         pods.remove(client)
     return {"changed": False, "pods": [], "findings": []}
 

@@ -6,9 +6,14 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
+from typing import Any
 
-from .._run.step import RoleStep, Steps
+from .._run.host import Host
+from .._run.step import RoleStep, Steps, on_demand
 from . import registry
+from .adopt import take_over
+from .nodes import endpoint
 
 
 def _upgrade_maintenance(name: str) -> RoleStep:
@@ -16,10 +21,40 @@ def _upgrade_maintenance(name: str) -> RoleStep:
     return replace(step, options=lambda host: {} if host["upgrade_cluster_group"] == "control_plane" else None)
 
 
+def _step(module: str, function: str, **fixed: Any) -> RoleStep:
+    return on_demand("", module, partial(registry.function(function), **fixed))
+
+
+def _endpoint(stage: str, *groups: str) -> RoleStep:
+    def options(host: Host) -> dict[str, Any] | None:
+        applies = not groups or any(host.name in host.group(group) for group in groups)
+        return endpoint.stage(stage, host) if applies else None
+
+    return on_demand("", "api_endpoint", options)
+
+
 STEPS: Steps = {
     **registry.STEPS,
     **{f"upgrade_{name}": _upgrade_maintenance(name) for name in ("begin", "guard", "end", "abort")},
     "upgrade_shutdown": _upgrade_maintenance("prepare_shutdown"),
+    "endpoint_firewall": _step("node_firewall", "create/firewall.py:of_endpoint"),
+    "take_over_found": _step("take_over", "adopt/take_over.py:observation"),
+    "take_over_plan": _step("take_over", "adopt/take_over.py:everything"),
+    "take_over_snapshot": _step("etcd_snapshot", "adopt/take_over.py:snapshot"),
+    "view_from_node": _step("node_verify", "create/cluster.py:view_from_node"),
+    "recreated_pods": _step("pod_addresses", "create/cluster.py:recreated_pods"),
+    "etcd_verification": _step("etcd_verify", "etcd/etcd.py:verification"),
+    "etcd_authority": _step("cert_authority", "etcd/etcd.py:authority"),
+    "etcd_unit": _step("managed_files", "etcd/etcd.py:unit_files"),
+    "virtual_address_election": _step("reachability", "create/virtual_address.py:election"),
+    "rehearsal_patches": _step("managed_files", "upgrade/rehearsal.py:patches"),
+    **{
+        f"take_over_{part}": _step("take_over", "adopt/take_over.py:part_options", parts=[part])
+        for part in (*take_over.NODE_PARTS, "etcd_files", *take_over.CLUSTER_PARTS)
+    },
+    "endpoint_certificate": _endpoint("certificate", "control_plane"),
+    "endpoint_node": _endpoint("node", "control_plane", "workers"),
+    "endpoint_reached": _endpoint("reached"),
 }
 DECISIONS = {
     "take_over_request": "adopt/take_over.py:refuse_request",

@@ -32,6 +32,10 @@
     - not ansible_check_mode
 
 - name: Check the components of this control plane
-  kubeops.cluster.node_step:
-    function: create/cluster.py:components
-  when: not __cluster_verify.pods or ansible_check_mode
+  kubeops.cluster.node_verify:
+    node_name: "{{ __cluster_verify_options.node_name }}"
+  vars:
+    __cluster_verify_options: "{{ lookup('kubeops.cluster.module_options', 'create/cluster.py:components') }}"
+  when:
+    - not __cluster_verify.pods or ansible_check_mode
+    - __cluster_verify_options | length > 0

@@ -9,11 +9,19 @@
       register: __cluster_verify_pods
 
     - name: Check pods of other nodes, DNS and components from this node
-      kubeops.cluster.node_step:
-        function: create/cluster.py:view_from_node
-        per_host:
-          verified: __cluster_verify_cluster
-          started: __cluster_verify_pods
+      kubeops.cluster.node_verify:
+        node_name: "{{ __cluster_verify_options.node_name }}"
+        pods: "{{ __cluster_verify_options.pods }}"
+        peers: "{{ __cluster_verify_options.peers }}"
+        pod_to_pod: "{{ __cluster_verify_options.pod_to_pod }}"
+        egress: "{{ __cluster_verify_options.egress }}"
+        dns_address: "{{ __cluster_verify_options.dns_address }}"
+        dns_name: "{{ __cluster_verify_options.dns_name }}"
+      vars:
+        __cluster_verify_options: >-
+          {{ lookup('kubeops.cluster.module_options', 'create/cluster.py:view_from_node',
+                    per_host={'verified': '__cluster_verify_cluster', 'started': '__cluster_verify_pods'}) }}
+      when: inventory_hostname not in groups['windows_workers'] | default([])
   always:
     - name: Remove the test pods
       kubeops.cluster.verify_pods:

@@ -7,9 +7,17 @@
   run_once: true
 
 - name: Configure the bridge and the routes to other nodes
-  kubeops.cluster.node_step:
-    function: create/cluster.py:bridge
-    per_host: {subnets: __cni_subnets}
+  kubeops.cluster.cni_bridge:
+    node_name: "{{ __cni_options.node_name }}"
+    nodes: "{{ __cni_options.nodes }}"
+    mtu: "{{ __cni_options.mtu | default(omit) }}"
+  vars:
+    __cni_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'create/cluster.py:bridge',
+                per_host={'subnets': '__cni_subnets'}) }}
+  when:
+    - inventory_hostname not in groups['windows_workers'] | default([])
+    - __cni_options | length > 0
   register: __cni_result
 
 - name: List the nodes outside this run

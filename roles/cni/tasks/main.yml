@@ -45,10 +45,17 @@
   run_once: true
 
 - name: Recreate pods with a stale address
-  kubeops.cluster.node_step:
-    function: create/cluster.py:recreated_pods
-    inputs: {unreachable: "{{ __cni_unreachable }}"}
-  when: __cni_unreachable.pods | length > 0
+  kubeops.cluster.pod_addresses:
+    node_ranges: "{{ __cni_options.node_ranges | default(omit) }}"
+    timeout: "{{ __cni_options.timeout }}"
+  vars:
+    __cni_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'create/cluster.py:recreated_pods',
+                unreachable=__cni_unreachable) }}
+  when:
+    - __cni_unreachable.pods | length > 0
+    - inventory_hostname not in groups['windows_workers'] | default([])
+    - __cni_options | length > 0
 
 - name: Configure CoreDNS and the DNS cache
   kubeops.cluster.node_step:

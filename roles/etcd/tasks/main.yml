@@ -13,10 +13,28 @@
   any_errors_fatal: true
   block:
     - name: Inspect the member, and refuse an unsafe version change
-      kubeops.cluster.node_step:
-        function: etcd/etcd.py:member
-        inputs: {bundled: "{{ __etcd_bundled.needed | default([]) }}"}
-        options: {state: observed}
+      kubeops.cluster.etcd_instance:
+        state: "{{ __etcd_options.state }}"
+        first: "{{ __etcd_options.first }}"
+        name: "{{ __etcd_options.name }}"
+        address: "{{ __etcd_options.address }}"
+        data_dir: "{{ __etcd_options.data_dir }}"
+        client_port: "{{ __etcd_options.client_port }}"
+        peer_port: "{{ __etcd_options.peer_port }}"
+        settings: "{{ __etcd_options.settings }}"
+        replace: "{{ __etcd_options.replace }}"
+        timeout: "{{ __etcd_options.timeout }}"
+        endpoints: "{{ __etcd_options.endpoints | default(omit) }}"
+        ca_file: "{{ __etcd_options.ca_file | default(omit) }}"
+        cert_file: "{{ __etcd_options.cert_file | default(omit) }}"
+        key_file: "{{ __etcd_options.key_file | default(omit) }}"
+        binary: "{{ __etcd_options.binary }}"
+        version: "{{ __etcd_options.version }}"
+        files: "{{ __etcd_options.files }}"
+      vars:
+        __etcd_options: >-
+          {{ lookup('kubeops.cluster.module_options', 'etcd/etcd.py:member',
+                    bundled=__etcd_bundled.needed | default([]), state='observed') }}
       register: __etcd_observed
 
     - name: Decide which members act at the same time
@@ -32,6 +50,17 @@
         loop_var: __etcd_turn
 
 - name: Verify that all members are one healthy cluster
-  kubeops.cluster.node_step: {function: "etcd/etcd.py:verification"}
+  kubeops.cluster.etcd_verify:
+    endpoints: "{{ __etcd_options.endpoints | default(omit) }}"
+    ca_file: "{{ __etcd_options.ca_file | default(omit) }}"
+    cert_file: "{{ __etcd_options.cert_file | default(omit) }}"
+    key_file: "{{ __etcd_options.key_file | default(omit) }}"
+    members: "{{ __etcd_options.members }}"
+    excused: "{{ __etcd_options.excused }}"
+    content: "{{ __etcd_options.content }}"
+    bin_dir: "{{ __etcd_options.bin_dir }}"
+    timeout: "{{ __etcd_options.timeout }}"
+  vars:
+    __etcd_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd.py:verification') }}"
   run_once: true
   when: not ansible_check_mode

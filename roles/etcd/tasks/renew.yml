@@ -6,7 +6,13 @@
 
 # Also works if the members serve expired certificates. They load new files without a restart.
 - name: Issue certificates
-  kubeops.cluster.node_step: {function: "etcd/etcd.py:certificates"}
+  kubeops.cluster.cert_issue:
+    authority: "{{ __etcd_options.authority }}"
+    certificates: "{{ __etcd_options.certificates }}"
+    valid_for: "{{ __etcd_options.valid_for }}"
+    renew_before: "{{ __etcd_options.renew_before }}"
+  vars:
+    __etcd_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd.py:certificates') }}"
 
 - name: Check that the new certificates are in use
   when: not ansible_check_mode

@@ -9,9 +9,27 @@
 
 # A failure on one host stops the rollout.
 - name: Configure, then start, join, restart or replace the member
-  kubeops.cluster.node_step:
-    function: etcd/etcd.py:member
-    inputs: {bundled: "{{ __etcd_bundled.needed | default([]) }}"}
-    options: {first: "{{ __etcd.first }}"}
+  kubeops.cluster.etcd_instance:
+    state: "{{ __etcd_options.state }}"
+    first: "{{ __etcd_options.first }}"
+    name: "{{ __etcd_options.name }}"
+    address: "{{ __etcd_options.address }}"
+    data_dir: "{{ __etcd_options.data_dir }}"
+    client_port: "{{ __etcd_options.client_port }}"
+    peer_port: "{{ __etcd_options.peer_port }}"
+    settings: "{{ __etcd_options.settings }}"
+    replace: "{{ __etcd_options.replace }}"
+    timeout: "{{ __etcd_options.timeout }}"
+    endpoints: "{{ __etcd_options.endpoints | default(omit) }}"
+    ca_file: "{{ __etcd_options.ca_file | default(omit) }}"
+    cert_file: "{{ __etcd_options.cert_file | default(omit) }}"
+    key_file: "{{ __etcd_options.key_file | default(omit) }}"
+    binary: "{{ __etcd_options.binary }}"
+    version: "{{ __etcd_options.version }}"
+    files: "{{ __etcd_options.files }}"
+  vars:
+    __etcd_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd.py:member',
+                bundled=__etcd_bundled.needed | default([]), first=__etcd.first) }}
   when: inventory_hostname in __etcd_turn
   any_errors_fatal: true

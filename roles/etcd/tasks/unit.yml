@@ -2,4 +2,8 @@
 # For a restore: a member starts only once it has data.
 ---
 - name: Write settings and unit
-  kubeops.cluster.node_step: {function: "etcd/etcd.py:unit_files"}
+  kubeops.cluster.managed_files:
+    files: "{{ __etcd_options.files }}"
+    services: "{{ __etcd_options.services }}"
+  vars:
+    __etcd_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd.py:unit_files') }}"

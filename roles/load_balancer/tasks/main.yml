@@ -20,9 +20,20 @@
   when: __load_balancer.missing | length > 0
 
 - name: Open the firewall
-  kubeops.cluster.node_step:
-    function: create/firewall.py:rules
-  when: load_balancer_type != 'local'
+  kubeops.cluster.node_firewall:
+    sources: "{{ __load_balancer_options.sources }}"
+    own_subnets: "{{ __load_balancer_options.own_subnets }}"
+    ports: "{{ __load_balancer_options.ports }}"
+    public_ports: "{{ __load_balancer_options.public_ports }}"
+    public: "{{ __load_balancer_options.public }}"
+    pod_subnets: "{{ __load_balancer_options.pod_subnets }}"
+    service_subnets: "{{ __load_balancer_options.service_subnets }}"
+    interface: "{{ __load_balancer_options.interface }}"
+  vars:
+    __load_balancer_options: "{{ lookup('kubeops.cluster.module_options', 'create/firewall.py:rules') }}"
+  when:
+    - load_balancer_type != 'local'
+    - __load_balancer_options | length > 0
 
 - name: Exclude haproxy and keepalived from needrestart
   kubeops.cluster.managed_files:
@@ -36,8 +47,12 @@
     function: create/load_balancer.py:balancer
 
 - name: Wait for keepalived to elect the holder of the virtual address
-  kubeops.cluster.node_step:
-    function: create/virtual_address.py:election
+  kubeops.cluster.reachability:
+    virtual_address: "{{ __load_balancer_options.virtual_address }}"
+    election_timeout: "{{ __load_balancer_options.election_timeout }}"
+  vars:
+    __load_balancer_options: "{{ lookup('kubeops.cluster.module_options', 'create/virtual_address.py:election') }}"
+  when: __load_balancer_options | length > 0
   register: __load_balancer_election
 
 - name: Verify that exactly one host holds the virtual address

@@ -51,9 +51,20 @@
     no_block: true
 
 - name: Wait until all members form one healthy cluster
-  kubeops.cluster.node_step:
-    function: etcd/etcd.py:verification
-    options: {timeout: "{{ etcd_timeout }}"}
+  kubeops.cluster.etcd_verify:
+    endpoints: "{{ __rebuild_cluster_options.endpoints | default(omit) }}"
+    ca_file: "{{ __rebuild_cluster_options.ca_file | default(omit) }}"
+    cert_file: "{{ __rebuild_cluster_options.cert_file | default(omit) }}"
+    key_file: "{{ __rebuild_cluster_options.key_file | default(omit) }}"
+    members: "{{ __rebuild_cluster_options.members }}"
+    excused: "{{ __rebuild_cluster_options.excused }}"
+    content: "{{ __rebuild_cluster_options.content }}"
+    bin_dir: "{{ __rebuild_cluster_options.bin_dir }}"
+    timeout: "{{ __rebuild_cluster_options.timeout }}"
+  vars:
+    __rebuild_cluster_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd.py:verification',
+                timeout=etcd_timeout) }}
   run_once: true
 
 - name: Clear the alarms of the snapshot

@@ -21,7 +21,11 @@
   when: not ansible_check_mode
   block:
     - name: Write kubeadm patches to a separate directory
-      kubeops.cluster.node_step: {function: "upgrade/rehearsal.py:patches"}
+      kubeops.cluster.managed_files:
+        files: "{{ __rehearse_upgrade_options.files }}"
+      vars:
+        __rehearse_upgrade_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/rehearsal.py:patches') }}"
+      when: __rehearse_upgrade_options | length > 0
       changed_when: false
 
     - name: Copy this control plane

@@ -54,13 +54,13 @@ def test_refusals_come_before_certificates_and_members(tmp_path: Path) -> None:
     refusals = ["etcd/etcd.py:refuse_moves", OTHER_ETCD]
     installation = [
         "etcd/etcd.py:refuse_lost_data",
-        "etcd/etcd.py:binaries",
-        "etcd/etcd.py:certificates",
-        "etcd/etcd.py:member observed",
-        "etcd/etcd.py:member",
+        "bundle_install",
+        "cert_issue",
+        "etcd_instance observed",
+        "etcd_instance present",
     ]
-    renewal = ["etcd/etcd.py:certificates", "etcd/etcd.py:served_certificates", "etcd/etcd.py:health"]
-    steps = [*refusals, *installation, "etcd/etcd.py:verification", *refusals, *renewal]
+    renewal = ["cert_issue", "etcd/etcd.py:served_certificates", "etcd/etcd.py:health"]
+    steps = [*refusals, *installation, "etcd_verify", *refusals, *renewal]
     assert course(scene, steps, "e1") == steps
 
 
@@ -70,10 +70,10 @@ def test_refusals_come_before_certificates_and_members(tmp_path: Path) -> None:
         (
             True,
             [["e1"]],
-            ["nodes/maintenance.py:lock", "etcd/etcd.py:binaries", "etcd/etcd.py:certificates", "etcd/etcd.py:member"],
+            ["nodes/maintenance.py:lock", "bundle_install", "cert_issue", "etcd_instance present"],
         ),
         (False, [], []),
-        (False, [["e1"]], ["nodes/maintenance.py:lock", "etcd/etcd.py:member"]),
+        (False, [["e1"]], ["nodes/maintenance.py:lock", "etcd_instance present"]),
     ],
 )
 def test_create_cluster_changes_an_etcd_host_only_with_the_lock(
@@ -89,7 +89,7 @@ def test_create_cluster_changes_an_etcd_host_only_with_the_lock(
     assert (
         course(
             scene,
-            ["nodes/maintenance.py:lock", "etcd/etcd.py:binaries", "etcd/etcd.py:certificates", "etcd/etcd.py:member"],
+            ["nodes/maintenance.py:lock", "bundle_install", "cert_issue", "etcd_instance present"],
             "e1",
         )
         == steps
@@ -138,7 +138,7 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
     done = scene.run_plays([play("etcd", role("etcd_rescue", "save"), role("etcd_restore"))], **SETTINGS)
     assert done.returncode == 0, done.stdout + done.stderr
     look = "stat /etc/systemd/system/etcd.service"
-    set_up = [look, "etcd/etcd.py:certificates", "control_plane", "etcd/etcd.py:unit_files", look]
+    set_up = [look, "cert_issue", "control_plane", "managed_files", look]
     save = ["etcd/etcd_rescue.py:refuse_unsaved", "systemd_service stopped", "etcd_salvage"]
     stop = [
         "etcd/etcd_rescue.py:refuse_older",

@@ -24,20 +24,8 @@ PLANS = [task for task in TASKS if task.module == f"{COLLECTION}role_plan"]
 REGISTERED = {task.content.get("register") for task in TASKS} | {
     name for task in TASKS if task.module == "ansible.builtin.set_fact" for name in task.options
 }
-# Roles that name the module of every task that can.
-READABLE = (
-    *("control_plane", "worker", "container_runtime", "windows_worker", "etcd_backup", "etcd_restore", "etcd_rescue"),
-    *("check_certificates", "renew_certificates", "external_ca", "kubelet_client", "kubelet_serving"),
-    *(
-        "issue_kubeconfig",
-        "node_prep",
-        "kubernetes_packages",
-        "upgrade_cluster",
-        "plan_upgrade",
-        "rotate_ca",
-        "etcd_fetch",
-    ),
-)
+# The lookup would compute all of them again for each one.
+TOO_MANY_OPTIONS = 20
 
 
 def where(task: Task) -> str:
@@ -89,11 +77,12 @@ def test_a_planned_task_runs_the_planned_module_with_no_other_option() -> None:
             assert not (step.disrupts or step.refuse or step.whole_cluster), f"{where(task)} needs node_step"
 
 
-def test_every_planned_step_has_a_task() -> None:
+def test_every_step_has_a_task() -> None:
     called = {registry.function(lookup.reference) for __, lookup in COMPUTED}
     called |= {registry.function(task.options["function"]) for task in STEPS}
-    steps = {name: step for name, step in registry.STEPS.items() if step.compared and step.role in READABLE}
-    assert [name for name, step in steps.items() if step.function not in called] == []
+    # Some functions only adapt another one for the comparison.
+    called |= {registry.STEPS[name].function for name in ("etcd_firewall", "load_balancer_firewall", "etcd_agreed")}
+    assert [name for name, step in registry.STEPS.items() if step.function not in called] == []
 
 
 def test_a_task_passes_the_inputs_that_its_functions_take() -> None:
@@ -134,11 +123,12 @@ def test_every_private_variable_that_python_names_is_set_somewhere() -> None:
     assert read - names(r"__\w+", "roles/**/*.yml", "playbooks/**/*.yml", "tests/integration/etcd/*.py") == set()
 
 
-def test_these_roles_use_node_step_only_for_what_a_plain_task_cannot_do() -> None:
+def test_node_step_runs_only_what_a_plain_task_cannot() -> None:
     for task in STEPS:
-        if task.file.parts[0] == "roles" and task.file.parts[1] in READABLE:
-            step = registry.step_of(task.options["function"])
-            assert step.whole_cluster or step.disrupts, where(task)
+        step = registry.step_of(task.options["function"])
+        # failed_when does not apply to the error of a lookup.
+        needed = step.whole_cluster or step.disrupts or step.refuse or task.content.get("failed_when") is False
+        assert needed or len(returned_keys(step.options)) >= TOO_MANY_OPTIONS, where(task)
 
 
 def _connection(secure: bool) -> dict[str, Any]:

@@ -24,10 +24,10 @@ from ..._run import local_balancers
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost, Result
-from ..._run.maintenance import API_SERVER, Disruption, Disrupts, DryRun, of_plan
-from ..._run.step import SHOWN, RoleStep, Steps, on_demand, procedure
+from ..._run.maintenance import API_SERVER, Disruption, DryRun, of_plan
+from ..._run.step import SHOWN, Steps, on_demand, procedure
 from ..._run.vault import Vault
-from ..create import control_plane, kubelet_unit, pod_network_manifest
+from ..create import control_plane, kubelet_unit, kubernetes_packages, pod_network_manifest
 from ..create.cluster import manifest_source
 from ..windows.linux_only import windows_workers
 from . import carried, inventory_update, without_vault
@@ -210,15 +210,32 @@ def observation(host: Host) -> dict[str, Any]:
     return {"service_subnet": host.setting("kubeops_service_subnet")} if host.name in host.group(CONTROL_PLANE) else {}
 
 
-def _options(host: Host, parts: Sequence[str], old_endpoints: Sequence[str]) -> dict[str, Any]:
+def kubelet(_host: Host) -> dict[str, Any]:
+    """kubeadm's unit, for Kubespray's binary."""
+    return {"unit_files": kubelet_unit.files(BIN_DIR)}
+
+
+def binaries(host: Host) -> dict[str, Any]:
+    """Where the package source installs them."""
     from_bundle = host.get("kubernetes_packages_source", host.setting("kubeops_package_source")) == "bundle"
+    return {"bin_dir": (from_bundle and host.get("kubernetes_packages_bin_dir")) or PACKAGES_BIN_DIR}
+
+
+def images(host: Host) -> dict[str, Any] | None:
+    """Options of bundle_install; None without a bundle."""
+    bundle = kubernetes_packages.bundle(host)
+    return {**bundle, "kinds": ["image"]} if bundle else None
+
+
+def part_options(host: Host, parts: Sequence[str], old_endpoints: Sequence[str]) -> dict[str, Any]:
+    """Options of the module take_over."""
     return {
         "parts": list(parts),
         "endpoint": host["kubeops_endpoint"],
         "old_endpoints": list(old_endpoints),
         "api_port": host.setting("kubeops_api_port"),
-        "unit_files": kubelet_unit.files(BIN_DIR),
-        "bin_dir": (from_bundle and host.get("kubernetes_packages_bin_dir")) or PACKAGES_BIN_DIR,
+        **kubelet(host),
+        **binaries(host),
         **({} if {*parts} <= {*NODE_PARTS} else control_plane.documents(host)),
     }
 
@@ -226,8 +243,9 @@ def _options(host: Host, parts: Sequence[str], old_endpoints: Sequence[str]) -> 
 def everything(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
     """All parts of a host, for the plan. One control plane node also plans those of the cluster."""
     control_planes = host.group(CONTROL_PLANE)
-    own = CONTROL_PLANE_PARTS * (host.name in control_planes) + CLUSTER_PARTS * (host.name == control_planes[0])
-    return _options(host, (*NODE_PARTS, *own), old_endpoints)
+    own = CONTROL_PLANE_PARTS if host.name in control_planes else ()
+    shared = CLUSTER_PARTS if host.name == control_planes[0] else ()
+    return part_options(host, (*NODE_PARTS, *own, *shared), old_endpoints)
 
 
 def due(host: Host, *, decided: Result, read: PerHost, parts: PerHost) -> dict[str, Any]:
@@ -250,7 +268,8 @@ def snapshot(host: Host, *, read: PerHost) -> dict[str, Any] | None:
         return None
     urls = [url for member in services[host.name]["members"] for url in member["client_urls"]]
     name = host.setting("kubeops_cluster_name")
-    return {"state": "taken", "cluster_name": name, "prove": True, "endpoints": urls, **services[host.name]["client"]}
+    client = {file: services[host.name]["client"][file] for file in ("ca_file", "cert_file", "key_file")}
+    return {"state": "taken", "cluster_name": name, "prove": True, "endpoints": urls, **client}
 
 
 def member_disruption(_host: Host, dry_run: DryRun) -> Disruption | None:
@@ -269,19 +288,20 @@ def summary(host: Host) -> dict[str, Any]:
     return {SHOWN: lines}
 
 
-def _part(name: str, disrupts: Disrupts | None = None) -> RoleStep:
-    def options(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
-        return _options(host, [name], old_endpoints)
+def etcd_member(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
+    """Replace the etcd service with a static pod."""
+    return part_options(host, ["etcd"], old_endpoints)
 
-    return on_demand(ROLE, "take_over", options, disrupts=disrupts)
+
+def api_server(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
+    """Point the API server at that pod."""
+    return part_options(host, ["api_server"], old_endpoints)
 
 
 STEPS: Steps = {
-    "take_over_found": on_demand(ROLE, "take_over", observation),
-    "take_over_plan": on_demand(ROLE, "take_over", everything),
     "take_over_inventory": procedure(ROLE, inventory),
-    "take_over_snapshot": on_demand(ROLE, "etcd_snapshot", snapshot),
-    **{f"take_over_{name}": _part(name) for name in (*NODE_PARTS, "etcd_files", *CLUSTER_PARTS)},
-    "take_over_etcd": _part("etcd", disrupts=member_disruption),
-    "take_over_api_server": _part("api_server", disrupts=lambda _host, dry_run: of_plan(dry_run())),
+    "take_over_etcd": on_demand(ROLE, "take_over", etcd_member, disrupts=member_disruption),
+    "take_over_api_server": on_demand(
+        ROLE, "take_over", api_server, disrupts=lambda _host, dry_run: of_plan(dry_run())
+    ),
 }

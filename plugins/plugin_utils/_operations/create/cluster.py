@@ -17,7 +17,7 @@ from ..._inventory.node_metadata import node_metadata
 from ..._rules.preflight.rules_cni import other_family_first
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.inputs import NO_RESULTS, PerHost, Result
-from ..._run.step import RoleStep, Steps, cluster_step, cluster_step_on_demand, on_demand
+from ..._run.step import RoleStep, Steps, cluster_step, cluster_step_on_demand
 from ..charts import cilium
 from ..windows import windows_worker
 from . import hardening, new_nodes
@@ -234,7 +234,7 @@ def node_name(host: Host) -> str:
 
 def recreated_pods(host: Host, *, unreachable: Result) -> dict[str, Any] | None:
     """This node's pods with an unreachable address; None where there are none."""
-    return unreachable_pods(host) if node_name(host) in unreachable["pods"] else None
+    return {**unreachable_pods(host), "timeout": 180} if node_name(host) in unreachable["pods"] else None
 
 
 def test_pods(host: Host) -> dict[str, Any]:
@@ -303,8 +303,6 @@ def registered_nodes(_host: Host) -> dict[str, Any]:
 STEPS: Steps = {
     "bridge": RoleStep("cni", "cni_bridge", bridge),
     "components": RoleStep("cluster_verify", "node_verify", components),
-    "recreated_pods": on_demand("cni", "pod_addresses", recreated_pods),
-    "view_from_node": on_demand("cluster_verify", "node_verify", view_from_node),
     "metadata": cluster_step("control_plane", "node_metadata", metadata),
     "kubelet_requests": cluster_step("kubelet_serving", "kubelet_csr_approve", kubelet_requests),
     "windows_pods": cluster_step("cni", "kube_apply", windows_pods),

@@ -25,7 +25,7 @@ from ..._plan.decide import Change
 from ..._rules.preflight.targets import KUBELET, POD_NETWORK
 from ..._run import observed
 from ..._run.host import WINDOWS, Host, unique
-from ..._run.step import RoleStep, Steps, on_demand
+from ..._run.step import RoleStep, Steps
 
 NODES = ("control_plane", "workers")
 GROUPS = (*NODES, WINDOWS, "etcd", "load_balancers")
@@ -156,5 +156,4 @@ STEPS: Steps = {
     "firewall": RoleStep("node_prep", "node_firewall", rules),
     "etcd_firewall": RoleStep("etcd", "node_firewall", _of_etcd_host),
     "load_balancer_firewall": RoleStep("load_balancer", "node_firewall", _of_load_balancer),
-    "endpoint_firewall": on_demand("move_endpoint", "node_firewall", of_endpoint),
 }

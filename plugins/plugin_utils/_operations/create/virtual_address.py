@@ -123,6 +123,5 @@ def require_connection(host: Host, result: Mapping[str, Any]) -> None:
 
 STEPS: Steps = {
     "virtual_address_unused": on_demand("load_balancer", "reachability", probe_unused, refuse=refuse_used),
-    "virtual_address_election": on_demand("load_balancer", "reachability", election),
     "virtual_address_connection": on_demand("load_balancer", "reachability", connection, refuse=require_connection),
 }

@@ -172,19 +172,21 @@ def version(host: Host, bundled: Sequence[str]) -> str:
     return str(host["etcd_version"])
 
 
-def member(host: Host, *, bundled: Sequence[str] = ()) -> dict[str, Any]:
+def member(host: Host, *, bundled: Sequence[str] = (), state: str = "present", first: str = "") -> dict[str, Any]:
     """Options of etcd_instance. bundled: the files that bundle_install needs."""
     same = ("name", "address", "data_dir", "client_port", "peer_port", "settings", "replace", "timeout")
     return {
         **{name: host[f"etcd_{name}"] for name in same},
         **connection(host),
+        "state": state,
+        "first": first,
         "binary": f"{host['__etcd_bin']}/etcd",
         "version": version(host, bundled),
         "files": files(host),
     }
 
 
-def verification(host: Host) -> dict[str, Any]:
+def verification(host: Host, *, timeout: int = 30) -> dict[str, Any]:
     """Return etcd_verify options. Members outside this run may be unreachable; the others were already awaited.
 
     Key hashes are compared only if a member may have been replaced.
@@ -196,13 +198,13 @@ def verification(host: Host) -> dict[str, Any]:
         "excused": [member["name"] for member in found if member["host"] not in host["ansible_play_hosts"]],
         "content": host["etcd_replace"],
         "bin_dir": host["__etcd_bin"],
-        "timeout": 30,
+        "timeout": timeout,
     }
 
 
 def agreed(host: Host) -> dict[str, Any]:
     """Return etcd_verify options for check mode, which does not wait."""
-    return {**verification(host), "timeout": 0}
+    return verification(host, timeout=0)
 
 
 def turns(host: Host, *, inspected: PerHost) -> dict[str, Any]:
@@ -341,9 +343,6 @@ STEPS: Steps = {
     "etcd_certificates": RoleStep("etcd", "cert_issue", certificates),
     "etcd_member": RoleStep("etcd", "etcd_instance", member),
     "etcd_agreed": RoleStep("etcd", "etcd_verify", agreed),
-    "etcd_authority": on_demand("etcd", "cert_authority", authority),
     "etcd_served": on_demand("etcd", "cert_check", served_certificates, refuse=refuse_unserved),
     "etcd_health": on_demand("etcd", "etcd_member", health, refuse=refuse_unhealthy),
-    "etcd_unit": on_demand("etcd", "managed_files", unit_files),
-    "etcd_verification": on_demand("etcd", "etcd_verify", verification),
 }

@@ -30,21 +30,6 @@ def old(host: Host) -> list[str]:
     return [str(endpoint) for endpoint in host.get(OLD) or ()]
 
 
-def certificate(host: Host) -> dict[str, Any] | None:
-    """Options of the module api_endpoint for the API server here; None where there is none."""
-    return stage("certificate", host) if host.name in host.group("control_plane") else None
-
-
-def reached(host: Host) -> dict[str, Any]:
-    """Options of api_endpoint that test the endpoint from this node."""
-    return stage("reached", host)
-
-
-def node(host: Host) -> dict[str, Any] | None:
-    """Options of api_endpoint for this node's kubeconfigs; None on a dedicated load balancer."""
-    return stage("node", host) if host.name in host.group("control_plane") + host.group("workers") else None
-
-
 def stage(name: str, host: Host) -> dict[str, Any]:
     """The options that all stages share."""
     return {"stage": name, "endpoint": host["kubeops_endpoint"], "old_endpoints": old(host)}
@@ -163,9 +148,6 @@ def end(host: Host, *, config_maps: PerHost) -> dict[str, str]:
 
 
 STEPS: Steps = {
-    "endpoint_certificate": on_demand("move_endpoint", "api_endpoint", certificate),
-    "endpoint_reached": on_demand("move_endpoint", "api_endpoint", reached),
-    "endpoint_node": on_demand("move_endpoint", "api_endpoint", node),
     "node_address": on_demand("change_address", "node_address", address, disrupts=address_disruption),
     "endpoint_cluster": cluster_step_on_demand("move_endpoint", "api_endpoint", cluster),
 }

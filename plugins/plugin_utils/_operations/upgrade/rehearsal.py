@@ -12,7 +12,6 @@ from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import ERROR, Finding, table
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
-from ..._run.step import Steps, on_demand
 from ..create.control_plane import patches as patch_files_of
 from ..create.control_plane import patches_directory
 
@@ -65,8 +64,3 @@ def result(host: Host, *, plan: Result, copies: PerHost) -> dict[str, Any]:
         *table(findings).splitlines(),
     ]
     return {"works": works, "shown": lines, "findings": found["findings"]}
-
-
-STEPS: Steps = {
-    "rehearsal_patches": on_demand("upgrade_cluster", "managed_files", patches),
-}

@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+minor_changes:
+  - role_plan, node_step - the option ``function`` names the Python function that a task runs. The values of ``role``
+    and ``name`` keep working.
+bugfixes:
+  - verify_pods - report a change when the taint ``kubeops.io/unverified`` is removed.
