@@ -3,7 +3,8 @@
 - name: Check a cluster every week, and write the result to a file
   hosts: control_plane:workers
   gather_facts: false
+  vars:
+    kubeops_json: "{{ inventory_dir }}/check.json"
   roles:
     - role: kubeops.cluster.check_cluster
       check_cluster_fail_on: error
-      check_cluster_dest: "{{ inventory_dir }}/check.json"

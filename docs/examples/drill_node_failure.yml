@@ -3,7 +3,8 @@
 - name: Simulate a failure of worker w1
   hosts: control_plane:w1
   gather_facts: false
+  vars:
+    node: w1
   roles:
     - role: kubeops.cluster.drill_node_failure
-      drill_node_failure_node: w1
       drill_node_failure_confirm: test

@@ -101,7 +101,7 @@ spec:
               Cluster {{ $labels.cluster }}: not compared with its inventory for {{ humanizeDuration $value }}
             description: >-
               Run the daily check for drift by hand, and read why it fails. If the cluster is gone, remove the file that
-              kubeops_drift_metrics names on the controller.
+              kubeops_metrics names on the controller.
             runbook: docs/plans.md#report-drift
 
         - alert: KubeopsCheckFailed
@@ -128,7 +128,7 @@ spec:
               Cluster {{ $labels.cluster }}: the last regular check is {{ humanizeDuration $value }} old
             description: >-
               Run "ansible-playbook -i hosts.yml kubeops.cluster.check_cluster". If it works, find out why its schedule does
-              not run it. If the cluster is gone, remove the file that check_cluster_metrics names on the controller.
+              not run it. If the cluster is gone, remove the file that kubeops_metrics names on the controller.
             runbook: docs/troubleshooting.md#check-every-week
 
         # Without this alert, a missing metric would silently resolve the other alerts.

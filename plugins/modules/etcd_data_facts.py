@@ -134,7 +134,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     """Inspect the data directory and the snapshots."""
     params = module.params
     data_dir, metrics_url = params["data_dir"], params["metrics_url"]
-    told = ondisk.told(by_manifest=params["static_pod"]) if data_dir else StaticPod()
+    told = ondisk.configured_flags(by_manifest=params["static_pod"]) if data_dir else StaticPod()
     if data_dir and params["static_pod"]:
         data_dir, metrics_url = ondisk.places(told, data_dir, metrics_url)
     data = _data(data_dir, metrics_url, identify=params["identify"])

@@ -520,7 +520,8 @@ def _chosen(chosen: Choice) -> dict[str, Any]:
         "voters": chosen.voters,
         "members": list(chosen.members),
         "warnings": ["etcd has lost quorum; the snapshot may lack writes that this member did not receive"]
-        * chosen.quorum_lost,
+        if chosen.quorum_lost
+        else [],
     }
 
 

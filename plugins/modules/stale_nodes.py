@@ -93,14 +93,14 @@ def look(
         known = [node["metadata"]["name"] for node in client.items(object_path("nodes", ""))]
         return restore_leftovers.judge(wanted, known, before, restore_leftovers.renewals(client.items(LEASES)))
 
-    def told(found: restore_leftovers.Nodes) -> bool:
+    def is_conclusive(found: restore_leftovers.Nodes) -> bool:
         open_questions = set(required) & {*found.silent, *found.missing}
         waited = clock.monotonic() - started > LOOK_SECONDS
         if may_write and waited and not found.alive and (reason := api_storage.why_no_node_lease(client.url)):
             raise LeasesBlockedError("the cluster rejects the Leases of all nodes", reason)
         return not open_questions and (waited or not (found.stale or found.silent))
 
-    return clock.watch(judged, told, timeout, POLL_SECONDS)
+    return clock.watch(judged, is_conclusive, timeout, POLL_SECONDS)
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:

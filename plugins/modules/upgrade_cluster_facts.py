@@ -82,9 +82,9 @@ def observe(module: AnsibleModule) -> dict[str, Any]:
     """The cluster, for exit_json."""
     timeout = module.params["settle_timeout"]
     probe = partial(cluster.probe, with_capacity=module.params["capacity"])
-    seen = settle.settled(probe, settle.cluster_is_well, timeout)
+    seen = settle.settled(probe, settle.cluster_is_healthy, timeout)
     if timeout and absent_components(seen):
-        seen = settle.settled(probe, settle.cluster_is_well, settle.MIRROR_PODS_SECONDS)
+        seen = settle.settled(probe, settle.cluster_is_healthy, settle.MIRROR_PODS_SECONDS)
     return {"changed": False, "cluster": seen}
 
 

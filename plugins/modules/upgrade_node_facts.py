@@ -90,7 +90,7 @@ from ..module_utils._core.module_call import run_module
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._health.upgrade import node
-from ..module_utils._health.upgrade.settle import node_is_well, settled
+from ..module_utils._health.upgrade.settle import node_is_healthy, settled
 from ..module_utils._kubeadm import journal, staged_patches
 
 
@@ -110,7 +110,7 @@ def observe(module: AnsibleModule) -> dict[str, Any]:
     disks = required_absolute(module.params["disk_paths"])
     busy = not journal.settle(module.params["lock_timeout"])
     with staged_patches.directory(module.params["patches"], module.params["patch_files"]) as patches:
-        facts = settled(lambda: node.probe(runner, patches, disks), node_is_well, module.params["settle_timeout"])
+        facts = settled(lambda: node.probe(runner, patches, disks), node_is_healthy, module.params["settle_timeout"])
     return {"changed": False, "ansible_facts": {"kubeops_upgrade": {**facts, "busy": busy, "target": target}}}
 
 

@@ -162,6 +162,6 @@ def _against_others(gateway: Gateway, own: Member) -> Content:
         )
     # Query again: a status is not atomic, and etcd reads its revision before its index.
     reached = status_from_json(own, mine.status()).revision
-    hashed = [status.member for status in others] + [own] * (reached >= revision)
+    hashed = [status.member for status in others] + ([own] if reached >= revision else [])
     hashes = {member.name: gateway.of(member).content_at(revision) for member in hashed}
     return judge(own.name, revision, hashes, voters)

@@ -55,7 +55,7 @@ class OnDisk:
         return asdict(self)
 
 
-def told(*, by_manifest: bool) -> static_pod.StaticPod:
+def configured_flags(*, by_manifest: bool) -> static_pod.StaticPod:
     """Return this host's etcd flags: from kubeadm's manifest (active or moved aside), or from the systemd unit."""
     if by_manifest:
         return static_pod.parse(static_pods.manifest_text("etcd"))

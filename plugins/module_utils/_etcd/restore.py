@@ -149,7 +149,7 @@ def run(request: Request, source: Source, packer: Packer, *, act: bool, stopped:
         "revision": facts.revision + bump,
         "cluster_id": cluster_id(request.initial_cluster.values(), request.token),
         "seconds": round(clock.monotonic() - started, 3),
-        "warnings": [WATCHES] * (facts.revision + bump <= request.above_revision),
+        "warnings": [WATCHES] if facts.revision + bump <= request.above_revision else [],
     }
 
 
@@ -184,7 +184,7 @@ def plan(layout: Layout, seen: Observed) -> Plan:
     """Return what is left to do (pure)."""
     if seen.current:
         clean = Step(CLEAN, str(layout.ready), "left by an interrupted run")
-        return _as_plan(layout, [clean] * seen.leftovers)
+        return _as_plan(layout, [clean] if seen.leftovers else [])
     finish = Step(FINISH, str(layout.mark), "records which snapshot the data came from")
     if seen.unfinished:
         return _as_plan(layout, [finish])
@@ -268,7 +268,8 @@ def command(etcdutl: str, request: Request, plain: str, data_dir: str, facts: sn
     ]  # fmt: skip
     if bump:
         words.append(f"--bump-revision={bump}")
-        words += ["--mark-compacted"] * request.mark_compacted
+        if request.mark_compacted:
+            words.append("--mark-compacted")
     if facts.proven_by != "trailer":
         words.append("--skip-hash-check")  # there is none, or it was compared with the manifest's
     return words

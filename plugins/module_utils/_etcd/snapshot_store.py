@@ -145,7 +145,7 @@ def take(
         encrypted = _has_encrypted_secrets(gateway)
         contents = snapshot.pages(plain, deep=encrypted)
         manifest = {
-            **_told(chosen, contents, saved),
+            **_source_fields(chosen, contents, saved),
             **({"encryption_keys": list(contents.encryption_keys)} if encrypted else {}),
             "kubernetes_version": kubernetes_version() or request.kubernetes_version,
             "cluster_name": request.cluster_name,
@@ -224,7 +224,7 @@ def _proof(
     return told, None
 
 
-def _told(chosen: choice.Choice, contents: Contents, saved: snapshot.Saved) -> dict[str, Any]:
+def _source_fields(chosen: choice.Choice, contents: Contents, saved: snapshot.Saved) -> dict[str, Any]:
     """Return the manifest fields that describe the source member and the database."""
     return {
         "format": 1,

@@ -62,7 +62,8 @@ def running(runner: Runner, programs: Mapping[str, str], snapshot: str, *, hashe
     with workdir.work_directory(room, WORK_PREFIX, end_processes) as work:
         restore = [programs["etcdutl"], "snapshot", "restore", snapshot, "--name=proof", f"--data-dir={work}/data"]
         restore += [f"--initial-cluster=proof={PEER_URL}", f"--initial-advertise-peer-urls={PEER_URL}"]
-        restore += ["--skip-hash-check"] * (not hashed)
+        if not hashed:
+            restore.append("--skip-hash-check")
         limit = MEMORY_BEYOND_SNAPSHOT + size
         try:
             child_process.restore(runner, with_limits(runner, limit, restore), RESTORE_SECONDS, _environment(limit))
@@ -74,7 +75,7 @@ def running(runner: Runner, programs: Mapping[str, str], snapshot: str, *, hashe
             try:
                 yield gateway
             except KubeopsError as error:
-                if _unanswered(error) and child_process.ran_out_of_resources(_ended(serving), _said(work)):
+                if _unanswered(error) and child_process.ran_out_of_resources(_ended(serving), _log_tail(work)):
                     raise NotProvenError.of(error) from error
                 raise
 
@@ -130,7 +131,7 @@ def _ended(serving: Serving) -> int | None:
     return serving.code()
 
 
-def _said(work: str) -> str:
+def _log_tail(work: str) -> str:
     """The end of the log."""
     return (files.read_text(f"{work}/log") or "")[-child_process.SHOWN :]
 
@@ -159,7 +160,7 @@ def _wait(gateway: Gateway, serving: Serving, work: str) -> None:
         except KubeopsError as error:
             seen = str(error)
         time.sleep(POLL_SECONDS)
-    what, said = "the temporary etcd did not start on the snapshot", _said(work) or seen
+    what, said = "the temporary etcd did not start on the snapshot", _log_tail(work) or seen
     if child_process.ran_out_of_resources(serving.code(), said):
         raise NotProvenError(what, said, REPAIR)
     raise KubeopsError(

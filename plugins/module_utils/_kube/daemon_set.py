@@ -140,7 +140,7 @@ def in_order(outdated: Iterable[str], last: str, nodes: Iterable[Object]) -> tup
     others = sorted(set(outdated) & set(known) - {last})
     ready = [name for name in others if api_object.is_ready(known[name])]
     ready.sort(key=lambda name: "node-role.kubernetes.io/control-plane" in known[name]["metadata"].get("labels", {}))
-    return [last] * (last in known) + ready, [name for name in others if not api_object.is_ready(known[name])]
+    return ([last] if last in known else []) + ready, [name for name in others if not api_object.is_ready(known[name])]
 
 
 def _observed(item: Object) -> bool:

@@ -85,10 +85,10 @@ def wait_for_replacement(runner: Runner, before: Mapping[str, Container]) -> boo
 def wait(runner: Runner, target: str, timeout: float) -> str:
     """Wait until the node is Ready with the target; returns why it is not, empty where it is."""
 
-    def well(seen: Observed) -> bool:
+    def runs_target(seen: Observed) -> bool:
         return seen.ready and seen.running == target
 
-    seen = clock.watch(lambda: observe(runner), well, timeout, POLL_SECONDS)
-    if well(seen):
+    seen = clock.watch(lambda: observe(runner), runs_target, timeout, POLL_SECONDS)
+    if runs_target(seen):
         return ""
     return f"the Node reports kubelet {seen.running or 'version unknown'} and is {'' if seen.ready else 'not '}Ready"

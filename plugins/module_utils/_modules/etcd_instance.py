@@ -57,7 +57,7 @@ def run(module: Call) -> dict[str, Any]:
     """Observe, plan, refuse or act, verify."""
     params, runner = module.params, Runner(module)
     if params["deployment"] == "static_pod":  # the manifest's data directory takes precedence
-        params["data_dir"] = ondisk.places(ondisk.told(by_manifest=True), params["data_dir"])[0]
+        params["data_dir"] = ondisk.places(ondisk.configured_flags(by_manifest=True), params["data_dir"])[0]
     host, wanted = _host(runner, params), _wanted(params)
     warnings = _versions(runner, params, host.cluster)
     changes, observed = host.observe()

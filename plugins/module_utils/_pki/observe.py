@@ -308,8 +308,8 @@ def own_kubelet(node_addresses: Collection[str] = ()) -> Kubelet:
     files = [read(path) for path in _kubelet_configs(flags)]
     unread = {file.path: why for file in files if (why := _why_unread(file))}
     text, *drop_ins = [file.data.decode("utf-8", "replace") for file in files]
-    told = kubelet(text, flags, drop_ins)
-    return replace(told, node_name=kubelet_name(), node_addresses=tuple(node_addresses), unread=unread)
+    configured = kubelet(text, flags, drop_ins)
+    return replace(configured, node_name=kubelet_name(), node_addresses=tuple(node_addresses), unread=unread)
 
 
 def _kubelet_configs(flags: str) -> list[str]:
@@ -348,20 +348,20 @@ def kubelet(text: str, flags: str = "", drop_ins: Sequence[str] = ()) -> Kubelet
 
     configured_ca = str(x509.get("clientCAFile") or "") if isinstance(x509, dict) else ""
 
-    def told(flag: str, key: str) -> str:
+    def setting(flag: str, key: str) -> str:
         return kubelet_flag(flags, flag) or str(values.get(key) or "")
 
-    port = told("port", "port")
+    port = setting("port", "port")
     requested = kubelet_switch(flags, "rotate-server-certificates") or str(values.get("serverTLSBootstrap") or "")
     return Kubelet(
-        address=told("address", "address"),
+        address=setting("address", "address"),
         port=int(port) if port.isdecimal() and len(port) < 6 else 10250,
         cert_dir=kubelet_flag(flags, "cert-dir").rstrip("/") or Kubelet.cert_dir,
-        cert_file=told("tls-cert-file", "tlsCertFile"),
-        key_file=told("tls-private-key-file", "tlsPrivateKeyFile"),
+        cert_file=setting("tls-cert-file", "tlsCertFile"),
+        key_file=setting("tls-private-key-file", "tlsPrivateKeyFile"),
         serving_requested=requested.lower() in _TRUE,
         client_ca=kubelet_flag(flags, "client-ca-file") or configured_ca,
-        cluster_domain=told("cluster-domain", "clusterDomain"),
+        cluster_domain=setting("cluster-domain", "clusterDomain"),
     )
 
 

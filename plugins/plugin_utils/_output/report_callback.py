@@ -20,7 +20,7 @@ from ...module_utils._core.finding import ERROR
 from .._ansible.events import is_handled, part, playbook_file
 from .progress import result as results
 from .progress.text import harmless, in_order
-from .report.gathered import CONTROLLER, Gathered, Told
+from .report.gathered import CONTROLLER, Gathered, TaskResult
 from .report.state import Failure, Run
 
 COLLECTION = "kubeops.cluster."
@@ -88,7 +88,7 @@ class ReportCallback(CallbackBase):
             place = task.delegate_to or part(result, "host").get_name()
             # Newer versions of ansible-core tag each string with its origin.
             plain = json.loads(json.dumps(found, default=str))
-            self._found.take(Told(asked, CONTROLLER if place == "localhost" else place, plain))
+            self._found.take(TaskResult(asked, CONTROLLER if place == "localhost" else place, plain))
 
     def _fail(self, result: Any, failure: Failure) -> None:
         self._failures.setdefault(failure, []).append(part(result, "host").get_name())

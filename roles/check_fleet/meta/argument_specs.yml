@@ -26,7 +26,7 @@ argument_specs:
         elements: str
         default: []
         description: >-
-          Files that C(check_cluster_dest) wrote, or patterns. They add backups and drift. Empty means those in
+          JSON results of C(check_cluster), or patterns. They add backups and drift. Empty means those in
           C(kubeops_output_directory).
       check_fleet_kubectl:
         type: str

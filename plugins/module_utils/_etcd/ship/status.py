@@ -63,7 +63,7 @@ def _of_any(manifest: Mapping[str, Any], taken_at: int) -> list[tuple[str, str, 
 def line(path: str, manifest: Mapping[str, Any], shipped: int = 0) -> str:
     """Return the summary line of a backup."""
     member, proof = manifest["member"], manifest.get("proof")
-    name = manifest["cluster_name"] + " (quorum is lost)" * bool(manifest.get("quorum_lost"))
+    name = manifest["cluster_name"] + (" (quorum is lost)" if manifest.get("quorum_lost") else "")
     words = [
         f"etcd {name}: {path} at revision {manifest['revision']}, {manifest['size'] / MIB:.1f} MiB",
         f"in {manifest['duration_seconds']} s from {member['name']} ({member['reason']})",
@@ -80,5 +80,5 @@ def line(path: str, manifest: Mapping[str, Any], shipped: int = 0) -> str:
     if program := manifest.get("stored", {}).get("instead_of"):
         words.append(f"compressed with gzip (install {program} on this node to use it)")
     if shipped:
-        words.append(f"uploaded to {shipped} target{'s' * (shipped > 1)}")
+        words.append(f"uploaded to {shipped} target{'s' if shipped > 1 else ''}")
     return " ".join(words[:2]) + "".join(f", {word}" for word in words[2:])

@@ -23,13 +23,13 @@ def settled(
     return clock.watch(observe, good, timeout, POLL_SECONDS)
 
 
-def node_is_well(facts: Mapping[str, Any]) -> bool:
+def node_is_healthy(facts: Mapping[str, Any]) -> bool:
     """Whether the node's kubelet and API server, if any, are healthy, and its manifests were compared."""
     healthy = facts["kubelet_healthy"] is not False and facts["api_ready"] is not False
     return healthy and not facts["drift_passes"]
 
 
-def cluster_is_well(cluster: Mapping[str, Any]) -> bool:
+def cluster_is_healthy(cluster: Mapping[str, Any]) -> bool:
     """Whether every node is Ready, every control plane pod exists and is ready, and every etcd member is healthy."""
     return (
         all(node["ready"] for node in cluster["nodes"])

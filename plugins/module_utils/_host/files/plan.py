@@ -124,7 +124,8 @@ def _contents(request: FileRequest, seen: FileState) -> tuple[str, str]:
     after = request.content if request.present else ""
     before = "" if seen.content is None else seen.content.decode("utf-8", "replace")
     if request.secret:
-        return SECRET_CONTENT * bool(before), (SECRET_CHANGED if before else SECRET_CONTENT) * request.present
+        old, new = (SECRET_CONTENT, SECRET_CHANGED) if before else ("", SECRET_CONTENT)
+        return old, new if request.present else ""
     if seen.content is None or seen.mode & OTHERS_READ:
         return before, after
     staying = set(after.splitlines())

@@ -65,7 +65,7 @@ class Apt:
         listed = self._runner.run(["apt-cache", "madison", name]).stdout
         return [line.split("|")[1].strip() for line in listed.splitlines() if "|" in line]
 
-    def bring(self, packages: Sequence[Package], wanted: Wanted, seen: Seen) -> None:
+    def install(self, packages: Sequence[Package], wanted: Wanted, seen: Seen) -> None:
         """Install, or download, these packages."""
         options = arguments(packages, wanted, seen)
         with workdir.work_directory(workdir.room(), "deb-") as directory:

@@ -74,7 +74,7 @@ class Dnf:
         query = ["dnf", "--quiet", *_without_excludes(wanted), "repoquery", "--queryformat=%{version}\\n", name]
         return self._runner.run(query).stdout.split()
 
-    def bring(self, packages: Sequence[Package], wanted: Wanted, seen: Seen) -> None:
+    def install(self, packages: Sequence[Package], wanted: Wanted, seen: Seen) -> None:
         """Install, or download, these packages."""
         only = ["--downloadonly"] if all(package.downloaded for package in packages) else []
         names = [f"{package.name}-{package.version}" if package.version else package.name for package in packages]

@@ -63,7 +63,7 @@ class Installation:
         for downloaded in (False, True):
             packages = [package for package in due if package.downloaded is downloaded]
             if packages:
-                self.manager.bring(packages, self.wanted, self.seen)
+                self.manager.install(packages, self.wanted, self.seen)
         unheld = [step.target for step in self.plan().steps if step.action == HOLD]
         if unheld:
             self.manager.hold(unheld)

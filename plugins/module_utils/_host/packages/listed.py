@@ -61,8 +61,8 @@ def _apt(runner: Runner, url: str, lines: Sequence[Minor]) -> tuple[str, str]:
             "Acquire::https::Timeout": CONNECT_SECONDS,
         }
         options = [f"-o{name}={value}" for name, value in settings.items()]
-        __, complaint = _said(runner, ["apt-get", *options, "update"])
-        found, __ = _said(runner, ["apt-cache", *options, "madison", PACKAGE])
+        __, complaint = _output(runner, ["apt-get", *options, "update"])
+        found, __ = _output(runner, ["apt-cache", *options, "madison", PACKAGE])
     return found, complaint
 
 
@@ -74,11 +74,11 @@ def _dnf(runner: Runner, url: str, lines: Sequence[Minor]) -> tuple[str, str]:
     for line in lines:
         only = (f"--repofrompath=kubeops-{line},{url}/v{line}/rpm/", f"--repo=kubeops-{line}")
         argv = ("dnf", "--quiet", *only, *limits, *query)
-        asked.append(_said(runner, argv))
+        asked.append(_output(runner, argv))
     return "\n".join(found for found, _complaint in asked), "\n".join(complaint for _found, complaint in asked)
 
 
-def _said(runner: Runner, argv: Sequence[str]) -> tuple[str, str]:
+def _output(runner: Runner, argv: Sequence[str]) -> tuple[str, str]:
     """Return the command's output and its errors. A timeout is reported as an error."""
     try:
         done = runner.run(argv, timeout=TIMEOUT_SECONDS, check=False)

@@ -32,7 +32,7 @@ class Manager(Protocol):
     def versions(self, name: str, wanted: Wanted | None = None) -> list[str]:
         """Versions of the package that the repositories have."""
 
-    def bring(self, packages: Sequence[Package], wanted: Wanted, seen: Seen) -> None:
+    def install(self, packages: Sequence[Package], wanted: Wanted, seen: Seen) -> None:
         """Install, or download, these packages."""
 
     def hold(self, names: Sequence[str]) -> None:

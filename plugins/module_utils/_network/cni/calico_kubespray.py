@@ -69,7 +69,7 @@ def version_of(image: str) -> tuple[int, ...]:
 
 def refuse(reasons: Iterable[str], running: str, wanted: str) -> None:
     """Raise Refusal for these obstacles, and for a downgrade from the running image to the wanted one."""
-    newer = [f"it runs {running}, and the manifest has {wanted}"] * (version_of(wanted) < version_of(running))
+    newer = [f"it runs {running}, and the manifest has {wanted}"] if version_of(wanted) < version_of(running) else []
     seen = "; ".join([*reasons, *newer])
     if seen:
         what, fix = "Kubespray's Calico cannot be taken over", "set kubeops_cni to none, which leaves it as it is"

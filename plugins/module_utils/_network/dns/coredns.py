@@ -54,7 +54,8 @@ def plan(seen: Observed, wanted: Settings) -> Plan:
     if seen.pending:
         return Plan((restart,))
     stale = _text(record) != _text(seen.record)
-    return Plan((Step("update", f"ConfigMap kube-system/{RECORD}", "it lists the managed DNS entries"),) * stale)
+    update = Step("update", f"ConfigMap kube-system/{RECORD}", "it lists the managed DNS entries")
+    return Plan((update,) if stale else ())
 
 
 def act(client: ApiClient, seen: Observed, wanted: Settings, timeout: float) -> None:
@@ -71,7 +72,11 @@ def act(client: ApiClient, seen: Observed, wanted: Settings, timeout: float) -> 
         raise KubeopsError(
             f"CoreDNS did not become ready with the new DNS settings within {timeout:g} s",
             seen="the Corefile was restored to what it was before this run"
-            + (f"; the one before the interrupted run is in the ConfigMap {RECORD}, key previous" * seen.pending),
+            + (
+                f"; the one before the interrupted run is in the ConfigMap {RECORD}, key previous"
+                if seen.pending
+                else ""
+            ),
             fix="check the pods with the label k8s-app=kube-dns in kube-system, and the kubeops_dns_* variables",
         )
     _record(client, record, pending=False)

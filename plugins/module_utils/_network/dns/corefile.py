@@ -129,7 +129,7 @@ def _parts(line: str) -> Sequence[str]:
         return [line]
     texts[0] += "".join(f" {word}" for word in _TOKEN.findall(line) if word.startswith("#"))
     indent = line[: len(line) - len(line.lstrip())]
-    parts = [Part(indent + INDENT * (number > 0 and text != "}") + text) for number, text in enumerate(texts)]
+    parts = [Part(indent + (INDENT if number > 0 and text != "}" else "") + text) for number, text in enumerate(texts)]
     for part in parts:
         part.line, part.parts = line, parts
     return parts

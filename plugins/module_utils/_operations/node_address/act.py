@@ -110,11 +110,11 @@ class Node:
                 runtime.stop_container(container.id)
         present = addresses(self.runner)
 
-        def told() -> bool:
+        def has_new_address() -> bool:
             node = probe.own_node() or {}
             return node.get("metadata", {}).get("annotations", {}).get(PUBLIC_IP) in present
 
-        if not clock.until(told, NODE_SECONDS):
+        if not clock.until(has_new_address, NODE_SECONDS):
             raise KubeopsError(
                 f"flannel still advertises the old address after {NODE_SECONDS:g} s",
                 fix="check the log of its pod on this node (kubectl -n kube-flannel logs), then run again",

@@ -128,7 +128,7 @@ class Restore:
         body = rules.overwritten(current, self._plan.wanted(item.entry.key, current))
         if not dry_run:
             self._keep(current)
-        self._send(item, "PUT", item.entry.path, body, "&dryRun=All" * dry_run)
+        self._send(item, "PUT", item.entry.path, body, "&dryRun=All" if dry_run else "")
 
     def _rebind(self, item: Item) -> None:
         current = self._current(item)

@@ -35,7 +35,8 @@ class Store:
         for number, (key, version, resource, offset, selected) in enumerate(index["objects"]):
             entry = Entry(Key(*key), version, resource, number)
             self.entries[entry.key] = entry
-            self.selected += [entry] * selected
+            if selected:
+                self.selected.append(entry)
             self._offsets.append(offset)
 
     def body(self, key: Key) -> Body:

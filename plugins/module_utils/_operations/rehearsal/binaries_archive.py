@@ -70,7 +70,7 @@ def create(runner: Runner, room: Path, kubeadm: str, images: Mapping[str, str], 
     settings = scratch / "kubeadm.json"
     settings.write_text(config.dump(_documents(version, str(scratch / "pki"))), encoding="utf-8")
     for phase in PHASES:
-        where = [f"--kubeconfig-dir={scratch}"] * phase.startswith("kubeconfig")
+        where = [f"--kubeconfig-dir={scratch}"] if phase.startswith("kubeconfig") else []
         argv = [kubeadm, "init", "phase", *phase.split(), f"--config={settings}", *where]
         runner.run(argv, env={"KUBEADM_INIT_DRYRUN_DIR": str(scratch)}, timeout=120)
     containers = {name: pod.read((scratch / f"{name}.yaml").read_text(encoding="utf-8")) for name in copy.PROGRAMS}

@@ -79,7 +79,8 @@ def _without(flags: Iterable[str], name: str, item: str) -> Iterator[str]:
         elif item:
             listed = flag.partition("=")[2].split(",")
             left = [each for each in listed if not f"{each.partition('=')[0]}/".startswith(f"{item}/")]
-            yield from [f"--{name}={','.join(left)}"] * bool(left)
+            if left:
+                yield f"--{name}={','.join(left)}"
 
 
 def _is(flag: str, name: str) -> bool:

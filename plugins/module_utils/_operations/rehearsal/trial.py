@@ -119,9 +119,10 @@ class Trial:
         name, url = pod.value(flags, "name"), pod.value(flags, "initial-advertise-peer-urls")
         words = [str(root / "bin" / "etcdutl"), "snapshot", "restore", snapshot, f"--name={name}"]
         words += [f"--initial-cluster={name}={url}", f"--initial-advertise-peer-urls={url}"]
-        words += [f"--data-dir={root}{pod.value(flags, 'data-dir')}", *(["--skip-hash-check"] * (not hashed))]
+        words += [f"--data-dir={root}{pod.value(flags, 'data-dir')}", *([] if hashed else ["--skip-hash-check"])]
         log = pod.value(flags, "wal-dir")
-        words += [f"--wal-dir={root}{log}"] * bool(log)
+        if log:
+            words.append(f"--wal-dir={root}{log}")
         (root / pod.value(flags, "data-dir").lstrip("/")).parent.mkdir(parents=True, exist_ok=True)
         child_process.restore(self.runner, self._limited(words), RESTORE_SECONDS)
 

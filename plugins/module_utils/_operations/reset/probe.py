@@ -142,7 +142,10 @@ def saved_rules(runner: Runner) -> dict[str, str]:
 def _etcd_data(given: Iterable[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Data that kubeadm's manifest or the settings of our unit name, and what else looks like data of etcd."""
     ours = prunable([ondisk.ENVIRONMENT], ())
-    told = [ondisk.told(by_manifest=True), ondisk.told(by_manifest=False) if ours else static_pod.StaticPod()]
+    told = [
+        ondisk.configured_flags(by_manifest=True),
+        ondisk.configured_flags(by_manifest=False) if ours else static_pod.StaticPod(),
+    ]
     named = [flags.argument("data-dir") for flags in told if flags.argument("data-dir")]
     logs = [f"{flags.argument('wal-dir')}/*.wal" for flags in told if flags.argument("wal-dir")]
     certain = tuple(_found([*_data_patterns(named), *logs]))

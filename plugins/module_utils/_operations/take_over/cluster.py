@@ -105,7 +105,8 @@ def _plan_clients(request: Request) -> Plan:
         found, workloads = api.get(SERVICES_ENDPOINT) or {"metadata": {}}, dict(_workloads(api))
     data = found.get("data") or {}
     server = f"https://{data.get(plan.HOST)}:{data.get(plan.PORT)}"
-    steps = [Step("update", f"ConfigMap {plan.SERVICES_ENDPOINT}", f"it points to {server}")] * wanted.left(server)
+    update = Step("update", f"ConfigMap {plan.SERVICES_ENDPOINT}", f"it points to {server}")
+    steps = [update] if wanted.left(server) else []
     if steps or _annotation(found) == wanted.url:
         steps += [
             Step("roll out", _label(path), "its pods use nginx-proxy", {"path": path})

@@ -81,7 +81,7 @@ def _has_timer(runner: Runner) -> bool:
 
 def _plan_timer(request: Request) -> Plan:
     step = Step("disable", RENEWAL_TIMER, "it restarts the control plane without a quorum check")
-    return Plan((step,) * _has_timer(request.runner))
+    return Plan((step,) if _has_timer(request.runner) else ())
 
 
 def _flags(path: str = paths.KUBESPRAY_KUBELET_FLAGS) -> list[str]:
@@ -152,7 +152,7 @@ def _retire_binaries(request: Request, planned: Plan) -> None:
 def _plan_proxy(_request: Request) -> Plan:
     evidence = "Kubespray's haproxy pod reads /etc/haproxy/haproxy.cfg, which the load balancer would replace"
     refused = Refused("take_over.variant", evidence, "", "run Kubespray with loadbalancer_apiserver_type: nginx first")
-    return Plan(model.retirement(NGINX), (refused,) * Path(HAPROXY).exists())
+    return Plan(model.retirement(NGINX), (refused,) if Path(HAPROXY).exists() else ())
 
 
 def _retire_proxy(request: Request, planned: Plan) -> None:

@@ -210,7 +210,7 @@ def _mirrors_rest(registries: Any) -> Iterator[tuple[str, str]]:
         if not registry["mirrors"]:
             yield "prefix", "add mirrors to the entry that has none"
         for mirror in registry["mirrors"]:
-            usual = ("capabilities",) * ({*_list(mirror.get("capabilities"))} == {"pull", "resolve"})
+            usual = ("capabilities",) if {*_list(mirror.get("capabilities"))} == {"pull", "resolve"} else ()
             for key, __ in _other_keys(mirror, ("host", "skip_verify", *usual)):
                 yield f"mirrors.{key}", fixes.get(key, "")
 

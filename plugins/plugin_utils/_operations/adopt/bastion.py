@@ -41,7 +41,7 @@ def connection(groups: Mapping[str, Sequence[str]], ours: Mapping[str, Values]) 
         fix = f'set {OPTIONS} to "-o ProxyJump=USER@ADDRESS"'
         return Jump([host], remarks=[f"Not translated: the bastion {host}, whose login cannot be copied. Fix: {fix}."])
     own = [name for name, values in ours.items() if OPTIONS in values and name != host]
-    remarks = [f"Check that {OPTIONS} leads through the bastion {host}: it was set, and is not changed."] * bool(own)
+    remarks = [f"Check that {OPTIONS} leads through the bastion {host}: it was set, and is not changed."] if own else []
     return Jump([host], {OPTIONS: _options({"ansible_host": host, **given})}, remarks)
 
 

@@ -212,7 +212,8 @@ def _kubelet(seen: Seen) -> dict[str, Any]:
 def _kubelet_fields(found: Values) -> Leaves:
     config = yaml.safe_load(str(found["config"]))
     of_node = ["apiVersion", "kind", "containerRuntimeEndpoint"]
-    of_node += ["address"] * found["bound"] + ["resolvConf"] * (config.get("resolvConf") in RESOLVERS)
+    of_node += ["address"] if found["bound"] else []
+    of_node += ["resolvConf"] if config.get("resolvConf") in RESOLVERS else []
     return leaves({name: value for name, value in config.items() if name not in of_node})
 
 
@@ -340,9 +341,12 @@ def _mirror(registry: str, found: Values) -> Any:
     """An entry of kubeops_registry_mirrors."""
     entry = {name: found[name] for name in ("url", "ca", "skip_verify") if found.get(name)}
     other = [name for name in found if name not in ("url", "ca", "skip_verify", "override_path", "capabilities")]
-    other += ["capabilities"] * (not {"pull", "resolve"} <= {*found.get("capabilities", ("pull", "resolve"))})
-    other += ["override_path"] * (bool(found.get("override_path")) != mirrors.Mirror(found["url"]).has_api_root)
-    other += ["a user name"] * ("@" in found["url"])
+    if not {"pull", "resolve"} <= {*found.get("capabilities", ("pull", "resolve"))}:
+        other.append("capabilities")
+    if bool(found.get("override_path")) != mirrors.Mirror(found["url"]).has_api_root:
+        other.append("override_path")
+    if "@" in found["url"]:
+        other.append("a user name")
     problem = f"it has {' and '.join(other)}" if other else mirrors.problem(registry, [entry])
     if problem:
         fix = f"add {registry} to {MIRRORS}, and its credentials to kubeops_registry_auth"

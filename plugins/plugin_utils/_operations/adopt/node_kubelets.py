@@ -49,13 +49,14 @@ def added(found: Adopted, seen: Values, cluster: Values) -> Adopted:
         f"Not written: {NODE_KUBELET} of {some(missing)}. A kubelet did not respond, has another minor version, or has "
         "credentials in its settings. create_cluster --check --diff shows the settings that these nodes would lose."
     )
-    return Adopted(groups, [*[Setting("", None, comment)] * bool(missing), *found.settings])
+    return Adopted(groups, [*([Setting("", None, comment)] if missing else []), *found.settings])
 
 
 def _settings(config: Values, reference: Values, overridden: list[str], cluster: Values) -> dict[str, Any]:
     """overridden: the fields for which the reference does not have the cluster's value."""
     differing = {name for name in {*config, *reference} if config.get(name) != reference.get(name)}
-    names = differing.union(overridden) - {*NOT_COPIED, *["resolvConf"] * (config.get("resolvConf") in RESOLVERS)}
+    resolver = ["resolvConf"] if config.get("resolvConf") in RESOLVERS else []
+    names = differing.union(overridden) - {*NOT_COPIED, *resolver}
     # kubeadm stores a duration that is not set as 0s.
     shared = {**DEFAULTS, **{name: value for name, value in cluster.items() if value != "0s"}}
     before, after = ({name: one[name] for name in names if name in one} for one in (shared, config))

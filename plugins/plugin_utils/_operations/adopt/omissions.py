@@ -43,7 +43,7 @@ def of_hosts(groups: Mapping[str, Sequence[str]], used: Collection[str]) -> Iter
         yield f"Left out: the host {host} (groups: {own}). Fix: if it is to be a node, add it to the group workers."
     for name, hosts in named.items():
         if name not in (*GROUPS, *names.GROUPS) and not name.startswith(PREFIX):
-            kept = " Its hosts keep their variables." * any(host in known for host in hosts)
+            kept = " Its hosts keep their variables." if any(host in known for host in hosts) else ""
             yield f"Left out: the group {name} ({', '.join(hosts)}).{kept}"
 
 

@@ -41,4 +41,4 @@ def cleaned(found: Adopted, secrets: Collection[str], skipped: Collection[str]) 
         if not is_secret(one.name, one.value, secrets)
     ]
     comment = f"Not written, because they have values from Ansible Vault: {', '.join(names)}. Set them yourself."
-    return Adopted(groups, [*[Setting("", None, comment)] * bool(names), *settings])
+    return Adopted(groups, [*([Setting("", None, comment)] if names else []), *settings])

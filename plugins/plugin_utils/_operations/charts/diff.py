@@ -40,7 +40,7 @@ def fields(before: Any, after: Any, redact: Callable[[str], str], secret: bool =
     left, right = [], []
     for path in (path for path in {**old, **new} if old.get(path) != new.get(path)):
         gone, come = _only(old.get(path), new.get(path)), _only(new.get(path), old.get(path))
-        gone, come = ([HIDDEN] * bool(lines) if secret else [*map(redact, lines)] for lines in (gone, come))
+        gone, come = (([HIDDEN] if lines else []) if secret else [*map(redact, lines)] for lines in (gone, come))
         left += [f"{path}: {line}\n" for line in gone]
         right += [f"{path}: {line}{' (changed)' if line in gone else ''}\n" for line in come]
     return "".join(left), "".join(right)

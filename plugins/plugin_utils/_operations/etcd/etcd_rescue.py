@@ -123,7 +123,7 @@ def disruption(host: Host, dry_run: DryRun) -> Disruption | None:
     return Disruption(repair=True) if not external(host) and dry_run().get("plan") else None
 
 
-def _told(host: Host, asked: PerHost, disks: PerHost) -> dict[str, Any]:
+def _quorum_state(host: Host, asked: PerHost, disks: PerHost) -> dict[str, Any]:
     """Which members respond and which have a quorum, from the results of all hosts."""
     return etcd_rescue_quorum(
         {
@@ -138,7 +138,7 @@ def _told(host: Host, asked: PerHost, disks: PerHost) -> dict[str, Any]:
 
 def quorum(host: Host, *, asked: PerHost, disks: PerHost) -> dict[str, Any]:
     """Whether etcd has a quorum."""
-    return {"quorum": bool(_told(host, asked, disks)["quorum"])}
+    return {"quorum": bool(_quorum_state(host, asked, disks)["quorum"])}
 
 
 def unfinished(host: Host, aside: PerHost, units: PerHost) -> bool:
@@ -156,7 +156,7 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
 
     lost: etcd hosts without data or unit. API servers do not wait for these, since they cannot be started.
     """
-    told = _told(host, asked, disks)
+    told = _quorum_state(host, asked, disks)
     if told["quorum"]:
         if not unfinished(host, aside, units):
             silent = [name for name in hosts(host) if name not in told["answering"]]
@@ -192,21 +192,21 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
 
 def snapshot(host: Host, *, asked: PerHost, disks: PerHost) -> dict[str, Any] | None:
     """Options of etcd_snapshot for a member that responds."""
-    if host.name not in _told(host, asked, disks)["answering"] or host.name in ignored(host):
+    if host.name not in _quorum_state(host, asked, disks)["answering"] or host.name in ignored(host):
         return None
     return question(host)
 
 
 def salvageable(host: Host, asked: PerHost, disks: PerHost) -> list[str]:
     """Hosts with data whose member is not responding."""
-    without = [*_told(host, asked, disks)["answering"], *ignored(host)]
+    without = [*_quorum_state(host, asked, disks)["answering"], *ignored(host)]
     found = {name: disks[name].get("data") or {} for name in hosts(host)}
     return [name for name, one in found.items() if name not in without and one.get("has_data", True)]
 
 
 def refuse_unsaved(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost) -> dict[str, Any]:
     """Refuse to stop a responding member without a snapshot of it."""
-    saved = {name: running[name] for name in _told(host, asked, disks)["answering"]}
+    saved = {name: running[name] for name in _quorum_state(host, asked, disks)["answering"]}
     unsaved = {
         name: found.get("msg", "no snapshot was attempted")
         for name, found in saved.items()
@@ -265,7 +265,7 @@ def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -
 
 def refuse_older(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost, salvaged: PerHost) -> None:
     """etcd may regain its quorum in the minutes between the snapshot and the stop."""
-    told, found = _told(host, asked, disks), _choice(host, running, salvaged, disks)
+    told, found = _quorum_state(host, asked, disks), _choice(host, running, salvaged, disks)
     if told["quorum"] or found["ahead"]:
         raise Refusal(
             "etcd regained its quorum while rescue_etcd was running, so the saved snapshot is out of date",

@@ -36,7 +36,7 @@ class Proxy:
     url: str
     log: Path
 
-    def said(self) -> str:
+    def last_error(self) -> str:
         """The last lines of the login plugin, or kubectl's error."""
         lines = self.log.read_text(encoding="utf-8", errors="replace").splitlines()
         return " ".join([line for line in lines if line.strip() and not _KLOG.match(line)][-3:])
@@ -70,7 +70,7 @@ class Kubectl:
             argv = ["sh", "-c", GUARDED, "sh", self.program, "proxy", *context.options, *options]
             with log.open("wb") as errors, _started(argv, errors.fileno(), seconds) as listening:
                 if not listening:
-                    raise KubeopsError("kubectl proxy did not start", proxy.said().removeprefix("error: "))
+                    raise KubeopsError("kubectl proxy did not start", proxy.last_error().removeprefix("error: "))
                 yield proxy
 
 

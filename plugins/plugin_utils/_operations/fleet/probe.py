@@ -104,7 +104,7 @@ def _failure(api: Api, proxy: Proxy, context: Context) -> Failure | None:
     try:
         answer = api.request("/version")
     except KubeopsError:
-        said = proxy.said()
+        said = proxy.last_error()
         who = "the server or the login plugin" if context.login.kind == "plugin" else "the server"
         return Failure(LOGIN if said else UNREACHABLE, _short(f"{who} did not respond in {api.timeout:g} s. {said}"))
     if answer.status == HTTPStatus.FORBIDDEN or (answer.status == HTTPStatus.OK and b'"gitVersion"' in answer.body):
@@ -114,7 +114,7 @@ def _failure(api: Api, proxy: Proxy, context: Context) -> Failure | None:
     if absent := _NO_PLUGIN.search(answer.text):
         return Failure(PLUGIN, _short(absent[1] or absent[2]))
     if "getting credentials" in answer.text:
-        return Failure(LOGIN, _short(proxy.said() or answer.text))
+        return Failure(LOGIN, _short(proxy.last_error() or answer.text))
     if answer.status == HTTPStatus.INTERNAL_SERVER_ERROR:
         return Failure(UNTRUSTED if "x509:" in answer.text else UNREACHABLE, _short(answer.text))
     return Failure(UNREACHABLE, _short(f"/version returned no version, but HTTP {answer.status}: {answer.text}"))

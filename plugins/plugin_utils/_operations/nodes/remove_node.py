@@ -169,7 +169,7 @@ def plan(host: Host, *, queried: Result, kubelets: Result, resets: PerHost) -> d
             {
                 **asdict(turn),
                 "names": [turn.host, *going[turn.host]["addresses"]],
-                "balancers": _told(host, staying, turns[place:]) if turn.balanced and not _local(host) else [],
+                "balancers": _to_notify(host, staying, turns[place:]) if turn.balanced and not _local(host) else [],
                 "cordoned": [
                     later.node for later in turns[place:] if later.registered and (later.drained or later.cleaned)
                 ],
@@ -237,7 +237,7 @@ def _has_program(host: Host, name: str, program: str) -> bool:
     return "path" in ((host.node_of(name).get("binaries") or {}).get(program) or {})
 
 
-def _told(host: Host, staying: list[str], turns: list[removal.Turn]) -> list[str]:
+def _to_notify(host: Host, staying: list[str], turns: list[removal.Turn]) -> list[str]:
     """Load balancers that may still send clients to a host: the remaining ones, and those not yet removed."""
     own = [] if host.group("load_balancers") else [turn.host for turn in turns if turn.balanced and turn.cleaned]
     return unique(staying, own)

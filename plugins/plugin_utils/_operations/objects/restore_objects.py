@@ -87,7 +87,7 @@ def differences(_host: Host, *, planned: Result, source: Result) -> dict[str, An
         for one in summary["objects"]
     ]
     table = columns.aligned([("OBJECT", "STATE", "ACTION", "NOTE"), *rows], (80, 8, 8, 60)) if rows else []
-    more = [f"... and {summary['unlisted']} more; narrow the selection to see them"] * bool(summary["unlisted"])
+    more = [f"... and {summary['unlisted']} more; narrow the selection to see them"] if summary["unlisted"] else []
     return {SHOWN: [f"Compared with {Path(source['path']).name}: {counts}", *table, *more, VOLUMES]}
 
 

@@ -53,7 +53,7 @@ def chosen(host: Host, *, source: Result, checked: PerHost) -> dict[str, Any]:
     _refuse_other_cluster(host, source["facts"], cluster)
     keys = path_of(host, "restore_objects_encryption_file") or _old_keys(host, source, cluster)
     # A dry run takes no lock, so it must not touch the copy of a real run. Two dry runs notice each other by the name.
-    directory = DIRECTORY + "-check" * host["ansible_check_mode"]
+    directory = DIRECTORY + ("-check" if host["ansible_check_mode"] else "")
     uploaded = {"snapshot": f"{directory}/{secrets.token_hex(8)}.db", "encryption_file": keys and f"{directory}/keys"}
     uploads = [{"src": src, "dest": dest} for src, dest in zip((source["plain"], keys), uploaded.values()) if src]
     return {"host": node, "directory": directory, "uploads": uploads, **uploaded}

@@ -116,7 +116,7 @@ def decide(host: Host, *, backup: Result, observed: PerHost) -> dict[str, Any]:
     _refuse_other_authority(seen, backup)
     _refuse_unfit_etcd({name: seen[name] for name in members if survivors and not begun}, backup)
     first = next((name for name in begun if seen[name]["unfinished"] == INIT), "") if begun else nodes[0]
-    restored = ([] if survivors or begun else members) if members else [first] * bool(first)
+    restored = ([] if survivors or begun else members) if members else ([first] if first else [])
     return {
         "first": first,
         "members": restored,

@@ -22,7 +22,7 @@ NAME = re.compile(r"etcd-(.+)-\d{8}T\d{6}Z-")
 OF_A_CERTIFICATE = ("host", "name", "path", "verdict", "reasons")
 
 
-class Told(NamedTuple):
+class TaskResult(NamedTuple):
     """A result. task: its action and what that was asked for, as SOURCES has them. place: where it happened."""
 
     task: str
@@ -52,22 +52,22 @@ class Gathered:
     removed: dict[str, set[str]] = field(default_factory=dict)
     cluster: str = ""
 
-    def take(self, told: Told) -> None:
+    def take(self, event: TaskResult) -> None:
         """Add what this result tells, if anything."""
-        source = SOURCES.get(told.task)
+        source = SOURCES.get(event.task)
         if source:
-            source(self, told)
+            source(self, event)
 
 
-def _plan(found: Gathered, told: Told) -> None:
-    plan = told.result.get("plan")
+def _plan(found: Gathered, event: TaskResult) -> None:
+    plan = event.result.get("plan")
     if plan:
         found.plan = {name: value for name, value in plan.items() if name != "settings"}
 
 
-def _road(found: Gathered, told: Told) -> None:
+def _road(found: Gathered, event: TaskResult) -> None:
     """An upgrade is planned again before each minor version. The plan of patch_nodes has no target."""
-    planned = told.result
+    planned = event.result
     if found.road or not planned.get("road", {}).get("target"):
         return
     hops = planned["road"]["hops"]
@@ -86,17 +86,17 @@ def _merged(changes: list[Change]) -> list[Change]:
     return list(dict.fromkeys(changes))
 
 
-def _reached(found: Gathered, told: Told) -> None:
-    found.reached = told.result.get("version") or found.reached
+def _reached(found: Gathered, event: TaskResult) -> None:
+    found.reached = event.result.get("version") or found.reached
 
 
-def _api(found: Gathered, told: Told) -> None:
-    if told.result.get("account"):
-        found.api = {**told.result["account"], "blind": told.result.get("blind") or ""}
+def _api(found: Gathered, event: TaskResult) -> None:
+    if event.result.get("account"):
+        found.api = {**event.result["account"], "blind": event.result.get("blind") or ""}
 
 
-def _certificates(found: Gathered, told: Told) -> None:
-    data = told.result.get("data")
+def _certificates(found: Gathered, event: TaskResult) -> None:
+    data = event.result.get("data")
     if not data:
         return
     rows = [
@@ -110,51 +110,51 @@ def _certificates(found: Gathered, told: Told) -> None:
     found.certificates = {"certificates": rows, **{name: data[name] for name in ("left_out", "not_checked")}}
 
 
-def _check(found: Gathered, told: Told) -> None:
-    found.check = dict(told.result.get("data") or found.check)
+def _check(found: Gathered, event: TaskResult) -> None:
+    found.check = dict(event.result.get("data") or found.check)
 
 
-def _kubelet(found: Gathered, told: Told) -> None:
-    facts = told.result.get("ansible_facts") or {}
+def _kubelet(found: Gathered, event: TaskResult) -> None:
+    facts = event.result.get("ansible_facts") or {}
     node, upgraded = facts.get("kubeops_node") or {}, facts.get("kubeops_upgrade") or {}
     member = (node.get("kubernetes") or {}).get("state") == "complete"
     kubelet = (node.get("binaries") or {}).get("kubelet") or {}
     version = kubelet.get("version") if member else (upgraded.get("binaries") or {}).get("kubelet")
     if version:
-        found.kubelets[told.place] = version
+        found.kubelets[event.place] = version
 
 
-def _kept(found: Gathered, told: Told) -> None:
-    if "snapshots" in told.result:
-        found.places[told.place] = [_snapshot(row["path"], row) for row in told.result["snapshots"]]
-        found.copies.pop(told.place, None)
+def _kept(found: Gathered, event: TaskResult) -> None:
+    if "snapshots" in event.result:
+        found.places[event.place] = [_snapshot(row["path"], row) for row in event.result["snapshots"]]
+        found.copies.pop(event.place, None)
 
 
-def _taken(found: Gathered, told: Told) -> None:
-    if "snapshot" in told.result:
-        taken = _snapshot(told.result["snapshot"], told.result)
+def _taken(found: Gathered, event: TaskResult) -> None:
+    if "snapshot" in event.result:
+        taken = _snapshot(event.result["snapshot"], event.result)
         found.cluster = taken["cluster"]
-        found.copies.setdefault(told.place, []).append(taken)
+        found.copies.setdefault(event.place, []).append(taken)
 
 
-def _shipped(found: Gathered, told: Told) -> None:
+def _shipped(found: Gathered, event: TaskResult) -> None:
     """They got the snapshot that the host has just taken."""
-    taken = found.copies.get(told.place) or found.places.get(told.place) or []
-    for target in told.result.get("shipped") or ():
+    taken = found.copies.get(event.place) or found.places.get(event.place) or []
+    for target in event.result.get("shipped") or ():
         found.copies.setdefault(target["target"], []).extend(taken[-1:])
         found.removed[target["target"]] = {posixpath.basename(entry["path"]) for entry in target["pruned"]}
 
 
-def _snapshot(path: str, told: Mapping[str, Any]) -> Plain:
-    manifest, name = told.get("manifest") or {}, posixpath.basename(path)
+def _snapshot(path: str, entry: Mapping[str, Any]) -> Plain:
+    manifest, name = entry.get("manifest") or {}, posixpath.basename(path)
     named = NAME.match(name)
     return {
         "name": name,
         "cluster": manifest.get("cluster_name") or (named[1] if named else ""),
-        "taken_at": manifest.get("taken_at") or told["taken_at"],
-        "schedule": manifest.get("schedule") or told.get("schedule") or "",
-        "size": (manifest.get("stored") or manifest).get("size") or told.get("size") or 0,
-        "fault": "" if told.get("condition", "complete") == "complete" else told["condition"],
+        "taken_at": manifest.get("taken_at") or entry["taken_at"],
+        "schedule": manifest.get("schedule") or entry.get("schedule") or "",
+        "size": (manifest.get("stored") or manifest).get("size") or entry.get("size") or 0,
+        "fault": "" if entry.get("condition", "complete") == "complete" else entry["condition"],
         "unproven": is_unproven(manifest),
         "restore_seconds": (manifest.get("proof") or {}).get("restore_seconds"),
         "rebuilds": "rebuild" in manifest and not manifest["rebuild"]["missing"],
@@ -162,7 +162,7 @@ def _snapshot(path: str, told: Mapping[str, Any]) -> Plain:
     }
 
 
-SOURCES: Mapping[str, Callable[[Gathered, Told], None]] = {
+SOURCES: Mapping[str, Callable[[Gathered, TaskResult], None]] = {
     "submit_plan": _plan,
     "upgrade_plan": _road,
     "role_plan upgrade/upgrade.py:hop_end": _reached,

@@ -75,7 +75,9 @@ def plan(part: Part, now: datetime) -> Topic:
         return Topic(OK, figure, text, detail=detail)
     name = f"Upgrade to {road['target']}"
     found = [
-        Concern(WARNING, f"{name}{' is refused' * (one['level'] == ERROR)}: {one['message']}", one["fix"], "plan")
+        Concern(
+            WARNING, f"{name}{' is refused' if one['level'] == ERROR else ''}: {one['message']}", one["fix"], "plan"
+        )
         for one in road["findings"]
     ]
     return Topic(WARNING if found else OK, f"{road['from']} to {road['target']}", text, tuple(found), detail)

@@ -138,15 +138,15 @@ def _failures(before: Mapping[str, Any], found: Gathered, run: Run) -> Plain:
     """A successful run clears the earlier failures of its playbook on the same hosts."""
     reported = run.playbook in REPORTING and bool(getattr(found, REPORTING[run.playbook]))
     # A failure from kubeops_fail_on_drift is already shown as drift.
-    well = reported or all(failure.rule == "drift" for failure in run.failures)
+    succeeded = reported or all(failure.rule == "drift" for failure in run.failures)
     settled = {run.command, f"{run.playbook} --check"} if not run.check else {run.command}
     left = {
         command: one
         for command, one in before.items()
         if run.ended - moment(one["at"]) < FORGOTTEN
-        and not (well and command in settled and _hosts(one) <= set(run.hosts))
+        and not (succeeded and command in settled and _hosts(one) <= set(run.hosts))
     }
-    if not well:
+    if not succeeded:
         rows = [{**vars(failure), "hosts": list(failure.hosts)} for failure in run.failures]
         left[run.command] = {"at": text(run.ended), "failures": rows}
     return left

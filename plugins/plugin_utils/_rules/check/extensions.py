@@ -19,8 +19,8 @@ def check(webhooks: Sequence[Row], apis: Sequence[Row], unread: str = "", kubect
     """kubectl: the start of a command that reaches this cluster."""
     dead = [_webhook(hook, kubectl) for hook in webhooks if hook["serving"] is False]
     down = [_api(api, kubectl) for api in apis if not api["available"]]
-    hooks = counted(len(webhooks), "webhook") + f" ({len(dead)} without endpoints)" * bool(dead)
-    served = counted(len(apis), "aggregated API") + f" ({len(down)} unavailable)" * bool(down)
+    hooks = counted(len(webhooks), "webhook") + (f" ({len(dead)} without endpoints)" if dead else "")
+    served = counted(len(apis), "aggregated API") + (f" ({len(down)} unavailable)" if down else "")
     summary = "unknown" if unread and not (dead or down) else f"{hooks}, {served}"
     return Check(NAME, TITLE, summary, (*dead, *down), unread=unread)
 

@@ -201,7 +201,7 @@ def drift(seen: Seen, __: Limits) -> Check:
         for one in changes
     )
     count = sum(change.change != NOT_CHECKED for change in changes)
-    summary = f"{count} difference{'s' * (count != 1)} from the inventory"
+    summary = f"{count} difference{'s' if count != 1 else ''} from the inventory"
     if not count:
         summary = NOT_CHECKED if changes else "the cluster matches the inventory"
     return Check("drift", "Drift", summary, tuple(findings))

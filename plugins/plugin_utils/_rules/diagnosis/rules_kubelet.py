@@ -64,7 +64,11 @@ def runtime(seen: Evidence) -> Iterator[Cause]:
             line = node.quote(f"service {node.runtime}", f"{state}; cannot connect to {found.get('socket')}")
         elif suspect and (line := node.search("kubelet", NO_CRI_SIGN, within=RESTART_SECONDS)):
             what = f"the container runtime {node.runtime} does not serve the CRI v1 API"
-            plugin = "remove cri from disabled_plugins in /etc/containerd/config.toml, or " * (units == ("containerd",))
+            plugin = (
+                "remove cri from disabled_plugins in /etc/containerd/config.toml, or "
+                if units == ("containerd",)
+                else ""
+            )
             fix = Fix(f"{plugin}upgrade {units[-1]} if it is too old, then restart it", journal(units[-1]))
         elif any(sign in reason for sign in RUNTIME_REASONS):
             line = f"Node {node.name}: {reason}"

@@ -105,7 +105,8 @@ def support(seen: Seen, distribution: Distribution, standard: Standard) -> Cell:
         return Cell("ended", Check("support", "Support", f"{version.line} is end of life", findings))
     left = (end - today).days
     summary = f"{version.line} {'is supported until' if left >= 0 else 'has been end of life since'} {end}"
-    summary += " (upstream's date)" * (catalogue is KNOWN)
+    if catalogue is KNOWN:
+        summary += " (upstream's date)"
     expiries = {SUPPORT: datetime.combine(end, time.max.replace(microsecond=0), timezone.utc)}
     return Cell(
         counted(left, "day") if left >= 0 else "ended", Check("support", "Support", summary, findings), expiries
@@ -145,7 +146,8 @@ def nodes(seen: Seen, distribution: Distribution, __: Standard) -> Cell:
         return _unknown("nodes", "Nodes", why)
     down, total = tuple(node["name"] for node in seen.nodes if not node["ready"]), len(seen.nodes)
     fix = f"see its conditions with {seen.kubectl} describe node {down[0]}" if down else ""
-    fix += "; diagnose_cluster shows the likely cause" * (distribution is KUBEADM)
+    if distribution is KUBEADM:
+        fix += "; diagnose_cluster shows the likely cause"
     findings = (Finding("nodes.not_ready", ERROR, "the node is not Ready", fix, down),) if down else ()
     ready = total - len(down)
     return Cell(f"{ready}/{total}", Check("nodes", "Nodes", f"{ready} of {total} nodes Ready", findings))

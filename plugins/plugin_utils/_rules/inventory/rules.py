@@ -9,7 +9,7 @@ from ....module_utils._core.finding import Finding
 from ..._inventory.model import Inventory, Surroundings
 from ..._inventory.schema import BY_NAME, NODE_KUBELET
 from . import (
-    rules_addons,
+    rules_api_server_files,
     rules_components,
     rules_dns,
     rules_groups,
@@ -46,7 +46,7 @@ RULES = (
     *rules_pem.RULES,
     *rules_patches.RULES,
     *rules_windows.RULES,
-    *rules_addons.RULES,
+    *rules_api_server_files.RULES,
     *rules_components.RULES,
     *rules_pools.RULES,
     *rules_no_effect.RULES,

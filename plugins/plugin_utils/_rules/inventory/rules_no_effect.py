@@ -82,7 +82,9 @@ def docker_hub(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     for name in ("kubeops_registry_auth", "kubeops_registry_mirrors"):
         for hosts, given in each_value(inventory, name):
             containerd = inventory.value("kubeops_container_runtime", hosts[0]) == "containerd"
-            working = () if name.endswith("mirrors") else (DOCKER_HUB_HOST,) + DOCKER_HUB_NAMES[:1] * (not containerd)
+            working = (
+                () if name.endswith("mirrors") else (DOCKER_HUB_HOST,) + (() if containerd else DOCKER_HUB_NAMES[:1])
+            )
             names = [*given] if isinstance(given, Mapping) else []
             if {DOCKER_HUB, *working}.isdisjoint(names):
                 for registry in (one for one in names if one in DOCKER_HUB_NAMES):

@@ -404,7 +404,9 @@ def _customisations(seen: Seen) -> Iterator[Finding]:
     for entry in seen.cluster["customisations"]:
         lost = [field for field in entry["fields"] if not field.startswith(KEPT_FIELDS)]
         level = ERROR if lost and entry["object"] in WRITTEN_ANEW else WARNING
-        named = ", ".join(lost[:SHOWN_FIELDS]) + (f" and {len(lost) - SHOWN_FIELDS} more" * (len(lost) > SHOWN_FIELDS))
+        named = ", ".join(lost[:SHOWN_FIELDS]) + (
+            f" and {len(lost) - SHOWN_FIELDS} more" if len(lost) > SHOWN_FIELDS else ""
+        )
         message = f"{entry['object']} was changed by {entry['manager']}; kubeadm overwrites it"
         fix = "save your changes, skip this gate with a reason, and reapply them after the upgrade"
         yield Finding("gate.customisations", level, f"{message}{named and ': ' + named}", fix, ("cluster",))

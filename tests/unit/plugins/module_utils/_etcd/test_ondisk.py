@@ -47,12 +47,16 @@ def test_kubeadm_s_etcd_says_where_data_and_metrics_are(
     monkeypatch: pytest.MonkeyPatch, manifest: str, asked: str, told: tuple[str, str]
 ) -> None:
     monkeypatch.setattr(ondisk.static_pods, "manifest_text", lambda _name: manifest)
-    assert ondisk.places(ondisk.told(by_manifest=True), "/var/lib/etcd", asked) == told
+    assert ondisk.places(ondisk.configured_flags(by_manifest=True), "/var/lib/etcd", asked) == told
 
 
 def test_the_unit_s_etcd_is_told_by_its_environment(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(ondisk, "ENVIRONMENT", str(tmp_path / "etcd.env"))
-    assert ondisk.member(ondisk.told(by_manifest=False), "/srv") == {"name": "", "peer_urls": [""], "wal_dir": ""}
+    assert ondisk.member(ondisk.configured_flags(by_manifest=False), "/srv") == {
+        "name": "",
+        "peer_urls": [""],
+        "wal_dir": "",
+    }
     lines = [
         "# Managed",
         "",
@@ -63,7 +67,7 @@ def test_the_unit_s_etcd_is_told_by_its_environment(monkeypatch: pytest.MonkeyPa
     reached = {"name": "e1", "peer_urls": ["https://192.0.2.41:2380"]}
     for log, apart in (("", ""), ("/srv/member/wal", ""), ("/wal", "/wal")):
         (tmp_path / "etcd.env").write_text("\n".join(lines) + log)
-        assert ondisk.member(ondisk.told(by_manifest=False), "/srv") == {**reached, "wal_dir": apart}
+        assert ondisk.member(ondisk.configured_flags(by_manifest=False), "/srv") == {**reached, "wal_dir": apart}
 
 
 @pytest.mark.parametrize(

@@ -28,7 +28,7 @@ WELL: dict[str, Any] = {
     ],
 )
 def test_cluster(change: dict[str, Any], well: bool) -> None:
-    assert settle.cluster_is_well({**WELL, **change}) is well
+    assert settle.cluster_is_healthy({**WELL, **change}) is well
 
 
 @pytest.mark.parametrize(
@@ -44,7 +44,7 @@ def test_cluster(change: dict[str, Any], well: bool) -> None:
 )
 def test_node(kubelet: bool | None, api: bool | None, passes: bool, well: bool) -> None:
     facts = {"kubelet_healthy": kubelet, "api_ready": api, "drift_passes": passes}
-    assert settle.node_is_well(facts) is well
+    assert settle.node_is_healthy(facts) is well
 
 
 def test_looks_until_good_or_the_time_is_up(monkeypatch: pytest.MonkeyPatch) -> None:

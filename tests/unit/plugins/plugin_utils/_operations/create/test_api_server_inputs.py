@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model import Inventory, Surroundings
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import api_server_files, control_plane
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory import rules_addons
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory import rules_api_server_files
 
 from tests.role_variables import host
 
@@ -59,7 +59,9 @@ def test_a_live_flag_keeps_its_volume_until_the_variable_drops_it() -> None:
 )
 def test_preflight(files: dict[str, Any], flags: dict[str, str], message: str) -> None:
     inventory = Inventory({"control_plane": ["cp1"]}, {"cp1": {FILES: files, FLAGS: flags}})
-    found = list(rules_addons.api_server_files(inventory, Surroundings(date(2026, 9, 1), exists="/there".__eq__)))
+    found = list(
+        rules_api_server_files.api_server_files(inventory, Surroundings(date(2026, 9, 1), exists="/there".__eq__))
+    )
     assert [one.message[: len(message)] for one in found] == ([message] if message else [])
 
 

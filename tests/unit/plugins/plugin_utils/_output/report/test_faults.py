@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report import page, state
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report.gathered import Gathered, Told
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report.gathered import Gathered, TaskResult
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.check import document, judge
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.check.model import Limits, Seen
 
@@ -71,7 +71,7 @@ def test_the_report_has_every_section_and_every_error(name: str) -> None:
     checks = tuple(judge.check(seen, Limits()))
     made = document.Document("production", state.text(NOW), 1.0, tuple(seen.nodes), tuple(seen.not_reached), checks)
     found = Gathered()
-    found.take(Told("role_plan health/check.py:report", "cp1", {"data": json.loads(made.as_json())}))
+    found.take(TaskResult("role_plan health/check.py:report", "cp1", {"data": json.loads(made.as_json())}))
     parts = state.merged({}, found, state.Run("check_cluster", NOW, NOW))
     text = page.render("production", parts, NOW)
     assert text.endswith("</html>\n") and "could not be shown" not in text

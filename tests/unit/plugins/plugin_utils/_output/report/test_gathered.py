@@ -7,7 +7,11 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report import backups
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report.gathered import SOURCES, Gathered, Told
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report.gathered import (
+    SOURCES,
+    Gathered,
+    TaskResult,
+)
 
 from tools import role_tasks
 
@@ -25,7 +29,7 @@ MANIFEST = {
 def gathered(*told: tuple[str, str, dict[str, Any]]) -> Gathered:
     found = Gathered()
     for task, place, result in told:
-        found.take(Told(task, place, result))
+        found.take(TaskResult(task, place, result))
     return found
 
 
