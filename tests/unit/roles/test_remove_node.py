@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal
 
 GROUPS = {"control_plane": ["cp1", "cp2", "cp3"], "workers": ["w1"]}
@@ -101,7 +102,7 @@ TWO = [
     ("names", "off", "calls", "said"),
     [
         ("cp1", [], WORKS, "delete these hosts from the inventory: cp1."),
-        ("cp1,w1", ["cp1"], TWO, "cp1 was unreachable, so the machine was not reset."),
+        pytest.param("cp1,w1", ["cp1"], TWO, "cp1 was unreachable, so the machine was not reset.", marks=FULL_ONLY),
     ],
     ids=["alive", "dead, and a worker"],
 )
@@ -124,7 +125,11 @@ BACK = [
 
 
 @pytest.mark.parametrize(
-    ("failing", "calls"), [("load_balancer_server", [*WORKS[:4], *UNDONE, *BACK]), ("etcd_member", [*WORKS[:9], *BACK])]
+    ("failing", "calls"),
+    [
+        pytest.param("load_balancer_server", [*WORKS[:4], *UNDONE, *BACK], marks=FULL_ONLY),
+        ("etcd_member", [*WORKS[:9], *BACK]),
+    ],
 )
 def test_a_node_that_cannot_leave_serves_again(tmp_path: Path, failing: str, calls: list[str]) -> None:
     scene = stage(tmp_path, **{failing: {"failed": True, "msg": "there is no way."}})
@@ -147,10 +152,12 @@ def undone(scene: Rehearsal) -> list[str]:
     return course(scene)
 
 
+@FULL_ONLY
 def test_an_unreachable_etcd_delegate_is_a_failure(tmp_path: Path) -> None:
     assert undone(stage(tmp_path, etcd_member=UNREACHABLE))[-len(BACK) :] == BACK
 
 
+@FULL_ONLY
 def test_a_node_that_a_killed_run_left_not_ready_serves_again(tmp_path: Path) -> None:
     facts = {"ansible_facts": {"kubeops_cluster": cluster(["cp1"])}, "control_plane": "cp3"}
     scene = stage(tmp_path, cluster_facts=facts, etcd_member={"failed": True})
@@ -158,6 +165,7 @@ def test_a_node_that_a_killed_run_left_not_ready_serves_again(tmp_path: Path) ->
     assert scene.calls[-1].asked["batches"] == [["cp1"]]
 
 
+@FULL_ONLY
 @pytest.mark.parametrize(("fault", "failing"), [(UNREACHABLE, "etcd_member"), ({"failed": True}, "static_pods")])
 def test_a_broken_node_does_not_stop_the_undo(tmp_path: Path, fault: dict[str, Any], failing: str) -> None:
     answers = {failing: {"failed": True}, "static_pods": fault}
@@ -166,7 +174,7 @@ def test_a_broken_node_does_not_stop_the_undo(tmp_path: Path, fault: dict[str, A
     assert ("etcd_member cp3 absent" in calls) == (failing == "etcd_member")
 
 
-@pytest.mark.parametrize("external", [True, False])
+@pytest.mark.parametrize("external", [pytest.param(True, marks=FULL_ONLY), False])
 def test_a_failed_node_deletion_is_undone_unless_a_member_was_removed(tmp_path: Path, external: bool) -> None:
     seen = {**cluster(()), **({"etcd_members": []} if external else {})}
     facts = {"ansible_facts": {"kubeops_cluster": seen}, "control_plane": "cp3"}

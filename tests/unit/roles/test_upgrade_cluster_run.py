@@ -144,7 +144,7 @@ def test_a_run_that_another_was_faster_than_touches_nothing(tmp_path: Path) -> N
     assert [call.module for call in stage.calls] == ["cluster_lock"]
 
 
-@pytest.mark.parametrize("fails", ["node_drain", "nodes_ready"])
+@pytest.mark.parametrize("fails", ["node_drain", pytest.param("nodes_ready", marks=FULL_ONLY)])
 def test_a_run_that_fails_leaves_the_cluster_to_others(tmp_path: Path, fails: str) -> None:
     """Before its first upgrade step, and during it."""
     stage = Rehearsal(tmp_path, GROUPS, answers=planned(**{fails: {"failed": True}}))
@@ -208,7 +208,6 @@ def course(calls: Sequence[Call]) -> str:
     return " ".join(f"{hosts}: {', '.join(steps)}" for hosts, steps in turns)
 
 
-@pytest.mark.oldest_core
 def test_the_order_of_an_upgrade_step(tmp_path: Path) -> None:
     """With all that may be done on the way, but a reboot. Options are texts, as -e name=value gives them."""
     for host in ("cp1", "w1"):
@@ -318,7 +317,7 @@ def test_the_course_of_patches(tmp_path: Path) -> None:
     assert kubelet == "1.35.6"
 
 
-@pytest.mark.parametrize(("fails", "code"), [(False, 0), (True, 2)])
+@pytest.mark.parametrize(("fails", "code"), [(False, 0), pytest.param(True, 2, marks=FULL_ONLY)])
 def test_the_end_of_the_maintenance_window(tmp_path: Path, fails: bool, code: int) -> None:
     """The first node's hook moves the window. That node is finished, and no other node is started."""
     moment = {"set_fact": {"upgrade_cluster_not_before": "{{ '%H:%M' | strftime(now().timestamp() + 7200) }}"}}
