@@ -20,8 +20,9 @@ from .state import State
 
 T = TypeVar("T")
 
-# Variables that the test sets if a refusal asks for them.
-FIXES = re.compile(r"\b(etcd_restore_older|kubeops_on_partial)=(true|resume|reset)\b")
+# Variables that the test sets if a refusal asks for them. rebuild_cluster names the first one for a later restore.
+OLDER = re.compile(r"\b(etcd_restore_older)=(true)\b")
+PARTIAL = re.compile(r"\b(kubeops_on_partial)=(resume|reset)\b")
 # After a fault, a refusal may only mean that something is still starting.
 WAITS, WAIT_SECONDS = 2, 30
 BOOT_SECONDS = 60
@@ -126,6 +127,7 @@ class Attempt:
 
     def _complete(self, name: str, options: Sequence[str], variables: dict[str, object]) -> None:
         waits, followed = 0, set[tuple[str, str]]()
+        fixes = OLDER if name == "restore_etcd" else PARTIAL
         while True:
             disturb = bool(self.step.fault) and name == self.step.kind.playbook and self._is_due("fault")
             run = self.run(name, variables, options, disturb=disturb)
@@ -141,7 +143,7 @@ class Attempt:
             if disturbed and name in FINISHED and FINISHED[name] in run.refusals:
                 self.say(f"{name} has nothing left to do")
                 return
-            if fix := next((one for one in FIXES.findall(run.refusals) if one not in followed), None):
+            if fix := next((one for one in fixes.findall(run.refusals) if one not in followed), None):
                 self.say(f"refused; following its fix {'='.join(fix)}")
                 followed.add(fix)
                 variables[fix[0]] = True if fix[1] == "true" else fix[1]
