@@ -42,8 +42,9 @@ options:
         that no pod moves twice.
       - C(drained) cordons the nodes and evicts their pods.
       - C(schedulable) uncordons the nodes that this module cordoned.
+      - C(settled) only waits for O(wait_for), and ignores O(batches). Added in 1.2.0.
     type: str
-    choices: [drainable, cordoned, drained, schedulable]
+    choices: [drainable, cordoned, drained, schedulable, settled]
     default: drained
   beside:
     description: Names of Node objects that other tasks drain at the same time. Pods there do not count as ready
@@ -222,7 +223,7 @@ def main() -> None:
             "batches": {"type": "list", "elements": "list", "required": True},
             "state": {
                 "type": "str",
-                "choices": ["drainable", "cordoned", "drained", "schedulable"],
+                "choices": ["drainable", "cordoned", "drained", "schedulable", "settled"],
                 "default": "drained",
             },
             "beside": {"type": "list", "elements": "str", "default": []},
@@ -250,6 +251,8 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         client.require_healthy()
         if module.params["state"] == "schedulable":
             return _schedulable(module, client, names)
+        if module.params["state"] == "settled":
+            return _settled(module, client)
         if module.params["state"] == "cordoned":
             return _cordoned(module, client, names)
         warnings = _require_drainable(client, module.params, batches, transient=False)
@@ -324,6 +327,20 @@ def _await_conditions(module: AnsibleModule, client: api.ApiClient, names: list[
             rule="drain.wait_for",
         )
     return [f"the drain would wait up to {params['wait_timeout']} s, because of {some(unmet, 10)}"] if unmet else []
+
+
+def _settled(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
+    """Check mode does not wait, and only warns."""
+    seconds, wanted = 0 if module.check_mode else module.params["wait_timeout"], _conditions(module.params["wait_for"])
+    unmet = conditions.wait(client, wanted, seconds, fresh=not module.check_mode, unless=lambda: False)
+    if unmet and not module.check_mode:
+        raise Refusal(
+            f"storage or applications are not healthy after {seconds} s",
+            seen=some(unmet, 10),
+            fix="repair them or let them recover, then run again",
+            rule="drain.wait_for",
+        )
+    return Plan(warnings=(f"Not healthy: {some(unmet, 10)}",) if unmet else ()).as_result()
 
 
 def _conditions(given: list[dict[str, Any]] | None) -> list[conditions.Condition]:

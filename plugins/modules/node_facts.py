@@ -168,6 +168,8 @@ ansible_facts:
           description:
             - C(needrestart) says whether that program is installed.
             - C(hosts_template) is the file from which cloud-init renders C(/etc/hosts); empty if it does not.
+            - C(graceful_shutdown) says that the kubelet has the collection's default shutdown periods, and C(logind)
+              that the node has the collection's drop-in for logind.
           type: dict
           returned: always
         proxy:

@@ -85,6 +85,8 @@ JOBS = {
     "restore_etcd": Job({"kubeops_snapshot": "{snapshot}", "etcd_restore_older": "true", **CONFIRMED}, CHECK),
     "restore_objects": Job({"kubeops_snapshot": "{snapshot}", "restore_objects_namespaces": "default"}, CHECK),
     "rotate_ca": Job(CONFIRMED),
+    "start_cluster": Job({"start_cluster_timeout": "300"}),
+    "stop_cluster": Job({"stop_cluster_power_off": "false"}, CHECK),
     "take_over_cluster": Job(refusal="cannot be taken over"),
     "upgrade_cluster": Job({"kubeops_version": "{version}", "upgrade_cluster_at_once": "50%"}, CHECK),
     "verify_windows": Job(refusal="no Windows workers to verify"),

@@ -19,6 +19,7 @@ from tests.lab import cgroups, naming
 from tests.lab.host import missing_packages
 from tests.virtual_machine import BOOT_SECONDS, eventually, reboot
 
+from . import power
 from .cluster import FULL_ONLY, Cluster, Probe
 from .conftest import KEEP, own_lab, pod_network
 
@@ -114,7 +115,10 @@ def assert_in_service(cluster: Cluster) -> None:
 
 
 def reboot_vm(cluster: Cluster) -> None:
+    """A graceful shutdown ends the test pod, which has no controller."""
     reboot(partial(cluster.sh, "v1", check=False))
+    eventually(lambda: cluster.nodes()["v1"]["ready"] == "True", BOOT_SECONDS)
+    run_pod(cluster)
 
 
 def add(cluster: Cluster) -> None:
@@ -197,11 +201,18 @@ class TestWorker(HolderOfTheVirtualAddress):
         containers = "cp1:control_plane+load_balancers"
         with with_new_machine("vm-worker", version, containers, "workers+load_balancers", FEATURES) as made:
             made.sh("v1", f"test -e /root/zones || {ZONES} > /root/zones")
+            made.sh("v1", power.CAP)
             yield made
 
     def test_a_second_run_changes_nothing(self, cluster: Cluster) -> None:
         again = cluster.run()
         assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
+
+    def test_a_reboot_waits_longer_than_unattended_upgrades_allows(self, cluster: Cluster) -> None:
+        power.create(cluster, power.pod("slow", "v1", 40, power.ON_HOST))
+        reboot_vm(cluster)
+        assert power.events(cluster, ["v1"]) == ["slow-hook", "slow-stopped"]
+        cluster.kubectl("cp1", "delete pod slow")
 
     def test_swap_that_release_1_0_left_is_reported_and_repaired(self, cluster: Cluster) -> None:
         """That release only commented out the line in fstab."""

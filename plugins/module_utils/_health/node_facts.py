@@ -30,7 +30,7 @@ from .._host.kernel.swap import fstab_swaps
 from .._host.runtime import ownership
 from .._host.runtime.model import RUNTIMES
 from .._host.systemd.probe import read_units
-from .._kubeadm import installation
+from .._kubeadm import graceful_shutdown, installation
 from .._kubeadm.probe import probe_kubernetes
 from .._network.load_balancer import kind
 
@@ -98,7 +98,12 @@ def _python(runner: Runner) -> dict[str, str | None]:
 
 def _automation(runner: Runner) -> dict[str, Any]:
     """Programs that change the machine by themselves."""
-    return {"needrestart": Path(reboot.NEEDRESTART_DROP_INS).is_dir(), "hosts_template": cloud_init.hosts_template()}
+    return {
+        "needrestart": Path(reboot.NEEDRESTART_DROP_INS).is_dir(),
+        "hosts_template": cloud_init.hosts_template(),
+        "graceful_shutdown": graceful_shutdown.in_file(files.read_text(paths.KUBELET_CONFIG) or ""),
+        "logind": Path(paths.LOGIND).exists(),
+    }
 
 
 def _proxy(runner: Runner) -> dict[str, Any]:

@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+from .._core.errors import Refusal
 from .._core.runner import Runner
+from .._host.systemd import hold
 
 TIMEOUT_SECONDS = 120.0
 
@@ -26,4 +28,6 @@ def restart(runner: Runner) -> None:
 
 
 def _systemctl(runner: Runner, verb: str) -> None:
+    if verb != "stop" and hold.is_held("kubelet"):
+        raise Refusal("stop_cluster has stopped this node", fix="run start_cluster first", rule="power.stopped")
     runner.run(["systemctl", verb, "kubelet"], timeout=TIMEOUT_SECONDS)

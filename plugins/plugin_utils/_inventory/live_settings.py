@@ -15,6 +15,7 @@ from typing import Any
 
 from ...module_utils._core import paths
 from ...module_utils._host.hardening import profiles
+from ...module_utils._kubeadm import graceful_shutdown
 from ...module_utils._kubeadm.by_hand import Settings
 from ...module_utils._kubeadm.config import ADDONS, ADMISSION, API_SERVER_VOLUME, NODE_RESTRICTION, Document, merge
 from ...module_utils._network.dns.cache import nameservers
@@ -279,6 +280,7 @@ def as_stored(live: LiveCluster) -> dict[str, Any]:
     return {
         **{name: text for name, text in subnets.items() if text and text != canonical(text)},
         **({ADMISSION: plugins} if plugins and NODE_RESTRICTION not in f"{plugins} {disabled}" else {}),
+        **({"graceful_shutdown": True} if graceful_shutdown.in_document(live.kubelet) else {}),
     }
 
 
@@ -353,7 +355,8 @@ def _volumes(live: LiveCluster, given: Given) -> dict[str, Any]:
 def _overlays(live: LiveCluster, given: Given) -> dict[str, Any]:
     """Settings that have no dedicated variable."""
     gates = {"featureGates": FEATURE_GATES}
-    kubelet = _changed(live, "KubeletConfiguration", live.kubelet, _KUBELET_OWN)
+    shutdown = graceful_shutdown.DEFAULTS if graceful_shutdown.in_document(live.kubelet) else {}
+    kubelet = _changed(live, "KubeletConfiguration", live.kubelet, (*_KUBELET_OWN, *shutdown))
     proxy = _changed(live, "KubeProxyConfiguration", live.kube_proxy, ("clusterCIDR",))
     rest = _rest(live)
     return {

@@ -40,6 +40,7 @@ BORROWED = {
     "rebuild_cluster": ("etcd_restore_bin_dir",),
     "reset_node": ("check_certificates_metric_directory",),
     "rotate_ca": ("renew_certificates_kubeconfig_dest", "renew_certificates_kubeconfigs"),
+    "stop_cluster": ("upgrade_cluster_wait_for",),
 }  # fmt: skip
 
 

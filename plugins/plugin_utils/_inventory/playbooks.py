@@ -306,6 +306,18 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         role="etcd_backup",
     ),
     Playbook(
+        "start_cluster", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
+        inputs=("start_cluster_timeout",),
+        roles=(*RENEWAL, "renew_certificates"),
+    ),
+    Playbook(
+        "stop_cluster", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
+        inputs=(
+            CONFIRM, "stop_cluster_power_off", "stop_cluster_backup", "stop_cluster_accept_unreachable",
+            "stop_cluster_grace_period", "etcd_backup_controller_directory",
+        ),
+    ),
+    Playbook(
         "take_over_cluster", CHANGES, STANDARD, windows=REFUSES, unmanaged_windows=REFUSES,
         roles=(*CREATION, "check_certificates", "renew_certificates"),
     ),

@@ -36,12 +36,22 @@
     __node_prep_options: "{{ lookup('kubeops.cluster.module_options', 'create/node_prep.py:network_manager') }}"
   when: __node_prep_options | length > 0
 
-- name: Exclude the kubelet and the container runtime from needrestart
+- name: Configure needrestart and logind for the kubelet and the container runtime
   kubeops.cluster.managed_files:
     files: "{{ __node_prep_options.files }}"
   vars:
     __node_prep_options: "{{ lookup('kubeops.cluster.module_options', 'create/service_policy.py:of_node') }}"
   when: __node_prep_options | length > 0
+  register: __node_prep_policy
+
+# Not a handler: the kubelet reads logind's limit only once, when it starts.
+- name: Reload logind  # noqa: no-handler
+  ansible.builtin.command:
+    argv: [systemctl, kill, --signal=HUP, systemd-logind]
+  changed_when: false
+  # logind may be missing, or not started yet.
+  failed_when: false
+  when: __node_prep_policy is changed
 
 - name: Install distribution packages
   kubeops.cluster.packages:

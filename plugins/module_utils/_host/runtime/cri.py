@@ -90,7 +90,8 @@ class Client:
 
     def stop_container(self, container: str, grace: int = 0) -> None:
         """Send the stop signal, and kill the container after `grace` seconds."""
-        self._call("RuntimeService/StopContainer", _naming(container) + grpc.with_number(2, grace), STOP_TIMEOUT)
+        request = _naming(container) + grpc.with_number(2, grace)
+        self._call("RuntimeService/StopContainer", request, grace + STOP_TIMEOUT)
 
     def stderr_of(self, container: str, argv: Sequence[str], seconds: int) -> str:
         """Run a command in a running container, and return its standard error whatever its exit code is."""

@@ -24,11 +24,11 @@ from ..._run.host import ROLES, Host, unique
 from ..._run.maintenance import ETCD, Disruption, DryRun, of_plan
 from ..._run.step import RoleStep, Steps, on_demand
 from ..nodes import endpoint
-from . import api_server_files, as_stored, dns, hardening, new_nodes
+from . import api_server_files, as_stored, dns, hardening, new_nodes, node_shutdown
 from .api_server_defaults import api_server_defaults
 from .audit_policies import audit_policies
 from .choose_init_host import choose_init_host
-from .patch_files import patch_files
+from .patch_files import addon_marks, patch_files
 from .pod_security_admission import pod_security_admission
 
 # Files of the client of an external etcd, by option, with their modes.
@@ -50,7 +50,8 @@ def patches(host: Host, role: str, place: str = paths.KUBEOPS) -> list[dict[str,
     """Files with kubeadm's patches, by a role's variables and the node's kubelet settings. place: on the node."""
     directory = str(host[f"{role}_patches"] or "")
     found = [str(path) for path in Path(host.find(directory)).glob("[!.]*") if path.is_file()] if directory else []
-    return patch_files(found, place, None if host.windows else host.get("kubeops_node_kubelet_config"))
+    own = patch_files(found, place, None if host.windows else host.get("kubeops_node_kubelet_config"))
+    return [*own, *addon_marks(host, own)]
 
 
 def patches_directory(files: list[dict[str, str]]) -> str:
@@ -161,6 +162,7 @@ def kubelet(host: Host) -> dict[str, Any]:
         "serverTLSBootstrap": hardening.serving_certificates(host, "control_plane_kubelet_serving_certificates"),
         **hardening.profile(host).kubelet,
         **dns.for_kubelets(host),
+        **node_shutdown.for_kubelets(host),
     }
     return merge(base, host["control_plane_kubelet_config"])
 

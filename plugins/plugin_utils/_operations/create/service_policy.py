@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files that tell needrestart and SELinux how to treat the cluster's services. None of them restarts anything."""
+"""Files that tell needrestart, logind and SELinux how to treat the cluster's services. None restarts anything."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ....module_utils._host.files.model import MARKER
 from ....module_utils._host.reboot import NEEDRESTART_DROP_INS
 from ..._run.host import Host
 from ..._run.step import RoleStep, Steps
-from . import load_balancer
+from . import load_balancer, node_shutdown
 
 # The policy labels this directory lib_t, but a service leaves systemd's domain init_t only through bin_t
 # (unconfined_server_domtrans in fedora-selinux/selinux-policy). semanage is often missing, and a label that is set at
@@ -34,7 +34,7 @@ def _needrestart(host: Host, name: str, *units: str) -> list[dict[str, str]]:
 
 def of_node(host: Host) -> dict[str, Any] | None:
     """needrestart's own configuration already excludes Docker Engine."""
-    files = _needrestart(host, "node", "containerd", "crio", "cri-docker", "kubelet")
+    files = _needrestart(host, "node", "containerd", "crio", "cri-docker", "kubelet") + node_shutdown.logind_files(host)
     return {"files": files} if files else None
 
 

@@ -33,7 +33,7 @@ def cluster_name(host: Host) -> str:
     return str(host.setting("kubeops_cluster_name"))
 
 
-def _refuse_unconfirmed(host: Host, identity: Result, what: str) -> None:
+def refuse_unconfirmed(host: Host, identity: Result, what: str) -> None:
     """Check mode needs no confirmation."""
     name, confirm = cluster_name(host), host.get("kubeops_confirm") or ""
     if confirm != name and not host["ansible_check_mode"]:
@@ -46,7 +46,7 @@ def _refuse_unconfirmed(host: Host, identity: Result, what: str) -> None:
 
 def refuse_node(host: Host, *, cluster: Result, etcd_status: Result) -> None:
     """Refuse to reset a node that is still a member of a cluster."""
-    _refuse_unconfirmed(
+    refuse_unconfirmed(
         host, cluster, "A reset deletes all Kubernetes state on the machine, including etcd data, and must be confirmed"
     )
     kubernetes = host.node["kubernetes"]
@@ -106,7 +106,7 @@ def _refuse_etcd(host: Host, status: Result) -> None:
 
 def refuse_cluster(host: Host, *, cluster: Result) -> None:
     """Require the cluster name as confirmation, and refuse --limit."""
-    _refuse_unconfirmed(
+    refuse_unconfirmed(
         host, cluster, "This deletes the cluster, its data and the snapshots on its machines, and must be confirmed"
     )
     groups = ("control_plane", "workers", "windows_workers", "etcd", "load_balancers")

@@ -110,5 +110,11 @@ def lost_thresholds(fields: Fields) -> list[str]:
     )
 
 
+def shutdown_seconds(fields: Fields) -> float:
+    """The longest delay of a shutdown: periodRequested in pkg/kubelet/nodeshutdown."""
+    periods = (one.get("shutdownGracePeriodSeconds", 0) for one in fields.get("shutdownGracePeriodByPodPriority") or ())
+    return sum(map(float, periods)) or _seconds(fields.get("shutdownGracePeriod"))
+
+
 def _seconds(duration: Any) -> float:
     return sum(float(number) * _SECONDS[unit] for number, unit in re.findall(r"([\d.]+)(ms|h|m|s)", str(duration)))

@@ -1,0 +1,95 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Graceful node shutdown: which clusters get it, and how long logind waits for the kubelet."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from ....module_utils._core import paths
+from ....module_utils._host.files.model import MARKER
+from ....module_utils._kubeadm import overlay
+from ....module_utils._kubeadm.graceful_shutdown import DEFAULTS
+from ....module_utils._kubeadm.state import COMPLETE
+from ..._rules.inventory.kubelet_fields import shutdown_seconds
+from ..._run import observed
+from ..._run.host import Host, unique
+from .patch_files import patch_files
+
+KIND = "KubeletConfiguration"
+# The kubelet exits if the defaults are mixed with these: see SHUTDOWN_FIELDS in _windows/kubelet.py.
+OWN_SETTINGS = re.compile(r"shutdownGracePeriod|(GracefulNodeShutdown|AllBeta)\W+(false|no|off|0)", re.IGNORECASE)
+OF_NODE = (
+    "kubeops_node_kubelet_config",
+    *(f"{role}_kubelet_extra_args" for role in ("kubeops", "control_plane", "worker")),
+)
+PATCHES = ("kubeops_patches", "control_plane_patches", "worker_patches")
+
+
+def for_kubelets(host: Host) -> dict[str, str]:
+    """The defaults, for a new cluster and for one that has them, unless the inventory has its own settings."""
+    if OWN_SETTINGS.search(
+        str([_setting(host, name) for name in ("kubelet_config", "kubeadm_extra", "feature_gates")])
+    ):
+        return {}
+    return dict(DEFAULTS) if _has_defaults(host) or (_is_new_cluster(host) and not _set_for_a_node(host)) else {}
+
+
+def logind_files(host: Host) -> list[dict[str, str]]:
+    """The drop-in that raises logind's limit. A node that joined without it does not get it, as that would be drift.
+
+    The kubelet writes 99-kubelet.conf, but the 30 s of unattended-upgrades-logind-maxdelay.conf are read after that.
+    The kubelet then gives up graceful shutdown: https://github.com/kubernetes/kubernetes/issues/102818
+    """
+    exists = (host.node.get("automation") or {}).get("logind")
+    if not exists and host.member:
+        return []
+    own = (_setting(host, "kubelet_config"), _setting(host, "kubeadm_extra").get(KIND), host.get(OF_NODE[0]))
+    seconds = max(shutdown_seconds(overlay.read(KIND, fields or {}).fields) for fields in own)
+    if not (exists or seconds or _has_defaults(host) or _is_new_cluster(host)):
+        return []
+    limit = math.ceil(max(seconds, shutdown_seconds(DEFAULTS)))
+    return [{"path": paths.LOGIND, "content": f"# {MARKER}\n[Login]\nInhibitDelayMaxSec={limit}\n"}]
+
+
+def _setting(host: Host, name: str) -> Mapping[str, Any]:
+    """Also outside of the role control_plane."""
+    return dict(host.get(f"control_plane_{name}") or host.get(f"kubeops_{name}") or {})
+
+
+def _has_defaults(host: Host) -> bool:
+    """From the cluster's configuration, or from the control planes' files while the API is down."""
+    if "as_stored" in host.live:
+        return bool(host.live["as_stored"].get("graceful_shutdown"))
+    nodes = map(host.node_of, host.group("control_plane"))
+    return any((node.get("automation") or {}).get("graceful_shutdown") for node in nodes)
+
+
+def _is_new_cluster(host: Host) -> bool:
+    names = host.group("control_plane")
+    return bool(names) and "as_stored" not in host.live and all(_is_new(host.node_of(name)) for name in names)
+
+
+def _is_new(node: Mapping[str, Any]) -> bool:
+    """Also if kubeadm init was interrupted early. A host that was not checked may belong to a cluster."""
+    found = node.get("kubernetes") or {"state": COMPLETE}
+    markers = found.get("markers") or {}
+    return found["state"] != COMPLETE and not markers.get("kubelet_config") and not markers.get("etcd_data")
+
+
+def _set_for_a_node(host: Host) -> bool:
+    """Whether the settings, flags or patches of any node decide about its shutdown."""
+    given = [(name, host.get(name)) for name in (*OF_NODE, *PATCHES)]
+    for other in unique(host.group("control_plane"), host.group("workers")):
+        names = observed.raw(host.hostvars, other)
+        given += [(name, host.hostvars[other][name]) for name in (*OF_NODE, *PATCHES) if name in names]
+    texts = [str(value) for name, value in given if name in OF_NODE]
+    for directory in {str(value) for name, value in given if name in PATCHES and value}:
+        found = [str(path) for path in Path(host.find(directory)).glob("kubeletconfiguration*") if path.is_file()]
+        texts += [file["content"] for file in patch_files(found, directory)]
+    return any(map(OWN_SETTINGS.search, texts))
