@@ -94,6 +94,7 @@ action_groups:
     - recovery_time
     - registered_nodes
     - release_addresses
+    - restored_cluster
     - role_plan
     - runtime_restart
     - secrets_encryption

@@ -151,10 +151,6 @@ def test_the_restore_of_a_snapshot_from_before_the_upgrade(old: Cluster, tmp_pat
     restore = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(max(tmp_path.glob("*.db")))}
     run = old.run(playbook="restore_etcd", extra=restore, log=tmp_path / "restore.log")
     assert run.rc == 0 and f"The snapshot is from Kubernetes {OLD}" in run.output, run.tail()
-    assert f"upgrade_cluster -e kubeops_version={NEW}" in run.output
-    assert proxy_version(old) == OLD
-    run = old.run(playbook="upgrade_cluster", log=tmp_path / "upgrade.log")
-    assert run.rc == 0, run.tail()
     assert proxy_version(old) == NEW
     check = old.run("--check", "--diff", log=tmp_path / "check.log")
     assert (check.rc, check.changed_hosts) == (0, {}), check.tail()

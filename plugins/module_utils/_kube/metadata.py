@@ -43,6 +43,15 @@ def patch(
     return {**({"metadata": metadata} if metadata else {}), **({"spec": spec} if spec else {})}
 
 
+def managed(node: Mapping[str, Any]) -> tuple[dict[str, str], list[Mapping[str, str]]]:
+    """Return the labels and the taints that this collection has set."""
+    labels, taints = _managed(node, LABELS_ANNOTATION), _managed(node, TAINTS_ANNOTATION)
+    return (
+        {name: value for name, value in node["metadata"].get("labels", {}).items() if name in labels},
+        [taint for taint in _present(node) if _key(taint) in taints],
+    )
+
+
 def summary(node: Mapping[str, Any]) -> dict[str, Any]:
     """Return the part of a Node that this module manages, for diffs."""
     return {"labels": dict(node["metadata"].get("labels", {})), "taints": [_label(taint) for taint in _present(node)]}

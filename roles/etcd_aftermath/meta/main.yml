@@ -2,7 +2,7 @@
 ---
 galaxy_info:
   author: kubeops.cluster contributors
-  description: Find stale nodes and phantom pods after an etcd restore
+  description: Make the cluster consistent with its machines after an etcd restore
   license: GPL-3.0-or-later
   min_ansible_version: "2.16"
   platforms:

@@ -9,6 +9,9 @@
   register: __etcd_aftermath
   run_once: true
 
+- name: Update the restored objects
+  ansible.builtin.import_tasks: update.yml
+
 # Ansible evaluates delegate_to even for a task that it skips, as in check mode.
 - name: Wait for the kubelets, and find Node objects without a machine
   kubeops.cluster.stale_nodes:
@@ -69,3 +72,23 @@
     function: etcd/etcd_aftermath.py:readiness
     inputs: {wanted: "{{ __etcd_aftermath.awaited }}"}
   run_once: true
+
+- name: Delete the Nodes that were removed since the snapshot, and wait for CoreDNS and kube-proxy
+  kubeops.cluster.restored_cluster:
+    state: ready
+    nodes: "{{ __etcd_aftermath_nodes.nodes.alive }}"
+    stale: "{{ __etcd_aftermath_nodes.nodes.stale | select('in', __etcd_aftermath_updated.removed) | list }}"
+    timeout: "{{ etcd_aftermath_timeout }}"
+  register: __etcd_aftermath_ready
+  delegate_to: "{{ __etcd_aftermath_updater.host | default(inventory_hostname) }}"
+  run_once: true
+
+- name: Wait until DNS and Services work
+  kubeops.cluster.restored_cluster:
+    state: verified
+    targets: "{{ __etcd_aftermath_options.targets }}"
+    timeout: "{{ etcd_aftermath_timeout }}"
+  vars:
+    __etcd_aftermath_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/since_snapshot.py:probes', per_host={'ready': '__etcd_aftermath_ready'}) }}
+  when: __etcd_aftermath_options | length > 0

@@ -3,6 +3,21 @@
 - name: Run the safety checks
   ansible.builtin.include_tasks: refuse.yml
 
+- name: Read what the machines and the cluster have now
+  kubeops.cluster.restored_cluster:
+    state: observed
+  register: __etcd_restore_seen
+  when: "'control_plane' in group_names"
+
+- name: Show what has changed since the snapshot
+  kubeops.cluster.role_plan:
+    function: etcd/since_snapshot.py:changes
+    inputs: {path: "{{ etcd_fetch_result.path }}"}
+    per_host: {seen: __etcd_restore_seen}
+  register: __etcd_restore_changes
+  run_once: true
+  when: __etcd_rescue_snapshot is undefined
+
 # rescue_etcd submits its own plan, if it needs approval.
 - name: Report the plan
   kubeops.cluster.submit_plan:
@@ -12,7 +27,7 @@
         host: cluster
         change: >-
           replace all data with {{ etcd_fetch_result.path | basename }}, SHA-256 {{ __etcd_restore_verified.verification.sha256 }}
-        reason: kubeops_snapshot names it
+        reason: "{{ __etcd_restore_changes.reason }}"
   run_once: true
   when: __etcd_rescue_snapshot is undefined
 
@@ -48,6 +63,11 @@
                     copied=[__etcd_restore_brought | default({}), __etcd_restore_programs | default({})],
                     per_host={'disks': '__etcd_restore_disk', 'stopped': '__etcd_restore_stopped'}) }}
       when: __etcd_restore_options | length > 0
+
+    - name: Save the cluster's settings and nodes
+      kubeops.cluster.restored_cluster:
+        state: saved
+      when: "'control_plane' in group_names and __etcd_rescue_snapshot is undefined"
 
     - name: Require all members to pass the checks
       ansible.builtin.include_tasks: together.yml

@@ -57,6 +57,25 @@
     __etcd_restore_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd.py:connection') }}"
   when: not ansible_check_mode and __etcd_restore.first
 
+- name: Read the CAs of the control plane
+  kubeops.cluster.restored_cluster:
+    state: observed
+  register: __etcd_restore_seen
+  when: "'control_plane' in group_names"
+
+- name: Replace retired CAs in the restored data
+  kubeops.cluster.restored_cluster:
+    state: trusted
+    machines: "{{ __etcd_restore_options.machines }}"
+    endpoints: "{{ __etcd_restore_options.endpoints | default(omit) }}"
+    ca_file: "{{ __etcd_restore_options.ca_file | default(omit) }}"
+    cert_file: "{{ __etcd_restore_options.cert_file | default(omit) }}"
+    key_file: "{{ __etcd_restore_options.key_file | default(omit) }}"
+  vars:
+    __etcd_restore_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'etcd/since_snapshot.py:authorities', per_host={'seen': '__etcd_restore_seen'}) }}
+  when: not ansible_check_mode and __etcd_restore.first
+
 - name: Require healthy etcd on all hosts before starting API servers
   ansible.builtin.include_tasks: together.yml
 

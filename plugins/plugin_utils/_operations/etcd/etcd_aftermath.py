@@ -66,8 +66,11 @@ def versions(_host: Host, *, seen: Result) -> dict[str, list[str]]:
     return {SHOWN: version_warning(seen.get("configured", ""), server.get("previous") or server.get("version", ""))}
 
 
-def version_warning(data: str, running: str) -> list[str]:
-    """What a snapshot of another Kubernetes version means, and what to run next; nothing for the same (pure)."""
+def version_warning(data: str, running: str, *, planned: bool = False) -> list[str]:
+    """What a snapshot of another Kubernetes version means, and what to run next; nothing for the same (pure).
+
+    planned: the restore is still to come, and will update the add-ons and kubeadm's configuration.
+    """
     try:
         old, new = KubeVersion.parse(data), KubeVersion.parse(running)
     except ValueError:
@@ -78,16 +81,13 @@ def version_warning(data: str, running: str) -> list[str]:
     if old > new:
         unreadable = "The API server may be unable to read objects that the newer version has stored."
         return [f"{found} {unreadable}", f"  After the restore, run: upgrade_cluster -e kubeops_version={old}"]
-    found += (
-        " A restore does not undo an upgrade: control planes and kubelets keep their version, while kube-proxy, "
-        "CoreDNS and kubeadm's configuration return to the old one."
-    )
+    found += " A restore does not undo an upgrade."
     if old.line.plus(1) < new.line:
         return [
             f"{found} Kubernetes does not support data that is more than one minor version old.",
             f"  Restore a newer snapshot, or create the cluster with {old} and restore this one there.",
         ]
-    return [found, f"  After the restore, run: upgrade_cluster -e kubeops_version={new}"]
+    return [found] if planned else [found, f"  After the restore, run: upgrade_cluster -e kubeops_version={new}"]
 
 
 def _names(host: Host, hosts: list[str]) -> list[str]:

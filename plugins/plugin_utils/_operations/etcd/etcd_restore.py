@@ -242,7 +242,7 @@ def refuse_snapshot(
         )
     refuse_missing_keys(host, verified, disks)
     version = (verified["manifest"] or {}).get("kubernetes_version") or ""
-    warning = version_warning(version, str(host.get("kubeops_version") or ""))
+    warning = version_warning(version, str(host.get("kubeops_version") or ""), planned=True)
     files = [path, f"{path}.json"] if verified["manifest"] else [path]
     return {
         "files": [decrypted.copy(path, host["etcd_restore_decryption_file"])] if _key_stays(verified, path) else files,

@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+bugfixes:
+  - restore_etcd - a snapshot from before a CA rotation, a new endpoint, an upgrade, or a change of settings or nodes no
+    longer leaves the cluster's objects at odds with its machines. The plan lists what has changed, and the run ends only
+    when DNS and Services work.
+  - diagnose_cluster - components that are still starting after a boot are no longer findings.

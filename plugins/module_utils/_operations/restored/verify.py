@@ -1,0 +1,76 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Waits until DNS and Services work after a restore."""
+
+from __future__ import annotations
+
+import operator
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from ..._core import clock
+from ..._core.errors import KubeopsError
+from ..._health.diagnosis import cluster
+from ..._health.system_objects import addon_probe
+from ..._health.upgrade.settings import yaml_scalar
+from ..._health.verify import paths
+from ..._kube import api_object
+from ..._kube.api import ApiClient, object_path
+from ..._kubeadm import kubelet_settings
+from ..._kubeadm.addons import COREDNS, KUBE_PROXY, NAMESPACE
+
+FIX = "do not restore again. Run diagnose_cluster; if nodes or settings have changed since the snapshot, create_cluster"
+
+
+def addons(api: ApiClient, alive: Collection[str], timeout: float) -> dict[str, Any]:
+    """Wait for CoreDNS and kube-proxy on these nodes. Returns what to probe; nothing in a cluster that has neither."""
+    if left := clock.watch(lambda: _unready(api, alive), operator.not_, timeout):
+        raise KubeopsError(
+            f"the data is restored, but system pods are not ready after {timeout:g} s", ", ".join(left[:10]), FIX
+        )
+    targets = cluster.targets(api)
+    return targets if targets["dns_address"] or addon_probe.pods_of(api, KUBE_PROXY) else {}
+
+
+def _unready(api: ApiClient, alive: Collection[str]) -> list[str]:
+    found = _stranded(api, alive) if alive else []
+    for name, key in addon_probe.WORKLOADS.items():
+        if live := api.get(key.path):
+            status = live["status"]
+            unseen = status.get("observedGeneration", 0) < live["metadata"]["generation"]
+            if unseen or status.get("currentNumberScheduled", 0) < status.get("desiredNumberScheduled", 0):
+                found.append(str(key))
+            pods = [pod for pod in addon_probe.pods_of(api, name) if pod["spec"].get("nodeName") in alive]
+            found += [pod["metadata"]["name"] for pod in pods if not api_object.is_ready(pod)]
+    return found
+
+
+def _stranded(api: ApiClient, alive: Collection[str]) -> list[str]:
+    """CoreDNS pods on lost nodes. Deletes them once the node is not Ready; an eviction takes five minutes more."""
+    pods = [pod for pod in addon_probe.pods_of(api, COREDNS) if pod["spec"].get("nodeName") not in (None, *alive)]
+    for pod in pods:
+        if not api_object.is_ready(api.get(object_path("nodes", pod["spec"]["nodeName"]))):
+            api.delete(object_path("pods", pod["metadata"]["name"], NAMESPACE))
+    return [pod["metadata"]["name"] for pod in pods]
+
+
+def services(targets: Mapping[str, Any], timeout: float) -> None:
+    """Wait until this node, or its pod, reaches DNS and the API through their Services.
+
+    One of them is enough, because a NetworkPolicy may admit only pods, or block that pod.
+    """
+    domain = yaml_scalar(kubelet_settings.config(), "clusterDomain") or "cluster.local"
+    options = {**targets, "dns_name": f"kubernetes.default.svc.{domain}", "dns_pods": [], "endpoint": ""}
+
+    def failing() -> list[str]:
+        found = paths.look(options)
+        working = {one["kind"] for one in found if not one["seen"]}
+        return [
+            f"from {one['source']} to {one['target']}: {one['seen']}" for one in found if one["kind"] not in working
+        ]
+
+    if left := clock.watch(failing, operator.not_, timeout):
+        raise KubeopsError(
+            f"the data is restored, but DNS or Services do not work after {timeout:g} s", "; ".join(left), FIX
+        )

@@ -1,0 +1,199 @@
+#!/usr/bin/python
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Entry point of the module restored_cluster."""
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: restored_cluster
+short_description: Bring restored data up to date with the machines (internal)
+version_added: 1.2.0
+author: kubeops.cluster contributors (@kubeops)
+description:
+  - A snapshot also has the CAs, the endpoint, the version, the settings and the nodes of its time. The machines keep
+    theirs, so a restore updates these objects.
+extends_documentation_fragment:
+  - kubeops.cluster.attributes.changes
+  - kubeops.cluster.etcd
+options:
+  state:
+    description:
+      - V(observed) reads the files of a control plane node, and the cluster if its API server responds.
+      - V(saved) also keeps that in a file, and V(absent) removes the file.
+      - V(trusted) writes the CAs into etcd. The API servers must be stopped.
+      - V(updated) changes the other objects through this node's API server.
+      - V(ready) deletes the Nodes in O(stale), and waits for CoreDNS and kube-proxy on O(nodes).
+      - V(verified) waits until this node reaches O(targets).
+    type: str
+    choices: [observed, saved, trusted, updated, ready, verified, absent]
+    default: observed
+  machines:
+    description: The values of RV(machine) that all control plane nodes share.
+    type: dict
+    default: {}
+  nodes:
+    description: Names of the inventory's nodes for V(updated), and of those that are alive for V(ready).
+    type: list
+    elements: str
+    default: []
+  control_planes:
+    description: Names of the control plane nodes.
+    type: list
+    elements: str
+    default: []
+  stale:
+    description: Names of the Nodes to delete.
+    type: list
+    elements: str
+    default: []
+  targets:
+    description: C(dns_address), C(api_address) and C(pod), as for M(kubeops.cluster.node_paths).
+    type: dict
+    default: {}
+  timeout:
+    description: Seconds for each wait.
+    type: int
+    default: 180
+"""
+
+EXAMPLES = r"""
+- name: Read what a restore would keep
+  kubeops.cluster.restored_cluster:
+  register: seen
+"""
+
+RETURN = r"""
+machine:
+  description: This node's C(version), C(endpoint), C(ca) and C(front_proxy_ca).
+  returned: with V(observed) and V(saved)
+  type: dict
+before:
+  description: The names of the cluster's C(nodes), hashes of its C(settings), and whether they are C(saved).
+  returned: with V(observed) and V(saved)
+  type: dict
+plan:
+  description: The steps, each with its reason.
+  returned: with V(updated) and V(ready)
+  type: list
+  elements: dict
+unregistered:
+  description: Nodes whose kubelets must restart, because their Node objects are new or missing.
+  returned: with V(updated)
+  type: list
+  elements: str
+removed:
+  description: Nodes of the snapshot that the cluster did not have before the restore.
+  returned: with V(updated)
+  type: list
+  elements: str
+targets:
+  description: The addresses of the Services to test, and a pod of each node. Empty if there is nothing to test.
+  returned: with V(ready)
+  type: dict
+"""
+
+from functools import partial
+from typing import Any
+
+from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils._core import clock, files
+from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.module_call import run_module
+from ..module_utils._core.plan import Plan
+from ..module_utils._core.runner import Runner
+from ..module_utils._etcd import argspec
+from ..module_utils._etcd.gateway import first_answer
+from ..module_utils._kubeadm.privileged import privileged
+from ..module_utils._operations.restored import before, trust, update, verify
+from ..module_utils._operations.restored.model import Machines, digest
+
+
+def _observed(module: AnsibleModule) -> dict[str, Any]:
+    found, saving = before.current(), module.params["state"] == "saved"
+    if saving and not module.check_mode:
+        before.save(found)
+    hashes = {name: digest(text) for name, text in found.settings.items()}
+    summary = {"nodes": sorted(found.nodes), "settings": hashes, "saved": bool(before.saved().nodes)}
+    return {"changed": saving, "machine": vars(before.machine()), "before": summary}
+
+
+def _trusted(module: AnsibleModule) -> dict[str, Any]:
+    """The API servers must start even if this fails, as with a full etcd."""
+    try:
+        etcd, _members = first_answer(argspec.gateways(module.params))
+        values = trust.outdated(etcd, Machines(**module.params["machines"]))
+        for key, value in () if module.check_mode else values.items():
+            etcd.put(key, value)
+    except KubeopsError as error:
+        return {"changed": False, "warnings": [f"Pods that start now may read the snapshot's CA, because {error}"]}
+    return {"changed": bool(values)}
+
+
+def _updated(module: AnsibleModule) -> dict[str, Any]:
+    given, earlier = module.params, before.saved()
+    with privileged() as api:
+        plan = partial(
+            update.plan, Runner(module), api, earlier, Machines(**given["machines"]), given["control_planes"]
+        )
+        planned = Plan(steps) if (steps := before.pending()) else clock.watch(plan, bool, given["timeout"])
+        members = update.members(api, earlier, planned.steps, given["nodes"])
+        if not module.check_mode:
+            before.begin(planned.steps)
+            update.act(api, planned.steps, given["timeout"])
+    return {**planned.as_result(), **members}
+
+
+def _ready(module: AnsibleModule) -> dict[str, Any]:
+    given, planned = module.params, update.removal(module.params["stale"])
+    if module.check_mode:
+        return {**planned.as_result(), "targets": {}}
+    with privileged() as api:
+        update.act(api, planned.steps, given["timeout"])
+        return {**planned.as_result(), "targets": verify.addons(api, given["nodes"], given["timeout"])}
+
+
+def _verified(module: AnsibleModule) -> dict[str, Any]:
+    verify.services(module.params["targets"], module.params["timeout"])
+    return {"changed": False}
+
+
+def _absent(module: AnsibleModule) -> dict[str, Any]:
+    present = files.read_bytes(before.FILE) is not None
+    if present and not module.check_mode:
+        files.remove(before.FILE)
+    return {"changed": present}
+
+
+STATES = {
+    "observed": _observed,
+    "saved": _observed,
+    "trusted": _trusted,
+    "updated": _updated,
+    "ready": _ready,
+    "verified": _verified,
+    "absent": _absent,
+}
+
+
+def main() -> None:
+    """Parse options and run."""
+    options = {
+        **argspec.CONNECTION,
+        "state": {"type": "str", "choices": list(STATES), "default": "observed"},
+        "machines": {"type": "dict", "default": {}},
+        "nodes": {"type": "list", "elements": "str", "default": []},
+        "control_planes": {"type": "list", "elements": "str", "default": []},
+        "stale": {"type": "list", "elements": "str", "default": []},
+        "targets": {"type": "dict", "default": {}},
+        "timeout": {"type": "int", "default": 180},
+    }
+    module = AnsibleModule(options, supports_check_mode=True)
+    run_module(module, STATES[module.params["state"]])
+
+
+if __name__ == "__main__":
+    main()

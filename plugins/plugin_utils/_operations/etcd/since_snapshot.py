@@ -1,0 +1,125 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds what has changed on the machines since a snapshot, and the options of the tasks that update its data."""
+
+from __future__ import annotations
+
+import mmap
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from ....module_utils._core.finding import some
+from ....module_utils._core.runner import Programs, Runner
+from ....module_utils._etcd import bolt, packing
+from ....module_utils._etcd.identity import fingerprints
+from ....module_utils._kubeadm import cluster_configuration
+from ....module_utils._operations.rebuild import stored
+from ....module_utils._operations.restored import trust
+from ....module_utils._operations.restored.model import SETTINGS, Machines, agreed, digest
+from ..._inventory.cluster_nodes import cluster_nodes
+from ..._run.host import Host
+from ..._run.inputs import PerHost, Result
+from ..._run.step import SHOWN
+from .etcd import connection
+
+ENTRIES = {key.name: (f"/registry/configmaps/kube-system/{key.name}".encode(), name) for key, name in SETTINGS.items()}
+PREFIXES = (stored.NODES, stored.ROOT_CA[0], trust.AUTHENTICATION, *(key for key, _name in ENTRIES.values()))
+NOT_KEPT = (
+    "The pod network, the DNS cache and Helm releases come from the snapshot. If they have changed, or contain the "
+    "old endpoint, run create_cluster after the restore."
+)
+UNKNOWN = (
+    "No API server has the cluster's present state, so its settings and Node objects become those of the snapshot. "
+    "Run create_cluster after the restore, before any other change."
+)
+
+
+def machines(host: Host, *, seen: PerHost) -> dict[str, str]:
+    """What all control plane nodes have. admin.conf can name any API server, so the inventory must confirm it."""
+    found = agreed([seen[name]["machine"] for name in host.group("control_plane") if "machine" in seen[name]])
+    return vars(found if found.endpoint == host.get("kubeops_endpoint") else replace(found, endpoint=""))
+
+
+def authorities(host: Host, *, seen: PerHost) -> dict[str, Any]:
+    """Options of restored_cluster on an etcd member."""
+    return {**connection(host), "machines": machines(host, seen=seen)}
+
+
+def changes(host: Host, *, path: str, seen: PerHost) -> dict[str, Any]:
+    """The lines for the plan. path: the snapshot on the controller, which has been verified."""
+    known = [seen[name]["before"] for name in host.group("control_plane")]
+    before: Result = next((one for one in known if one["nodes"]), {"nodes": [], "settings": {}})
+    values = _values(path, host["etcd_restore_decryption_file"])
+    found = list(differences(values, Machines(**machines(host, seen=seen)), before))
+    lines = (
+        ["Changed since the snapshot, and kept by this restore:", *(f"  {one}" for one in found), NOT_KEPT]
+        if found
+        else []
+    )
+    return {
+        "reason": "kubeops_snapshot names it" + (f". Newer, and kept: {'; '.join(found)}" if found else ""),
+        SHOWN: lines if before["nodes"] or not known else [*lines, UNKNOWN],
+    }
+
+
+def _values(path: str, key_file: str) -> dict[bytes, bytes]:
+    key = str(Path(key_file).expanduser()) if key_file else ""
+    opened = packing.Packer(Runner(Programs()), key).opened(str(Path(path).expanduser()))
+    with opened as plain, Path(plain).open("rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
+        return bolt.values(data, PREFIXES)
+
+
+def differences(values: Mapping[bytes, bytes], now: Machines, before: Result) -> Iterator[str]:
+    """Compare values from the snapshot with the machines, and with the cluster before the restore (pure)."""
+    cluster = stored.text(values.get, stored.CLUSTER)
+    for name, old, new in (
+        ("Kubernetes", cluster_configuration.version(cluster), now.version),
+        ("the endpoint", cluster_configuration.endpoint(cluster), now.endpoint),
+    ):
+        if old and new and old != new:
+            yield f"{name} {new} (was {old})"
+    for name, entry, own in (
+        ("the cluster CA", stored.ROOT_CA, now.ca),
+        ("the front proxy CA", (trust.AUTHENTICATION, "requestheader-client-ca-file"), now.front_proxy_ca),
+    ):
+        published = stored.text(values.get, entry)
+        if published and own and {*fingerprints(published.encode())} != {*fingerprints(own.encode())}:
+            yield name
+    texts = {name: stored.text(values.get, ENTRIES[name]) for name in before["settings"]}
+    if changed := [name for name, text in texts.items() if text and digest(text) != before["settings"][name]]:
+        yield f"the settings in {', '.join(changed)}"
+    nodes = {key[len(stored.NODES) :].decode() for key in values if key.startswith(stored.NODES)}
+    if nodes and (joined := sorted({*before["nodes"]} - nodes)):
+        yield f"nodes that have joined: {some(joined)}"
+    if before["nodes"] and (removed := sorted(nodes - {*before["nodes"]})):
+        yield f"nodes that were removed, unless they are in the inventory or still run: {some(removed)}"
+
+
+def updater(host: Host, *, seen: PerHost) -> dict[str, Any]:
+    """The control plane node that updates the objects: one that has saved the earlier state, if possible."""
+    here = [name for name in host.group("control_plane") if "before" in seen[name]]
+    chosen = max(here, key=lambda name: seen[name]["before"]["saved"], default=host.group("control_plane")[0])
+    joined = cluster_nodes([name for name in here if seen[name]["machine"]["version"]], host.hostvars)
+    return {"host": chosen, "control_planes": [node["name"] for node in joined], "machines": machines(host, seen=seen)}
+
+
+def updated(host: Host, *, steps: Sequence[Result], unregistered: Sequence[str]) -> dict[str, Any]:
+    """Show the steps. kubelets: the hosts whose kubelets must register again."""
+    nodes = cluster_nodes(host["ansible_play_hosts"], host.hostvars) if unregistered else []
+    return {
+        "kubelets": [node["host"] for node in nodes if node["name"] in unregistered],
+        SHOWN: [f"{step['action']} {step['target']}: {step['reason']}" for step in steps],
+    }
+
+
+def probes(host: Host, *, ready: PerHost) -> dict[str, Any] | None:
+    """Options of restored_cluster for this node."""
+    found, name = ready[host.name].get("targets"), cluster_nodes([host.name], host.hostvars)[0]["name"]
+    if not found:
+        return None
+    return {
+        "targets": {**{key: found[key] for key in ("dns_address", "api_address")}, "pod": found["sources"].get(name)}
+    }
