@@ -83,16 +83,24 @@ def steps(objects: Sequence[Object]) -> tuple[Step, ...]:
 
 def recreate(runner: Runner, api: ApiClient, objects: Sequence[Object], documents: Sequence[config.Document]) -> None:
     """Create them as kubeadm would. Its own phase would also overwrite the objects that exist."""
+    for addon in dict.fromkeys(one.addon for one in objects):
+        wanted = printed(runner, addon, documents)
+        for one in (one for one in objects if one.addon == addon):
+            api.create(one.path.rpartition("/")[0] + AS_KUBEADM, wanted[one.kind])
+
+
+def printed(runner: Runner, addon: str, documents: Sequence[config.Document]) -> dict[str, Any]:
+    """The objects that kubeadm would create for an add-on, by kind."""
     with command.config_file(config.dump(documents)) as path:
-        for addon in dict.fromkeys(one.addon for one in objects):
-            argv = ["kubeadm", "init", "phase", "addon", addon, "--print-manifest", "--config", path]
-            printed = by_kind(runner.run(argv, timeout=TIMEOUT_SECONDS).stdout)
-            for one in (one for one in objects if one.addon == addon):
-                api.create(one.path.rpartition("/")[0] + AS_KUBEADM, printed[one.kind])
+        argv = ["kubeadm", "init", "phase", "addon", addon, "--print-manifest", "--config", path]
+        return by_kind(runner.run(argv, timeout=TIMEOUT_SECONDS).stdout)
 
 
 def by_kind(manifest: str) -> dict[str, Any]:
-    """The objects in an add-on's manifest (pure). It has one of each kind."""
-    texts = (text for text in re.split(r"^---\s*$", manifest, flags=re.MULTILINE) if text.strip())
+    """The objects in an add-on's manifest (pure). It has one of each kind.
+
+    kubeadm logs patches to the same stream, and starts a patched object in the line of its separator.
+    """
+    texts = (text for text in re.split(r"^---|^\[patches\].*", manifest, flags=re.MULTILINE) if text.strip())
     items: list[Any] = [simple_yaml.parse(text, simple_yaml.as_typed) for text in texts]
     return {item["kind"]: item for item in items}

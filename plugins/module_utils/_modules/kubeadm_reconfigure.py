@@ -17,6 +17,7 @@ from .._core.runner import Runner
 from .._host.parse import runtime_endpoint
 from .._kube import api, static_pod
 from .._kubeadm import (
+    addon_patches,
     addons,
     api_service,
     argspec,
@@ -139,14 +140,18 @@ def _control_plane(module: Call, cluster: config.Cluster, node: config.Node) -> 
         if not (revived.changed and (module.check_mode or module.params["revive_only"])):
             planned = _settings(module, client, cluster, node)
             later = (*_addons(module, client, cluster, node), *_withdrawn(module, client, node))
-            planned = replace(planned, steps=(*revived.steps, *planned.steps, *later))
+            patched = _addon_patches(module, client, cluster, node)
+            steps = (*revived.steps, *planned.steps, *later, *patched.steps)
+            planned = replace(planned, steps=steps, diffs=(*planned.diffs, *patched.diffs))
         return {**_result(module, planned), "kubelet_config_changed": drift.changes_kubelet_config(planned)}
 
 
 def _withdrawn(module: Call, client: api.ApiClient, node: config.Node) -> tuple[Step, ...]:
     """What an interrupted maintenance has left. create_cluster verifies and returns the API server when it locks."""
     left = module.check_mode and api_service.withdrawn(client) == node.name
-    return (Step("ready", node.name, "it is still out of the Service kubernetes after its maintenance"),) * left
+    return (
+        (Step("ready", node.name, "it is still out of the Service kubernetes after its maintenance"),) if left else ()
+    )
 
 
 def _addons(module: Call, client: api.ApiClient, cluster: config.Cluster, node: config.Node) -> tuple[Step, ...]:
@@ -157,6 +162,15 @@ def _addons(module: Call, client: api.ApiClient, cluster: config.Cluster, node: 
         addons.recreate(Runner(module), client, missing, config.init_documents(cluster, node))
         _verify(Plan(addons.steps(addons.missing(client, cluster.addons, workloads=workloads))))
     return addons.steps(missing)
+
+
+def _addon_patches(module: Call, client: api.ApiClient, cluster: config.Cluster, node: config.Node) -> Plan:
+    """Apply changed patches to CoreDNS and kube-proxy."""
+    documents = config.init_documents(cluster, node)
+    planned = addon_patches.plan(Runner(module), client, cluster.addons, node.patches, documents)
+    for step in () if module.check_mode else planned.steps:
+        addon_patches.apply(client, step)
+    return planned
 
 
 def _revive(module: Call, cluster: config.Cluster, node: config.Node) -> Plan:

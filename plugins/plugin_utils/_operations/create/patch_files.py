@@ -14,8 +14,9 @@ from typing import Any
 from ansible.errors import AnsibleFilterError
 
 from ....module_utils._core import saved_text
-from ....module_utils._kubeadm import overlay
+from ....module_utils._kubeadm import addon_patches, overlay
 from ..._inventory import patch_names
+from ..._run.host import Host
 
 HASH_LENGTH = 8
 # kubeadm applies patches in the order of their names, so this one follows the user's.
@@ -35,6 +36,23 @@ def patch_files(
     digest = hashlib.sha256("".join(f"{name}\0{text}\0" for name, text in contents.items()).encode()).hexdigest()
     target = f"{directory}/patches-{digest[:HASH_LENGTH]}"
     return [{"path": f"{target}/{name}", "content": text, "mode": "0644"} for name, text in contents.items()]
+
+
+def addon_marks(host: Host, files: Sequence[Mapping[str, str]]) -> list[dict[str, str]]:
+    """Return the entries that record which of these patches CoreDNS and kube-proxy have.
+
+    None if the control plane nodes have different patches: each would replace the add-ons with its own, in every run.
+    """
+    marks = addon_patches.marks({Path(one["path"]).name: one["content"] for one in files})
+    if not marks or host.name not in host.group("control_plane"):
+        return []
+    peers = [host.hostvars[name] for name in host.group("control_plane")]
+    if len({one.get("control_plane_patches", one.get("kubeops_patches")) for one in peers}) > 1:
+        return []
+    return [
+        {"path": str(Path(files[0]["path"]).with_name(name)), "content": text, "mode": "0644"}
+        for name, text in marks.items()
+    ]
 
 
 def _text(path: Path) -> str:
