@@ -88,6 +88,9 @@ class TestControlPlanes:
         assert "kube-scheduler has exited" in run.refusals and "flag: --no-such-flag" in run.refusals, run.tail()
         assert f"it was rolled back to v{five.version} and is ready" in run.refusals, run.tail()
         assert run.rc != 0 and new_api_servers(five) == []
+        again = five.run(playbook="create_cluster", extra={"kubeops_version": five.version})
+        assert again.rc == 0, again.tail()
+        assert all(five.version in five.sh(name, "kubeadm version -o short") for name in CONTROL_PLANES)
         five.assert_healthy(NAMES)
 
     def test_a_lost_one_stops_the_run_and_the_next_is_refused(self, five: Cluster) -> None:

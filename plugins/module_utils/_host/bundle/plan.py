@@ -55,7 +55,7 @@ def is_archive(file: BundleFile) -> bool:
 def plan_install(files: Sequence[BundleFile], seen: Observed, layout: Layout, allow_version_change: bool) -> Plan:
     """Steps for the missing files. Refuses to change the version of a binary on a node that has joined."""
     steps = tuple(step for file in files for step in _steps(file, seen, layout))
-    refusals = () if allow_version_change or not seen.in_cluster else tuple(_refusals(files, seen))
+    refusals = () if allow_version_change or not seen.in_cluster else tuple(_refusals(files, seen, layout))
     return Plan(
         steps=steps,
         refusals=refusals,
@@ -80,8 +80,12 @@ def _steps(file: BundleFile, seen: Observed, layout: Layout) -> Iterator[Step]:
             yield Step(INSTALL, target, f"is not {file.version}" if found else "missing", data)
 
 
-def _refusals(files: Sequence[BundleFile], seen: Observed) -> Iterator[Refused]:
+def _refusals(files: Sequence[BundleFile], seen: Observed, layout: Layout) -> Iterator[Refused]:
+    """kubeadm may return to the version of the installed kubelet: a failed upgrade leaves a newer one."""
+    same_kubelet = any(file.name == "kubelet" and file.sha256 == seen.hashes.get(layout.target(file)) for file in files)
     for file in files:
+        if file.name == "kubeadm" and same_kubelet:
+            continue
         installed = seen.versions.get(file.name, file.version)
         if file.kind == "binary" and file.name in VERSIONED and installed != file.version:
             yield Refused(

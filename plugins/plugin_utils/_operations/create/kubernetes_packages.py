@@ -47,12 +47,19 @@ def packages(host: Host) -> dict[str, Any] | None:
     return {
         "packages": [*exact, *(upgraded if change and "kubelet" in names else [{"name": "cri-tools"}])],
         "hold": list(HELD),
-        "replace": "older" if change else "nothing",
+        "replace": "older" if change else "any" if _only_kubeadm_differs(host) else "nothing",
         "advice": OLDER if change else ADVICE,
         "repository": repository(host),
         "read_lists": step != "install",
         **access(host),
     }
+
+
+def _only_kubeadm_differs(host: Host) -> bool:
+    """A failed upgrade leaves a newer kubeadm, which may return to the version of the other binaries."""
+    binaries = host.node.get("binaries") or {}
+    installed = {name: str((binaries.get(name) or {}).get("version")) for name in ("kubeadm", "kubelet", "kubectl")}
+    return [name for name, found in installed.items() if found.removeprefix("v") != version(host)] == ["kubeadm"]
 
 
 def repository(host: Host) -> dict[str, str]:

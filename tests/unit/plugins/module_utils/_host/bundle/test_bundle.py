@@ -192,6 +192,14 @@ def test_a_members_version_is_not_changed(in_cluster, allowed, refused):
         assert "kubelet is v1.35.6, wanted v1.36.3" in plan.refusals[0].evidence
 
 
+@pytest.mark.parametrize(("newer", "refusals"), [(["kubeadm"], 0), (["kubeadm", "kubelet"], 2)])
+def test_the_kubeadm_of_a_failed_upgrade_is_replaced(newer, refusals):
+    hashes = {**CONVERGED.hashes, **{f"/usr/bin/{name}": "0" for name in newer}}
+    seen = replace(CONVERGED, hashes=hashes, versions=dict.fromkeys(newer, "v1.37.0"), in_cluster=True)
+    plan = plan_install(SELECTED, seen, Layout(), False)
+    assert len(plan.refusals) == refusals and plan.steps[0].target == "/usr/bin/kubeadm"
+
+
 def test_a_damaged_binary_of_the_right_version_is_replaced():
     seen = replace(CONVERGED, hashes={**CONVERGED.hashes, "/usr/bin/kubelet": "0"}, versions={"kubelet": V})
     plan = plan_install(SELECTED, seen, Layout(), False)

@@ -392,3 +392,14 @@ def test_programs_of_others_are_left_alone() -> None:
     given = node("kubernetes_packages", kubeops_package_source="preinstalled")
     steps = (kubernetes_packages.packages, kubernetes_packages.bundle, kubernetes_packages.kubelet_unit)
     assert [step(given) for step in steps] == [None, None, None]
+
+
+@pytest.mark.parametrize(
+    ("newer", "replaced"), [([], "nothing"), (["kubeadm"], "any"), (["kubeadm", "kubelet"], "nothing")]
+)
+def test_only_the_kubeadm_of_a_failed_upgrade_is_downgraded(newer: list[str], replaced: str) -> None:
+    binaries = {
+        name: {"version": "v1.36.3" if name in newer else "v1.35.6"} for name in ("kubeadm", "kubelet", "kubectl")
+    }
+    here = node("kubernetes_packages", "complete", kubernetes_packages_version="1.35.6", facts={"binaries": binaries})
+    assert (kubernetes_packages.packages(here) or {})["replace"] == replaced
