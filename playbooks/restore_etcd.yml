@@ -23,6 +23,10 @@
   any_errors_fatal: true
   roles:
     - kubeops.cluster.etcd_restore
+  tasks:
+    - name: Replace the keys for complete backups, which an external etcd has restored too
+      ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: store_keys}
+      when: groups['etcd'] | default([]) | length > 0
 
 - name: Restore - find stale nodes and phantom pods
   hosts: control_plane:workers

@@ -19,9 +19,9 @@ extends_documentation_fragment:
   - kubeops.cluster.kubeadm.lock
 options:
   state:
-    description: V(observed) changes nothing.
+    description: V(observed) and V(described) change nothing. V(described) is for a running cluster.
     type: str
-    choices: [observed, started]
+    choices: [described, observed, started]
     required: true
   old:
     description: For V(observed), the old machines, like O(kubeops.cluster.reachability#module:peers).
@@ -65,6 +65,17 @@ options:
     description: Whether to wait until the Node is Ready.
     type: bool
     default: false
+  proxy_variables:
+    description: Names of the login session's proxy variables that the control plane inherits.
+    type: list
+    elements: str
+    default: []
+  backup_directory:
+    description: For V(described), the directory with this host's snapshots.
+    type: path
+  cluster_name:
+    description: For V(described), the cluster's name in their file names.
+    type: str
 """
 
 EXAMPLES = r"""
@@ -75,6 +86,10 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+described:
+  description: The cluster's key IDs, version and endpoint, whether a rotation is unfinished, and the newest manifest.
+  returned: state is described
+  type: dict
 observed:
   description: What the host has of Kubernetes, of etcd and of an unfinished rebuild, and which old machines respond.
   returned: state is observed
@@ -93,7 +108,7 @@ from ..module_utils._kubeadm import argspec, component_files, config, journal
 from ..module_utils._operations.rebuild import first_node, probe
 
 OPTIONS: dict[str, Any] = {
-    "state": {"type": "str", "choices": ["observed", "started"], "required": True},
+    "state": {"type": "str", "choices": ["described", "observed", "started"], "required": True},
     "old": {"type": "list", "elements": "dict", "default": []},
     "endpoint": {"type": "str"},
     "data_dir": {"type": "path", "default": paths.ETCD_DATA},
@@ -105,14 +120,23 @@ OPTIONS: dict[str, Any] = {
     "snapshot": {"type": "dict"},
     "staying": {"type": "list", "elements": "str", "default": []},
     "wait_for_network": {"type": "bool", "default": False},
+    "proxy_variables": {"type": "list", "elements": "str", "default": []},
+    "backup_directory": {"type": "path"},
+    "cluster_name": {"type": "str"},
     "lock_timeout": argspec.LOCK_TIMEOUT,
 }
-REQUIRED = [("state", "observed", ["endpoint"]), ("state", "started", ["node", "documents", "files", "snapshot"])]
+REQUIRED = [
+    ("state", "described", ["backup_directory", "cluster_name"]),
+    ("state", "observed", ["endpoint"]),
+    ("state", "started", ["node", "documents", "files", "snapshot"]),
+]
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
     """Observe or start the node, once the module of a killed run has ended."""
     given = module.params
+    if given["state"] == "described":
+        return {"changed": False, "described": probe.described(given["backup_directory"], given["cluster_name"])}
     if given["state"] == "observed":
         component_files.require(given["files"] or {})
         journal.settle(given["lock_timeout"])
@@ -122,7 +146,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     request = first_node.Request(config.Node(**given["node"]), **{name: given[name] for name in same})
     if not module.check_mode:
         with journal.exclusive(given["lock_timeout"]):
-            first_node.start(Runner(module), request)
+            first_node.start(Runner(module, given["proxy_variables"]), request)
     return {"changed": True}
 
 

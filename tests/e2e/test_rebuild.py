@@ -63,7 +63,10 @@ def bucket(cluster: Cluster, directory: Path) -> Iterator[s3_server.S3Server]:
 
 def rotate_and_back_up(cluster: Cluster, members: Sequence[str]) -> None:
     now = f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
-    assert run(cluster, "encrypt_secrets", encrypt_secrets_key_created_before=now).changed_hosts
+    # Without recipients, the run takes no backup: the timer has to find the new key.
+    assert run(
+        cluster, "encrypt_secrets", encrypt_secrets_key_created_before=now, etcd_backup_recipients=[]
+    ).changed_hosts
     log = "systemctl start kubeops-etcd-backup; journalctl --sync; journalctl -o cat -u kubeops-etcd-backup"
     told = "".join(cluster.sh(member, log) for member in members)
     assert "with the keys for a rebuild, uploaded to 1 target" in told, told

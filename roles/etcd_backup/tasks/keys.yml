@@ -18,18 +18,14 @@
     __etcd_backup_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd_backup.py:keys_service') }}"
   when: etcd_backup_timer == 'present'
 
-- name: Store the keys in etcd, encrypted
-  ansible.builtin.command:
-    argv: ["{{ __etcd_backup_program }}", store-keys]
-  register: __etcd_backup_stored
-  changed_when: __etcd_backup_stored.rc == 0
-  # An etcd that takes no writes must still be backed up. The backup then checks the keys that were stored before.
-  failed_when: false
+- name: Restart that service with a new program
+  ansible.builtin.systemd_service:
+    name: kubeops-etcd-keys
+    state: restarted
+  when: etcd_backup_timer == 'present' and __etcd_backup_program_copy is changed and not ansible_check_mode
 
-- name: Report keys that could not be stored
-  ansible.builtin.debug:
-    msg: "WARNING: {{ __etcd_backup_stored.stderr }}"
-  when: __etcd_backup_stored.rc | default(0) != 0
+- name: Store the keys
+  ansible.builtin.import_tasks: store_keys.yml
 
 - name: Remove the service from control plane nodes
   ansible.builtin.include_tasks: timer_absent.yml

@@ -11,3 +11,4 @@
     src: "{{ lookup('kubeops.cluster.node_program', '_operations.rebuild.program') }}"
     dest: "{{ __etcd_backup_program }}"
     mode: "0755"
+  register: __etcd_backup_program_copy

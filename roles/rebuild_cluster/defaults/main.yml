@@ -7,3 +7,4 @@ rebuild_cluster_keys_archive: ""
 rebuild_cluster_encryption_file: "{{ kubeops_encryption_config | default('') }}"
 rebuild_cluster_without_hash: false
 rebuild_cluster_reused_addresses: []
+rebuild_cluster_retired_keys: false

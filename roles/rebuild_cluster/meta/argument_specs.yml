@@ -21,7 +21,7 @@ argument_specs:
         type: str
         default: ""
         description: File on the controller with the age key or openssl passphrase of an encrypted snapshot. Empty
-          means O(rebuild_cluster_identity_file).
+          means C(kubeops_backup_key).
       rebuild_cluster_keys_archive:
         type: str
         default: ""
@@ -39,3 +39,7 @@ argument_specs:
         elements: str
         default: []
         description: Addresses of the old control plane that unrelated machines have now. They are not probed.
+      rebuild_cluster_retired_keys:
+        type: bool
+        default: false
+        description: Accept a backup from before a rotation. Its keys and CAs become valid again.

@@ -16,6 +16,7 @@
     snapshot: "{{ __rebuild_cluster_options.snapshot }}"
     staying: "{{ __rebuild_cluster_options.staying }}"
     wait_for_network: "{{ __rebuild_cluster_options.wait_for_network }}"
+    proxy_variables: "{{ __rebuild_cluster_backup.proxy_variables }}"
     extra: "{{ control_plane_kubeadm_extra }}"
   vars:
     __rebuild_cluster_options: >-

@@ -5,7 +5,7 @@
   run_once: true
 
 - name: Get the backup
-  ansible.builtin.include_role: {name: kubeops.cluster.etcd_fetch}
+  ansible.builtin.include_role: {name: kubeops.cluster.etcd_fetch, public: true}
   vars:
     etcd_fetch_snapshot: "{{ rebuild_cluster_snapshot }}"
 
@@ -17,6 +17,14 @@
   register: __rebuild_cluster_backup
   run_once: true
 
+- name: Look for a later backup, which may have newer keys
+  kubeops.cluster.role_plan:
+    function: rebuild/history.py:later
+    inputs:
+      backup: "{{ __rebuild_cluster_backup }}"
+  register: __rebuild_cluster_later
+  run_once: true
+
 - name: Load the variables of the control plane
   ansible.builtin.include_role: {name: kubeops.cluster.control_plane, tasks_from: variables, public: true}
   run_once: true
@@ -26,6 +34,7 @@
     function: rebuild/plan.py:inventory
     inputs:
       backup: "{{ __rebuild_cluster_backup }}"
+      later: "{{ __rebuild_cluster_later }}"
   run_once: true
 
 - name: Look for the old control plane
@@ -47,6 +56,7 @@
     function: rebuild/plan.py:decide
     inputs:
       backup: "{{ __rebuild_cluster_backup }}"
+      later: "{{ __rebuild_cluster_later }}"
     per_host:
       observed: __rebuild_cluster_observed
   register: __rebuild_cluster

@@ -110,6 +110,8 @@ def test_only_the_private_key_opens_a_complete_backup(site: Site) -> None:
     assert sealed.unseal(snapshot.read_manifest(path) or {}, RUNNER, site.key()) == {"control_plane": FILES}
     found = opened(path, identity_file=site.key())
     assert (found["endpoint"], found["nodes"]) == ("api:6443", {"cp1": ["10.0.0.1"]})
+    assert manifest["rebuild"]["traits"] == {**found["traits"], "version": [""], "endpoint": ["api:6443"]}
+    assert found["traits"]["encryption"] == ["secretbox:one"] and len(found["traits"]["ca"]) == 1
     assert "very secret" not in json.dumps(found) + Path(f"{path}.json").read_text()
     with Packer(RUNNER).opened(found["file"]) as plain:
         assert snapshot.verify(plain, None).sha256 == found["sha256"]

@@ -16,6 +16,7 @@ from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._etcd import backup_age, identity, retention, snapshot_store, unmanaged
 from ..._kube import static_pod
+from ..._kubeadm import backup_traits
 from ..._pki import check, load
 from ..diagnosis.node import memory
 from ..node_facts import DISKS, disk_space, probe_node
@@ -36,6 +37,7 @@ def look(runner: Runner, options: Mapping[str, Any]) -> dict[str, Any]:
         "backups": lambda: _backups(options["backup_directory"], options["cluster_name"]),
         "offsite": lambda: options["target_credentials"] and offsite.look(runner, options["target_credentials"]),
         "kubernetes_cas": lambda: list(identity.fingerprints(files.read_bytes(paths.CA_CERT) or b"")),
+        "traits": backup_traits.observe,
         "running": lambda: upgrades.running(runner, options["facts"] or probe_node(runner, SECTIONS)),
         "paths": lambda: pod_paths.look(options["paths"]) if options["paths"] else [],
     }

@@ -30,5 +30,6 @@ def _described(found: catalog.Catalog, entry: retention.Entry) -> dict[str, Any]
         "name": entry.path,
         "age_seconds": int(backup_age.seconds(entry.taken_at, clock.now())),
         "intact_on": [folder.label for folder in found.copies[entry] if folder.size(entry.path) == size],
+        "traits": (rebuild or {}).get("traits", {}),
         "rebuild": rebuild and {name: rebuild.get(name, []) for name in ("missing", "kubernetes_cas")},
     }

@@ -57,10 +57,13 @@ def key_id(token: str) -> str:
 
 def old_in_pods(incoming: str) -> tuple[str, ...]:
     """Return the pods of this node that have a projected token from another key, as namespace/name."""
-    # Mounts show the kubelet's directory wherever it is, and leave out what deleted pods left on the disk.
-    points = [line.split()[1] for line in (files.read_text(MOUNTS) or "").splitlines()]
-    found = (pod for point in points if PROJECTED in point for pod in _old_in_volume(point, incoming))
-    return tuple(sorted(set(found)))
+    return tuple(sorted({pod for pod, token in _projected() if key_id(token) != incoming}))
+
+
+def signers() -> dict[str, int]:
+    """Return the IDs of the keys that signed this node's projected tokens, each with the time of its newest token."""
+    issued = ((_part(token, 1).get("iat"), key_id(token)) for __, token in _projected())
+    return {key: at for at, key in sorted((at, key) for at, key in issued if key and isinstance(at, int))}
 
 
 def wait_for_pods(incoming: str) -> None:
@@ -130,14 +133,21 @@ def _secret_names(spec: Mapping[str, Any]) -> Iterator[str]:
         )
 
 
-def _old_in_volume(volume: str, incoming: str) -> Iterator[str]:
+def _projected() -> Iterator[tuple[str, str]]:
+    """Each pod of this node with each of its tokens."""
+    # Mounts show the kubelet's directory wherever it is, and leave out what deleted pods left on the disk.
+    points = [line.split()[1] for line in (files.read_text(MOUNTS) or "").splitlines()]
+    return (found for point in points if PROJECTED in point for found in _in_volume(point))
+
+
+def _in_volume(volume: str) -> Iterator[tuple[str, str]]:
     """Only a token that is bound to this pod is the kubelet's; others come from Secrets."""
     uid = Path(volume.partition(PROJECTED)[0]).name
     for token in _texts(Path(volume)):
         claims = _part(token, 1).get("kubernetes.io")
         pod = claims.get("pod") if isinstance(claims, dict) else None
-        if isinstance(claims, dict) and isinstance(pod, dict) and pod.get("uid") == uid and key_id(token) != incoming:
-            yield f"{claims.get('namespace')}/{pod.get('name')}"
+        if isinstance(claims, dict) and isinstance(pod, dict) and pod.get("uid") == uid:
+            yield f"{claims.get('namespace')}/{pod.get('name')}", token
 
 
 def _texts(volume: Path) -> list[str]:

@@ -22,7 +22,7 @@ from ..._etcd.gateway import Gateway
 from ..._etcd.sealed import CONTROL_PLANE, ETCD, Files
 from ..._etcd.snapshot_store import Completion
 from ..._kube.api import API_SERVER_MANIFEST
-from ..._kubeadm import component_files
+from ..._kubeadm import backup_traits, component_files
 from . import needs, stored
 
 # Outside of /registry, so the API server neither serves nor removes them.
@@ -86,11 +86,13 @@ def _part(runner: Runner, recipients_file: str, gateway: Gateway, manifest: Mapp
             fix="set etcd_backup_recipients for all hosts, and run backup_etcd without --limit",
         )
     main, used = records[CONTROL_PLANE], manifest.get("encryption_keys", ())
-    missing = list(needs.missing(main, stored.text(gateway.get, stored.CLUSTER), stored.authorities(gateway.get), used))
+    configuration = stored.text(gateway.get, stored.CLUSTER)
+    missing = list(needs.missing(main, configuration, stored.authorities(gateway.get), used))
     if any(record["recipients"] != _recipients(recipients_file) for record in records.values()):
         missing.append("another host has encrypted its keys for other recipients")
     return {
         **{name: main[name] for name in ("recipients", "kubernetes_cas", "encryption_keys")},
+        "traits": {**main.get("traits", {}), **backup_traits.of_settings(configuration)},
         "missing": missing,
         "sealed": {kind: record["sealed"] for kind, record in records.items()},
     }

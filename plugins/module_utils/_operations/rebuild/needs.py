@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
-from ..._core import paths, simple_yaml
+from ..._core import paths
 from ..._etcd import envelope, identity
 from ..._etcd.sealed import Files
-from ..._kubeadm import encryption
+from ..._kubeadm import backup_traits, encryption
 
 SHARED = tuple(
     f"{paths.PKI}/{name}"
@@ -22,25 +22,14 @@ STACKED_CA = (paths.ETCD_CA, f"{paths.PKI}/etcd/ca.key")
 EXTERNAL_CA = (f"{paths.ETCD_ROLE_PKI}/ca.crt", f"{paths.ETCD_ROLE_PKI}/ca.key")
 
 
-def summary(found: Files) -> dict[str, list[str]]:
+def summary(found: Files) -> dict[str, Any]:
     """What may be known about a control plane node's files without the private key."""
-    configurations = [text for text in found.values() if text and "EncryptionConfiguration" in text]
     return {
         "kubernetes_cas": list(identity.fingerprints((found.get(paths.CA_CERT) or "").encode())),
-        "encryption_keys": [name for text in configurations for name in _key_names(text)],
+        "encryption_keys": backup_traits.encryption_keys(found),
+        "traits": backup_traits.of_keys(found),
         "absent": [path for path in SHARED if not found.get(path)],
     }
-
-
-def _key_names(text: str) -> list[str]:
-    """Unlike encryption.parse, this accepts the files of other tools, with any resources and providers."""
-    try:
-        document: Any = simple_yaml.parse(text.lstrip("\ufeff"))
-        providers = [one for entry in document["resources"] for one in entry["providers"]]
-        local = [(name, one[name]) for one in providers for name in envelope.LOCAL_PROVIDERS if name in one]
-        return [f"{name}:{key['name']}" for name, provider in local for key in provider["keys"]]
-    except (simple_yaml.NotRead, LookupError, TypeError):
-        return []
 
 
 def missing(has: Mapping[str, Any], configuration: str, cas: Collection[str], used: Collection[str]) -> Iterator[str]:

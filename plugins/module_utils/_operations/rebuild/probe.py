@@ -9,13 +9,14 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..._core import files, paths, side_by_side
+from ..._core import files, paths, session_proxy, side_by_side
 from ..._core.errors import KubeopsError
-from ..._etcd import access, identity, sealed
+from ..._etcd import access, identity, sealed, snapshot_store
 from ..._etcd.gateway import Gateway
 from ..._kube.api import API_SERVER_MANIFEST
-from ..._kubeadm import journal, safety
+from ..._kubeadm import backup_traits, journal, safety
 from ..._network import reachability
+from ..ca_rotation import tokens
 from . import keys, stored
 
 # Has the snapshot's hash for as long as a rebuild is unfinished. Nothing else tells its hosts from the old ones.
@@ -43,6 +44,18 @@ def observe(old: Sequence[Mapping[str, Any]], endpoint: str, data_dir: str, etcd
         "has_data": Path(data_dir, "member").is_dir(),
         "kubernetes_cas": list(identity.fingerprints(files.read_bytes(paths.CA_CERT) or b"")),
         "hardening": (files.read_text(paths.HARDENING) or "").strip(),
+        "token_signers": tokens.signers(),
+        "proxy_variables": sorted(session_proxy.names()),
+    }
+
+
+def described(directory: str, cluster_name: str) -> dict[str, Any]:
+    """The traits of a running cluster, and the manifest of this host's newest backup."""
+    own = snapshot_store.dated(directory, cluster_name)[0]
+    return {
+        "traits": backup_traits.observe(),
+        "rotating": any(Path(paths.PKI).rglob("*-next.key")),
+        "newest": snapshot_store.describe(own[-1])["manifest"] if own else None,
     }
 
 

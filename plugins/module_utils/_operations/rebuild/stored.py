@@ -8,9 +8,9 @@ Field numbers: generated.proto in k8s.io/apimachinery (pkg/runtime, pkg/apis/met
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 
-from ..._core import grpc
+from ..._core import grpc, session_proxy
 from ..._etcd import identity
 
 NODES = b"/registry/minions/"
@@ -19,9 +19,11 @@ CLUSTER = (b"/registry/configmaps/kube-system/kubeadm-config", "ClusterConfigura
 KUBELET = (b"/registry/configmaps/kube-system/kubelet-config", "kubelet")
 ROOT_CA = (b"/registry/configmaps/kube-system/kube-root-ca.crt", "ca.crt")
 CLUSTER_INFO = (b"/registry/configmaps/kube-public/cluster-info", "kubeconfig")
-PREFIXES = (NODES, CLUSTER[0], KUBELET[0], ROOT_CA[0], CLUSTER_INFO[0])
+MIRROR_PODS = tuple(f"/registry/pods/kube-system/{name}-".encode() for name in session_proxy.COMPONENTS)
+PREFIXES = (NODES, *MIRROR_PODS, CLUSTER[0], KUBELET[0], ROOT_CA[0], CLUSTER_INFO[0])
 _MAGIC = b"k8s\0"
 _RAW, _METADATA, _LABELS, _DATA, _STATUS, _ADDRESSES = 2, 1, 11, 2, 3, 5
+_SPEC, _CONTAINERS, _ENV = 2, 2, 7
 
 
 def text(get: Callable[[bytes], bytes | None], entry: tuple[bytes, str]) -> str:
@@ -42,6 +44,18 @@ def nodes(values: Mapping[bytes, bytes], label: str) -> dict[str, list[str]]:
         for name, node in sorted(found.items())
         if label in dict(_pairs(grpc.field(node, _METADATA), _LABELS))
     }
+
+
+def proxy_variables(values: Mapping[bytes, bytes], names: Iterable[str]) -> list[str]:
+    """The proxy variables that all components had on one of these nodes, as session_proxy.inherited finds them."""
+    found: set[str] = set()
+    for node in names:
+        found |= set.intersection(*(_variables(values.get(pod + node.encode(), b"")) for pod in MIRROR_PODS))
+    return sorted(name for name in found if name.lower().endswith("_proxy"))
+
+
+def _variables(pod: bytes) -> set[str]:
+    return {name for name, __ in _pairs(grpc.field(grpc.field(_object(pod), _SPEC), _CONTAINERS), _ENV)}
 
 
 def _object(value: bytes) -> bytes:

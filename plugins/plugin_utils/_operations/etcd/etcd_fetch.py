@@ -88,7 +88,7 @@ def fetch(host: Host) -> dict[str, Any]:
     wanted = selector(text)
     if wanted is None:
         return {"path": text, "newer": []}
-    found = _catalog(host)
+    found = read_catalog(host)
     entry = choose(found, wanted, clock.now())
     directory = Path(host["etcd_fetch_directory"]).expanduser().absolute()
     try:
@@ -104,7 +104,7 @@ def fetch(host: Host) -> dict[str, Any]:
 
 def listing(host: Host) -> dict[str, Any]:
     """The snapshots as a table, oldest first. unreadable: the errors of targets."""
-    found = _catalog(host)
+    found = read_catalog(host)
     manifests = side_by_side.read({one.path: partial(found.manifest, one) for one in found.entries}, THREADS)[0]
     rows = [
         (one.path, *_cells(manifests[one.path] or {}), ", ".join(folder.label for folder in found.copies[one]))
@@ -130,7 +130,8 @@ def _summary(found: catalog.Catalog) -> str:
     return f"found no snapshot of this cluster{others}"
 
 
-def _catalog(host: Host) -> catalog.Catalog:
+def read_catalog(host: Host) -> catalog.Catalog:
+    """The cluster's snapshots on the targets."""
     given = host["etcd_fetch_targets"] or host.get("etcd_backup_targets")
     if not given:
         fix = "set it (docs/backup_targets.md); for a snapshot on the controller, give its absolute path"

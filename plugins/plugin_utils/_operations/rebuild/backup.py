@@ -112,6 +112,7 @@ def verified(host: Host, *, path: str) -> dict[str, Any]:
     files = keys(host, path, configuration)[CONTROL_PLANE]
     has, cas = needs.summary(files), stored.authorities(values.get)
     _refuse_incomplete(path, list(needs.missing(has, configuration, cas, facts.encryption_keys)))
+    nodes = stored.nodes(values, CONTROL_PLANE_LABEL)
     return {
         **snapshot_store.origin(path, snapshot.read_manifest(path) or {}, clock.now()),
         "path": path,
@@ -121,7 +122,9 @@ def verified(host: Host, *, path: str) -> dict[str, Any]:
         "configuration": configuration,
         "kubelet": stored.text(values.get, stored.KUBELET),
         "endpoint": cluster_configuration.endpoint(configuration) or kubeconfig.server(server).partition("//")[2],
-        "nodes": stored.nodes(values, CONTROL_PLANE_LABEL),
+        "nodes": nodes,
+        "proxy_variables": stored.proxy_variables(values, nodes),
+        "traits": has["traits"],
         "files": sorted(files),
         "left_out": sorted(path for path, text in files.items() if text is None),
         "kubernetes_cas": has["kubernetes_cas"],

@@ -15,7 +15,7 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._etcd import access
 from ....module_utils._host.hardening import profiles
-from ....module_utils._kubeadm import cluster_configuration
+from ....module_utils._kubeadm import backup_traits, cluster_configuration, encryption
 from ....module_utils._kubeadm.plan import INIT
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.live_settings import arguments, canonical
@@ -24,9 +24,11 @@ from ..._run.inputs import PerHost, Result
 from ..._run.step import SHOWN
 from ..create import control_plane
 from ..etcd import etcd
+from . import history
 from .backup import documents
 
 Seen = Mapping[str, Mapping[str, Any]]
+ENCRYPTED, RETIRED = "kubeops_encryption_at_rest", "rebuild_cluster_retired_keys"
 REVISIONS_PER_SECOND = 1_000_000
 
 
@@ -55,10 +57,9 @@ def request(host: Host) -> None:
     )
 
 
-def inventory(host: Host, *, backup: Result) -> None:
-    """Refuse a backup that does not fit the inventory. host: a control plane node."""
+def inventory(host: Host, *, backup: Result, later: Result = history.NONE) -> None:
+    """Refuse a backup that does not fit the inventory. host: a control plane node. later: see history.later."""
     cluster, name = documents(backup)[0], host.setting("kubeops_cluster_name")
-    limit = f"!workers:!{WINDOWS}" if host.group(WINDOWS) else "!workers"
     names = [one for one in (backup["cluster_name"], cluster.get("clusterName")) if one]
     _refuse(
         "another_cluster",
@@ -66,12 +67,12 @@ def inventory(host: Host, *, backup: Result) -> None:
         [] if name in names else [f"it is from {some(names[:1])}, but kubeops_cluster_name is {name}"],
         "use a backup of this cluster",
     )
+    differing = {what: (new, old) for what, new, old in _settings(host, backup) if new != old}
     _refuse(
         "other_settings",
         "the inventory differs from the backup in settings that a rebuild cannot change",
-        (f"{what} is {new}, but the backup has {old}" for what, new, old in _settings(host, backup) if new != old),
-        "set the backup's values. Without kubeops_endpoint, the new machine needs the address of the old one. If "
-        f"the workers were upgraded since, add --limit '{limit}', and run upgrade_cluster afterwards",
+        (f"{what} is {new}, but the backup has {old}" for what, (new, old) in differing.items()),
+        _in_two_steps(backup, later) if _fits(later, differing) else _use_old_settings(host, differing),
     )
     known = {*backup["files"], *(one["path"] for one in (control_plane.files(host) or {}).get("files", ()))}
     flags = arguments(cluster.get("apiServer")).items()
@@ -81,6 +82,37 @@ def inventory(host: Host, *, backup: Result) -> None:
         (f"--{flag}={path}" for flag, path in flags if str(path).startswith(paths.KUBEOPS) and path not in known),
         "use the inventory from the time of the backup; for encryption keys, set kubeops_encryption_config",
     )
+
+
+def _fits(later: Result, differing: Mapping[str, tuple[Any, Any]]) -> bool:
+    """Whether the later backup has the inventory's values of these settings."""
+    traits = later["traits"]
+    has = {
+        "kubeops_version": [version.removeprefix("v") for version in traits.get("version", ())],
+        "kubeops_endpoint": traits.get("endpoint", ()),
+        ENCRYPTED: ["true"] if traits.get("encryption") else [],
+    }
+    return all(new in has.get(what, ()) for what, (new, __) in differing.items())
+
+
+def _in_two_steps(backup: Result, later: Result) -> str:
+    """A restore keeps the keys, the version and the endpoint of the machines."""
+    return (
+        f"rebuild with -e kubeops_snapshot={later['snapshot']}. For the older data, then run restore_etcd "
+        f"-e kubeops_snapshot={backup['path']} -e etcd_restore_older=true"
+    )
+
+
+def _use_old_settings(host: Host, differing: Iterable[str]) -> str:
+    limit = f"!workers:!{WINDOWS}" if host.group(WINDOWS) else "!workers"
+    advice = {
+        "kubeops_version": f"If the workers were upgraded since, add --limit '{limit}', and run upgrade_cluster "
+        "afterwards",
+        "kubeops_endpoint": "Without kubeops_endpoint, the new machine needs the address of the old one. If the "
+        f"endpoint was moved since, add --limit '{limit}', and run move_endpoint afterwards",
+        ENCRYPTED: "Run encrypt_secrets afterwards",
+    }
+    return ". ".join(["set the backup's values", *(advice[what] for what in differing if what in advice)])
 
 
 def _settings(host: Host, backup: Result) -> Iterator[tuple[str, Any, Any]]:
@@ -93,6 +125,8 @@ def _settings(host: Host, backup: Result) -> Iterator[tuple[str, Any, Any]]:
     yield "kubeops_version", version.removeprefix("v"), cluster["kubernetesVersion"].removeprefix("v")
     yield "kubeops_endpoint", endpoint or own, backup["endpoint"]
     yield "kubeops_cgroup_driver", host["control_plane_cgroup_driver"], kubelet.get("cgroupDriver", "systemd")
+    if control_plane.encryption_file(host) and not backup["encryption_keys"]:
+        yield ENCRYPTED, "true", json.dumps(encryption.FLAG in arguments(cluster.get("apiServer")))
     kinds = {True: "external", False: "stacked"}
     yield "etcd", kinds[etcd.external(host)], kinds["external" in cluster["etcd"]]
     for name, field in (("pod_subnet", "podSubnet"), ("service_subnet", "serviceSubnet"), ("dns_domain", "dnsDomain")):
@@ -100,7 +134,7 @@ def _settings(host: Host, backup: Result) -> Iterator[tuple[str, Any, Any]]:
             yield f"kubeops_{name}", canonical(host[f"kubeops_{name}"]), canonical(cluster["networking"].get(field))
 
 
-def decide(host: Host, *, backup: Result, observed: PerHost) -> dict[str, Any]:
+def decide(host: Host, *, backup: Result, observed: PerHost, later: Result = history.NONE) -> dict[str, Any]:
     """Refuse, or return the plan.
 
     first: the node to start; empty if it runs. members: the hosts that restore the snapshot. marked: those rebuilt.
@@ -113,7 +147,10 @@ def decide(host: Host, *, backup: Result, observed: PerHost) -> dict[str, Any]:
     begun = [name for name in nodes if _is_used(seen[name], member=name in members)]
     _refuse_other_rebuild(seen, [name for name in (*begun, *survivors) if name not in ours])
     _refuse_living(seen, begun, ours)
-    _refuse_other_authority(seen, backup)
+    _refuse_other_authority(seen, backup, later)
+    retired = list(history.retired(backup, later, seen))
+    if not begun and not host.yes(RETIRED):
+        _refuse_retired(retired, backup, later)
     _refuse_unfit_etcd({name: seen[name] for name in members if survivors and not begun}, backup)
     first = next((name for name in begun if seen[name]["unfinished"] == INIT), "") if begun else nodes[0]
     restored = ([] if survivors or begun else members) if members else ([first] if first else [])
@@ -124,13 +161,23 @@ def decide(host: Host, *, backup: Result, observed: PerHost) -> dict[str, Any]:
         # Clients may have seen the revisions of a later restore, which no disk remembers. The clock outruns them.
         "above_revision": int(clock.now().timestamp()) * REVISIONS_PER_SECOND,
         "hardening": profiles.strongest(one["hardening"] for one in seen.values()),
-        "changes": list(_changes(host, backup, first, restored)),
+        "changes": list(_changes(host, backup, first, restored, retired)),
         SHOWN: [
             f"Backup of the cluster at {backup['endpoint']} with CA {backup['kubernetes_cas'][0][:12]}, taken at "
             f"{backup['taken_at'] or 'an unknown time'}. "
-            + ("etcd has survived, and keeps its data." if survivors else "Later changes are lost.")
+            + ("etcd has survived, and keeps its data." if survivors else "Later changes are lost."),
+            *(f"WARNING: retired keys become valid again, so rotate them afterwards: {one}." for one in retired),
+            *_lost_proxy({name: seen[name] for name in nodes}, backup),
         ],
     }
+
+
+def _lost_proxy(nodes: Seen, backup: Result) -> Iterator[str]:
+    """Only a warning, because a patch may set the variables. The configuration has those of extraEnvs."""
+    inherited = {name for name in backup["proxy_variables"] if name not in backup["configuration"]}
+    for name, one in nodes.items():
+        if lost := sorted(inherited.difference(one["proxy_variables"])):
+            yield f"WARNING: the old control plane had {', '.join(lost)}, which /etc/environment on {name} lacks."
 
 
 def _is_used(seen: Mapping[str, Any], *, member: bool) -> bool:
@@ -161,14 +208,27 @@ def _refuse_living(seen: Seen, begun: list[str], ours: list[str]) -> None:
     )
 
 
-def _refuse_other_authority(seen: Seen, backup: Result) -> None:
+def _refuse_retired(evidence: list[str], backup: Result, later: Result) -> None:
+    rotated = backup_traits.retired(backup["traits"], later["traits"])
+    _refuse(
+        "retired_keys",
+        "the backup is from before a rotation, and would make retired keys valid again",
+        evidence,
+        f"{_in_two_steps(backup, later) if rotated else 'use a backup from after the rotation'}. To trust the retired "
+        f"keys instead, add -e {RETIRED}=true, and repeat the rotation afterwards",
+    )
+
+
+def _refuse_other_authority(seen: Seen, backup: Result, later: Result) -> None:
     cas = {*backup["kubernetes_cas"]}
     others = [name for name, one in seen.items() if one["kubernetes_cas"] and cas.isdisjoint(one["kubernetes_cas"])]
     _refuse(
         "another_cluster",
         "the backup is from another cluster, or from before a CA rotation",
         [f"its CA is not trusted by {some(others)}"] if others else [],
-        "use the newest backup of this cluster. If there is none with that CA, reinstall these hosts",
+        _in_two_steps(backup, later)
+        if {*later["traits"].get("ca", ())} - {*backup["traits"]["ca"]}
+        else "use the newest backup of this cluster. If there is none with that CA, reinstall these hosts",
     )
 
 
@@ -194,10 +254,13 @@ def _refuse_unfit_etcd(members: Seen, backup: Result) -> None:
         )
 
 
-def _changes(host: Host, backup: Result, first: str, members: list[str]) -> Iterator[dict[str, str]]:
+def _changes(
+    host: Host, backup: Result, first: str, members: list[str], retired: list[str]
+) -> Iterator[dict[str, str]]:
     nodes, source = host.group("control_plane"), f"{PurePosixPath(backup['path']).name}, SHA-256 {backup['sha256']}"
     gone = sorted({*backup["nodes"]} - {node["name"] for node in cluster_nodes(nodes, host.hostvars)})
     rows = [("etcd_restore", name, f"restore {source}", "the old data is lost") for name in members]
+    rows += [("control_plane", "cluster", "trust retired keys again", reason) for reason in retired]
     if first:
         rows.append(("control_plane", first, f"start with the keys and settings of {source}", "it is the first node"))
         rows += [("nodes", "cluster", f"delete the Node {name}", "it is not in the inventory") for name in gone]

@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ....module_utils._core.finding import WARNING, Finding
+from ....module_utils._kubeadm import backup_traits
 from .model import Check, Limits, Row, Seen
 
 NAME, TITLE = "rebuild", "Rebuild from backup"
@@ -52,6 +53,10 @@ def _of_backup(newest: Row, seen: Seen, limits: Limits) -> Check:
         return _warning("keys", "no", f"the newest off-site backup is incomplete: {'; '.join(keys['missing'])}")
     if in_use - {*keys["kubernetes_cas"]}:
         return _warning("ca", "no", "the newest off-site backup lacks a CA that the nodes use now")
+    if changed := backup_traits.changed(newest["traits"], (node.get("traits") or {} for node in seen.nodes.values())):
+        if backup_traits.SA not in newest["traits"]:
+            return _warning("outdated", "unknown", "the newest off-site backup does not record which keys it has")
+        return _warning("outdated", "no", f"the newest off-site backup lacks the current {', '.join(changed)}")
     age = f"the newest off-site backup is {hours:g} hours old ({newest['intact_on'][0]})"
     return _warning("old", "yes", age) if hours > limits.backup_hours else Check(NAME, TITLE, f"yes: {age}")
 

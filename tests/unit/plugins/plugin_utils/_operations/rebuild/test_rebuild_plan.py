@@ -16,11 +16,14 @@ SERVED = {"kubernetes_cas": ["ca"], "configuration": CONFIGURATION, "kubelet": "
 BACKUP = {
     **SERVED, "sha256": "this", "path": "/a.db", "taken_at": "", "endpoint": "api:6443", "cluster_name": "prod",
     "nodes": {"cp1": ["10.0.0.1"], "old2": ["10.0.1.2"], "old3": ["10.0.1.3"]}, "left_out": [],
+    "traits": {"ca": ["ca"], "sa": ["old"], "encryption": ["one"]}, "proxy_variables": ["https_proxy"],
 }  # fmt: skip
 EMPTY = {
     "mark": "", "unfinished": "", "control_plane": False, "joined": False, "has_data": False, "kubernetes_cas": [],
-    "hardening": "", "responding": [], "endpoint_responds": False, "etcd": {},
+    "hardening": "", "responding": [], "endpoint_responds": False, "etcd": {}, "token_signers": {},
+    "proxy_variables": [],
 }  # fmt: skip
+TWO_STEPS = "rebuild with -e kubeops_snapshot=b.db. For the older data, then run restore_etcd -e kubeops_snapshot=/a.db"
 RESTORED = {"mark": "this", "has_data": True}
 RUNNING = {**RESTORED, "control_plane": True, "endpoint_responds": True}
 SURVIVOR = {"has_data": True, "etcd": SERVED}
@@ -34,15 +37,20 @@ def host(*members: str, **given: Any) -> Host:
         "hostvars": {name: {"ansible_host": f"10.0.0.{at}", **given} for at, name in enumerate(names, 1)},
         "kubeops_cluster_name": "prod", "kubeops_confirm": "prod", "rebuild_cluster_snapshot": "newest",
         "kubeops_version": "1.34.3", "control_plane_endpoint": "api", "control_plane_api_port": 6443,
-        "control_plane_cgroup_driver": "systemd",
+        "control_plane_cgroup_driver": "systemd", "control_plane_encryption_at_rest": False,
+        "rebuild_cluster_retired_keys": False,
     }  # fmt: skip
     return Host({**variables, **given})
 
 
-def decide(seen: dict[str, Any]) -> dict[str, Any]:
-    here = host(*(name for name in seen if name.startswith("e")))
+def later(**traits: list[str]) -> dict[str, Any]:
+    return {"snapshot": "b.db" if traits else "", "traits": traits}
+
+
+def decide(seen: dict[str, Any], traits: dict[str, list[str]] | None = None, **given: Any) -> dict[str, Any]:
+    here = host(*(name for name in seen if name.startswith("e")), **given)
     observed = {name: {"observed": {**EMPTY, **seen.get(name, {})}} for name in here["ansible_play_hosts"]}
-    return plan.decide(here, backup=BACKUP, observed=observed)
+    return plan.decide(here, backup=BACKUP, later=later(**traits or {}), observed=observed)
 
 
 @pytest.mark.parametrize(
@@ -100,7 +108,7 @@ def test_refused_hosts(seen: dict[str, Any], message: str) -> None:
 def test_refused_inventories(given: dict[str, Any], message: str) -> None:
     def check() -> None:
         plan.request(host(**given))
-        plan.inventory(host(**given), backup=BACKUP)
+        plan.inventory(host(**given), backup=BACKUP, later=later())
 
     with pytest.raises(Refusal, match=message):
         check()
@@ -121,4 +129,51 @@ def test_a_private_key_is_no_recipient() -> None:
 def test_the_advice_for_upgraded_workers_includes_windows() -> None:
     here = host(kubeops_version="1.35.0", groups={"control_plane": ["cp1"], "windows_workers": ["win1"]})
     with pytest.raises(Refusal, match="--limit '!workers:!windows_workers'"):
-        plan.inventory(here, backup=BACKUP)
+        plan.inventory(here, backup=BACKUP, later=later())
+
+
+@pytest.mark.parametrize(
+    ("seen", "traits", "message"),
+    [
+        ({}, {"sa": ["new"]}, f"b.db has a newer service account key. Fix: {TWO_STEPS}"),
+        ({}, {"ca": ["new"], "encryption": ["two"]}, "newer cluster CA, encryption key"),
+        ({"w1": {"token_signers": {"old": 1, "new": 2}}}, {"sa": ["old"]}, "on w1.*Fix: use a backup from after"),
+    ],
+)
+def test_retired_keys_return_only_on_request(seen: dict[str, Any], traits: dict[str, Any], message: str) -> None:
+    with pytest.raises(Refusal, match=f"retired_keys.*{message}"):
+        decide(seen, traits)
+    assert "trust retired keys again" in str(decide(seen, traits, rebuild_cluster_retired_keys="true")["changes"])
+    assert decide({**seen, "cp1": RUNNING}, traits)["first"] == ""
+
+
+@pytest.mark.parametrize(
+    ("signers", "traits"),
+    [({"older": 1, "old": 2}, {}), ({}, {"sa": ["old", "new"]}), ({}, {"encryption": [], "etcd-ca": ["any"]})],
+)
+def test_keys_that_are_not_retired(signers: dict[str, int], traits: dict[str, Any]) -> None:
+    assert "retired" not in str(decide({"w1": {"token_signers": signers}}, traits))
+
+
+def test_the_backup_with_the_workers_ca_is_named() -> None:
+    with pytest.raises(Refusal, match=f"another_cluster.*{TWO_STEPS}"):
+        decide({"w1": {"kubernetes_cas": ["new"]}}, {"ca": ["new"]}, rebuild_cluster_retired_keys=True)
+
+
+@pytest.mark.parametrize(
+    ("given", "traits", "playbook"),
+    [
+        ({"kubeops_version": "1.35.0"}, {"version": ["v1.35.0"]}, "upgrade_cluster"),
+        ({"control_plane_endpoint": "new"}, {"endpoint": ["new:6443"]}, "move_endpoint"),
+        ({"control_plane_encryption_at_rest": True}, {"encryption": ["one"]}, "encrypt_secrets"),
+    ],
+)
+def test_settings_that_changed_after_the_backup(given: dict[str, Any], traits: dict[str, Any], playbook: str) -> None:
+    for newest, fix in ((later(**traits), TWO_STEPS), (later(version=["v1.34.3"]), f"{playbook} afterwards")):
+        with pytest.raises(Refusal, match=f"other_settings.*{fix}"):
+            plan.inventory(host(**given), backup={**BACKUP, "encryption_keys": []}, later=newest)
+
+
+def test_a_machine_without_the_inherited_proxy_is_named() -> None:
+    __, warning = decide({"cp1": {"proxy_variables": ["https_proxy"]}})[plan.SHOWN]
+    assert "had https_proxy, which /etc/environment on cp2 lacks" in warning

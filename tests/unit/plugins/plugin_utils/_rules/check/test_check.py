@@ -272,7 +272,8 @@ def test_the_end_of_life_is_one_finding(days: int) -> None:
 
 
 KEYS = {"missing": [], "kubernetes_cas": ["ca"]}
-OFFSITE = {"name": "a.db", "age_seconds": 3600, "intact_on": ["s3://b"], "rebuild": KEYS}
+TRAITS = {"sa": ["new"], "version": ["v1.34.3"]}
+OFFSITE = {"name": "a.db", "age_seconds": 3600, "intact_on": ["s3://b"], "rebuild": KEYS, "traits": TRAITS}
 
 
 @pytest.mark.parametrize(
@@ -285,6 +286,10 @@ OFFSITE = {"name": "a.db", "age_seconds": 3600, "intact_on": ["s3://b"], "rebuil
         ({**OFFSITE, "rebuild": None}, [], "warning", "has no keys"),
         ({**OFFSITE, "rebuild": {**KEYS, "missing": ["no sa.key"]}}, [], "warning", "incomplete: no sa.key"),
         ({**OFFSITE, "rebuild": {**KEYS, "kubernetes_cas": ["old"]}}, [], "warning", "lacks a CA"),
+        ({**OFFSITE, "traits": {**TRAITS, "sa": ["old"]}}, [], "warning", "lacks the current service account key"),
+        ({**OFFSITE, "traits": {**TRAITS, "sa": ["old", "new"]}}, [], "warning", "service account key"),
+        ({**OFFSITE, "traits": {**TRAITS, "version": ["v1.33.4"]}}, [], "warning", "current Kubernetes version"),
+        ({**OFFSITE, "traits": {}}, [], "warning", "does not record"),
         (None, [], "warning", "have no snapshot"),
         (None, ["down"], "unknown", "cannot be listed"),
     ],
@@ -293,6 +298,7 @@ def test_the_offsite_backup_is_always_described_but_counts_only_with_recipients(
     newest: Data | None, failed: list[str], status: str, words: str
 ) -> None:
     nodes = {"cp1": {**healthy_node("cp1"), "offsite": {"newest": newest, "failed": failed}, "kubernetes_cas": ["ca"]}}
+    nodes["cp1"]["traits"] = TRAITS
     for settings, expected in ((["targets"], "ok"), (["targets", "recipients"], status)):
         found = judge.rebuild.check(replace(healthy(), nodes=nodes, backup_settings=settings), DEFAULTS)
         assert found.status == expected and words in found.summary

@@ -1,0 +1,19 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Takes a complete backup if the newest one has other keys or settings than the cluster. It compares them, so that a
+# repeated run also takes the backup that an interrupted one has missed.
+---
+- name: Backup - compare the newest complete backup with the cluster
+  hosts: "{{ ['control_plane', 'etcd'] | kubeops.cluster.group_pattern(groups) }}"
+  gather_facts: false
+  tasks:
+    - name: Compare them if complete backups are set up
+      ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: outdated}
+      when: etcd_backup_recipients | default([], true) | length > 0 and not kubeops_external_etcd | default({})
+
+- name: Backup - replace an outdated complete backup
+  hosts: "{{ groups | kubeops.cluster.etcd_group }}"
+  gather_facts: false
+  tasks:
+    - name: Take a complete backup
+      ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup}
+      when: __etcd_backup_outdated.due | default(false)

@@ -1,0 +1,105 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Finds out what has changed since a backup. Later backups and the workers know that without a control plane."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+from ansible.errors import AnsibleError
+
+from ....module_utils._core import clock
+from ....module_utils._core.errors import KubeopsError
+from ....module_utils._core.finding import some
+from ....module_utils._etcd import sealed, snapshot_store
+from ....module_utils._etcd.ship.catalog import Catalog
+from ....module_utils._kubeadm import backup_traits
+from ..._run.host import Host
+from ..._run.inputs import PerHost, Result
+from ..._run.output_path import output_path
+from ..._run.step import SHOWN
+from ..etcd import etcd_fetch
+from ..etcd.etcd_newer_snapshots import etcd_newer_snapshots
+
+NONE: Result = {"snapshot": "", "traits": {}}
+# With these flags, sa.key does not sign the tokens.
+OTHER_SIGNER = ("service-account-signing-key-file", "service-account-signing-endpoint")
+
+
+def later(host: Host, *, backup: Result) -> dict[str, Any]:
+    """Describe the newest later backup with keys. snapshot: its value for kubeops_snapshot; empty if there is none."""
+    targets = _targets(host)
+    known = [one for one in (*_on_targets(targets, backup), *_on_controller(host, backup)) if _traits(one["manifest"])]
+    newer = etcd_newer_snapshots(known, backup["taken_at"], backup["revision"], backup["postdated"])
+    newer = [one for one in newer if backup_traits.SA in _traits(one["manifest"])] or newer
+    return {
+        "snapshot": newer[-1]["path"] if newer else "",
+        "traits": _traits(newer[-1]["manifest"]) if newer else {},
+        SHOWN: [f"WARNING: a backup target was not checked for newer keys. {error}" for error in targets.failed],
+    }
+
+
+def _traits(manifest: Mapping[str, Any] | None) -> backup_traits.Traits:
+    """An earlier version of the backup program records only the cluster CA and the encryption keys."""
+    part = (manifest or {}).get(sealed.FIELD) or {}
+    cas = [backup_traits.key_id(bytes.fromhex(one)) for one in part.get("kubernetes_cas", ())]
+    known = {"ca": cas, backup_traits.ENCRYPTION: part.get("encryption_keys", [])[:1]} if cas else {}
+    return {**known, **part.get("traits", {})}
+
+
+def _targets(host: Host) -> Catalog:
+    """A rebuild from a file must work without the targets and their secrets."""
+    try:
+        given = host["etcd_fetch_targets"] or host.get("etcd_backup_targets")
+        return etcd_fetch.read_catalog(host) if given else Catalog()
+    except KubeopsError as error:
+        return Catalog(failed=[str(error)])
+    except AnsibleError:
+        return Catalog(failed=["etcd_backup_targets uses a variable that this run does not have."])
+
+
+def _on_targets(targets: Catalog, backup: Result) -> Iterator[dict[str, Any]]:
+    """From the newest, until one has keys or is too old: each manifest costs a request."""
+    for entry in reversed(targets.entries):
+        manifest = targets.manifest(entry)
+        origin = snapshot_store.origin(entry.path, manifest, clock.now())
+        yield {**origin, "path": entry.path, "manifest": manifest}
+        if not origin["postdated"] and (
+            backup_traits.SA in _traits(manifest) or origin["taken_at"] <= backup["taken_at"]
+        ):
+            return
+
+
+def _on_controller(host: Host, backup: Result) -> Iterator[dict[str, Any]]:
+    copies = host.get("etcd_backup_controller_directory") or output_path(host.variables, "snapshots")
+    names = (backup["cluster_name"], host["etcd_fetch_cluster_name"])
+    for directory in filter(None, (copies, Path(backup["path"]).parent)):
+        entries = snapshot_store.entries(str(Path(directory).expanduser()))
+        yield from (snapshot_store.describe(entry) for entry in entries if entry.cluster_name in names)
+
+
+def retired(backup: Result, newest: Result, seen: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
+    """The evidence that keys of the backup were replaced (pure). newest: see later. seen: each host's observation."""
+    if keys := backup_traits.retired(backup["traits"], newest["traits"]):
+        yield f"{newest['snapshot']} has a newer {', '.join(keys)}"
+    tokens = [(at, key, name) for name, one in seen.items() for key, at in one["token_signers"].items()]
+    own = backup["traits"].get(backup_traits.SA)
+    if tokens and own and not any(flag in backup["configuration"] for flag in OTHER_SIGNER):
+        __, key, name = max(tokens)
+        if key not in own:
+            yield f"the newest token of a pod, on {name}, is from another service account key"
+    trusted = {name: one["kubernetes_cas"] for name, one in seen.items() if one["kubernetes_cas"]}
+    if trusted and {*backup["kubernetes_cas"]}.difference(*trusted.values()):
+        yield f"it has a CA that is not trusted by {some(list(trusted))}"
+
+
+def backup_due(host: Host, *, described: PerHost) -> dict[str, Any]:
+    """Whether the newest backup on the nodes is outdated. An unfinished rotation gets its backup when it ends."""
+    seen = [found for name in host["ansible_play_hosts"] if (found := described[name].get("described"))]
+    manifests = sorted((one["newest"] for one in seen if one["newest"]), key=lambda one: one.get("taken_at", ""))
+    changed = backup_traits.changed(_traits(manifests[-1]) if manifests else {}, (one["traits"] for one in seen))
+    due = bool(changed) and not any(one["rotating"] for one in seen)
+    return {"due": due, SHOWN: [f"A backup is due: the newest lacks the current {', '.join(changed)}."] if due else []}
