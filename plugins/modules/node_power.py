@@ -24,7 +24,7 @@ options:
       - V(stopped) stops the kubelet and the pods of O(stage). Services stay stopped until V(started), also after a
         reboot.
       - V(ready) waits for the node's pods, except those that were not ready before the stop. It fails for a pod that
-        was ready then, and warns of others.
+        was ready then, and returns the others.
     type: str
     choices: [observed, stopped, started, ready]
     required: true
@@ -50,6 +50,14 @@ options:
     description: Upper limit in seconds for the grace period of pods that are not static. Negative for none.
     type: int
     default: -1
+  degraded:
+    description: Only warn if V(stopped) cannot reach the API or the container runtime, or if V(ready) times out.
+    type: bool
+    default: false
+  renewing:
+    description: For V(started), record that certificates are being renewed. V(ready) removes the record.
+    type: bool
+    default: false
   timeout:
     description: Seconds that V(ready) waits.
     type: int
@@ -90,21 +98,23 @@ problem:
   description: Why the node's pods could not be read; empty if they were.
   returned: state is observed
   type: str
+renewing:
+  description: Whether an earlier start has not finished its renewal of certificates.
+  returned: state is observed
+  type: bool
 pods:
-  description: The pods that were stopped.
-  returned: state is stopped
+  description: The pods that were stopped, or that are not ready.
+  returned: state is stopped or ready
   type: list
   elements: str
 """
 
-import operator
-import os
 from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core import clock, paths
+from ..module_utils._core import clock, files, paths
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.finding import some
 from ..module_utils._core.module_call import run_module
@@ -119,7 +129,9 @@ KUBELET, ETCD = "kubelet", "etcd"
 # The module of an interrupted run may still be waiting for a database.
 LOCK_SECONDS = 3600.0
 RUNTIME_SECONDS = 120.0
+RETRY_SECONDS = 30.0
 POLL_SECONDS = 3.0
+RENEWING = f"{paths.STATE}/start-renewing"
 
 
 def _services(module: AnsibleModule) -> dict[str, str]:
@@ -130,13 +142,13 @@ def _services(module: AnsibleModule) -> dict[str, str]:
 
 
 def _pods() -> tuple[list[order.Pod], str]:
-    """The node's pods, or why they are unknown."""
+    """The node's pods; or the recorded ones, and why the API was not read."""
     if hold.is_held(KUBELET) or not Path(paths.KUBELET_CONF).exists():
         return pods.recorded(), ""
     try:
         return [order.parse(item) for item in pods.from_api()], ""
     except KubeopsError as error:
-        return [], f"the API does not list its pods ({error.what})"
+        return pods.recorded(), f"the API does not list its pods ({error.what})"
 
 
 def observed(module: AnsibleModule) -> dict[str, Any]:
@@ -154,6 +166,7 @@ def observed(module: AnsibleModule) -> dict[str, Any]:
         "driver_namespaces": sorted({pod.namespace for pod in known if pod.driver}),
         "jobs": [str(pod) for pod in known if not pod.restarts],
         "problem": problem,
+        "renewing": Path(RENEWING).exists(),
     }
 
 
@@ -166,18 +179,38 @@ def stopped(module: AnsibleModule) -> dict[str, Any]:
         due = [name for name in wanted if services.get(name, hold.HELD) != hold.HELD]
         for name in () if module.check_mode else due:
             if name == KUBELET:
-                pods.record(_pods()[0])
+                _record(module)
             hold.hold(Runner(module), name)
         result = _stop_pods(module) if KUBELET in services else {"changed": False, "pods": []}
         if stage in (order.STATEFUL, order.ETCD) and not module.check_mode:
-            os.sync()  # before the storage stops, and before the power is cut
+            _sync(module)  # before the storage stops, and before the power is cut
     return {**result, "changed": bool(due) or result["changed"]}
+
+
+def _record(module: AnsibleModule) -> None:
+    known, problem = clock.watch(_pods, lambda found: not found[1], RETRY_SECONDS, POLL_SECONDS)
+    if problem:
+        _require_degraded(module, problem)
+    pods.record(known)
+
+
+def _sync(module: AnsibleModule) -> None:
+    if not pods.sync(Runner(module)):
+        module.warn("Not all data could be written to disk. Check for a volume whose server has stopped.")
+
+
+def _require_degraded(module: AnsibleModule, problem: str) -> None:
+    what = "The pods of this node cannot be stopped in order"
+    if not module.params["degraded"]:
+        raise KubeopsError(what, problem, "repair it and run again, or set stop_cluster_accept_unreachable")
+    module.warn(f"{what}: {problem}.")
 
 
 def _stop_pods(module: AnsibleModule) -> dict[str, Any]:
     params, runtime = module.params, cri.local()
-    if not runtime.responds():
-        return {"changed": False, "pods": [], "warnings": ["No pod was stopped: the container runtime is down."]}
+    if not clock.until(runtime.responds, RETRY_SECONDS):
+        _require_degraded(module, "the container runtime is not responding")
+        return {"changed": False, "pods": []}
     namespaces = params["driver_namespaces"], params["storage_namespaces"]
     # Earlier stages too: the runtime may still have been starting a container.
     stages = order.STAGES[: order.STAGES.index(params["stage"]) + 1]
@@ -200,27 +233,40 @@ def started(module: AnsibleModule) -> dict[str, Any]:
         for name in () if module.check_mode else due:
             hold.release(Runner(module), name)
     if KUBELET in services and not module.check_mode:
+        if module.params["renewing"] and probe.own_node_name():
+            Path(paths.STATE).mkdir(parents=True, exist_ok=True)
+            files.write_atomic(RENEWING, "")
         clock.watch(cri.local().containers, lambda _containers: True, RUNTIME_SECONDS)
     return {"changed": bool(due)}
 
 
 def ready(module: AnsibleModule) -> dict[str, Any]:
     """Wait until the pods are back."""
-    was_ready = {pod.uid: pod.ready for pod in pods.recorded()}
-    seconds = module.params["timeout"]
+    if module.check_mode:
+        return {"changed": False, "pods": []}
+    files.remove(RENEWING)
+    before = pods.recorded()
+    was_ready = {pod.uid: pod.ready for pod in before}
 
-    def look() -> list[order.Pod]:
-        running = {one.id for one in cri.local().containers() if one.running}
-        return [pod for pod in order.not_back(pods.from_api(), running) if was_ready.get(pod.uid, True)]
+    def look() -> tuple[list[order.Pod], set[str]]:
+        items, running = pods.from_api(), {one.id for one in cri.local().containers() if one.running}
+        return order.not_back(items, running), {str(order.parse(item)) for item in items}
 
-    left = [] if module.check_mode else clock.watch(look, operator.not_, seconds, POLL_SECONDS)
-    if lost := [str(pod) for pod in left if pod.uid in was_ready]:
+    def awaited(unready: list[order.Pod]) -> list[order.Pod]:
+        return [pod for pod in unready if was_ready.get(pod.uid, True)]
+
+    left, names = clock.watch(look, lambda found: not awaited(found[0]), module.params["timeout"], POLL_SECONDS)
+    lost = [str(pod) for pod in left if was_ready.get(pod.uid)]
+    if lost and not module.params["degraded"]:
         raise KubeopsError(
             "the node is started, but pods that were ready before the stop are not",
             some(lost, 10),
             "check them with kubectl describe pod; to wait longer, run start_cluster again",
         )
-    return {"changed": False, "warnings": [f"Pod {pod} is not ready." for pod in left]}
+    if gone := [str(pod) for pod in before if pod.ready and pod.restarts and str(pod) not in names]:
+        module.warn(f"These pods have ended or left their node since the stop: {some(gone, 10)}.")
+    pods.record([pod for pod in before if pod.uid in {one.uid for one in left}])
+    return {"changed": False, "pods": [str(pod) for pod in left]}
 
 
 STATES = {state.__name__: state for state in (observed, stopped, started, ready)}
@@ -236,6 +282,8 @@ def main() -> None:
             "driver_namespaces": {"type": "list", "elements": "str", "default": []},
             "storage_namespaces": {"type": "list", "elements": "str", "default": []},
             "grace_period": {"type": "int", "default": -1},
+            "degraded": {"type": "bool", "default": False},
+            "renewing": {"type": "bool", "default": False},
             "timeout": {"type": "int", "default": 600},
         },
         required_if=[("state", "stopped", ["stage"])],

@@ -7,6 +7,7 @@
 - name: Start etcd and the kubelets
   kubeops.cluster.node_power:
     state: started
+    renewing: "{{ inventory_hostname in __start_cluster_plan.expired }}"
     etcd: "{{ 'etcd' in group_names }}"
 
 # After the start, because a rescue of etcd needs the kubelets.

@@ -32,10 +32,12 @@
 - name: Wait until the pods are ready
   kubeops.cluster.node_power:
     state: ready
+    degraded: "{{ __start_cluster_plan.degraded }}"
     timeout: "{{ __start_cluster_options.timeout }}"
   vars:
     __start_cluster_options: >-
       {{ lookup('kubeops.cluster.module_options', 'power/start_cluster.py:remaining', until=__start_cluster_deadline) }}
+  register: __start_cluster_pods
   when: __start_cluster_seen.node_name | length > 0
 
 - name: Check nodes, components, etcd and DNS
@@ -53,11 +55,12 @@
     wait_for: "{{ upgrade_cluster_wait_for | default(omit) }}"
     wait_timeout: "{{ start_cluster_timeout }}"
   # It may stay degraded while a machine is missing. Check mode only warns.
-  check_mode: "{{ __start_cluster_machines.absent | length > 0 }}"
+  check_mode: "{{ __start_cluster_plan.degraded }}"
   run_once: true
 
 - name: Report the result
   kubeops.cluster.role_plan:
     function: power/start_cluster.py:summary
     inputs: {absent: "{{ __start_cluster_machines.absent }}"}
+    per_host: {waited: __start_cluster_pods}
   run_once: true

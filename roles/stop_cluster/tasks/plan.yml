@@ -6,6 +6,8 @@
     etcd: "{{ 'etcd' in group_names }}"
   register: __stop_cluster_seen
   ignore_unreachable: true
+  # The plan decides whether the stop continues without this host.
+  any_errors_fatal: false
 
 - name: Fail if no machine is reachable
   kubeops.cluster.role_plan:

@@ -3,6 +3,7 @@
 - name: "Stop the stage {{ __stop_cluster_stage }}"
   kubeops.cluster.node_power:
     state: stopped
+    degraded: "{{ stop_cluster_accept_unreachable }}"
     stage: "{{ __stop_cluster_stage }}"
     etcd: "{{ 'etcd' in group_names }}"
     driver_namespaces: "{{ __stop_cluster_plan.driver_namespaces }}"

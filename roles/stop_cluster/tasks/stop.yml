@@ -4,6 +4,7 @@
 - name: Stop the controller managers and schedulers
   kubeops.cluster.node_power:
     state: stopped
+    degraded: "{{ stop_cluster_accept_unreachable }}"
     stage: controllers
   when: "'control_plane' in group_names"
 
@@ -11,6 +12,7 @@
 - name: Stop the other kubelets
   kubeops.cluster.node_power:
     state: stopped
+    degraded: "{{ stop_cluster_accept_unreachable }}"
     stage: controllers
   when: "'control_plane' not in group_names"
 

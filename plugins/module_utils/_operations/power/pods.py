@@ -32,7 +32,7 @@ from .order import Pod
 RECORD = f"{paths.STATE}/stopped-pods.json"
 # Even after a hook that has used up the grace period.
 MINIMUM_GRACE_SECONDS = 2
-UNMOUNT_SECONDS = 60.0
+STORAGE_SECONDS = 120.0
 
 
 @dataclass(frozen=True)
@@ -132,8 +132,18 @@ def unused_volumes(runtime: cri.Client) -> list[str]:
 
 def unmount(runner: Runner, path: str) -> list[str]:
     """Unmount without force, and return a warning if the volume stays."""
+    return [] if _finishes(runner, "umount", path) else [f"{path} is still mounted, which can delay the shutdown."]
+
+
+def sync(runner: Runner) -> bool:
+    """Write cached data to disk, and return whether that has finished."""
+    return _finishes(runner, "sync")
+
+
+def _finishes(runner: Runner, *argv: str) -> bool:
+    """A process that waits for lost storage cannot be killed. So a shell waits for it, and it gets no pipe."""
     try:
-        runner.run(["umount", path], timeout=UNMOUNT_SECONDS)
-    except KubeopsError as error:
-        return [f"{path} is still mounted, which can delay the shutdown: {error.seen or error.what}"]
-    return []
+        runner.run(["sh", "-c", '"$@" >/dev/null 2>&1 & wait $!', "sh", *argv], timeout=STORAGE_SECONDS)
+    except KubeopsError:
+        return False
+    return True

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -29,6 +29,8 @@ OF_NODE = (
     *(f"{role}_kubelet_extra_args" for role in ("kubeops", "control_plane", "worker")),
 )
 PATCHES = ("kubeops_patches", "control_plane_patches", "worker_patches")
+# The limit for periods that a patch sets. A shutdown continues as soon as the pods have stopped.
+PATCHED_SECONDS = 3600
 
 
 def for_kubelets(host: Host) -> dict[str, str]:
@@ -51,6 +53,8 @@ def logind_files(host: Host) -> list[dict[str, str]]:
         return []
     own = (_setting(host, "kubelet_config"), _setting(host, "kubeadm_extra").get(KIND), host.get(OF_NODE[0]))
     seconds = max(shutdown_seconds(overlay.read(KIND, fields or {}).fields) for fields in own)
+    if any("shutdownGracePeriod" in text for text in _patches(host, map(host.get, PATCHES))):
+        seconds = max(seconds, PATCHED_SECONDS)
     if not (exists or seconds or _has_defaults(host) or _is_new_cluster(host)):
         return []
     limit = math.ceil(max(seconds, shutdown_seconds(DEFAULTS)))
@@ -89,7 +93,11 @@ def _set_for_a_node(host: Host) -> bool:
         names = observed.raw(host.hostvars, other)
         given += [(name, host.hostvars[other][name]) for name in (*OF_NODE, *PATCHES) if name in names]
     texts = [str(value) for name, value in given if name in OF_NODE]
-    for directory in {str(value) for name, value in given if name in PATCHES and value}:
-        found = [str(path) for path in Path(host.find(directory)).glob("kubeletconfiguration*") if path.is_file()]
-        texts += [file["content"] for file in patch_files(found, directory)]
+    texts += _patches(host, (value for name, value in given if name in PATCHES))
     return any(map(OWN_SETTINGS.search, texts))
+
+
+def _patches(host: Host, directories: Iterable[Any]) -> Iterator[str]:
+    for directory in {str(one) for one in directories if one}:
+        found = [str(path) for path in Path(host.find(directory)).glob("kubeletconfiguration*") if path.is_file()]
+        yield from (file["content"] for file in patch_files(found, directory))

@@ -47,7 +47,8 @@ def plan(host: Host, *, seen: PerHost, checked: PerHost) -> dict[str, Any]:
     expired = [
         name
         for name in present
-        if any(one["seconds_left"] < RENEW_SECONDS for one in machines.certificates(checked[name]))
+        if seen[name].get("renewing")
+        or any(one["seconds_left"] < RENEW_SECONDS for one in machines.certificates(checked[name]))
     ]
     rows = [
         (stopped, "start the node's services and pods", "they are stopped"),
@@ -57,6 +58,7 @@ def plan(host: Host, *, seen: PerHost, checked: PerHost) -> dict[str, Any]:
         "changed": host["ansible_check_mode"] and bool(stopped or expired),
         "changes": machines.changes("start_cluster", rows),
         "expired": expired,
+        "degraded": not {*host.group("control_plane"), *host.group("workers")} <= {*present},
         "renew_before": f"{RENEW_SECONDS}s",
     }
 
@@ -76,10 +78,12 @@ def require_quorum(host: Host, *, absent: Sequence[str]) -> None:
         )
 
 
-def summary(host: Host, *, absent: Sequence[str]) -> dict[str, Any]:
+def summary(host: Host, *, absent: Sequence[str], waited: PerHost) -> dict[str, Any]:
     """Name the machines that need attention."""
     failed = [name for name in host["ansible_play_hosts_all"] if name not in (*host["ansible_play_hosts"], *absent)]
     lines = [f"The start is incomplete on {some(failed)}." if failed else "The cluster is running."]
+    if pods := [pod for name in host["ansible_play_hosts"] for pod in waited[name].get("pods", ())]:
+        lines.append(f"These pods are not ready: {some(pods, 10)}.")
     if absent:
         lines.append(
             f"Not started by this run: {some(absent)}. Run start_cluster again when they are back. If a machine is "

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -40,3 +41,13 @@ def test_what_refuses(monkeypatch: pytest.MonkeyPatch, state: str, found: predic
             node_drain._require_drainable(client, options, [["w1"]], transient=state == "drainable")
     else:
         node_drain._require_drainable(client, options, [["w1"]], transient=state == "drainable")
+
+
+def test_settled_fails_for_degraded_storage_and_only_warns_in_check_mode() -> None:
+    volumes = {"items": [{"metadata": {"name": "data"}, "status": {"robustness": "degraded"}}]}
+    client: Any = SimpleNamespace(get=lambda path: volumes if "longhorn" in path else None)
+    module: Any = SimpleNamespace(check_mode=True, params={"wait_for": None, "wait_timeout": 0})
+    assert "degraded" in node_drain._settled(module, client)["warnings"][0]
+    module.check_mode = False
+    with pytest.raises(Refusal, match="degraded"):
+        node_drain._settled(module, client)

@@ -101,6 +101,10 @@ def test_planned_starts(found: dict[str, Any], expired: list[str]) -> None:
     assert ([one["host"] for one in planned["changes"]], planned["expired"]) == (["cp2", *expired], expired)
 
 
+def test_an_interrupted_renewal_is_continued() -> None:
+    assert start([node(), {**node(), "renewing": True}, node()])["expired"] == ["cp2"]
+
+
 def test_refused_starts() -> None:
     with pytest.raises(Refusal, match="w1 by 2 days"):
         start([node()] * 3, clock_offset=-172800)
