@@ -98,8 +98,8 @@
         msg: "{{ __encrypt_secrets_result.lines }}"
       run_once: true
 
-- name: Backup
-  ansible.builtin.import_playbook: common/backup.yml
-
 - name: Unlock
   ansible.builtin.import_playbook: common/unlock.yml
+
+- name: Backup
+  ansible.builtin.import_playbook: common/backup.yml

@@ -181,8 +181,8 @@
       run_once: true
       when: not ansible_check_mode
 
-- name: Backup
-  ansible.builtin.import_playbook: common/backup.yml
-
 - name: Unlock
   ansible.builtin.import_playbook: common/unlock.yml
+
+- name: Backup
+  ansible.builtin.import_playbook: common/backup.yml

@@ -100,8 +100,8 @@
   roles:
     - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: finished}
 
-- name: Backup
-  ansible.builtin.import_playbook: common/backup.yml
-
 - name: Unlock
   ansible.builtin.import_playbook: common/unlock.yml
+
+- name: Backup
+  ansible.builtin.import_playbook: common/backup.yml

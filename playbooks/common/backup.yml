@@ -14,6 +14,23 @@
   hosts: "{{ groups | kubeops.cluster.etcd_group }}"
   gather_facts: false
   tasks:
-    - name: Take a complete backup
-      ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup}
+    - name: Take a backup if one is due
       when: __etcd_backup_outdated.due | default(false)
+      block:
+        - name: Record the unfinished backup
+          kubeops.cluster.managed_files:
+            files: [{path: /var/lib/kubeops/backup-pending, content: "pending\n", backup: false}]
+
+        # The backup job may have a longer retention than this run.
+        - name: Take a complete backup, and prune none
+          ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup}
+          vars: {etcd_backup_retention: {}, etcd_backup_controller_retention: {}, etcd_backup_timer: unchanged}
+
+        - name: Remove the record of the backup
+          ansible.builtin.file:
+            path: /var/lib/kubeops/backup-pending
+            state: absent
+      rescue:
+        - name: Report the failed backup
+          ansible.builtin.fail:
+            msg: The change is complete, but its backup failed. Correct the error above, and run backup_etcd.

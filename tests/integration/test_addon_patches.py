@@ -48,8 +48,8 @@ def runner(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Runner:
     return Runner(Programs())
 
 
-def on_node(source: Path, patch: str, *, marked: bool = True) -> tuple[str, Any]:
-    """The patches directory, and kubeadm's documents."""
+def on_node(source: Path, patch: str, *, marked: bool = True) -> tuple[Any, Any]:
+    """The patch files, and kubeadm's documents."""
     source.mkdir()
     if patch:
         (source / "corednsdeployment.yaml").write_text(patch)
@@ -60,7 +60,7 @@ def on_node(source: Path, patch: str, *, marked: bool = True) -> tuple[str, Any]
         Path(one["path"]).parent.mkdir(exist_ok=True)
         Path(one["path"]).write_text(one["content"])
     node = config.Node("cp1", ADDRESS, cri_socket=SOCKET, patches=control_plane.patches_directory(files))
-    return node.patches, config.init_documents(config.Cluster(version=PROGRAMS[-1].parents[1].name), node)
+    return files, config.init_documents(config.Cluster(version=PROGRAMS[-1].parents[1].name), node)
 
 
 @pytest.mark.parametrize(

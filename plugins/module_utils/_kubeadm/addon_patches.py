@@ -15,7 +15,7 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from .._core import clock, files
+from .._core import clock
 from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step, named_diff
 from .._core.runner import Runner
@@ -45,16 +45,16 @@ def marks(patches: Mapping[str, str]) -> dict[str, str]:
 
 
 def plan(
-    runner: Runner, api: ApiClient, names: Collection[str], directory: str, documents: Sequence[config.Document]
+    runner: Runner, api: ApiClient, names: Collection[str], files: Sequence[Item], documents: Sequence[config.Document]
 ) -> Plan:
-    """Plan to replace the workloads of these add-ons that have other patches than those in the directory."""
+    """Plan to replace the workloads of these add-ons that have other patches than these entries of managed_files."""
     steps, diffs = [], []
     for one in (one for one in addons.OBJECTS if one.group == addons.APPS and one.addon in names):
-        live, patches = api.get(one.path), _read(directory, TARGETS[one.addon])
+        live, patches = api.get(one.path), _of_target(files, TARGETS[one.addon])
         mark = _mark(json.loads(patches.get(TARGETS[one.addon] + MARK, "{}")))
-        if not live or not addons.by_kubeadm(live) or _mark(live) == mark:
+        if not live or not addons.by_kubeadm(live) or _mark(live) == mark or (patches and not mark):
             continue
-        if patched := _due(runner, one, live, documents):
+        if patched := _due(runner, api, one, live, documents):
             wanted = replacement(patched, live, scales=any("replicas" in text for text in patches.values()))
             data = {"path": one.path, "live": live, "wanted": wanted}
             steps.append(Step("update", str(one), "its kubeadm patches have changed; manual edits are replaced", data))
@@ -62,15 +62,23 @@ def plan(
     return Plan(tuple(steps), diffs=tuple(diffs))
 
 
-def _due(runner: Runner, one: addons.Object, live: Item, documents: Sequence[config.Document]) -> Item | None:
+def _due(
+    runner: Runner, api: ApiClient, one: addons.Object, live: Item, documents: Sequence[config.Document]
+) -> Item | None:
     """The patched workload. None if this kubeadm ignores the patches, or if they were applied without a mark."""
     patched: Item = addons.printed(runner, one.addon, documents)[one.kind]
     if _mark(live):
         return patched if _mark(patched) != _mark(live) else None
     bare = [{name: value for name, value in document.items() if name != "patches"} for document in documents]
-    both = (addons.printed(runner, one.addon, bare)[one.kind], live)
-    before, found = (config.merge(item, {"metadata": {"annotations": {ANNOTATION: _mark(patched)}}}) for item in both)
-    return patched if _mark(patched) and not is_applied(before, patched, found) else None
+    plain = addons.printed(runner, one.addon, bare)[one.kind]
+    # The API server normalizes quantities and drops empty values.
+    before, after = (_put(api, one.path, item, "&dryRun=All") for item in (plain, patched))
+    return patched if _mark(patched) and not is_applied(*map(_settings, (before, after, live))) else None
+
+
+def _settings(item: Item) -> Item:
+    annotations = {**(item["metadata"].get("annotations") or {}), ANNOTATION: ""}
+    return {"labels": item["metadata"].get("labels"), "annotations": annotations, "spec": item["spec"]}
 
 
 def is_applied(before: Any, after: Any, live: Any) -> bool:
@@ -122,9 +130,8 @@ def _put(api: ApiClient, path: str, item: Item, query: str = "") -> Item:
         raise
 
 
-def _read(directory: str, target: str) -> dict[str, str]:
-    found = Path(directory).glob(f"{target}*") if directory else ()
-    return {path.name: files.read_text(str(path)) or "" for path in found if path.is_file()}
+def _of_target(files: Sequence[Item], target: str) -> dict[str, str]:
+    return {name: one["content"] for one in files if (name := Path(one["path"]).name).startswith(target)}
 
 
 def _mark(item: Item) -> str:

@@ -167,7 +167,7 @@ def _addons(module: Call, client: api.ApiClient, cluster: config.Cluster, node: 
 def _addon_patches(module: Call, client: api.ApiClient, cluster: config.Cluster, node: config.Node) -> Plan:
     """Apply changed patches to CoreDNS and kube-proxy."""
     documents = config.init_documents(cluster, node)
-    planned = addon_patches.plan(Runner(module), client, cluster.addons, node.patches, documents)
+    planned = addon_patches.plan(Runner(module), client, cluster.addons, module.params["patch_files"], documents)
     for step in () if module.check_mode else planned.steps:
         addon_patches.apply(client, step)
     return planned

@@ -18,11 +18,11 @@
     __etcd_backup_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd_backup.py:keys_service') }}"
   when: etcd_backup_timer == 'present'
 
-- name: Restart that service with a new program
-  ansible.builtin.systemd_service:
-    name: kubeops-etcd-keys
-    state: restarted
-  when: etcd_backup_timer == 'present' and __etcd_backup_program_copy is changed and not ansible_check_mode
+- name: Restart that service with a new program  # noqa: command-instead-of-module no-handler
+  ansible.builtin.command:
+    argv: [systemctl, try-restart, kubeops-etcd-keys]
+    removes: /etc/systemd/system/kubeops-etcd-keys.service
+  when: __etcd_backup_program_copy is changed
 
 - name: Store the keys
   ansible.builtin.import_tasks: store_keys.yml

@@ -11,5 +11,5 @@
 
 - name: Report keys that could not be stored
   ansible.builtin.debug:
-    msg: "WARNING: {{ __etcd_backup_stored.stderr or __etcd_backup_stored.msg }}"
-  when: __etcd_backup_stored.rc | default(0) != 0
+    msg: "WARNING: {{ __etcd_backup_stored.stderr }}"
+  when: __etcd_backup_stored.rc | default(0) != 0 and __etcd_backup_stored.stderr | default('') | length > 0

@@ -26,6 +26,7 @@ def test_lock_and_unlock(name: str) -> None:
     plays = yaml.safe_load((paths.ROOT / "playbooks" / f"{name}.yml").read_text())
     imports = [play.get("ansible.builtin.import_playbook") for play in plays]
     locks = name not in UNLOCKED | INDIRECT
+    imports = [one for one in imports if one != "common/backup.yml"]  # a backup needs no lock
     assert ("common/lock.yml" in imports, imports[-1] == "common/unlock.yml") == (locks, locks)
 
 

@@ -21,6 +21,8 @@ from . import keys, stored
 
 # Has the snapshot's hash for as long as a rebuild is unfinished. Nothing else tells its hosts from the old ones.
 MARK = "/etc/kubeops/rebuild"
+# Exists until the backup that follows a change has reached all of its destinations.
+BACKUP_PENDING = "/var/lib/kubeops/backup-pending"
 TIMEOUT_SECONDS = 2.0
 
 
@@ -54,6 +56,7 @@ def described(directory: str, cluster_name: str) -> dict[str, Any]:
     own = snapshot_store.dated(directory, cluster_name)[0]
     return {
         "traits": backup_traits.observe(),
+        "pending": Path(BACKUP_PENDING).exists(),
         "rotating": any(Path(paths.PKI).rglob("*-next.key")),
         "newest": snapshot_store.describe(own[-1])["manifest"] if own else None,
     }

@@ -202,8 +202,7 @@ def verify(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, sta
         raise _unfinished(run.steps[0])
     old = {key: run.needing(key) for key in run.cluster.keys if key not in (IDENTITY, *run.cluster.writers)}
     lines = summary(run.cluster, old)
-    backed_up = host.get("etcd_backup_recipients") and not host.get("kubeops_external_etcd")
-    if stages and not host["ansible_check_mode"] and not backed_up:
+    if stages and not host["ansible_check_mode"]:
         lines.append(f"Save {paths.ENCRYPTION} outside the cluster now, then run backup_etcd (docs/encryption.md).")
     return {"lines": lines, "secrets": dict(run.cluster.secrets), "old_keys": old}
 

@@ -14,7 +14,7 @@ from ansible.errors import AnsibleError
 from ....module_utils._core import clock
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._core.finding import some
-from ....module_utils._etcd import sealed, snapshot_store
+from ....module_utils._etcd import retention, sealed, snapshot_store
 from ....module_utils._etcd.ship.catalog import Catalog
 from ....module_utils._kubeadm import backup_traits
 from ..._run.host import Host
@@ -32,13 +32,17 @@ OTHER_SIGNER = ("service-account-signing-key-file", "service-account-signing-end
 def later(host: Host, *, backup: Result) -> dict[str, Any]:
     """Describe the newest later backup with keys. snapshot: its value for kubeops_snapshot; empty if there is none."""
     targets = _targets(host)
-    known = [one for one in (*_on_targets(targets, backup), *_on_controller(host, backup)) if _traits(one["manifest"])]
+    found = [*_on_targets(targets, backup), *_on_controller(host, backup, targets.failed)]
+    known = [one for one in found if _traits(one["manifest"])]
+    if not backup["taken_at"]:
+        known = [one for one in known if one["manifest"].get("revision", 0) > backup["revision"]]
     newer = etcd_newer_snapshots(known, backup["taken_at"], backup["revision"], backup["postdated"])
     newer = [one for one in newer if backup_traits.SA in _traits(one["manifest"])] or newer
     return {
         "snapshot": newer[-1]["path"] if newer else "",
         "traits": _traits(newer[-1]["manifest"]) if newer else {},
-        SHOWN: [f"WARNING: a backup target was not checked for newer keys. {error}" for error in targets.failed],
+        "incomplete": bool(newer and newer[-1]["manifest"][sealed.FIELD].get("missing")),
+        SHOWN: [f"WARNING: a backup location was not checked for newer keys. {error}" for error in targets.failed],
     }
 
 
@@ -73,12 +77,21 @@ def _on_targets(targets: Catalog, backup: Result) -> Iterator[dict[str, Any]]:
             return
 
 
-def _on_controller(host: Host, backup: Result) -> Iterator[dict[str, Any]]:
-    copies = host.get("etcd_backup_controller_directory") or output_path(host.variables, "snapshots")
-    names = (backup["cluster_name"], host["etcd_fetch_cluster_name"])
-    for directory in filter(None, (copies, Path(backup["path"]).parent)):
-        entries = snapshot_store.entries(str(Path(directory).expanduser()))
-        yield from (snapshot_store.describe(entry) for entry in entries if entry.cluster_name in names)
+def _on_controller(host: Host, backup: Result, failed: list[str]) -> Iterator[dict[str, Any]]:
+    """failed: gets the errors."""
+    entries: list[retention.Entry] = []
+    try:
+        entries += snapshot_store.entries(str(Path(backup["path"]).parent))
+        if copies := host.get("etcd_backup_controller_directory") or output_path(host.variables, "snapshots"):
+            entries += snapshot_store.entries(str(Path(copies).expanduser()))
+    except (AnsibleError, OSError) as error:
+        failed.append(str(error))
+    for entry in entries:
+        if entry.cluster_name in (backup["cluster_name"], host["etcd_fetch_cluster_name"]):
+            try:
+                yield snapshot_store.describe(entry)
+            except OSError as error:
+                failed.append(str(error))
 
 
 def retired(backup: Result, newest: Result, seen: Mapping[str, Mapping[str, Any]]) -> Iterator[str]:
@@ -101,5 +114,9 @@ def backup_due(host: Host, *, described: PerHost) -> dict[str, Any]:
     seen = [found for name in host["ansible_play_hosts"] if (found := described[name].get("described"))]
     manifests = sorted((one["newest"] for one in seen if one["newest"]), key=lambda one: one.get("taken_at", ""))
     changed = backup_traits.changed(_traits(manifests[-1]) if manifests else {}, (one["traits"] for one in seen))
-    due = bool(changed) and not any(one["rotating"] for one in seen)
-    return {"due": due, SHOWN: [f"A backup is due: the newest lacks the current {', '.join(changed)}."] if due else []}
+    due = bool(changed or any(one["pending"] for one in seen)) and not any(one["rotating"] for one in seen)
+    reason = f"lacks the current {', '.join(changed)}" if changed else "did not finish"
+    lines = [f"A backup is due: the newest {reason}."] if due else []
+    if due and not (host.get("etcd_backup_targets") or host.get("etcd_backup_controller_directory")):
+        lines.append("WARNING: it stays on the nodes. Run backup_etcd with a target or a controller directory.")
+    return {"due": due, SHOWN: lines}

@@ -68,11 +68,12 @@ def inventory(host: Host, *, backup: Result, later: Result = history.NONE) -> No
         "use a backup of this cluster",
     )
     differing = {what: (new, old) for what, new, old in _settings(host, backup) if new != old}
+    otherwise = _use_old_settings(host, differing)
     _refuse(
         "other_settings",
         "the inventory differs from the backup in settings that a rebuild cannot change",
         (f"{what} is {new}, but the backup has {old}" for what, (new, old) in differing.items()),
-        _in_two_steps(backup, later) if _fits(later, differing) else _use_old_settings(host, differing),
+        _in_two_steps(backup, later, otherwise) if _fits(later, differing) else otherwise,
     )
     known = {*backup["files"], *(one["path"] for one in (control_plane.files(host) or {}).get("files", ()))}
     flags = arguments(cluster.get("apiServer")).items()
@@ -95,11 +96,14 @@ def _fits(later: Result, differing: Mapping[str, tuple[Any, Any]]) -> bool:
     return all(new in has.get(what, ()) for what, (new, __) in differing.items())
 
 
-def _in_two_steps(backup: Result, later: Result) -> str:
+def _in_two_steps(backup: Result, later: Result, otherwise: str) -> str:
     """A restore keeps the keys, the version and the endpoint of the machines."""
+    if later.get("incomplete"):
+        return otherwise
     return (
         f"rebuild with -e kubeops_snapshot={later['snapshot']}. For the older data, then run restore_etcd "
-        f"-e kubeops_snapshot={backup['path']} -e etcd_restore_older=true"
+        f"-e kubeops_snapshot={backup['path']} -e etcd_restore_older=true. If the newer backup is unusable, "
+        f"{otherwise}"
     )
 
 
@@ -210,25 +214,26 @@ def _refuse_living(seen: Seen, begun: list[str], ours: list[str]) -> None:
 
 def _refuse_retired(evidence: list[str], backup: Result, later: Result) -> None:
     rotated = backup_traits.retired(backup["traits"], later["traits"])
+    otherwise = "use a backup from after the rotation"
     _refuse(
         "retired_keys",
         "the backup is from before a rotation, and would make retired keys valid again",
         evidence,
-        f"{_in_two_steps(backup, later) if rotated else 'use a backup from after the rotation'}. To trust the retired "
+        f"{_in_two_steps(backup, later, otherwise) if rotated else otherwise}. To trust the retired "
         f"keys instead, add -e {RETIRED}=true, and repeat the rotation afterwards",
     )
 
 
 def _refuse_other_authority(seen: Seen, backup: Result, later: Result) -> None:
+    rotated = {*later["traits"].get("ca", ())} - {*backup["traits"]["ca"]}
+    otherwise = f"use a backup with their CA. If there is none, reinstall these hosts, and add -e {RETIRED}=true"
     cas = {*backup["kubernetes_cas"]}
     others = [name for name, one in seen.items() if one["kubernetes_cas"] and cas.isdisjoint(one["kubernetes_cas"])]
     _refuse(
         "another_cluster",
         "the backup is from another cluster, or from before a CA rotation",
         [f"its CA is not trusted by {some(others)}"] if others else [],
-        _in_two_steps(backup, later)
-        if {*later["traits"].get("ca", ())} - {*backup["traits"]["ca"]}
-        else "use the newest backup of this cluster. If there is none with that CA, reinstall these hosts",
+        _in_two_steps(backup, later, otherwise) if rotated else otherwise,
     )
 
 
