@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Any operation after any other: sequences with a known risk, and three seeds. Each test has its own cluster.
 
-KUBEOPS_E2E_SEED replaces the seeds. To continue after a failure, see: python -m tests.e2e.life --help
+Each seed draws a restore, a rebuild and a rotation. KUBEOPS_E2E_SEED replaces the seeds.
+To continue after a failure, see: python -m tests.e2e.life --help
 """
 
 from __future__ import annotations
@@ -71,7 +72,7 @@ def test_sequence(make_site: MakeSite, name: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("seed", "nodes"), [(1, FIVE_NODES), (2, f"{FIVE_NODES},e1:etcd,e2:etcd,e3:etcd")], ids=["stacked", "external"]
+    ("seed", "nodes"), [(9, FIVE_NODES), (10, f"{FIVE_NODES},e1:etcd,e2:etcd,e3:etcd")], ids=["stacked", "external"]
 )
 def test_seed(make_site: MakeSite, seed: int, nodes: str) -> None:
     site = make_site(nodes)
@@ -91,4 +92,4 @@ def test_seed_on_a_cluster_of_the_released_collection(make_site: MakeSite, tmp_p
     collections = f"{tmp_path}{os.pathsep}{site.environment['ANSIBLE_COLLECTIONS_PATH']}"
     environment = {**site.environment, "ANSIBLE_COLLECTIONS_PATH": collections}
     subprocess.run(site.command(), cwd=tree, env=environment, stdin=subprocess.DEVNULL, check=True)
-    assert_seed_passes(site, 3, [Step("create")])
+    assert_seed_passes(site, 13, [Step("create")])

@@ -18,7 +18,6 @@ from tests.e2e.fault_generator.user import is_ready
 
 from . import credentials, writes
 from .attempt import Attempt, failure
-from .sequence import POWER
 from .site import PROXY, Client, Site
 
 Check = Callable[[], Iterable[str]]
@@ -28,8 +27,6 @@ ROLE_TAINT = "node-role.kubernetes.io/control-plane"
 TRIAL_SECONDS = 60
 # Controllers need a moment to follow, and a busy machine may let a request time out.
 SETTLE_SECONDS = 20
-# docs/troubleshooting.md allows findings in the first minute after a boot.
-BOOT_FINDINGS_SECONDS = 30
 
 
 def problems(attempt: Attempt, *, join: bool) -> list[str]:
@@ -125,15 +122,6 @@ def _drift(attempt: Attempt) -> Iterator[str]:
 
 
 def _diagnosis(attempt: Attempt) -> list[str]:
-    found = _findings(attempt)
-    if found and (attempt.step.kind.reboots or attempt.step.fault == POWER):
-        attempt.say(f"findings soon after a boot: {found}")
-        time.sleep(BOOT_FINDINGS_SECONDS)
-        return _findings(attempt)
-    return found
-
-
-def _findings(attempt: Attempt) -> list[str]:
     file = attempt.directory / "diagnosis.json"
     file.unlink(missing_ok=True)
     run = attempt.run("diagnose_cluster", {"kubeops_json": str(file)})

@@ -121,7 +121,7 @@ def _rebuild_from(attempt: Attempt, source: Backup) -> None:
     for node in sorted({node for one in state.backups for node in one.nodes} - {*site.node_names}):
         attempt.once(f"delete the Node {node}", partial(Client(site).delete, f"/api/v1/nodes/{node}"))
     if ENDPOINT in old:
-        attempt.move_endpoint(old[ENDPOINT], present[ENDPOINT])
+        attempt.move_endpoint(old[ENDPOINT], str(present[ENDPOINT]))
     for name, playbook in ((VERSION, "upgrade_cluster"), (ENCRYPTED, "encrypt_secrets")):
         if name in old:
             site.configure(**{name: present[name]})

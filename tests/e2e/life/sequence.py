@@ -20,7 +20,7 @@ _STEP = re.compile(r"(\w+)(?::([1-9]\d*))?(?:@(kill|power):([1-9]\d*)(?::([\w-]+
 class Kind:
     """playbook: the one that a fault hits. tasks: about how many it runs after its plan; 0 if it is never disturbed.
 
-    planned: no request may fail. joins: a new node must join afterwards. reboots: machines boot.
+    planned: no request may fail. joins: a new node must join afterwards.
     reads_backup: it takes a backup's number. rewinds: it may give up writes.
     """
 
@@ -29,7 +29,6 @@ class Kind:
     weight: int = 1
     planned: bool = False
     joins: bool = False
-    reboots: bool = False
     reads_backup: bool = False
     rewinds: bool = False
 
@@ -39,16 +38,16 @@ KINDS = {
     "backup": Kind("backup_etcd", 15, weight=4, planned=True),
     "change_address": Kind("change_address", 6, planned=True, joins=True),
     "create": Kind("create_cluster", 0, weight=0, planned=True),
-    "drill": Kind("drill_node_failure", 5, reboots=True),
+    "drill": Kind("drill_node_failure", 5),
     "encrypt": Kind("encrypt_secrets", 10, weight=3, planned=True, joins=True),
     "failed_upgrade": Kind("upgrade_cluster", 0),
-    "inherit_proxy": Kind("create_cluster", 0, weight=0, reboots=True),
+    "inherit_proxy": Kind("create_cluster", 0, weight=0),
     "install_addons": Kind("install_addons", 2, planned=True),
     "issue_kubeconfig": Kind("issue_kubeconfig", 2, planned=True),
     "maintain_etcd": Kind("maintain_etcd", 6, planned=True),
     "move_endpoint": Kind("move_endpoint", 15, weight=3, planned=True, joins=True),
     "patch_coredns": Kind("create_cluster", 15, planned=True),
-    "patch_nodes": Kind("patch_nodes", 40, planned=True, reboots=True),
+    "patch_nodes": Kind("patch_nodes", 40, planned=True),
     "rebuild": Kind("rebuild_cluster", 100, weight=4, joins=True, reads_backup=True, rewinds=True),
     "reconfigure": Kind("create_cluster", 20, weight=2, planned=True),
     "recover_certificates": Kind("recover_certificates", 8),
@@ -65,8 +64,8 @@ KINDS = {
     "rotate_ca": Kind("rotate_ca", 100, weight=3, planned=True, joins=True),
     "rotate_sa": Kind("rotate_ca", 80, weight=3, planned=True, joins=True),
     "serving_certificates": Kind("approve_kubelet_certificates", 0, planned=True),
-    "start_cluster": Kind("start_cluster", 6, reboots=True),
-    "stop_cluster": Kind("stop_cluster", 30, weight=2, reboots=True),
+    "start_cluster": Kind("start_cluster", 6),
+    "stop_cluster": Kind("stop_cluster", 30, weight=2),
     "upgrade": Kind("upgrade_cluster", 100, weight=4, planned=True),
 }
 
