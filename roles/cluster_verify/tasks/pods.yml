@@ -12,7 +12,7 @@
       kubeops.cluster.node_verify:
         node_name: "{{ __cluster_verify_options.node_name }}"
         pods: "{{ __cluster_verify_options.pods }}"
-        peers: "{{ __cluster_verify_options.peers }}"
+        peers: "{{ __cluster_verify_options.peers | default(omit) }}"
         pod_to_pod: "{{ __cluster_verify_options.pod_to_pod }}"
         egress: "{{ __cluster_verify_options.egress }}"
         dns_address: "{{ __cluster_verify_options.dns_address }}"
