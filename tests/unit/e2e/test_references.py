@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Long tests name task files, playbooks, roles and plugins. One that no longer exists fails here, without a cluster."""
+"""Long tests name files, roles, plugins, functions and variables. One that is gone fails here, without a cluster."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import cache
 
 import pytest
 
@@ -21,6 +22,17 @@ REFERENCES = {
     r"(?<![\w.])kubeops\.cluster\.common\.(\w+)": ("playbooks/common/{0}.yml",),
     r"\b((?:playbooks|roles)/[\w/]+\.yml)": ("{0}",),
 }
+FUNCTION = re.compile(r"""(?:function"?:|module_options',) ["']?(\w+/\w+\.py):(\w+)""")
+# Set as a key or a keyword argument. A run only warns about an unknown one, so the test would check the default.
+VARIABLE = re.compile(r'\b(kubeops_\w+)(?:":|=)')
+
+
+@cache
+def variables() -> frozenset[str]:
+    """All that the collection mentions, which includes its facts."""
+    patterns = ("plugins/**/*.py", "roles/**/*.yml", "playbooks/**/*.yml")
+    files = (file for pattern in patterns for file in paths.ROOT.glob(pattern))
+    return frozenset(name for file in files for name in re.findall(r"kubeops_\w+", file.read_text()))
 
 
 def missing(text: str) -> Iterator[str]:
@@ -28,6 +40,11 @@ def missing(text: str) -> Iterator[str]:
         for match in re.finditer(pattern, text):
             if not any(any(paths.ROOT.glob(place.format(*match.groups()))) for place in places):
                 yield match[0]
+    for file, name in FUNCTION.findall(text):
+        source = paths.ROOT / "plugins/plugin_utils/_operations" / file
+        if not source.is_file() or f"\ndef {name}(" not in source.read_text():
+            yield f"{file}:{name}"
+    yield from (name for name in VARIABLE.findall(text) if name not in variables())
 
 
 @pytest.mark.parametrize("folder", FOLDERS)
@@ -48,6 +65,9 @@ def test_what_the_tests_name_exists(folder):
         ("- kubeops.cluster.NAME:", "node_facts"),
         ("import_playbook: kubeops.cluster.common.NAME", "inventory"),
         ("import_playbook: ../../playbooks/NAME.yml", "add_nodes"),
+        ("function: nodes/remove_node.py:NAME", "begin"),
+        ('extra={"kubeops_NAME": "1.36.3"}', "version"),
+        ('cluster.created(kubeops_NAME="bridge")', "cni"),
     ],
 )
 def test_each_kind_of_reference_is_checked(text, existing):
