@@ -108,6 +108,9 @@ class ActionModule(real.ActionModule):
     pass
 """
 
+# A real run imports the lookup's code before Ansible forks. Otherwise each task would compile it again for each host.
+PRELOAD = "import ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.registry\n"
+
 DECISIONS = ("node_step", "role_plan")
 REHEARSED = ("load_balancer", "patch_nodes", "plan_upgrade", "remove_node", "upgrade_cluster")
 # Every module of Ansible's own, except those that only steer the run.
@@ -213,8 +216,9 @@ class Rehearsal:
                     (plugins / "action" / f"{name}.py").write_text(self.builtins)
             else:
                 self._stand_in_role(source, target)
+        looks_up = any("module_options" in file.read_text() for file in plugins.parent.glob("roles/*/tasks/*.yml"))
         for name in ("stand_in", *(modules - set(self.decisions))):
-            (plugins / "action" / f"{name}.py").write_text(STAND_IN)
+            (plugins / "action" / f"{name}.py").write_text(PRELOAD + STAND_IN if looks_up else STAND_IN)
 
     def _real_role(self, source: Path, target: Path) -> set[str]:
         """Returns the modules of Ansible that have to be replaced."""

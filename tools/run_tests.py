@@ -41,6 +41,8 @@ INTERRUPT_GRACE = 60  # seconds that a suite gets to remove its machines after i
 FULL = "KUBEOPS_E2E_FULL"  # set for what takes too long for every run
 QUICK_SCENARIOS = ("node_prep",)  # the Molecule scenarios of every run
 LONG_CHECKS = ("sanity-oldest", "artifact-oldest")
+# Tests of ansible-test. Every run has quicker ones instead: ruff, yamllint, artifact-newest, test_oldest_python.py.
+LONG_SANITY_TESTS = ("pylint", "pep8", "yamllint", "ansible-doc", "import")
 SETUP_LIMIT = 300  # seconds for the lab's packages
 # The niceness of each lane. Linters have no time limits of their own, so they get only what the tests leave.
 LANES = {"lint": 19, "unit": 5, "integration": 5, "short": 5}
@@ -90,16 +92,17 @@ def run_checks(checks: list[lint.Check], limit: float) -> Result:
 
 
 def run_default_lint(suite: Suite, limit: float) -> Result:
-    """Only a long run has ansible-test's pylint, and the checks under the oldest ansible-core."""
+    """Only a long run has the slow tests of ansible-test, and the checks under the oldest ansible-core."""
     if os.environ.get(FULL):
         return run_lint(suite, limit)
+    options = [f"--skip-test={name}" for name in LONG_SANITY_TESTS]
     checks = [
-        replace(check, argv=(*check.argv, "--skip-test=pylint")) if check.name == "sanity-newest" else check
+        replace(check, argv=(*check.argv, *options)) if check.name == "sanity-newest" else check
         for check in lint.CHECKS
         if check.name not in LONG_CHECKS
     ]
     result = run_checks(checks, limit)
-    for name in (*LONG_CHECKS, "pylint"):
+    for name in (*LONG_CHECKS, *(f"sanity {test}" for test in LONG_SANITY_TESTS)):
         result.skipped[f"{name}: takes too long for every run; make lint and make long run it"] += 1
     return result
 
@@ -242,12 +245,19 @@ def prepare() -> None:
     prepare_bundle()
 
 
+def cpu_seconds() -> float:
+    """Used by child processes that have ended. The lab's nodes are not among them."""
+    used = os.times()
+    return used.children_user + used.children_system
+
+
 def run(suite: Suite, deadline: float) -> Result:
     """Run a suite under a heading and note its time."""
     print(f"\n=== {suite.name}", flush=True)
-    started = time.monotonic()
+    started, used = time.monotonic(), cpu_seconds()
     result = suite.run(suite, max(0.0, min(suite.limit, deadline - started)))
     result.seconds = time.monotonic() - started
+    print(f"{suite.name}: {cpu_seconds() - used:.0f} CPU-seconds, without the lab's nodes", flush=True)
     return result
 
 

@@ -23,13 +23,11 @@ import pytest
 from tests import quiet
 from tests.windows import kubelet, server
 
-from .cluster import BUNDLE, FIVE_NODES, Cluster
+from .cluster import BUNDLE, FIVE_NODES, FULL_ONLY, Cluster
 
 LAB_ID = os.environ.get("KUBEOPS_E2E_LAB", "e2e")
 KEEP = bool(os.environ.get("KUBEOPS_E2E_KEEP"))
-# Only long tests need a second worker.
-SHARED_NODES = FIVE_NODES if os.environ.get("KUBEOPS_E2E_FULL") else FIVE_NODES.removesuffix(",w2:workers")
-SHARED_NAMES = tuple(node.partition(":")[0] for node in SHARED_NODES.split(","))
+SHARED_NAMES = tuple(node.partition(":")[0] for node in FIVE_NODES.split(","))
 SMALL = 2  # nodes; a larger cluster needs the cores that the unit and integration tests use
 # The files in this list share one cluster, which is created first and broken last. Files with a cluster of their own
 # run before them, as two clusters slow each other down. Tests that count lost requests pause the linters
@@ -47,6 +45,7 @@ ORDER = (
     "test_drills",
     "test_addons",
     "test_charts",
+    "test_traefik",
     "test_windows",
     "test_access",
     "test_ca_rotation",
@@ -105,6 +104,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if here in Path(item.fspath).parents:
             item.add_marker(pytest.mark.e2e)
+            if "bare_cluster" in getattr(item, "fixturenames", ()):  # the shared cluster needs both cores for minutes
+                item.add_marker(FULL_ONLY)
             if reason:
                 item.add_marker(pytest.mark.skip(reason=reason))
     items.sort(key=lambda item: ORDER.index(item.path.stem) if item.path.stem in ORDER else -1)
@@ -144,7 +145,7 @@ def make_cluster() -> Iterator[Callable[[str, str, str], Cluster]]:
 @pytest.fixture(scope="session")
 def bare_cluster(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
     """Bare nodes, on which the tests of creation make the cluster that later tests share."""
-    made = make_cluster(LAB_ID, version, SHARED_NODES)
+    made = make_cluster(LAB_ID, version, FIVE_NODES)
     made.extra_vars["kubeops_cni"] = pod_network()
     return made
 

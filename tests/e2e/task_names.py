@@ -29,7 +29,7 @@ def printed(entries: Any) -> Iterator[str]:
 def names() -> frozenset[str]:
     """Of all roles and playbooks."""
     files = [*REPO.glob("roles/*/tasks/**/*.yml"), *REPO.glob("playbooks/**/*.yml")]
-    return frozenset(name for file in files for name in printed(yaml.safe_load(file.read_text())))
+    return frozenset(name for file in files for name in printed(yaml.load(file.read_text(), yaml.CSafeLoader)))
 
 
 def require(words: str) -> None:

@@ -65,7 +65,7 @@ def test_extra_san_is_served_by_every_api_server(cluster: Cluster) -> None:
         assert "api.example.com" in served_names(cluster, node), node
 
 
-def test_what_the_cluster_was_made_with_is_refused_as_a_setting(cluster: Cluster, tmp_path: Path) -> None:
+def assert_immutable_settings_are_refused(cluster: Cluster, tmp_path: Path) -> None:
     file = tmp_path / "etcd.pem"
     file.touch()
     other = {
@@ -77,12 +77,16 @@ def test_what_the_cluster_was_made_with_is_refused_as_a_setting(cluster: Cluster
             **dict.fromkeys(("ca_file", "cert_file", "key_file"), str(file)),
         },
     }
-    unpinned = {"ClusterConfiguration": {"etcd": None}}  # the lab may pin stacked etcd, which is refused earlier
-    run = cluster.run(extra={**other, "kubeops_kubeadm_extra": unpinned})
+    unpinned = {"ClusterConfiguration": {"etcd": None}}  # the lab may tune stacked etcd, which is refused earlier
+    run = cluster.run(extra={**other, "kubeops_kubeadm_extra": unpinned, "kubeops_etcd_extra_args": {}})
     assert run.rc != 0
     assert run.changed_hosts == {}, run.changed_tasks
     for variable in other:
         assert variable in run.output, run.tail()
+
+
+def test_what_the_cluster_was_made_with_is_refused_as_a_setting(cluster: Cluster, tmp_path: Path) -> None:
+    assert_immutable_settings_are_refused(cluster, tmp_path)
 
 
 @FULL_ONLY

@@ -3,11 +3,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
 
-from .cluster import FULL_ONLY, Cluster, Probe
+from .cluster import FULL_ONLY, Cluster, PlaybookRun, Probe
 from .conftest import SHARED_NAMES
 from .secrets_watch import SecretsWatch, kept_secrets, leaks, traces
 
@@ -30,14 +31,19 @@ def runs() -> dict[str, object]:
     return {}
 
 
-def test_check_mode_on_bare_nodes_changes_nothing(bare_cluster: Cluster, runs: dict[str, object]) -> None:
+def check_bare_nodes(bare_cluster: Cluster) -> PlaybookRun:
+    """A run with --check, which must change nothing."""
     run = bare_cluster.run("--check", "--diff")
     assert run.rc == 0, run.tail()
     assert run.changed_tasks, "a check run on bare nodes must predict the cluster"
-    runs["predicted"] = run.changed_tasks
     left = bare_cluster.sh("cp1", "find /etc/kubernetes /run/kubeops -type f -not -name '*.lock' 2>/dev/null || true")
     assert left == "", f"the check run left files: {left}"
     assert bare_cluster.sh("cp1", "command -v kubeadm || true") == ""
+    return run
+
+
+def test_check_mode_on_bare_nodes_changes_nothing(bare_cluster: Cluster, runs: dict[str, object]) -> None:
+    runs["predicted"] = check_bare_nodes(bare_cluster).changed_tasks
 
 
 def test_bare_nodes_become_a_verified_cluster(bare_cluster: Cluster, runs: dict[str, object], tmp_path: Path) -> None:
@@ -76,17 +82,25 @@ def test_secrets_on_the_nodes_are_for_root_alone(cluster: Cluster) -> None:
         assert cluster.sh(node, SECRET_FILES) == "", node
 
 
-def test_no_key_is_in_journals_logs_units_or_open_files(cluster: Cluster) -> None:
-    pieces = kept_secrets(cluster, "cp2") | kept_secrets(cluster, "w1")
+def assert_no_key_is_exposed(cluster: Cluster, control_plane: str) -> None:
+    pieces = kept_secrets(cluster, control_plane) | kept_secrets(cluster, "w1")
     assert len(pieces) > 20, "the keys must have been read, or the search proves nothing"
-    assert (traces(cluster, "cp2", pieces), traces(cluster, "w1", pieces)) == ([], [])
+    assert (traces(cluster, control_plane, pieces), traces(cluster, "w1", pieces)) == ([], [])
+
+
+def test_no_key_is_in_journals_logs_units_or_open_files(cluster: Cluster) -> None:
+    assert_no_key_is_exposed(cluster, "cp2")
+
+
+def assert_no_join_credentials(cluster: Cluster, names: Sequence[str]) -> None:
+    assert cluster.sh("cp1", "kubeadm --kubeconfig /etc/kubernetes/admin.conf token list -o json || true").strip() == ""
+    assert "kubeadm-certs" not in cluster.kubectl("cp1", "-n kube-system get secrets -o name")
+    for node in names:
+        assert cluster.sh(node, "find /run/kubeops -type f -not -name '*.lock' 2>/dev/null || true") == "", node
 
 
 def test_nothing_is_left_of_the_join(cluster: Cluster) -> None:
-    assert cluster.sh("cp1", "kubeadm --kubeconfig /etc/kubernetes/admin.conf token list -o json || true").strip() == ""
-    assert "kubeadm-certs" not in cluster.kubectl("cp1", "-n kube-system get secrets -o name")
-    for node in SHARED_NAMES:
-        assert cluster.sh(node, "find /run/kubeops -type f -not -name '*.lock' 2>/dev/null || true") == "", node
+    assert_no_join_credentials(cluster, SHARED_NAMES)
 
 
 def test_every_control_plane_answers_for_itself_and_through_the_endpoint(cluster: Cluster) -> None:

@@ -19,10 +19,13 @@ from tests.lab.model import HOST_OCTET
 from tests.signed_plans import approvers
 
 from . import outages, repairs
-from .cluster import FULL_ONLY, Cluster
+from .cluster import FULL_ONLY, Cluster, PlaybookRun
 from .conftest import KEEP, bundle_versions, own_lab
 from .replicas import deployment
+from .secrets_watch import SecretsWatch, leaks
 from .test_approval import assert_refused, signed
+from .test_changes import assert_immutable_settings_are_refused
+from .test_create_cluster import SECRET_FILES, assert_no_join_credentials, assert_no_key_is_exposed, check_bare_nodes
 from .test_restore_and_removal import back_up_and_restore
 
 NAMES = ("cp1", "w1")
@@ -35,22 +38,59 @@ def minor(version: str) -> int:
 
 
 @pytest.fixture(scope="module")
-def small(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iterator[Cluster]:
+def nodes(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iterator[Cluster]:
     """At the minor version before `version`, if the bundle has it."""
     before = [each for each in bundle_versions() if minor(each) == minor(version) - 1]
     cluster = make_cluster(own_lab("small"), before[-1] if before else version, "cp1:control_plane,w1:workers")
     cluster.extra_vars["kubeops_etcd_extra_args"] = outages.QUOTA
-    finished = cluster.run_killed_in("Initialise the cluster", 2.0, "create_cluster")
-    assert finished is None, f"The run ended before it could be killed:\n{finished.tail()}"
-    yield cluster.created()
+    yield cluster
     if not KEEP:
         cluster.remove()
+
+
+@pytest.fixture(scope="module")
+def creation(nodes: Cluster) -> tuple[PlaybookRun, SecretsWatch]:
+    """The run after the killed one, and the secrets that were seen meanwhile."""
+    finished = nodes.run_killed_in("Initialise the cluster", 2.0, "create_cluster")
+    assert finished is None, f"The run ended before it could be killed:\n{finished.tail()}"
+    with SecretsWatch().running() as watch:
+        return nodes.run("-vvv", "--diff"), watch
+
+
+@pytest.fixture(scope="module")
+def small(nodes: Cluster, creation: tuple[PlaybookRun, SecretsWatch]) -> Cluster:
+    run, __ = creation
+    assert run.rc == 0, run.tail()
+    return nodes
+
+
+def test_check_mode_on_bare_nodes_changes_nothing(nodes: Cluster) -> None:
+    check_bare_nodes(nodes)
 
 
 def test_the_next_run_completes_one_that_was_killed(small: Cluster) -> None:
     small.assert_healthy(NAMES)
     again = small.run()
     assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
+
+
+def test_the_creation_shows_no_secret(creation: tuple[PlaybookRun, SecretsWatch]) -> None:
+    run, watch = creation
+    assert watch.secrets, "the watch must have seen the join credentials, or it proves nothing"
+    assert leaks(run.output, watch.secrets) == []
+    # Other suites run at the same time, and may have dummy keys in their command lines.
+    assert not any(secret in line for secret in watch.secrets for line in watch.command_lines)
+    assert watch.wide_files == set()
+
+
+def test_the_nodes_expose_no_secret(small: Cluster) -> None:
+    assert [small.sh(node, SECRET_FILES) for node in NAMES] == ["", ""]
+    assert_no_key_is_exposed(small, "cp1")
+    assert_no_join_credentials(small, NAMES)
+
+
+def test_immutable_settings_are_refused(small: Cluster, tmp_path: Path) -> None:
+    assert_immutable_settings_are_refused(small, tmp_path)
 
 
 def test_upgrade_by_one_minor_version(small: Cluster, version: str) -> None:

@@ -31,6 +31,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.r
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session import CA, IDENTITY
 
 from tests import api_server, published_charts
+from tests.e2e.cluster import FULL_ONLY
 
 SYSTEM, SUBNET = "kube-system", "127.96.0.0/16"
 RUNNER = Runner(Programs())
@@ -168,19 +169,40 @@ def test_the_api_server_grants_every_listed_default_permission(cluster: Cluster)
     ("name", "change", "difference"),
     [
         ("ClusterRoleBinding kubeadm:cluster-admins", None, "does not exist"),
-        ("ClusterRoleBinding kubeadm:node-proxier", {"subjects": None}, "lacks the subject kube-proxy"),
-        ("ClusterRole system:coredns", {"rules": None}, "has no rules"),
-        ("Role kubeadm:bootstrap-signer-clusterinfo kube-public", None, "does not exist"),
-        ("ConfigMap cluster-info kube-public", {"data": None}, "has no kubeconfig"),
-        ("ConfigMap kubeadm-config kube-system", None, "does not exist"),
+        pytest.param(
+            "ClusterRoleBinding kubeadm:node-proxier",
+            {"subjects": None},
+            "lacks the subject kube-proxy",
+            marks=FULL_ONLY,
+        ),
+        pytest.param("ClusterRole system:coredns", {"rules": None}, "has no rules", marks=FULL_ONLY),
+        pytest.param("Role kubeadm:bootstrap-signer-clusterinfo kube-public", None, "does not exist", marks=FULL_ONLY),
+        pytest.param("ConfigMap cluster-info kube-public", {"data": None}, "has no kubeconfig", marks=FULL_ONLY),
+        pytest.param("ConfigMap kubeadm-config kube-system", None, "does not exist", marks=FULL_ONLY),
         ("ConfigMap kubelet-config kube-system", {"data": {"kubelet": "{\x01"}, "immutable": True}, "invalid kubelet"),
-        ("ConfigMap kube-proxy kube-system", {"data": {"kubeconfig.conf": "x"}}, "invalid kubeconfig.conf"),
-        ("ConfigMap coredns kube-system", {"data": {"Corefile": "garbage"}}, "invalid Corefile"),
+        pytest.param(
+            "ConfigMap kube-proxy kube-system",
+            {"data": {"kubeconfig.conf": "x"}},
+            "invalid kubeconfig.conf",
+            marks=FULL_ONLY,
+        ),
+        pytest.param(
+            "ConfigMap coredns kube-system", {"data": {"Corefile": "garbage"}}, "invalid Corefile", marks=FULL_ONLY
+        ),
         ("Service kube-dns kube-system", {"spec": {"selector": None}}, "no selector"),
-        ("Service kube-dns kube-system", None, "does not exist"),
-        ("Service kubernetes default", {"spec": {"ports": [{"name": "https", "port": 1}]}}, "lacks the port"),
-        ("Deployment coredns kube-system", {"spec": {"replicas": 0}}, "replicas 0 instead of 2"),
-        ("DaemonSet kube-proxy kube-system", template(nodeSelector={"no": "node"}), "nodeSelector"),
+        pytest.param("Service kube-dns kube-system", None, "does not exist", marks=FULL_ONLY),
+        pytest.param(
+            "Service kubernetes default",
+            {"spec": {"ports": [{"name": "https", "port": 1}]}},
+            "lacks the port",
+            marks=FULL_ONLY,
+        ),
+        pytest.param(
+            "Deployment coredns kube-system", {"spec": {"replicas": 0}}, "replicas 0 instead of 2", marks=FULL_ONLY
+        ),
+        pytest.param(
+            "DaemonSet kube-proxy kube-system", template(nodeSelector={"no": "node"}), "nodeSelector", marks=FULL_ONLY
+        ),
         ("DaemonSet kube-proxy kube-system", None, "does not exist"),
     ],
 )

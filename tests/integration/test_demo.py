@@ -11,11 +11,13 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import binaries
 
 STOPS = ("write", "take and prove", "flip a byte", "lose quorum", "rescue", "verify")
 
 
+@FULL_ONLY
 def test_the_tour_ends_in_a_report_and_leaves_nothing() -> None:
     if not binaries():
         pytest.skip("no etcd: neither in a bundle, nor on PATH, nor among the test requirements")

@@ -115,6 +115,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
 # The tests tell one story and run in this order.
 
 
+@FULL_ONLY
 def test_the_exact_version_is_installed(site: Site) -> None:
     done = site.run()
     assert done.returncode == 0, done.stdout
@@ -123,6 +124,7 @@ def test_the_exact_version_is_installed(site: Site) -> None:
     assert again.returncode == 0 and changed(again) == 0, again.stdout
 
 
+@FULL_ONLY
 def test_an_update_of_the_system_leaves_it_alone(site: Site) -> None:
     site.system.run("dnf --assumeyes upgrade")
     assert site.versions() == dict.fromkeys(PROGRAMS, "1.36.2")

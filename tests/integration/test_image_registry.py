@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.image_registry import Images, Registry
 from tests.lab_node import LabNode, changed, lab_node
 from tests.node_runtime import runtime
@@ -60,6 +61,7 @@ def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabNode]:
             yield made
 
 
+@FULL_ONLY
 @pytest.mark.parametrize(
     "image",
     [

@@ -63,6 +63,7 @@ def create(
     )  # fmt: skip
 
 
+@FULL_ONLY
 def test_drift_is_reported_and_a_signed_plan_is_carried_out(inventory: Path) -> None:
     directory = inventory.parent
     plan, metrics, report = directory / "plan.json", directory / "drift.prom", directory / "report.html"

@@ -312,6 +312,7 @@ def test_refused_before_any_change(mistakes: tuple[str, ...], door: Door, tmp_pa
     assert door.knocks == 0
 
 
+@FULL_ONLY
 def test_right_inventory_goes_on_to_the_nodes(door: Door, tmp_path: Path) -> None:
     """What makes the counts above mean something."""
     result = run(right(door.port), tmp_path)
@@ -378,8 +379,13 @@ def test_variables_as_text_are_taken_as_they_are_meant(door: Door, tmp_path: Pat
     ("playbook", "arguments", "expected"),
     [
         ("backup_etcd", ("--limit", "w1"), ("playbook.limit", "choose one of cp1, cp2, cp3")),
-        ("create_cluster", ("--tags", "cni"), ("playbook.tags", "leave --tags out")),
-        ("upgrade_cluster", ("-e", '{"kubeops_version": null}'), ("playbook.variable", "kubeops_version")),
+        pytest.param("create_cluster", ("--tags", "cni"), ("playbook.tags", "leave --tags out"), marks=FULL_ONLY),
+        pytest.param(
+            "upgrade_cluster",
+            ("-e", '{"kubeops_version": null}'),
+            ("playbook.variable", "kubeops_version"),
+            marks=FULL_ONLY,
+        ),
     ],
 )
 def test_a_run_that_would_do_nothing_fails(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""By default, the oldest ansible-core imports the tests, but repeats only those that depend on Ansible's version."""
+"""By default, the oldest ansible-core collects only the tests that depend on Ansible's version."""
 
 from __future__ import annotations
 
@@ -15,7 +15,10 @@ from tools import paths
 
 FULL = "KUBEOPS_E2E_FULL"
 OLDEST = Path(sys.prefix).resolve() == paths.VENV_OLDEST.resolve()
-PLUGINS = Path(__file__).parent / "plugins"
+SELECTIVE = OLDEST and not os.environ.get(FULL)
+MARKER = "oldest_core"
+HERE = Path(__file__).parent
+PLUGINS = HERE / "plugins"
 ANSIBLE_FACING = ("action", "callback", "filter", "modules", "plugin_utils/_ansible", "plugin_utils/_run")
 ANSIBLE_IMPORT = re.compile(r"^\s*(from|import) ansible\b", re.MULTILINE)
 
@@ -28,6 +31,19 @@ def faces_ansible(file: Path) -> bool:
     return file.is_relative_to(PLUGINS) and bool(ANSIBLE_IMPORT.search(file.read_text()))
 
 
-def pytest_runtest_setup(item: pytest.Item) -> None:
-    if OLDEST and not (os.environ.get(FULL) or faces_ansible(item.path) or item.get_closest_marker("oldest_core")):
-        pytest.skip("runs under the newest ansible-core; make long repeats it under the oldest")
+def pytest_ignore_collect(collection_path: Path) -> bool | None:
+    """Do not import a file that has no test to repeat. None leaves the decision to pytest."""
+    if not SELECTIVE or not collection_path.match("test_*.py"):
+        return None
+    return None if faces_ansible(collection_path) or MARKER in collection_path.read_text() else True
+
+
+def is_repeated(item: pytest.Item) -> bool:
+    return not item.path.is_relative_to(HERE) or faces_ansible(item.path) or bool(item.get_closest_marker(MARKER))
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """The others are not counted as skipped, because the newest ansible-core runs them."""
+    if SELECTIVE:
+        config.hook.pytest_deselected(items=[item for item in items if not is_repeated(item)])
+        items[:] = filter(is_repeated, items)

@@ -168,6 +168,7 @@ def main(core: str, *options: str) -> int:
                 stderr=log,
             )
             for arguments in runs(core, venv, target)
+            if not ("--test=import" in arguments and "--skip-test=import" in options)
         ]
     code, output = next((one.returncode for one in done if one.returncode), 0), "".join(one.stdout for one in done)
     print(output if output.strip() or not code else (SANITY / f"{core}.log").read_text())

@@ -11,11 +11,13 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 
 from tests import ansible_module
+from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster, free_port
 
 START_SECONDS = 20
 
 
+@FULL_ONLY
 def test_a_member_started_without_a_quorum_has_no_leader(make_cluster: Callable[..., EtcdCluster]) -> None:
     cluster = make_cluster(3)
     survivor, metrics = cluster.members[0], f"http://127.0.0.1:{free_port()}"

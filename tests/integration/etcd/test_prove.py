@@ -111,9 +111,9 @@ def test_the_next_test_restore_removes_what_a_killed_one_left(single: EtcdCluste
 @pytest.mark.parametrize(
     ("compression", "encryption", "suffix"),
     [
-        ("gzip", "none", ".db.gz"),
-        ("zstd", "none", ".db.zst"),
-        ("none", "openssl", ".db.enc"),
+        pytest.param("gzip", "none", ".db.gz", marks=FULL_ONLY),
+        pytest.param("zstd", "none", ".db.zst", marks=FULL_ONLY),
+        pytest.param("none", "openssl", ".db.enc", marks=FULL_ONLY),
         ("zstd", "age", ".db.zst.age"),
     ],
 )

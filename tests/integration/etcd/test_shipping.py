@@ -28,6 +28,7 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
 from tests.backup_files import backup, fetched, uploaded
+from tests.e2e.cluster import FULL_ONLY
 
 SSHD = shutil.which("sshd", path="/usr/sbin:/usr/local/sbin")
 ACCESS_KEY, SECRET_KEY, REGION = "AKIAIOSFODNN7EXAMPLE", "secret", "eu-central-1"
@@ -130,7 +131,7 @@ def test_no_value_becomes_a_command_or_an_option(sshd: Sshd, tmp_path: Path, wro
     assert not (tmp_path / "there").exists()
 
 
-@pytest.mark.parametrize("name", ["etcd", 'it\'s "a" größe a*[b]?'])
+@pytest.mark.parametrize("name", [pytest.param("etcd", marks=FULL_ONLY), 'it\'s "a" größe a*[b]?'])
 def test_the_controller_downloads_over_ssh_with_its_own_key(sshd: Sshd, tmp_path: Path, name: str) -> None:
     target = sshd.target(tmp_path / name)
     made = [uploaded(backup(tmp_path, day), target, host) for day, host in ((1, ""), (2, "cp2"), (3, "old cp"))]

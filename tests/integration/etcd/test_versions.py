@@ -15,6 +15,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import raft_
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.gateway import Gateway
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.etcd_instance import probe, versions
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import START_SECONDS, EtcdCluster, binaries, free_port, minor, packaged
 
 OLD = (3, 5, 26)
@@ -90,6 +91,7 @@ def test_a_member_that_writes_no_snapshot_is_not_upgraded(
         raft_snapshot.before_upgrade(cluster.gateway(), str(cluster.folder / "m1"), (3, 6, 5))
 
 
+@FULL_ONLY
 def test_one_failed_status_request_does_not_skip_the_snapshot(
     make_cluster: Callable[..., EtcdCluster], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -99,6 +101,7 @@ def test_one_failed_status_request_does_not_skip_the_snapshot(
     assert raft_snapshot.before_upgrade(member, data, (3, 6, 5)) and raft_snapshot.exists(data)
 
 
+@FULL_ONLY
 def test_a_learner_gets_its_entries_through_a_voter(make_cluster: Callable[..., EtcdCluster]) -> None:
     old, more = etcd("3.5"), ("--snapshot-count=2000", "--strict-reconfig-check=false")
     cluster = make_cluster(versions=[old], more=more)

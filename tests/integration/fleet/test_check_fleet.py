@@ -322,6 +322,7 @@ def test_no_credential_is_shown_and_no_process_is_left(clusters: Fleet, run: Pla
     assert not running(clusters.directory)
 
 
+@FULL_ONLY
 def test_an_interrupted_run_leaves_no_proxy(clusters: Fleet) -> None:
     command = [*fleet.PLAYBOOK, "-e", "check_fleet_contexts=browser", "-e", "check_fleet_timeout=600"]
     own = fleet.environment(clusters.directory, *clusters.kubeconfigs)
@@ -381,6 +382,7 @@ def test_a_kubeconfig_is_never_overwritten(clusters: Fleet) -> None:
     assert clusters.kubeconfigs[0].read_text() == before
 
 
+@FULL_ONLY
 def test_a_cluster_without_etcd_is_an_error_even_for_a_user_without_permissions(clusters: Fleet) -> None:
     server, etcd = clusters.well, int((clusters.well.directory / ETCD_PID).read_text())
     contexts = {name: (server.cluster(), server.user(name)) for name in ("reader", "nobody")}

@@ -78,6 +78,7 @@ def test_no_value_from_a_vault_is_written_or_shown(tmp_path: Path) -> None:
     assert "Not everything was carried over" in said
 
 
+@FULL_ONLY
 def test_an_encrypted_inventory_file(tmp_path: Path) -> None:
     text = "[kube_control_plane]\ncp1 ansible_host=hush.example ip=192.0.2.99\n[all:vars]\ncluster_name=hush\n"
     code, said, written = run(tmp_path, "-i", "hosts.ini", *PASSWORD, *TRANSLATE, files={"hosts.ini": encrypted(text)})
@@ -102,10 +103,12 @@ def test_preflight_hides_a_wrong_value_from_a_vault(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("case", "expected"),
     [
-        ("ansible-ssh-host.ini", ["cp1: ansible_host: 192.0.2.11", "w1: ansible_host: 192.0.2.21"]),
-        ("bastion.ini", ["ansible_ssh_common_args: -o ProxyJump=jump@192.0.2.5"]),
+        pytest.param(
+            "ansible-ssh-host.ini", ["cp1: ansible_host: 192.0.2.11", "w1: ansible_host: 192.0.2.21"], marks=FULL_ONLY
+        ),
+        pytest.param("bastion.ini", ["ansible_ssh_common_args: -o ProxyJump=jump@192.0.2.5"], marks=FULL_ONLY),
         ("ip-from-facts.yml", ["the template of ip fails: 'ansible_eth1' is undefined"]),
-        ("mixed-group-names.ini", ["control_plane: hosts: cp1:", "workers: hosts: w1:"]),
+        pytest.param("mixed-group-names.ini", ["control_plane: hosts: cp1:", "workers: hosts: w1:"], marks=FULL_ONLY),
         pytest.param("calico-rr.ini", ["the host rr1", "the group calico_rr"], marks=FULL_ONLY),
         pytest.param("dns-partly.yml", ["zones.cache", "zones.rewrite", "- 192.0.2.80 - 192.0.2.81"], marks=FULL_ONLY),
         pytest.param("event-rate-limit.yml", [".EventRateLimit", "plugins: NodeRestriction "], marks=FULL_ONLY),
@@ -123,11 +126,11 @@ def test_translations(tmp_path: Path, case: str, expected: list[str]) -> None:
     ("case", "expected"),
     [
         ("go-template.yml", ["template fails", "!unsafe"]),
-        ("bare-equals/hosts.yml", ["line 3, column 16", "leave out from_yaml"]),
-        ("values-file/hosts.yml", ["'values.yml'", "inventory_dir"]),
-        ("undefined.yml", ["'shop_host' is undefined"]),
-        ("time-values.yml", ['write "22:00"', "notAfter must be quoted"]),
-        ("time-file/hosts.yml", ['write "6:30"']),
+        pytest.param("bare-equals/hosts.yml", ["line 3, column 16", "leave out from_yaml"], marks=FULL_ONLY),
+        pytest.param("values-file/hosts.yml", ["'values.yml'", "inventory_dir"], marks=FULL_ONLY),
+        pytest.param("undefined.yml", ["'shop_host' is undefined"], marks=FULL_ONLY),
+        pytest.param("time-values.yml", ['write "22:00"', "notAfter must be quoted"], marks=FULL_ONLY),
+        pytest.param("time-file/hosts.yml", ['write "6:30"'], marks=FULL_ONLY),
     ],
 )
 def test_add_ons_that_cannot_be_read(tmp_path: Path, case: str, expected: list[str]) -> None:

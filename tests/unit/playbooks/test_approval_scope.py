@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import DECISIONS, Rehearsal, playbook
 from tests.signed_plans import approvers, sign
 
@@ -43,7 +44,9 @@ def run(directory: Path, name: str, variables: dict[str, Any]) -> str:
     return done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("name", REQUESTS)
+@pytest.mark.parametrize(
+    "name", [name if name == "install_addons" else pytest.param(name, marks=FULL_ONLY) for name in REQUESTS]
+)
 def test_nothing_changes_until_the_plan_is_signed(tmp_path: Path, name: str) -> None:
     (request, words), plan = REQUESTS[name], tmp_path / "plan.json"
     variables = {**request, **approvers(tmp_path), "kubeops_approval_scope": "all"}

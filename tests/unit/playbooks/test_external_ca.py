@@ -5,9 +5,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal, playbook
 
 
+@FULL_ONLY
 def test_a_cluster_that_is_down_gets_its_certificates_on_all_at_once(tmp_path: Path) -> None:
     groups = {"control_plane": ["cp1", "cp2"]}
     scene = Rehearsal(tmp_path, groups, answers={"preflight": {"joining": []}}, watched=["ansible_play_batch"])

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal, playbook
 
 GROUPS = {"etcd": ["e1"], "control_plane": ["cp1"], "workers": ["w1"]}
@@ -24,7 +25,7 @@ BEFORE = {
     ("options", "before", "verified"),
     [
         ([], "1d", {"cluster_verify", "check_certificates"}),
-        (["--check", "--extra-vars=recover_certificates_before=12h"], "12h", set()),
+        pytest.param(["--check", "--extra-vars=recover_certificates_before=12h"], "12h", set(), marks=FULL_ONLY),
     ],
 )
 def test_a_recovery_renews_only_what_ends_soon_and_a_check_run_verifies_nothing(

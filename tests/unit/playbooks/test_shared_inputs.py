@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import settings_fingerprint
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal, play, playbook, role
 
 GROUPS = {"control_plane": ["cp1", "cp2"], "spare": ["spare1"]}
@@ -43,7 +44,7 @@ def test_node_and_report_count_only_if_the_run_was_given_them(tmp_path: Path) ->
     assert [call.asked["report"] for call in scene.calls if call.module == "fleet_check"] == ["", "fleet.html"]
 
 
-@pytest.mark.parametrize("name", ["node", "old"])
+@pytest.mark.parametrize("name", ["node", pytest.param("old", marks=FULL_ONLY)])
 def test_a_replacement_removes_one_host_and_adds_the_other(tmp_path: Path, name: str) -> None:
     scene = stage(tmp_path)
     scene.decisions, scene.watched = ("preflight", "role_plan"), ("kubeops_leaving", "remove_node_returning")
@@ -54,6 +55,7 @@ def test_a_replacement_removes_one_host_and_adds_the_other(tmp_path: Path, name:
     assert done.returncode == 0 and "(item=cp2)" in done.stdout and "(item=cp1)" not in done.stdout, done.stdout[-2000:]
 
 
+@FULL_ONLY
 def test_a_drill_gets_the_newest_snapshot_from_the_targets(tmp_path: Path) -> None:
     scene = stage(tmp_path, "drill_restore", "etcd_fetch")
     scene.answers = {
@@ -70,7 +72,7 @@ def test_a_drill_gets_the_newest_snapshot_from_the_targets(tmp_path: Path) -> No
     assert fetched == ["/fetched.db", ""]
 
 
-@pytest.mark.parametrize(("action", "refused"), [("create", False), ("replace", True)])
+@pytest.mark.parametrize(("action", "refused"), [pytest.param("create", False, marks=FULL_ONLY), ("replace", True)])
 def test_production_needs_approval_to_overwrite_objects(tmp_path: Path, action: str, refused: bool) -> None:
     scene = stage(tmp_path, "restore_objects", kubeops_environment="production")
     scene.decisions = ("submit_plan",)

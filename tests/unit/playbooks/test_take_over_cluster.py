@@ -89,6 +89,7 @@ def test_a_dry_run_shows_the_plan_and_writes_nothing(tmp_path: Path, variables: 
     assert yaml.safe_load(variables.read_text()) == VARIABLES
 
 
+@FULL_ONLY
 def test_a_variable_from_a_vault_is_left_to_the_user(tmp_path: Path, variables: Path) -> None:
     (tmp_path / "group_vars/control_plane.yml").write_text('kubeops_kubelet_config: {providerID: "{{ vault_token }}"}')
     (tmp_path / "group_vars/workers.yml").write_text('kubeops_kubelet_config: {providerID: "{{ vault_token }}"}')

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import STAND_IN, Call, Rehearsal, play, playbook, role
 from tools import paths
 
@@ -72,8 +73,8 @@ def test_refusals_come_before_certificates_and_members(tmp_path: Path) -> None:
             [["e1"]],
             ["nodes/maintenance.py:lock", "bundle_install", "cert_issue", "etcd_instance present"],
         ),
-        (False, [], []),
-        (False, [["e1"]], ["nodes/maintenance.py:lock", "etcd_instance present"]),
+        pytest.param(False, [], [], marks=FULL_ONLY),
+        pytest.param(False, [["e1"]], ["nodes/maintenance.py:lock", "etcd_instance present"], marks=FULL_ONLY),
     ],
 )
 def test_create_cluster_changes_an_etcd_host_only_with_the_lock(
@@ -96,6 +97,7 @@ def test_create_cluster_changes_an_etcd_host_only_with_the_lock(
     )
 
 
+@FULL_ONLY
 def test_a_backup_makes_room_on_every_host_before_the_snapshot(tmp_path: Path) -> None:
     """Any host may be chosen. The timer writes metrics, so their directory comes first."""
     answers: dict[str, dict[str, Any]] = {
@@ -121,7 +123,6 @@ def test_a_backup_makes_room_on_every_host_before_the_snapshot(tmp_path: Path) -
     assert fetched(scene) == ["/private/one.db", "/private/one.db.json"]
 
 
-@pytest.mark.oldest_core
 def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_path: Path) -> None:
     """A reinstalled host gets its unit last, because the next run does not set up a host that has one."""
     has = {"member": True, "stacked": False, "unit": True, "first": False, "directory": "/restore", "api": "api"}

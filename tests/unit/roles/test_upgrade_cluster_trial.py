@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import STAND_IN, Rehearsal, role
 
 from .test_upgrade_cluster_run import HOP, ORDER, PLAN, planned
@@ -22,7 +23,9 @@ FAILS = {"failed": True, "msg": "it is broken"}
 
 
 @pytest.mark.parametrize(
-    ("fails", "tried"), [("cluster_verify w1", ["cp1", "cp2"]), ("hook cp1", ["cp1"])], ids=["verification", "hook"]
+    ("fails", "tried"),
+    [("cluster_verify w1", ["cp1", "cp2"]), pytest.param("hook cp1", ["cp1"], marks=FULL_ONLY)],
+    ids=["verification", "hook"],
 )
 def test_a_failed_trial_is_rolled_back(tmp_path: Path, fails: str, tried: list[str]) -> None:
     plan = {**PLAN, "order": {**ORDER, "control_planes": ["cp1", "cp2"]}}
@@ -52,7 +55,6 @@ def test_a_failed_trial_is_rolled_back(tmp_path: Path, fails: str, tried: list[s
     assert stage.calls[-1] == ("cluster_lock", "controller", {"state": "released"})
 
 
-@pytest.mark.oldest_core
 def test_a_rollback_on_request_needs_no_plan_of_an_upgrade(tmp_path: Path) -> None:
     """The API may be down, so nothing else comes before the rollback."""
     stage = Rehearsal(tmp_path, {"control_plane": ["cp1"]}, answers={"control_plane_version": IN_TRIAL})

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal, play, role
 
 pytestmark = pytest.mark.oldest_core
@@ -73,7 +74,7 @@ def test_results_of_other_hosts_reach_the_function(tmp_path: Path) -> None:
     assert "managed_files" not in asked
 
 
-@pytest.mark.parametrize("blocked", [False, True])
+@pytest.mark.parametrize("blocked", [pytest.param(False, marks=FULL_ONLY), True])
 def test_workers_are_drained_one_at_a_time_until_one_fails(tmp_path: Path, blocked: bool) -> None:
     scene = rehearsal(tmp_path, "complete")
     scene.groups = {**GROUPS, "workers": ["w1", "w2", "w3"]}
