@@ -69,5 +69,5 @@ def _ingress_nginx(seen: Seen) -> Iterator[Finding]:
             f"ingress-nginx runs in the namespace {namespace}; it was retired in March 2026, and gets no security "
             "fixes and no support for newer Kubernetes versions"
         )
-        fix = "migrate to a Gateway API implementation or to another Ingress controller"
+        fix = "replace it; Traefik can serve its Ingress objects (docs/addon_recipes.md#replace-ingress-nginx)"
         yield Finding("gate.ingress_nginx", WARNING, message, fix, ("cluster",))
