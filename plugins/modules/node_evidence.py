@@ -73,7 +73,8 @@ RETURN = r"""
 evidence:
   description:
     - C(facts), C(logs) (lines by service), C(containers), C(certificates), C(etcd), C(cgroup_drivers), C(network),
-      C(memory), C(peers), C(unfinished), C(cluster), C(clock_offset), C(large_files), C(set_aside), C(survey). A part
+      C(memory), C(peers), C(unfinished), C(cluster), C(clock_offset), C(large_files), C(set_aside), C(survey),
+      C(uptime), C(held). A part
       that cannot be read is V(null), with the reason in C(notes).
   returned: always
   type: dict

@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 
 from .cluster import Cluster
+from .etcd_gateway import STACKED, ask
 from .faults import CONTROL_PLANES, DATA, EVERYBODY, KUBECTL, MANIFESTS, SYSTEM, away, back, everywhere, wait_for_log
 
 AGNHOST = "registry.k8s.io/e2e-test-images/agnhost:2.53"
@@ -135,6 +136,16 @@ def corrupt_database_on_one_member(cluster: Cluster) -> Iterator[float]:
     corrupt(cluster, "cp2")
     wait_for_log(cluster, ("cp2",), ETCD_LOG, "invalid database")
     yield 0
+
+
+@outage("start.container", names="node=cp3")
+def removed_member(cluster: Cluster) -> Iterator[float]:
+    members = ask(cluster, "cp1", STACKED, "/v3/cluster/member/list")["members"]
+    assert isinstance(members, list)
+    (number,) = (member["ID"] for member in members if member["name"] == "cp3")
+    ask(cluster, "cp1", STACKED, "/v3/cluster/member/remove", json.dumps({"ID": number}))
+    wait_for_log(cluster, ("cp3",), ETCD_LOG, "permanently removed")
+    yield 5
 
 
 @outage("start.container", names="too few members")
@@ -314,6 +325,16 @@ def stopped_runtime_and_kubelet(cluster: Cluster) -> Iterator[float]:
     cluster.sh("w1", "systemctl stop containerd")
     cluster.sh("w2", "systemctl stop kubelet")
     yield 5
+
+
+@outage("kubelet.runtime", names="stored state is damaged")
+def corrupt_containerd_database(cluster: Cluster) -> Iterator[float]:
+    database = "/var/lib/containerd/io.containerd.metadata.v1.bolt/meta.db"
+    cluster.sh(
+        "w2", f"systemctl stop containerd; head -c 65536 /dev/urandom > {database}; ! systemctl start containerd"
+    )
+    yield 5
+    cluster.sh("w2", "rm -rf /var/lib/containerd/damaged.*")
 
 
 @outage("pods.forwarding")

@@ -19,8 +19,9 @@ from ..._core.runner import Runner
 from ..._etcd import usage
 from ..._etcd.alarms import FULL
 from ..._etcd.gateway import first_answer
-from ..._host import static_pods
+from ..._host import reboot, static_pods
 from ..._host.runtime import cri
+from ..._host.systemd import hold
 from ..._kubeadm import generate, journal, kubelet_settings, logs, own_etcd
 from ..._kubeadm.output import redact
 from ..._network.reachability import probe_reachability
@@ -63,6 +64,8 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
         "certificates": lambda: in_turn(_certificates),
         "survey": lambda: in_turn(survey),
         "etcd": _etcd,
+        "uptime": lambda: round(now - reboot.started_at()),
+        "held": lambda: list(filter(hold.is_held, UNITS)),
         "large_files": disk.collect,
         "set_aside": lambda: static_pods.set_aside(generate.MANIFESTS),
         "cgroup_drivers": _cgroup_drivers,

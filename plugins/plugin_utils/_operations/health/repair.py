@@ -10,11 +10,12 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from ....module_utils._core import clock
 from ....module_utils._core.errors import Refusal
 from ....module_utils._health.system_objects.model import ADMIN
 from ....module_utils._operations.repair import model
 from ....module_utils._operations.repair.model import APPLY, GENERATE, ISSUE, Difference
-from ..._rules.diagnosis import differences, rank
+from ..._rules.diagnosis import booting, differences, rank
 from ..._rules.diagnosis.model import Evidence
 from ..._run import observed
 from ..._run.host import Host, named
@@ -41,12 +42,17 @@ _CREATION: Steps = {
 _NO_DIFFERENCE = ("enable", "start", "reload", "restart", "daemon-reload", "set attributes", "ready", "remove_route")
 
 
-def suspects(host: Host, *, collected: PerHost, probed: PerHost, repairing: bool) -> dict[str, Any]:
+def suspects(
+    host: Host, *, collected: PerHost, probed: PerHost, repairing: bool, waits_until: str = ""
+) -> dict[str, Any]:
     """components: what to compare, by host. settings: whether the run needs the settings of the cluster.
 
     facts: the hosts whose facts it needs. peer: the control plane node to take the settings from.
+    waits_until: empty unless the hosts must be inspected again; the input is that of the previous inspection.
     """
     seen = diagnosis.gathered(host, collected, probed)
+    if waiting := booting.wait(seen, clock.now(), waits_until):
+        return waiting
     cases = differences.cases(seen, rank.symptoms(seen))
     components = {name: case.to_compare for name, case in cases.items() if case.to_compare}
     issues = any(one.remedy in (ISSUE, GENERATE) for case in cases.values() for one in case.evident)
@@ -55,6 +61,7 @@ def suspects(host: Host, *, collected: PerHost, probed: PerHost, repairing: bool
     healthy = [node for node in seen.control_planes if node.api_ready and "nodes" in node.part("cluster")]
     best = min(healthy, key=lambda node: len(cases[node.host].failing) if node.host in cases else 0, default=None)
     return {
+        "waits_until": "",
         "components": components,
         "settings": bool(components) or (repairing and (issues or lost)),
         "facts": facts if best and not lost else [*facts, *(node.host for node in seen.control_planes)],

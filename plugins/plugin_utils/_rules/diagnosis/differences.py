@@ -218,7 +218,7 @@ def cases(seen: Evidence, findings: Sequence[Cause]) -> Mapping[str, Case]:
     return {
         node.host: Case(seen, node, [*by_host.get(node.host, ()), *by_host.get(CLUSTER, ())])
         for node in seen.reachable
-        if node.survey and (node.name in seen.node_objects or not seen.node_objects)
+        if node.survey and not node.held and (node.name in seen.node_objects or not seen.node_objects)
     }
 
 

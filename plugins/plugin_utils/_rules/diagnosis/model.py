@@ -125,6 +125,11 @@ class Node:
         return self.kubernetes.get("state") == "absent"
 
     @property
+    def held(self) -> bool:
+        """Whether stop_cluster keeps its services from starting."""
+        return bool(self.observed.get("held"))
+
+    @property
     def api_ready(self) -> bool:
         """Whether its own API server is ready and can read from etcd."""
         return bool(self.kubernetes.get("api_ready") and self.part("cluster").get("ready", True))
@@ -169,8 +174,15 @@ class Node:
     def log(self, source: str, within: float = RECENT_SECONDS) -> list[str]:
         """The recent errors of a systemd unit, and the log of a container with that name; oldest first."""
         lines = [line for line in self.part("logs").get(source) or () if line["age"] <= within]
+        lines = [line for line in lines if not self._outdated(line)]
         lines += self.container(source)["crash"] if self.restarting(source) else ()
         return [line["text"] for line in (*lines, *(self.container(source).get("log") or ()))]
+
+    def _outdated(self, line: Row) -> bool:
+        """Whether a log line is about a file that has been written since."""
+        files = self.survey.get("files") or {}
+        named = (files[path] for path in re.findall(r"(?:/[\w.-]+)+", line["text"]) if path in files)
+        return any(0 < file["age"] < line["age"] - 1 for file in named)
 
     def search(self, source: str, *signs: str, within: float = RECENT_SECONDS, about: str = "") -> str:
         """Quote the newest log line with the first sign that occurs. about: a pattern that the line must match."""

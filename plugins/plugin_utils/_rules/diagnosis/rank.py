@@ -29,7 +29,7 @@ from . import (
 )
 from .effects import Index
 from .model import CERTAINTY, CLUSTER, POSSIBLE, Cause, Evidence
-from .remedy import Access, Fix
+from .remedy import Access, Fix, playbook
 
 EVIDENCE_SHOWN = 4
 WIDTH = 118
@@ -92,7 +92,18 @@ def symptoms(seen: Evidence) -> list[Cause]:
 
 def ranked(seen: Evidence) -> list[Cause]:
     """All findings, the most likely cause first. The list is empty only if every observation is healthy."""
-    explained = differences.explain(seen, symptoms(seen))
+    held = tuple(node.host for node in seen.reachable if node.held)
+    if not held:
+        return _ranked(seen, symptoms(seen))
+    fix = Fix("start the cluster when the planned work is done", playbook("start_cluster"))
+    stopped = Cause("node.held", held, "stop_cluster has stopped the host's services", (), fix)
+    # A stopped cluster looks like one that needs a rescue.
+    others = [one for one in symptoms(seen) if not {*one.hosts} <= {*held}]
+    return _ranked(seen, [stopped, *others]) if seen.api_available else [stopped]
+
+
+def _ranked(seen: Evidence, observed: Sequence[Cause]) -> list[Cause]:
+    explained = differences.explain(seen, observed)
     found = [cause for cause in explained if not cause.rule.startswith("unhealthy.")]
     observations = [cause for cause in explained if cause.rule.startswith("unhealthy.")]
     located = {host for cause in found if cause.certainty != POSSIBLE for host in cause.hosts}

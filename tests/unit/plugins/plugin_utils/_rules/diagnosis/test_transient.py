@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What only looks like an outage: a boot, a planned stop, and errors from before a repair."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+import pytest
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import booting, rank
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import Evidence, Node
+
+NOW, SOON, LATER = (f"2026-01-01T00:0{minute}:00+00:00" for minute in range(3))
+
+
+@pytest.mark.parametrize(
+    ("uptime", "notes", "deadline", "expected"),
+    [
+        (0, {"etcd": "refused"}, "", LATER),
+        (30, {"etcd": "refused"}, SOON, SOON),
+        (30, {"etcd": "refused"}, NOW, None),
+        (120, {"etcd": "refused"}, "", None),
+        (None, {"etcd": "refused"}, "", None),
+        (30, {}, SOON, None),
+    ],
+)
+def test_wait(uptime, notes, deadline, expected):
+    seen = Evidence([Node("e1", "e1", member=False, observed={"uptime": uptime, "notes": notes})], partial=True)
+    assert booting.wait(seen, datetime.fromisoformat(NOW), deadline).get("waits_until") == expected
+
+
+def test_a_stopped_cluster_only_needs_a_start():
+    observed = {"uptime": 5, "held": ["kubelet"], "etcd": {"members": [], "error": "connection refused"}}
+    seen = Evidence([Node("cp1", "cp1", control_plane=True, observed=observed)])
+    (cause,) = rank.ranked(seen)
+    assert "kubeops.cluster.start_cluster" in rank.as_dict(cause, seen.access)["commands"][0]
+    assert not booting.wait(seen, datetime.fromisoformat(NOW), "")
+
+
+@pytest.mark.parametrize(("age", "quoted"), [(27, False), (40, True), (300, True)])
+def test_an_error_about_a_replaced_file_is_no_evidence(age, quoted):
+    path = "/etc/kubernetes/manifests/kube-scheduler.yaml"
+    logs = {"kubelet": [{"age": 40, "text": f'"Could not process manifest file" err="{path}: yaml"'}]}
+    node = Node("cp1", "cp1", observed={"logs": logs, "survey": {"files": {path: {"age": age}}}})
+    assert bool(node.search("kubelet", "manifest")) is quoted
