@@ -61,8 +61,7 @@ def write(
     runner: Runner, differences: Sequence[Difference], copies: Mapping[str, Any], wanted: Callable[[], Wanted]
 ) -> None:
     """Copies come first, because kubeadm and the CAs may be among them."""
-    Path(paths.RUN).mkdir(mode=0o700, parents=True, exist_ok=True)
-    files.write_atomic(PENDING, "\n".join(sorted({*survey.pending(), *to_restart(differences)})), mode=0o600)
+    _record_restarts(differences)
     for one in (one for one in differences if one.remedy in (COPY, INSTALL)):
         for path in one.source.split() if one.remedy == COPY else [one.path]:
             content = zlib.decompress(base64.b64decode(copies[path]["content"]))
@@ -80,6 +79,14 @@ def write(
         elif one.remedy == UNSET:
             _unset(runner, one.source)
     _clear_starts(runner, [name for name in BALANCERS if any(one.component == name for one in differences)])
+
+
+def _record_restarts(differences: Sequence[Difference]) -> None:
+    Path(paths.RUN).mkdir(mode=0o700, parents=True, exist_ok=True)
+    due = {*survey.pending(), *to_restart(differences)}
+    if any(one.component in (ETCD, API_SERVER) for one in differences) and not survey.healthy(API_SERVER):
+        due.add(KUBELET)  # its watches are in a long back-off, and until that ends, its pods stay not Ready
+    files.write_atomic(PENDING, "\n".join(sorted(due)), mode=0o600)
 
 
 def _clear_starts(runner: Runner, units: Sequence[str]) -> None:
