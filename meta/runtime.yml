@@ -70,6 +70,7 @@ action_groups:
     - node_metadata
     - node_outage
     - node_paths
+    - node_power
     - node_records
     - node_registration
     - node_repair

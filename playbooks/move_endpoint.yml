@@ -76,7 +76,7 @@
         stage: node
         endpoint: "{{ kubeops_endpoint }}"
         old_endpoints: "{{ kubeops_old_endpoints | default([], true) }}"
-      when: group_names | intersect(['control_plane', 'workers']) | length > 0
+      when: group_names | select('in', ['control_plane', 'workers']) | list | length > 0
       register: __endpoint_node
       check_mode: true
       changed_when: false
