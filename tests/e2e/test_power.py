@@ -59,7 +59,7 @@ class TestTheEarlierStateReturns:
         assert "must be confirmed" in site.run(playbook="stop_cluster").refusals
         assert "whole cluster" in site.run("--limit=w1", playbook="stop_cluster", extra=CONFIRMED).refusals
         assert not succeeds(site, "start_cluster", "--check").changed_hosts
-        assert power.events(site) == []
+        assert power.events(site) == [] and "etcd" in processes(site)
 
     def test_stop_power_off_and_start(self, site: Cluster, tmp_path: Path) -> None:
         succeeds(site, "stop_cluster", **CONFIRMED, etcd_backup_controller_directory=str(tmp_path))
