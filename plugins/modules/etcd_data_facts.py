@@ -60,6 +60,11 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+held:
+  description: Whether C(stop_cluster) keeps the kubelet or etcd from starting.
+  returned: success
+  type: bool
+  version_added: 1.2.0
 data_dir:
   description: The data directory that was inspected.
   returned: success
@@ -126,6 +131,7 @@ from ..module_utils._core import files, paths
 from ..module_utils._core.module_call import run_module
 from ..module_utils._etcd import identity, ondisk, snapshot_store
 from ..module_utils._host import static_pods
+from ..module_utils._host.systemd import hold
 from ..module_utils._kube.static_pod import StaticPod, parse
 from ..module_utils._kubeadm import encryption
 
@@ -142,6 +148,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     return {
         "changed": False,
         "data_dir": data_dir,
+        "held": hold.is_held("kubelet") or hold.is_held("etcd"),
         "member": ondisk.member(told, data_dir),
         "data": data.as_dict(),
         "kubernetes_cas": list(identity.fingerprints(files.read_bytes(params["ca_file"]) or b"")),

@@ -80,6 +80,11 @@ def refuse_settings(host: Host, *, found: Result) -> None:
     A rescue also calls this, before it reaches the restore. found: the result of etcd_data_facts. Unreadable disks are
     skipped.
     """
+    if found.get("held"):
+        raise Refusal(
+            f"stop_cluster has stopped {host.name}, so nothing could start on the restored data",
+            fix="run start_cluster. If etcd does not work then, run this playbook again",
+        )
     member = own(host)
     told = found.get("member") or {"name": ""}
     if member and told["name"] and (told["name"] != member["name"] or member["peer_url"] not in told["peer_urls"]):

@@ -60,6 +60,11 @@ def test_the_members_are_told_what_a_restore_makes(member: dict[str, Any] | None
         etcd_restore.refuse_settings(seen_by(ROLE, {"cp1": AT}), found=found)
 
 
+def test_a_stopped_cluster_must_be_started_first() -> None:
+    with refused("run start_cluster"):
+        etcd_restore.refuse_settings(seen_by(ROLE, {"cp1": AT}), found={"held": True})
+
+
 @pytest.mark.parametrize(
     ("hosts", "given", "directory"),
     [
