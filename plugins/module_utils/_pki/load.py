@@ -15,7 +15,7 @@ from datetime import datetime, timezone
 from functools import lru_cache
 from typing import Any, TypeVar
 
-from . import pem
+from . import pem, rsa_key
 from .model import CLIENT_AUTH, KEY_USAGES, SERVER_AUTH, Certificate, Key, Request, Unreadable
 
 try:
@@ -177,6 +177,9 @@ def _certificate(der: bytes) -> Certificate:
 
 @lru_cache(maxsize=32)  # see _load_private; a diagnosis reads each key twice
 def _private_key(der: bytes) -> Key:
+    if numbers := rsa_key.public_numbers(der):
+        public = rsa.RSAPublicNumbers(*numbers).public_key()
+        return Key(*_kind(public), private=True, public_key=_spki(public))
     private = _load_private(der)
     return Key(*_kind(private), private=True, public_key=_spki(private.public_key()))
 
