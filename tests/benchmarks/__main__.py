@@ -7,6 +7,7 @@ certificates  cert_check of a control plane against kubeadm's own check and a lo
               of up to 10,000 files: processor time and memory
 changes       a changed flag and a new etcd image against the sum of the restarts that they cause, and failed requests
 create        create_cluster on bare nodes against a shell script with the same steps (create.sh)
+diagnosis     diagnose_cluster against that of an earlier commit, on a healthy cluster and with three faults
 etcd          etcd_snapshot of 1.2 GiB against etcdctl snapshot save, and its test restore against etcdutl
 fleet         check_fleet with 50 contexts against one, and its memory for a cluster with 5,000 Nodes
 growth        create_cluster, fresh and with nothing to do, by the number of workers
@@ -49,6 +50,7 @@ from . import (
     certificates,
     changes,
     create,
+    diagnosis,
     etcd,
     fleet,
     growth,
@@ -64,6 +66,7 @@ from .nodes import Lab
 
 ON_A_CLUSTER = {
     "create": create.main,
+    "diagnosis": diagnosis.main,
     "idle": idle.main,
     "changes": changes.settings,
     "rotate_ca": changes.rotation,

@@ -331,7 +331,7 @@ def stopped_runtime_and_kubelet(cluster: Cluster) -> Iterator[float]:
 def corrupt_containerd_database(cluster: Cluster) -> Iterator[float]:
     database = "/var/lib/containerd/io.containerd.metadata.v1.bolt/meta.db"
     cluster.sh(
-        "w2", f"systemctl stop containerd; head -c 65536 /dev/urandom > {database}; ! systemctl start containerd"
+        "w2", f"systemctl stop containerd; head -c 65536 /dev/urandom > {database}; systemctl start containerd || true"
     )
     yield 5
     cluster.sh("w2", "rm -rf /var/lib/containerd/damaged.*")

@@ -29,6 +29,8 @@ _EXIT_REASONS = tuple(
         r"^(panic|fatal error): ",
         r'^F\d{4} |"command failed"| C \| |\[FATAL\]|^flag provided but not defined',
         r"^(Error|error|containerd): ",
+        # etcd logs this as a warning, and then dozens of lines of its shutdown (run in server/etcdserver/server.go).
+        r'"msg":"server error"',
     )
 )
 _SEVERE = re.compile(r'^E\d{4} |level"?[:=]"?error|\bERROR\b|\bALERT\b| E \| ')

@@ -15,7 +15,7 @@ from ..._core.errors import KubeopsError
 from ..._kube.api import API_SERVER_MANIFEST, ApiClient, object_path
 from ..._kubeadm import addons, cluster_configuration, config, logs
 from ..._kubeadm.privileged import privileged
-from ..._kubeadm.probe import own_node_name
+from ..._kubeadm.probe import READY_SECONDS, own_node_name
 from .. import state
 from ..job import probe as job
 from ..job.sample import RUNNING
@@ -41,8 +41,9 @@ def collect(earlier: Sequence[str] = ()) -> dict[str, Any]:
     if files.read_text(API_SERVER_MANIFEST) is None:
         return {}
     with privileged() as client:
+        # One slow response from etcd fails /readyz, so only a lasting HTTP error counts.
+        reason = clock.watch(partial(_why_not_ready, client), lambda seen: not seen.startswith("HTTP"), READY_SECONDS)
         api = state.ClusterState.of(client)
-        reason = _why_not_ready(api)
         if reason:
             return {"ready": False, "seen": reason}
         parts: dict[str, Callable[[ApiClient], Any]] = {

@@ -42,8 +42,17 @@ def collect(now: float) -> dict[str, dict[str, Any]]:
             reason = logs.exit_reason([line["text"] for line in previous])
             entry["crash"] = [line for line in previous if line["text"] == reason][-1:]
         else:
-            entry["log"] = logs.ending(_lines(path, now, _crash_tail), LOG_LINES)
+            entry["log"] = logs.ending(_last_exit(path, now), LOG_LINES)
     return found
+
+
+def _last_exit(path: Path, now: float) -> list[dict[str, Any]]:
+    """The next attempt of a crash loop may have started since the containers were listed."""
+    lines = _lines(path, now, _crash_tail)
+    starting = not lines or (lines[-1]["age"] <= 0 and not logs.exit_reason([line["text"] for line in lines]))
+    if starting and path.stem.isdigit():
+        return _lines(path.with_name(f"{int(path.stem) - 1}.log"), now, _crash_tail) or lines
+    return lines
 
 
 def _lines(path: Path, now: float, tail: Callable[[Path], str]) -> list[dict[str, Any]]:

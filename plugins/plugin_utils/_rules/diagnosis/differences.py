@@ -91,7 +91,7 @@ class Case:
     @property
     def to_compare(self) -> list[str]:
         """The components whose wanted files have to be generated."""
-        return sorted({*self.unexplained, *(one.component for one in self.evident if _is_generated(one))})
+        return sorted({*self.unexplained, *(one.component for one in self.evident if self._must_generate(one))})
 
     @cached_property
     def differences(self) -> list[Difference]:
@@ -124,8 +124,13 @@ class Case:
             return [Difference(found[0], "is a checkpoint that the kubelet rejects", component, model.REMOVE)]
         return list(peers.variables(self.seen, self.node, component))
 
+    def _must_generate(self, damage: Difference) -> bool:
+        """Whether only a trial shows that the file can be written again. The cluster has the kubelet's settings."""
+        known = damage.path == paths.KUBELET_CONF or (damage.path == paths.KUBELET_CONFIG and self.seen.api_available)
+        return damage.remedy in (GENERATE, APPLY) and not known
+
     def _confirmed(self, damage: Difference, compared: Difference | None) -> Difference:
-        if not _is_generated(damage):
+        if not self._must_generate(damage):
             return damage
         if compared:
             return replace(compared, problem=damage.problem, damaged=damage.damaged)
@@ -190,10 +195,6 @@ class Case:
         last = min(own, key=lambda path: files[path]["age"])
         line = self.node.quote("last change", f"{last}, {_ago(files[last]['age'])}")
         return replace(finding, evidence=(*finding.evidence, line))
-
-
-def _is_generated(one: Difference) -> bool:
-    return one.remedy in (GENERATE, APPLY) and one.path != paths.KUBELET_CONF
 
 
 def _latest(drift: Sequence[Difference]) -> list[Difference]:

@@ -60,7 +60,7 @@ def is_damaged(node: Node) -> bool:
 def damage_line(node: Node) -> str:
     """The evidence for is_damaged; empty if there is none."""
     if not node.exited(ETCD):
-        return ""
+        return node.search(ETCD, *REMOVED) if node.restarting(ETCD) else ""
     if DAMAGED.search(line := node.last_error(ETCD)):
         return line
     joining = (node.kubernetes.get("markers") or {}).get("unfinished")

@@ -6,8 +6,11 @@ from __future__ import annotations
 from datetime import datetime
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import booting, rank
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import containers
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import booting, rank, rules_etcd
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import Evidence, Node
+
+from tests.diagnosis_cases import FIXTURES
 
 NOW, SOON, LATER = (f"2026-01-01T00:0{minute}:00+00:00" for minute in range(3))
 
@@ -42,3 +45,15 @@ def test_an_error_about_a_replaced_file_is_no_evidence(age, quoted):
     logs = {"kubelet": [{"age": 40, "text": f'"Could not process manifest file" err="{path}: yaml"'}]}
     node = Node("cp1", "cp1", observed={"logs": logs, "survey": {"files": {path: {"age": age}}}})
     assert bool(node.search("kubelet", "manifest")) is quoted
+
+
+def test_the_log_of_a_removed_etcd_member_keeps_its_reason(tmp_path, monkeypatch):
+    directory = tmp_path / "kube-system_etcd-cp3_1" / "etcd"
+    directory.mkdir(parents=True)
+    (directory / "7.log").write_text((FIXTURES / "etcd-3.5.16-removed.txt").read_text())
+    monkeypatch.setattr(containers, "LOGS", str(tmp_path))
+    monkeypatch.setattr(containers, "_listed", dict)
+    for _next_attempt_has_begun in (False, True):
+        node = Node("cp3", "cp3", observed={"containers": containers.collect(0)})
+        assert "permanently removed" in rules_etcd.damage_line(node)
+        (directory / "8.log").touch()
