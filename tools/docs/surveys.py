@@ -27,6 +27,7 @@ ADVISED: dict[tuple[str, ...], tuple[str, ...]] = {
     ("rescue_etcd", "restore_etcd"): ("etcd_restore_timeout", "etcd_aftermath_clear"),
     ("rebuild_cluster",): (
         "rebuild_cluster_without_hash", "rebuild_cluster_reused_addresses", "rebuild_cluster_decryption_file",
+        "rebuild_cluster_retired_keys",
     ),
     FETCHING: ("etcd_fetch_directory", "etcd_fetch_key_file", "etcd_fetch_ca_file"),
     CREATING: ("kubeops_on_partial", "kubeops_confirm", "kubeops_kubelet_drain", "kubeops_manual_settings"),

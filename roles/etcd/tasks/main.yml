@@ -22,7 +22,8 @@
         client_port: "{{ __etcd_options.client_port }}"
         peer_port: "{{ __etcd_options.peer_port }}"
         settings: "{{ __etcd_options.settings | default(omit) }}"
-        replace: "{{ __etcd_options.replace | default(omit) }}"
+        # ansible-lint takes the options for a string, which has a method of this name.
+        replace: "{{ __etcd_options.replace | default(omit) }}"  # noqa: jinja[invalid]
         timeout: "{{ __etcd_options.timeout | default(omit) }}"
         endpoints: "{{ __etcd_options.endpoints | default(omit) }}"
         ca_file: "{{ __etcd_options.ca_file | default(omit) }}"
