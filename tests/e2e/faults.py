@@ -25,6 +25,17 @@ LOG = "/root/kubeadm.log"
 SYSTEM = "-n kube-system"
 KUBELET_LOG = "journalctl --unit kubelet --since -30s"
 KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
+# Writes the configuration for a kubeadm init phase on the control plane node at $ADDRESS.
+KUBEADM_CONFIG = f"""
+{KUBECTL} -n kube-system get configmap kubeadm-config -o jsonpath={{.data.ClusterConfiguration}} >/run/inherit.yaml
+cat >>/run/inherit.yaml <<END
+
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+localAPIEndpoint: {{advertiseAddress: $ADDRESS}}
+END
+"""
 
 Steps = Callable[[Cluster], Iterator[float]]
 

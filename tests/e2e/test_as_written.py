@@ -20,6 +20,7 @@ from tests import helm_chart
 
 from . import test_node_pools
 from .cluster import FULL_ONLY, REPO, Cluster, PlaybookRun
+from .faults import KUBEADM_CONFIG
 from .test_node_pools import NAMES, assert_refused, succeeds
 
 pytestmark = FULL_ONLY
@@ -30,14 +31,7 @@ PROXY = "http://127.0.0.1:1"  # closed, so whatever uses it fails
 MANIFESTS = "/etc/kubernetes/manifests"
 # What an earlier release, or kubeadm in a login shell, has left.
 INHERIT = f"""set -e
-kubectl --kubeconfig /etc/kubernetes/admin.conf -n kube-system get configmap kubeadm-config \\
-  -o jsonpath={{.data.ClusterConfiguration}} >/run/inherit.yaml
-cat >>/run/inherit.yaml <<END
----
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: InitConfiguration
-localAPIEndpoint: {{advertiseAddress: $ADDRESS}}
-END
+{KUBEADM_CONFIG}
 echo no_proxy=${{ADDRESS%.*}}.0/24 >>/etc/environment
 cp {MANIFESTS}/kube-*.yaml /root
 env $(grep _proxy= /etc/environment) kubeadm init phase control-plane all --config /run/inherit.yaml

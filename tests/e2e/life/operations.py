@@ -11,7 +11,7 @@ from functools import partial
 from tests.e2e.fault_generator import access
 from tests.e2e.fault_generator.access import SYSTEM_APPS, retried
 from tests.e2e.fault_generator.user import DEFAULT, require
-from tests.e2e.faults import KUBECTL
+from tests.e2e.faults import KUBEADM_CONFIG
 from tests.lab.shell import write
 
 from . import credentials, recovery
@@ -23,14 +23,7 @@ SPARE_OCTET = 240
 ANNOTATION = "e2e/step"
 # What kubeadm does in a login shell that has a proxy.
 INHERIT = f"""set -e
-{KUBECTL} -n kube-system get configmap kubeadm-config -o jsonpath={{.data.ClusterConfiguration}} >/run/inherit.yaml
-cat >>/run/inherit.yaml <<END
-
----
-apiVersion: kubeadm.k8s.io/v1beta4
-kind: InitConfiguration
-localAPIEndpoint: {{advertiseAddress: $ADDRESS}}
-END
+{KUBEADM_CONFIG}
 systemctl stop kubelet
 env $(cat /etc/environment) kubeadm init phase control-plane all --config /run/inherit.yaml
 """
