@@ -23,6 +23,8 @@ description:
     restarted too, but neither this run nor later runs of the rotation wait for it (RV(unready)). A warning lists the
     owners of other old pods with a service account token, such as Jobs, bare pods, and workloads with the strategy
     C(OnDelete).
+  - Long-running pods of operators are evicted, one of each owner at a time. If a PodDisruptionBudget protects the
+    remaining ones, their node is cordoned until the operator releases them.
   - Refuses a paused Deployment and a StatefulSet with a partition, because their pods would never be replaced.
   - Workloads restart in the same way when a new service account key signs, once for both.
 extends_documentation_fragment: kubeops.cluster.attributes.reads
@@ -100,7 +102,7 @@ from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan
 from ..module_utils._kube import api
 from ..module_utils._kubeadm import safety
-from ..module_utils._operations.ca_rotation import key_files, model, publish, report, tokens
+from ..module_utils._operations.ca_rotation import key_files, model, operator_pods, publish, report, tokens
 
 WAS_UNREADY = (
     "these workloads were not ready before the restart, so the run did not wait for them; their old pods keep the "
@@ -150,20 +152,33 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         steps = publish.plan(client, params["restart_workloads"], rule)
         due = [step for step in steps if step.action == "restart"]
         safety.refuse(publish.refusals(due))
-        named = [] if rule.exact else _not_restarted(client, params["restart_workloads"])
+        operated = _evictions(client, params).observe()
+        steps += operator_pods.steps(operated)
+        named = [] if rule.exact else _not_restarted(client, params["restart_workloads"], operated)
         if not module.check_mode:
             publish.publish(client, rule)
             publish.restart_workloads(client, due, params["timeout"], params["at_once"])
+            _evictions(client, params).run()
         unready = publish.unready(client, params["restart_workloads"])
     named.append((WAS_UNREADY if publish.new_ca() else UNREADY_TOKEN, unready))
     warnings = tuple(f"{what}: {', '.join(targets)}" for what, targets in named if targets)
     return {**Plan(tuple(steps), warnings=warnings).as_result(), "unready": unready}
 
 
-def _not_restarted(client: api.ApiClient, scope: str) -> list[tuple[str, list[str]]]:
+def _evictions(client: api.ApiClient, params: dict[str, Any]) -> operator_pods.Restart:
+    scope = params["restart_workloads"]
+    times = publish.publication_times(client) if publish.new_ca() and scope != "none" else {}
+    published = {name: at for name, at in times.items() if publish.in_scope(name, scope)}
+    return operator_pods.Restart(client, published, params["timeout"], params["at_once"])
+
+
+def _not_restarted(
+    client: api.ApiClient, scope: str, operated: list[operator_pods.Member]
+) -> list[tuple[str, list[str]]]:
     """Nothing in the cluster shows since when pods get new tokens, so all that are not restarted are named."""
-    of_cas = publish.left_behind(client, scope, publish.publication_times(client)) if publish.new_ca() else []
-    of_key = publish.left_behind(client, scope, {}) if publish.switched_key() else []
+    evicted = {one.owner for one in operated}
+    of_cas = publish.left_behind(client, scope, publish.publication_times(client), evicted) if publish.new_ca() else []
+    of_key = publish.left_behind(client, scope, {}, evicted) if publish.switched_key() else []
     return [(KEPT, of_cas), (OLD_TOKEN, of_key)]
 
 

@@ -112,18 +112,18 @@ def evict_all(api: ApiClient, name: str, limits: Limits, beside: Iterable[str] =
     several: set[str] = set()
     refused: dict[str, str] = {}
 
-    def evict() -> list[model.Pod]:
+    def evict_round() -> list[model.Pod]:
         left = leaving(api, name)
         here = [pod for pod in left if not pod.deleting]
         pods = _neighbours(api, here) if clock.monotonic() < patience else []
         several.update(plan.replicated(pods))
         kept = plan.kept_back(here, pods, draining, several)
         refused.clear()
-        refused.update({pod.key: kept.get(pod.key) or _evict(api, pod, limits.grace) for pod in here})
+        refused.update({pod.key: kept.get(pod.key) or evict(api, pod, limits.grace) for pod in here})
         gone.update(dict.fromkeys(pod.key for pod in left if not refused.get(pod.key)))
         return left
 
-    left = clock.watch(evict, operator.not_, limits.timeout, POLL_SECONDS)
+    left = clock.watch(evict_round, operator.not_, limits.timeout, POLL_SECONDS)
     if left:
         raise _timed_out(name, left, refused, [model.budget(item) for item in api.items(BUDGETS)], limits)
     return list(gone)
@@ -142,7 +142,7 @@ def _neighbours(api: ApiClient, pods: Iterable[model.Pod]) -> list[model.Pod]:
     return [model.pod(item) for items in lists for item in items]
 
 
-def _evict(api: ApiClient, pod: model.Pod, grace: int) -> str:
+def evict(api: ApiClient, pod: model.Pod, grace: int = -1) -> str:
     """Request one eviction; returns why it was rejected, or an empty string.
 
     A rejection may be temporary: a budget, a webhook that restarts, a namespace that is being deleted.

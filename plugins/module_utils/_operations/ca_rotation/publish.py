@@ -12,10 +12,10 @@ import base64
 import operator
 import re
 import ssl
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from ..._core import clock, files, paths
 from ..._core.errors import KubeopsError
@@ -58,6 +58,18 @@ STUCK = (
 )
 # The names of legacy service account token Secrets, which also contain the CAs.
 _TOKEN_SECRET = re.compile(r"-token(-[a-z0-9]{5})?$")
+Item = Mapping[str, Any]
+
+
+class Owner(NamedTuple):
+    """The object that a pod belongs to."""
+
+    kind: str
+    namespace: str
+    name: str
+
+    def __str__(self) -> str:
+        return f"{self.namespace}/{self.name} ({self.kind})"
 
 
 @dataclass(frozen=True)
@@ -205,19 +217,24 @@ def workloads(client: ApiClient, scope: str, mark: str) -> list[Workload]:
         return []
     found = [Workload(kind, item) for kind in KINDS for item in client.items(object_path(KINDS[kind], "", group=APPS))]
     return [
-        one
-        for one in found
-        if (scope == "all" or one.namespace == "kube-system") and holds_token(one.item["spec"]["template"]["spec"])
+        one for one in found if in_scope(one.namespace, scope) and holds_token(one.item["spec"]["template"]["spec"])
     ]
 
 
-def left_behind(client: ApiClient, scope: str, published: Mapping[str, str]) -> list[str]:
+def in_scope(namespace: str, scope: str) -> bool:
+    """Whether the pods of a namespace are restarted. scope: all or system."""
+    return scope == "all" or namespace == "kube-system"
+
+
+def left_behind(
+    client: ApiClient, scope: str, published: Mapping[str, str], evicted: Iterable[Owner] = ()
+) -> list[str]:
     """Return the owners of running pods that are not restarted here, and older than the time of their namespace."""
     replaced = {
         (one.kind, one.namespace, one.name) for one in workloads(client, scope, _mark()) if not on_delete(one.item)
     }
     pods = client.items("/api/v1/pods?fieldSelector=status.phase%3DRunning")
-    return owners(pods, client.items(object_path("replicasets", "", group=APPS)), replaced, published)
+    return owners(pods, client.items(object_path("replicasets", "", group=APPS)), {*replaced, *evicted}, published)
 
 
 def publication_times(client: ApiClient) -> dict[str, str]:
@@ -236,17 +253,28 @@ def owners(
 
     replaced: kind, namespace and name. published: time stamps of the API, by namespace.
     """
-    above = {(item["metadata"]["namespace"], item["metadata"]["name"]): item["metadata"] for item in replica_sets}
-    found: dict[str, None] = {}
-    for pod in pods:
-        namespace = pod["metadata"]["namespace"]
-        kind, name = _controller(pod["metadata"]) or ("Pod", pod["metadata"]["name"])
-        if kind == "ReplicaSet":
-            kind, name = _controller(above.get((namespace, name), {})) or (kind, name)
-        old = began(pod) < published.get(namespace, NEVER)
-        if old and kind != "Node" and holds_token(pod["spec"]) and (kind, namespace, name) not in replaced:
-            found[f"{namespace}/{name} ({kind})"] = None
-    return list(found)
+    above = by_name(replica_sets)
+    found = dict.fromkeys(owner_of(pod, above) for pod in pods if has_old_cas(pod, published))
+    return [str(owner) for owner in found if owner.kind != "Node" and owner not in replaced]
+
+
+def by_name(items: Iterable[Item]) -> dict[tuple[str, str], Item]:
+    """Return the objects' metadata by namespace and name."""
+    return {(item["metadata"]["namespace"], item["metadata"]["name"]): item["metadata"] for item in items}
+
+
+def owner_of(pod: Item, replica_sets: Mapping[tuple[str, str], Item]) -> Owner:
+    """Return a pod's controller, or that of its ReplicaSet, or else the pod itself."""
+    namespace = pod["metadata"]["namespace"]
+    kind, name = _controller(pod["metadata"]) or ("Pod", pod["metadata"]["name"])
+    if kind == "ReplicaSet":
+        kind, name = _controller(replica_sets.get((namespace, name), {})) or (kind, name)
+    return Owner(kind, namespace, name)
+
+
+def has_old_cas(pod: Item, published: Mapping[str, str]) -> bool:
+    """Whether a pod mounts the CAs, and began before its namespace got the new one."""
+    return holds_token(pod["spec"]) and began(pod) < published.get(pod["metadata"]["namespace"], NEVER)
 
 
 def began(pod: Mapping[str, Any]) -> str:

@@ -1,0 +1,164 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Evicts the pods of operators that have read only the old CAs.
+
+No rolling restart reaches these pods, but operators expect drains. So the pods are evicted, one of each owner at a
+time. If only protected pods are left, such as a database's primary, their node is cordoned until they are released.
+"""
+
+from __future__ import annotations
+
+import operator
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+
+from ..._core import clock
+from ..._core.errors import KubeopsError
+from ..._core.finding import some
+from ..._core.plan import Step
+from ..._kube.api import ApiClient, object_path
+from ..._kube.drain import act, model
+from ..._kube.workload import APPS, on_delete
+from . import publish
+from .publish import Item, Owner
+
+REASON = "rotate_ca"
+RESUME = "then run rotate_ca again to resume"
+
+
+@dataclass(frozen=True)
+class Member:
+    """A pod of an operator. old: it started before its namespace had the new CA."""
+
+    owner: Owner
+    pod: model.Pod
+    old: bool
+
+    @property
+    def serves(self) -> bool:
+        return self.pod.ready and not self.pod.deleting
+
+
+def members(
+    pods: Iterable[Item], replica_sets: Iterable[Item], stateful_sets: Iterable[Item], published: Mapping[str, str]
+) -> list[Member]:
+    """Return the long-running pods of custom resources, and of their StatefulSets with the strategy OnDelete (pure).
+
+    Pods that run once, such as the steps of a pipeline, have another restart policy.
+    """
+    above = publish.by_name(replica_sets)
+    owned = (one["metadata"] for one in stateful_sets if on_delete(one) and one["metadata"].get("ownerReferences"))
+    held = {Owner("StatefulSet", one["namespace"], one["name"]) for one in owned}
+    found = []
+    for pod in pods:
+        owner = publish.owner_of(pod, above)
+        operated = owner in held or owner.kind not in (*model.BUILT_IN, "Pod", "Node")
+        if operated and pod["spec"].get("restartPolicy") == "Always":
+            old = pod["status"].get("phase") == "Running" and publish.has_old_cas(pod, published)
+            found.append(Member(owner, model.pod(pod), old))
+    return found
+
+
+@dataclass(frozen=True)
+class Restart:
+    """published: when each namespace in scope got the new CA. timeout: seconds for each wait."""
+
+    client: ApiClient
+    published: Mapping[str, str]
+    timeout: float
+    at_once: int
+
+    def observe(self, namespaces: Collection[str] = ("",)) -> list[Member]:
+        """Read the members in these namespaces, by default in all."""
+
+        def items(resource: str, group: str) -> list[Item]:
+            return [one for name in namespaces for one in self.client.items(object_path(resource, "", name, group))]
+
+        if not self.published:
+            return []
+        found = members(items("pods", ""), items("replicasets", APPS), items("statefulsets", APPS), self.published)
+        return [one for one in found if one.pod.namespace in self.published]
+
+    def run(self) -> None:
+        """Evict each old pod once. On a node whose clock is late, its replacement looks old too."""
+        for node in map(model.node, self.client.items(object_path("nodes", ""))):
+            if node.cordoned_by == REASON:
+                act.uncordon(self.client, node.name)
+        found = self.observe()
+        first = {one.pod.uid for one in found}
+        while due := [one for one in found if one.old and one.pod.uid in first]:
+            owners = self._evict(due) or self._release(due, found)
+            self._await_replacements([one for one in found if one.owner in owners])
+            found = self.observe()
+
+    def _evict(self, due: Sequence[Member]) -> set[Owner]:
+        """Evict one pod of each owner, if its budget allows that. Return these owners."""
+        owners = {one.owner for one in due if one.pod.deleting}
+        for one in due:
+            if one.owner not in owners and len(owners) < self.at_once and not act.evict(self.client, one.pod):
+                owners.add(one.owner)
+        return owners
+
+    def _release(self, due: Sequence[Member], found: Sequence[Member]) -> set[Owner]:
+        """Cordon the node of a protected pod, so that its operator moves that role to another pod."""
+        replicated = [one for one in due if any(_stands_in(other, one) for other in found)]
+        if not replicated:
+            raise _protected(due, "they have no ready replica on another node")
+        one = replicated[0]
+        ours = not act.node(self.client, one.pod.node).unschedulable
+        if ours:
+            act.cordon(self.client, one.pod.node, REASON)
+        try:
+            rejection = clock.watch(lambda: self._evict_if_old(one), operator.not_, self.timeout)
+        finally:
+            if ours:
+                act.uncordon(self.client, one.pod.node)
+        if rejection:
+            raise _protected([one], f"{rejection}; {one.pod.node} was cordoned for {self.timeout:g} s")
+        return {one.owner}
+
+    def _evict_if_old(self, one: Member) -> str:
+        """A switchover may restart the pod's container instead."""
+        same = [other for other in self.observe([one.pod.namespace]) if other.pod.uid == one.pod.uid and other.old]
+        return act.evict(self.client, one.pod) if same else ""
+
+    def _await_replacements(self, before: Sequence[Member]) -> None:
+        namespaces = {one.pod.namespace for one in before}
+        left = clock.watch(lambda: short_of_pods(before, self.observe(namespaces)), operator.not_, self.timeout)
+        if left:
+            raise KubeopsError(
+                f"evicted pods were not replaced for {some(left, 10)}",
+                seen=f"waited {self.timeout:g} s",
+                fix=f"find out why in the operator's log, or raise rotate_ca_rollout_timeout; {RESUME}",
+            )
+
+
+def steps(found: Iterable[Member]) -> list[Step]:
+    """One step for each old pod."""
+    return [Step("evict", one.pod.key, "it read the CAs when it started") for one in found if one.old]
+
+
+def short_of_pods(before: Sequence[Member], now: Sequence[Member]) -> list[str]:
+    """Return the owners that have a terminating pod, or fewer ready pods than before (pure)."""
+
+    def ready(found: Sequence[Member], owner: Owner) -> int:
+        return sum(one.serves for one in found if one.owner == owner)
+
+    terminating = {one.owner for one in now if one.pod.deleting}
+    owners = sorted({one.owner for one in before})
+    return [str(owner) for owner in owners if owner in terminating or ready(now, owner) < ready(before, owner)]
+
+
+def _stands_in(other: Member, one: Member) -> bool:
+    return other.owner == one.owner and other.serves and other.pod.node != one.pod.node
+
+
+def _protected(due: Sequence[Member], why: str) -> KubeopsError:
+    commands = "; ".join(f"kubectl -n {one.pod.namespace} delete pod {one.pod.name}" for one in due[:10])
+    return KubeopsError(
+        f"these pods trust only the old CAs, and cannot be evicted: {some([one.pod.key for one in due], 10)}",
+        seen=f"{why}. The old CAs still sign",
+        fix=f"restart them when you can accept their downtime ({commands}); {RESUME}",
+        details={"changed": True},
+    )
