@@ -10,7 +10,7 @@ import hashlib
 import json
 import tarfile
 import tempfile
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 
 import yaml
@@ -28,6 +28,19 @@ from .release import Package
 CACHE = Path("~/.cache/kubeops/charts")
 KIND = "chart"
 Find = Callable[[str], str]
+
+
+class Unpinned(Refusal):
+    """Charts without a checksum. archives: the download of each release, which is named by its checksum."""
+
+    def __init__(self, archives: Mapping[str, Path]) -> None:
+        self.archives = archives
+        super().__init__(
+            f"These charts are not pinned by a checksum: {', '.join(archives)}",
+            f"downloaded to {', '.join(map(str, archives.values()))}",
+            "review each, and " + "; ".join(f"add sha256: {path.stem} to {one}" for one, path in archives.items()),
+            rule="addons.checksum",
+        )
 
 
 def package(chart: Chart, bundle: str, find: Find, offline: bool = False) -> Package:
@@ -95,12 +108,7 @@ def _download(chart: Chart, find: Find) -> Path:
         _require_checksum(chart, found, chart.sha256)
     files.write_atomic(str(cache / f"{found}.tgz"), content)
     if not chart.sha256:
-        raise Refusal(
-            f"The chart of {chart.release} is not pinned by a checksum",
-            f"version {chart.version} was downloaded to {cache / found}.tgz",
-            f"review it, and add sha256: {found}",
-            rule="addons.checksum",
-        )
+        raise Unpinned({chart.release: cache / f"{found}.tgz"})
     return cache / f"{found}.tgz"
 
 

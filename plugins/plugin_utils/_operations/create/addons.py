@@ -121,14 +121,25 @@ def _batch(wanted: Any) -> Batch:
 
 def plan(host: Host) -> dict[str, Any]:
     """Load and verify every add-on before the first change. Return the batches, with the workloads to wait for."""
-    found = []
-    for batch in batches(host["addons_wanted"]):
-        if batch.chart:
-            helm.major()
-            _package(host, batch.chart)
+    found, wanted = [], batches(host["addons_wanted"])
+    _verify_charts(host, [batch.chart for batch in wanted if batch.chart])
+    for batch in wanted:
         items = objects(host, batch)
         found.append({"label": ", ".join(batch.names), "workloads": [] if batch.absent else workloads(items)})
     return {"batches": found}
+
+
+def _verify_charts(host: Host, wanted: Iterable[Chart]) -> None:
+    """One run prints all missing checksums."""
+    unpinned: dict[str, Path] = {}
+    for chart in wanted:
+        helm.major()
+        try:
+            _package(host, chart)
+        except source.Unpinned as refusal:
+            unpinned.update(refusal.archives)
+    if unpinned:
+        raise source.Unpinned(unpinned)
 
 
 def changes(_host: Host, *, compared: Result) -> dict[str, Any]:

@@ -164,6 +164,18 @@ def test_invalid_charts_are_refused_without_their_secrets(changed: dict[str, Any
     assert "hunter2" not in str(refused.value)
 
 
+def test_one_run_prints_every_missing_checksum(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setattr(addons.helm, "major", lambda: 4)
+    monkeypatch.setattr(addons.source, "_pull", lambda one, scratch, _ca: (scratch / "a.tgz").write_text(one.name))
+    with pytest.raises(KubeopsError) as refused:
+        addons.plan(host(CHART, "metrics-server", {**CHART, "name": "shop"}))
+    for name in ("web", "shop"):
+        assert (
+            f"add sha256: {hashlib.sha256(name.encode()).hexdigest()} to Helm release web/{name}" in refused.value.fix
+        )
+
+
 def test_a_release_is_listed_once() -> None:
     with pytest.raises(KubeopsError, match="lists the Helm release web/web twice"):
         addons.batches([CHART, {**CHART, "state": "absent"}])
