@@ -15,6 +15,7 @@ import shutil
 import sys
 import tempfile
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from tools import packages, paths
@@ -76,11 +77,16 @@ def debian_packages() -> None:
     packages.run([*apt, "install", "--no-install-recommends", *missing])
 
 
-def promtool(directory: Path) -> Path:
-    """From Debian 13. In Debian 12 it only comes with a Prometheus service."""
+def from_debian_13(name: str, directory: Path) -> Path:
+    """The program of the package with the same name, without its service."""
     with tempfile.TemporaryDirectory() as state:
-        packages.DebianRelease("trixie", Path(state)).unpack(["promtool"], directory / "root", dependencies=False)
-    return directory / "root/usr/bin/promtool"
+        packages.DebianRelease("trixie", Path(state)).unpack([name], directory / "root", dependencies=False)
+    return directory / "root/usr/bin" / name
+
+
+def promtool(directory: Path) -> Path:
+    """In Debian 12 it only comes with a Prometheus service."""
+    return from_debian_13("promtool", directory)
 
 
 def pwsh(directory: Path) -> Path:
@@ -93,11 +99,9 @@ def helm(directory: Path) -> Path:
     return packages.from_conda_forge(HELM, directory / "root") / "bin/helm"
 
 
-def prometheus(directory: Path) -> Path:
-    """From Debian 13, without its service. Only a long test needs it, and installs it itself."""
-    with tempfile.TemporaryDirectory() as state:
-        packages.DebianRelease("trixie", Path(state)).unpack(["prometheus"], directory / "root", dependencies=False)
-    return directory / "root/usr/bin/prometheus"
+def for_long_test(name: str) -> None:
+    """Install a server from Debian 13 that only long tests need."""
+    local_program(name, partial(from_debian_13, name))
 
 
 def cosign(directory: Path) -> Path:

@@ -16,9 +16,9 @@ import pytest
 from tests.image_registry import Images, Registry
 from tests.package_repository import Certificate, Keys, Published, publish, served
 
+from .bundle_packages import packages, plugins
 from .cluster import BUNDLE, FULL_ONLY, Cluster
 from .conftest import own_lab
-from .test_package_repository import packages, plugins
 
 PACKAGE = Path(os.environ.get("KUBEOPS_CRIO_DEB") or "/nowhere")
 pytestmark = [

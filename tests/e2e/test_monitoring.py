@@ -6,29 +6,22 @@ Prometheus runs on the controller, with the ports, schemes and login of the char
 
 from __future__ import annotations
 
-import json
 import re
-import subprocess
-import time
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlencode
-from urllib.request import ProxyHandler, build_opener
 
 import pytest
 import yaml
 
-from tests.api_server import LOOPBACK, free_port
+from tests.api_server import LOOPBACK
 from tests.package_repository import served
-from tools import prerequisites
 
 from .cluster import FULL_ONLY, REPO, Cluster, merged
 from .conftest import own_lab
+from .prometheus import RULES, job, prometheus
 
 pytestmark = FULL_ONLY
-RULES = REPO / "docs/monitoring/alerts.yml"
 TARGETS = {
     "etcd": ("http", 2381),
     "scheduler": ("https", 10259),
@@ -36,7 +29,6 @@ TARGETS = {
     "kube-proxy": ("http", 10249),
 }
 METRICS = "/var/lib/node_exporter"
-Query = Callable[[str], list[dict[str, str]]]
 
 
 def recipe() -> dict[str, Any]:
@@ -49,7 +41,6 @@ def recipe() -> dict[str, Any]:
 @pytest.fixture(scope="module")
 def cluster(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
     """One node with the recipe's settings, in addition to those that the lab needs."""
-    prerequisites.local_program("prometheus", prerequisites.prometheus)
     made = make_cluster(own_lab("metrics"), version, "cp1:control_plane")
     return made.created(**{name: merged(made.inventory_vars().get(name), value) for name, value in recipe().items()})
 
@@ -63,38 +54,6 @@ def token(cluster: Cluster) -> Iterator[str]:
     )
     yield cluster.kubectl("cp1", "create token scraper").strip()
     cluster.kubectl("cp1", "delete serviceaccount/scraper clusterrolebinding/scraper")
-
-
-@contextmanager
-def prometheus(directory: Path, jobs: Sequence[dict[str, Any]]) -> Iterator[Query]:
-    """Yield a function that waits for a query to have results, and returns their labels."""
-    every = {"scrape_interval": "3s", "evaluation_interval": "3s"}
-    config = {"global": every, "rule_files": [str(RULES)], "scrape_configs": jobs}
-    (directory / "prometheus.yml").write_text(json.dumps(config))
-    address, log = f"{LOOPBACK}:{free_port()}", directory / "log"
-
-    def query(expression: str) -> list[dict[str, str]]:
-        url, deadline = f"http://{address}/api/v1/query?{urlencode({'query': expression})}", time.monotonic() + 90
-        while time.monotonic() < deadline:
-            with suppress(OSError), build_opener(ProxyHandler({})).open(url, timeout=10) as answer:  # while it starts
-                if found := json.load(answer)["data"]["result"]:
-                    return [one["metric"] for one in found]
-            time.sleep(1)
-        raise AssertionError(f"{expression} has no result\n{log.read_text()[-3000:]}")
-
-    argv = ["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"]
-    with (
-        log.open("w") as output,
-        subprocess.Popen([*argv, "--log.level=debug"], cwd=directory, stderr=output) as process,
-    ):
-        try:
-            yield query
-        finally:
-            process.kill()
-
-
-def job(name: str, targets: Sequence[str], **more: object) -> dict[str, Any]:
-    return {"job_name": name, "static_configs": [{"targets": targets}], **more}
 
 
 def test_the_control_plane_is_scraped_and_an_alert_fires(cluster: Cluster, token: str, tmp_path: Path) -> None:

@@ -1,31 +1,27 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A cluster from package repositories and a registry, and its upgrade: what most operators run.
 
-The repositories are made here of the bundle's programs, each minor's with the packages and dependencies of the
-community's (https://github.com/kubernetes/release/tree/master/cmd/krel/templates/latest). Images come from a registry
-that has those of the bundle.
+The repositories have the binaries of the bundle, and the registry has its images.
 """
 
 from __future__ import annotations
 
 import io
-import json
 import shutil
-import tarfile
 from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta, timezone
 from http import HTTPStatus
 from pathlib import Path
-from typing import Any, BinaryIO, ClassVar
+from typing import BinaryIO, ClassVar
 
 import pytest
 
 from tests.image_registry import Images, Registry
 from tests.package_repository import Certificate, Keys, Package, publish, served
 
+from .bundle_packages import packages, plugins
 from .cluster import BUNDLE, FULL_ONLY, Cluster
 from .conftest import bundle_versions, own_lab
-from .plain_kubeadm import DROP_IN
 
 pytestmark = [
     FULL_ONLY,
@@ -35,24 +31,6 @@ pytestmark = [
 ]
 
 NODES = ("cp1", "w1")
-UNITS = "usr/lib/systemd/system"
-# As kubernetes/release has them, with Debian's directory for the environment.
-KUBELET = """\
-[Unit]
-Description=kubelet: The Kubernetes Node Agent
-Documentation=https://kubernetes.io/docs/
-Wants=network-online.target
-After=network-online.target
-
-[Service]
-ExecStart=/usr/bin/kubelet
-Restart=always
-StartLimitInterval=0
-RestartSec=10
-
-[Install]
-WantedBy=multi-user.target
-"""
 
 
 class Site(Registry):
@@ -66,49 +44,6 @@ class Site(Registry):
             self.send_error(HTTPStatus.SERVICE_UNAVAILABLE)
             return None
         return super().send_head()
-
-
-def bundled(kind: str, name: str = "", version: str = "") -> Path:
-    """The newest file of the bundle of that kind."""
-    files: list[dict[str, Any]] = json.loads((BUNDLE / "manifest.json").read_text())["files"]
-    found = [
-        file
-        for file in files
-        if file["kind"] == kind and name in ("", file["name"]) and version in ("", file["version"].lstrip("v"))
-    ]
-    return BUNDLE / str(found[-1]["path"])
-
-
-def plugins(directory: Path) -> dict[str, str | Path]:
-    """The CNI plugins by installed path."""
-    with tarfile.open(bundled("cni_plugins")) as archive:
-        archive.extractall(directory, filter="data")
-    return {f"opt/cni/bin/{path.name}": path for path in directory.iterdir() if path.stat().st_mode & 0o100}
-
-
-def packages(version: str, cni: dict[str, str | Path]) -> list[Package]:
-    """What the repository of a minor has: the programs of one patch, and the tools that go with them."""
-    minor = version.rpartition(".")[0]
-    programs = {name: bundled("binary", name, version) for name in ("kubeadm", "kubelet", "kubectl")}
-    kubelet: dict[str, str | Path] = {
-        "usr/bin/kubelet": programs["kubelet"],
-        f"{UNITS}/kubelet.service": KUBELET,
-        "etc/default/kubelet": "KUBELET_EXTRA_ARGS=\n",
-        "var/lib/kubelet/.kubelet-keep": "",
-        "etc/kubernetes/manifests/.kubelet-keep": "",
-    }
-    needed = "iptables (>= 1.4.21), kubernetes-cni (>= 1.2.0), mount, util-linux"
-    kubeadm: dict[str, str | Path] = {
-        "usr/bin/kubeadm": programs["kubeadm"],
-        f"{UNITS}/kubelet.service.d/10-kubeadm.conf": DROP_IN,
-    }
-    return [
-        Package("kubeadm", f"{version}-1.1", kubeadm),
-        Package("kubelet", f"{version}-1.1", kubelet, needed, ["etc/default/kubelet"]),
-        Package("kubectl", f"{version}-1.1", {"usr/bin/kubectl": programs["kubectl"]}),
-        Package("cri-tools", f"{minor}.0-1.1", {"usr/share/doc/cri-tools/README": "No test runs crictl.\n"}),
-        Package("kubernetes-cni", f"{minor}.0-1.1", {**cni, "etc/cni/net.d/.kubernetes-cni-keep": ""}),
-    ]
 
 
 @pytest.fixture(scope="module")
