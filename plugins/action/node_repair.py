@@ -10,55 +10,108 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
+from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
-from ..module_utils._operations.repair.model import COPY, GENERATE, INSTALL, ISSUE, KUBELET, STATIC_PODS
+from ..module_utils._kubeadm import cluster_configuration
+from ..module_utils._operations.repair.model import BY_KUBEADM, COPY, GENERATE, INSTALL, ISSUE, RUNTIME
+from ..plugin_utils._inventory import extra_vars
+from ..plugin_utils._inventory.secret_text import HIDDEN
 from ..plugin_utils._operations.health import diagnosis, repair
-from ..plugin_utils._run import host, role_defaults, several_lines
+from ..plugin_utils._run import host, observed, role_defaults, several_lines
 from ..plugin_utils._run.control_plane import ControlPlanes
+from . import live_settings
 
 MODULE = "kubeops.cluster.node_repair"
+# Every diagnosis has packed this module already. To pack another one would take longer than to run it.
+READER = "kubeops.cluster.node_evidence"
+DEFAULTS: Mapping[str, Any] = {"stage": "", "components": [], "facts": {}, "differences": [], "peer": ""}
 
 
-class ActionModule(ActionBase):
+class ActionModule(live_settings.ActionModule):
     """Runs one stage on the task's host."""
 
+    BYPASS_HOST_LOOP = False
     _supports_check_mode = True
     _requires_connection = True
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the module's result."""
-        super().run(tmp, task_vars)
-        variables = task_vars or {}
+        ActionBase.run(self, tmp, task_vars)
+        variables, options = task_vars or {}, {**DEFAULTS, **self._task.args}
+        if options["stage"] == "settings":
+            return self._settings(options["peer"], variables)
         here = host.of_task(self, {**variables, **role_defaults.resolved(variables)})
-        options = {"stage": "", "components": [], "differences": [], "peer": "", **self._task.args}
+        stage = self._compare if options["stage"] == "compare" else self._change
         try:
-            if options["stage"] == "export":
-                raise KubeopsError("the stage export would return keys", fix="run the playbook repair_cluster")
-            if parts := repair.parts(here, options["components"]):
-                compared = self._execute_module("kubeops.cluster.node_compare", {"parts": parts}, task_vars=variables)
-                options["differences"] = repair.differences_of(compared, options["components"])
-            options["content"] = _content(here, ControlPlanes(self, variables), options)
+            return several_lines.shown(stage(here, options, variables))
         except KubeopsError as error:
             return several_lines.shown({"failed": True, **failure(error)})
-        return several_lines.shown(dict(self._execute_module(MODULE, options, task_vars=variables)))
+
+    def _settings(self, peer: str, variables: Mapping[str, Any]) -> dict[str, Any]:
+        """The result of live_settings, without its warnings about what create_cluster would change.
+
+        With no_log, it also has the peer's reference, which saves a call for each node that is compared.
+        """
+        result: dict[str, Any] = {"changed": False, "observed_at": clock.now().timestamp()}
+        peer_first = ControlPlanes(self, {**variables, observed.LIVE: {"control_plane": peer}})
+        name, answer = peer_first.run(READER, {"read": "live"})
+        result.update(kept={}, manual={}, pod_subnets=[], idle_windows=False, control_plane=name)
+        if name == peer and self._task.no_log:
+            result["reference"] = answer.get("content")
+        if name and answer.get("failed"):
+            return {**result, **answer}
+        try:
+            return {**result, **self._kept(answer["live"], variables)} if answer.get("live") else result
+        except ValueError as error:
+            return {**result, "failed": True, "msg": str(error)}
+
+    def _kept(self, live: Mapping[str, Any], variables: Mapping[str, Any]) -> dict[str, Any]:
+        found = live_settings.compare(live, variables)
+        kept = {name: live_settings.facts(own, extra_vars.current()) for name, own in found.kept.items()}
+        encrypted = self._encrypted(variables, found.kept)
+        hidden = {name: {key: HIDDEN if key in encrypted else own[key] for key in own} for name, own in kept.items()}
+        live_settings.show(hidden)
+        self._warn_of_rename(cluster_configuration.cluster_name(live["cluster"]), variables)
+        told = {name: live.get(name) for name in live_settings.TOLD}
+        return {"kept": kept, "manual": found.manual, "as_stored": found.as_stored, "encrypted": encrypted, **told}
+
+    def _compare(self, here: host.Host, options: Mapping[str, Any], variables: dict[str, Any]) -> dict[str, Any]:
+        components, facts = options["components"], dict(options["facts"])
+        if RUNTIME in components:
+            facts.update(self._execute_module(READER, {"read": "runtime"}, task_vars=variables).get("facts", {}))
+        here = repair.with_facts(here, facts)
+        content: dict[str, Any] = {"components": components, "parts": repair.parts(here, components)}
+        if not BY_KUBEADM.isdisjoint(components):
+            reference = here.live.get("reference") or _reference(ControlPlanes(self, variables), options["peer"])
+            content.update(_for_kubeadm(here, reference))
+        return dict(self._execute_module(READER, {"read": "differences", "content": content}, task_vars=variables))
+
+    def _change(self, here: host.Host, options: Mapping[str, Any], variables: dict[str, Any]) -> dict[str, Any]:
+        if options["stage"] == "export":
+            raise KubeopsError("the stage export would return keys", fix="run the playbook repair_cluster")
+        content = _content(here, ControlPlanes(self, variables), options)
+        return dict(self._execute_module(MODULE, {**options, "content": content}, task_vars=variables))
 
 
 def _content(here: host.Host, nodes: ControlPlanes, options: Mapping[str, Any]) -> dict[str, Any]:
     written = options["differences"] if options["stage"] == "write" and not nodes.check_mode else ()
     generates = any(one["remedy"] in (ISSUE, GENERATE) for one in written)
-    generates = generates or not {KUBELET, *STATIC_PODS}.isdisjoint(options["components"])
     copies = [_copy(nodes, one) for one in written if one["remedy"] in (COPY, INSTALL)]
     return {
-        "group": diagnosis.group(here),
-        "settings": repair.settings(here),
-        "peer": _reference(nodes, options["peer"]) if generates and options["peer"] else {},
+        **_for_kubeadm(here, _reference(nodes, options["peer"]) if generates else {}),
         "copies": {path: file for several in copies for path, file in several.items()},
     }
 
 
+def _for_kubeadm(here: host.Host, reference: Mapping[str, Any]) -> dict[str, Any]:
+    return {"group": diagnosis.group(here), "settings": repair.settings(here), "peer": reference}
+
+
 def _reference(nodes: ControlPlanes, peer: str) -> Any:
-    answer = nodes.run_on(peer, MODULE, {"stage": "export"})
+    if not peer:
+        return {}
+    answer = nodes.run_on(peer, READER, {"read": "reference"})
     if answer.get("failed"):
         raise KubeopsError(f"the cluster's settings cannot be read on {peer}", str(answer.get("msg")), "run again")
     return answer["content"]

@@ -18,7 +18,7 @@ description:
     CNI configuration.
   - On a control plane node whose API server is ready, it also reads Nodes, system pods, certificate signing requests
     and Services without endpoints.
-  - Every check has a timeout of a few seconds. The module returns no secrets and changes nothing.
+  - Every check has a timeout of a few seconds. The evidence contains no secrets. The module changes nothing.
 extends_documentation_fragment: kubeops.cluster.attributes.reads
 options:
   peers:
@@ -60,6 +60,21 @@ options:
     elements: str
     default: []
     version_added: 1.2.0
+  read:
+    description:
+      - What to read. The action plugin of M(kubeops.cluster.node_repair) uses all values but V(evidence).
+      - V(reference) is the stored configuration and the manifests of a healthy control plane node. V(live) adds what
+        M(kubeops.cluster.live_settings) reads. Both can contain secrets.
+      - V(runtime) is the facts about the container runtime. V(differences) compares the files of failing components.
+    type: str
+    choices: [evidence, live, reference, runtime, differences]
+    default: evidence
+    version_added: 1.2.0
+  content:
+    description: With O(read=differences), the components and their settings. The action plugin sets it.
+    type: dict
+    default: {}
+    version_added: 1.2.0
 """
 
 EXAMPLES = r"""
@@ -76,19 +91,78 @@ evidence:
       C(memory), C(peers), C(unfinished), C(cluster), C(clock_offset), C(large_files), C(set_aside), C(survey),
       C(uptime), C(held). A part
       that cannot be read is V(null), with the reason in C(notes).
-  returned: always
+  returned: with O(read=evidence)
   type: dict
 """
 
+from contextlib import suppress
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
+from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
-from ..module_utils._health.diagnosis import node
-from ..module_utils._operations.repair import survey
 
+# Ansible packs each module once in a run, which takes longer than most calls. So all of the diagnosis reads through
+# this module, and each function imports only its own code.
+# ruff: noqa: PLC0415
+
+
+def evidence(module: AnsibleModule) -> dict[str, Any]:
+    """The symptoms."""
+    from ..module_utils._health.diagnosis import node
+    from ..module_utils._operations.repair import survey
+
+    runner, options = Runner(module), module.params
+    found = node.collect(runner, options, survey=lambda: survey.collect(runner, options["group"], options["endpoint"]))
+    return {"evidence": found}
+
+
+def live(module: AnsibleModule) -> dict[str, Any]:
+    """The settings of the running cluster, and this node's reference if it can be read."""
+    from ..module_utils._kubeadm import live_settings_probe
+
+    found = {"live": live_settings_probe.probe(Runner(module))}
+    with suppress(KubeopsError, OSError):  # a comparison that needs it asks again, and reports the error
+        found.update(of_peer(module))
+    return found
+
+
+def of_peer(_module: AnsibleModule) -> dict[str, Any]:
+    """What another node's files are generated from."""
+    from ..module_utils._operations.repair import reference
+
+    return {"content": reference.read()}
+
+
+def runtime(module: AnsibleModule) -> dict[str, Any]:
+    """The facts that the runtime's configuration depends on, and that are too slow to read on every node."""
+    from ..module_utils._health.node_facts import probe_node
+
+    return {"facts": probe_node(Runner(module), ("arch", "binaries", "runtime"))}
+
+
+def differences(module: AnsibleModule) -> dict[str, Any]:
+    """How files differ from what they should be."""
+    from ..module_utils._operations.repair import comparison
+
+    return comparison.compare(module, module.params["content"], code_of)
+
+
+def code_of(name: str) -> Any:
+    """The code of a module that writes a component's files. Ansible sends only what an import statement names."""
+    if name == "load_balancer":
+        from ..module_utils._modules import load_balancer
+
+        return load_balancer
+    from ..module_utils._modules import cni_bridge, managed_files, node_settings
+
+    return {"cni_bridge": cni_bridge, "managed_files": managed_files, "node_settings": node_settings}[name]
+
+
+READS = {"evidence": evidence, "live": live, "reference": of_peer, "runtime": runtime, "differences": differences}
 PEER: dict[str, Any] = {
     "host": {"type": "str", "required": True},
     "address": {"type": "str", "required": True},
@@ -100,19 +174,15 @@ OPTIONS: dict[str, Any] = {
     "group": {"type": "str", "choices": ["control_plane", "workers"]},
     "endpoint": {"type": "str", "default": ""},
     "earlier": {"type": "list", "elements": "str", "default": []},
+    "read": {"type": "str", "choices": list(READS), "default": "evidence"},
+    "content": {"type": "dict", "default": {}},
 }
-
-
-def observe(module: AnsibleModule) -> dict[str, Any]:
-    """Return the module's result."""
-    runner, options = Runner(module), module.params
-    found = node.collect(runner, options, survey=lambda: survey.collect(runner, options["group"], options["endpoint"]))
-    return {"changed": False, "evidence": found}
 
 
 def main() -> None:
     """Parse options and run."""
-    run_module(AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True), observe)
+    module = PrivateModule(OPTIONS, supports_check_mode=True)
+    run_module(module, lambda given: {"changed": False, **READS[given.params["read"]](given)})
 
 
 if __name__ == "__main__":

@@ -13,7 +13,8 @@ short_description: Compare and restore the files of a failing node (internal)
 version_added: 1.2.0
 author: kubeops.cluster contributors (@kubeops)
 description:
-  - The stages of C(repair_cluster). C(diagnose_cluster) uses the stage V(compare).
+  - The stages of C(repair_cluster). C(diagnose_cluster) uses the stages V(settings) and V(compare), which the action
+    plugin runs with M(kubeops.cluster.node_evidence).
   - It needs no API server. It never generates a CA or a shared key. Replaced files are kept in
     C(/var/lib/kubeops/backups).
 extends_documentation_fragment:
@@ -21,18 +22,24 @@ extends_documentation_fragment:
 options:
   stage:
     description:
+      - V(settings) returns the same as M(kubeops.cluster.live_settings). With C(no_log), it adds the manifests and
+        the stored configuration of O(peer) for V(compare).
       - V(compare) lists how the files of O(components) differ from what they should be. V(write) removes
         O(differences). V(restart) restarts what needs it, and waits until the node works.
       - V(objects) restores the API objects of kubeadm and the API server.
       - V(export) is for the action plugin, which reads O(content) from a healthy node with it.
     type: str
     required: true
-    choices: [compare, write, restart, objects, export]
+    choices: [settings, compare, write, restart, objects, export]
   components:
     description: The components to compare.
     type: list
     elements: str
     default: []
+  facts:
+    description: With O(stage=compare), the facts in the node's evidence.
+    type: dict
+    default: {}
   differences:
     description: The differences that the diagnosis has found to be causes.
     type: list
@@ -83,50 +90,26 @@ from functools import cache, partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
-from ..module_utils._core import side_by_side
-from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan, Step
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, config, journal, logs, safety
-from ..module_utils._operations.repair import act, installed, objects, survey, wanted
+from ..module_utils._kubeadm import config, journal, safety
+from ..module_utils._operations.repair import act, objects, wanted
 from ..module_utils._operations.repair.model import Difference
 
 LOCK_SECONDS = 60.0
-SETTINGS = {"cluster": {"type": "dict", "options": argspec.CLUSTER}, "node": {"type": "dict", "options": argspec.NODE}}
 
 
 def settings(module: AnsibleModule) -> wanted.Wanted:
     """What kubeadm would write here."""
-    content = module.params["content"]
-    if not content["settings"]:
-        raise KubeopsError("the cluster's version is unknown", fix="set kubeops_version in the inventory")
-    checked = ArgumentSpecValidator(SETTINGS).validate(content["settings"])
-    if checked.error_messages:
-        raise KubeopsError("the inventory is not valid", "; ".join(checked.error_messages), "correct these variables")
-    given = checked.validated_parameters
-    cluster, node = argspec.cluster(given["cluster"]), argspec.node(given["node"])
-    return wanted.Wanted(Runner(module), cluster, node, content["peer"], content["group"] == "control_plane")
+    return wanted.of(Runner(module), module.params["content"])
 
 
 def differences(module: AnsibleModule) -> list[Difference]:
     """Those of the option."""
     return [Difference(**one) for one in module.params["differences"]]
-
-
-def compare(module: AnsibleModule) -> dict[str, Any]:
-    """The action plugin has compared this collection's own files; they only get their age here."""
-    names = module.params["components"]
-    found, errors = side_by_side.read({
-        "installed": lambda: list(installed.changes(installed.recorded(Runner(module), survey.cni_plugins()), names)),
-        "kubeadm": lambda: list(settings(module).differences(names)),
-    })  # fmt: skip
-    every = survey.dated([*differences(module), *(one for part in found.values() for one in part or ())])
-    shown = [logs.entry(0, text)["text"] for text in errors.values()]
-    return {"changed": False, "differences": [one.as_dict() for one in every], "errors": shown}
 
 
 def write(module: AnsibleModule) -> dict[str, Any]:
@@ -161,15 +144,15 @@ def restore_objects(module: AnsibleModule) -> dict[str, Any]:
 
 
 def export(module: AnsibleModule) -> dict[str, Any]:
-    """The files for one difference, or else the cluster's settings."""
-    asked = differences(module)
-    return {"changed": False, "content": act.export(asked[0]) if asked else wanted.reference()}
+    """The files for one difference."""
+    return {"changed": False, "content": act.export(differences(module)[0])}
 
 
-STAGES = {"compare": compare, "write": write, "restart": restart, "objects": restore_objects, "export": export}
+STAGES = {"write": write, "restart": restart, "objects": restore_objects, "export": export}
 OPTIONS: dict[str, Any] = {
-    "stage": {"type": "str", "required": True, "choices": list(STAGES)},
+    "stage": {"type": "str", "required": True, "choices": ["settings", "compare", *STAGES]},
     "components": {"type": "list", "elements": "str", "default": []},
+    "facts": {"type": "dict", "default": {}},
     "differences": {"type": "list", "elements": "dict", "default": []},
     "peer": {"type": "str", "default": ""},
     "content": {"type": "dict", "default": {}},

@@ -29,8 +29,8 @@ they then share one cluster. The output of each run on a cluster is kept in .bui
 
 KUBEOPS_E2E_VERSIONS     the Kubernetes version, which is the target of an upgrade (the newest of the bundle)
 KUBEOPS_E2E_KEEP         leave the last nodes in the lab "bench"
-KUBEOPS_BENCH_LAB        changes, idle, rotate_ca: use and change the cluster of this lab instead of creating one
-KUBEOPS_BENCH_VARIABLES  changes, idle, rotate_ca: extra variables of that cluster, as JSON
+KUBEOPS_BENCH_LAB        changes, diagnosis, idle, rotate_ca: use and change this lab's cluster instead of a new one
+KUBEOPS_BENCH_VARIABLES  changes, diagnosis, idle, rotate_ca: extra variables of that cluster, as JSON
 KUBEOPS_BENCH_ROUNDS     create, idle, plan_upgrade: rounds, of which the median counts (3)
 KUBEOPS_BENCH_WORKERS    growth: numbers of workers (2,8,25)
 KUBEOPS_BENCH_HOSTS      scale: numbers of hosts (10,100,1000)

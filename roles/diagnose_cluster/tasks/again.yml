@@ -7,5 +7,5 @@
   vars: {ansible_become: false}
   run_once: true
 
-- name: Find the symptoms again
-  ansible.builtin.import_tasks: collect.yml
+- name: Inspect the hosts again
+  ansible.builtin.import_tasks: inspect.yml

@@ -33,7 +33,3 @@
       probed: __diagnose_cluster_paths
   register: __diagnose_cluster_suspects
   run_once: true
-
-- name: Look again while hosts are starting
-  ansible.builtin.include_tasks: again.yml
-  when: __diagnose_cluster_suspects.waits_until | length > 0

@@ -4,6 +4,14 @@
   ansible.builtin.import_role: {name: kubeops.cluster.diagnose_cluster, tasks_from: inspect, rolespec_validate: false}
   vars: {__diagnose_cluster_repairing: true}
 
+- name: Observe the node
+  kubeops.cluster.node_facts:
+  timeout: 120
+  when: __diagnose_cluster_suspects.settings and inventory_hostname in __diagnose_cluster_suspects.facts
+  ignore_unreachable: true
+  # The other nodes must still be repaired.
+  failed_when: false
+
 - name: Plan the repair
   kubeops.cluster.role_plan:
     function: health/repair.py:plan

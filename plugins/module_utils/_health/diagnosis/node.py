@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import re
 import threading
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
@@ -22,6 +22,7 @@ from ..._etcd.gateway import first_answer
 from ..._host import reboot, static_pods
 from ..._host.runtime import cri
 from ..._host.systemd import hold
+from ..._kube.api import API_SERVER_MANIFEST
 from ..._kubeadm import generate, journal, kubelet_settings, logs, own_etcd
 from ..._kubeadm.output import redact
 from ..._network.reachability import probe_reachability
@@ -29,11 +30,11 @@ from ..._pki import check, load, policy
 from ..node_facts import probe_node
 from ..upgrade.node import CERTIFICATES
 from ..upgrade.settings import yaml_scalar
-from . import cluster, containers, disk, network
+from . import containers, disk, network
 
 SECTIONS = (
     "hostname", "container", "time", "cgroup", "swap", "sysctls", "disk", "runtime", "services", "memory_mib",
-    "kubernetes",
+    "kubernetes", "load_balancer",
 )  # fmt: skip
 UNITS = ("kubelet", "containerd", "crio", "docker", "cri-docker", "etcd", "haproxy", "keepalived")
 JOURNAL_LINES = "1000"
@@ -73,7 +74,7 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
         "memory": lambda: memory(files.read_text("/proc/meminfo") or ""),
         "peers": lambda: probe_reachability(peers, [], [], REACH_SECONDS)["peers"],
         "unfinished": lambda: {name: redact(text) for name, text in journal.unfinished().items()},
-        "cluster": lambda: cluster.collect(options.get("earlier", ())),
+        "cluster": lambda: _cluster(options.get("earlier", ())),
     }
     found, notes = side_by_side.read(parts)
     reference = options["reference_time"]
@@ -82,6 +83,15 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
         "clock_offset": round(now - reference, 1) if reference else 0.0,
         "notes": {name: logs.redacted(text)[: logs.WIDTH] for name, text in notes.items()},
     }
+
+
+def _cluster(earlier: Sequence[str]) -> dict[str, Any]:
+    """A node compiles every import in each call, and workers do not need this one."""
+    if files.read_text(API_SERVER_MANIFEST) is None:
+        return {}
+    from . import cluster  # noqa: PLC0415
+
+    return cluster.collect(earlier)
 
 
 def _logs(runner: Runner, now: float) -> dict[str, list[dict[str, Any]]]:

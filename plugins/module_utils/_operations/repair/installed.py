@@ -6,12 +6,14 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import os
 from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 
 from ..._core import files
 from ..._core.runner import Runner
+from ..._health.diagnosis.leaked_addresses import configurations
 from ..._host.bundle import index
 from .model import EMPTY, HAPROXY, INSTALL, KEEPALIVED, KUBELET, MISSING, NETWORK, RUNTIME, TOOLS, Difference
 
@@ -52,6 +54,18 @@ def recorded(runner: Runner, plugins: Collection[str]) -> dict[str, str]:
         for path, digest in found.items()
         if Path(path).name in (*COMPONENTS, *plugins) and (_is_program(path) or "/systemd/system/" in path)
     }
+
+
+def cni_plugins() -> list[str]:
+    """The binaries that the active CNI configuration names. A runtime uses the first file, and adds loopback."""
+    text = "".join(files.read_text(str(path)) or "" for path in configurations()[:1])
+    try:
+        network = json.loads(text)
+        parts = [part for one in network.get("plugins", [network]) for part in (one, one.get("ipam", {}))]
+        names = [str(part["type"]) for part in parts if "type" in part]
+    except (ValueError, AttributeError, TypeError):
+        names = []
+    return ["loopback", *names, *(("bridge", "host-local") if "flannel" in names else ())]
 
 
 def damage(runner: Runner, checksums: Mapping[str, str]) -> Iterator[Difference]:

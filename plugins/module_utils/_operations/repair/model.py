@@ -33,6 +33,16 @@ NEEDS: Mapping[str, tuple[str, ...]] = {
     NETWORK: (RUNTIME, KUBELET),
     TOOLS: (),
 }
+# The steps of create_cluster that write each component's files.
+STEPS_OF: Mapping[str, tuple[str, ...]] = {
+    RUNTIME: ("container_runtime_files",),
+    KUBELET: ("kubelet_unit",),
+    HAPROXY: ("load_balancer",),
+    KEEPALIVED: ("load_balancer",),
+    NETWORK: ("bridge", "kernel"),
+}
+# The components whose files kubeadm writes.
+BY_KUBEADM = frozenset((KUBELET, *STATIC_PODS))
 
 COPY = "copy"  # a file that all nodes share, from another node
 INSTALL = "install"  # a file of a package or bundle, from a node that has it with the recorded checksum

@@ -9,11 +9,10 @@ import json
 import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, files, http, paths
+from ..._core import files, http, paths
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._etcd import service_data
@@ -27,6 +26,7 @@ from ..._kubeadm import journal, kubelet_settings, local_health, lost_manifests,
 from ..._network.cni import bridge
 from ..._network.load_balancer.model import CHECK_SCRIPT, FIRST_STATES, HAPROXY_CONFIG, KEEPALIVED_CONFIG
 from . import credentials, installed
+from .ages import age, dated
 from .model import (
     API_SERVER,
     APPLY,
@@ -74,7 +74,7 @@ def collect(runner: Runner, group: str, endpoint: str) -> dict[str, Any]:
     if not group or not established():
         return {}
     pods = expected_pods(group)
-    checksums = installed.recorded(runner, cni_plugins())
+    checksums = installed.recorded(runner, installed.cni_plugins())
     damage = [
         *_written_files(),
         *installed.damage(runner, checksums),
@@ -162,36 +162,14 @@ def environment(runner: Runner) -> dict[str, str]:
 
 def _missing_plugins() -> dict[str, str]:
     """The runtime notices that only when it starts a pod. containerd 2 can do without loopback."""
-    missing = [name for name in cni_plugins()[1:] if not any(Path(root, name).exists() for root in PLUGIN_DIRECTORIES)]
+    plugins = installed.cni_plugins()[1:]
+    missing = [name for name in plugins if not any(Path(root, name).exists() for root in PLUGIN_DIRECTORIES)]
     return {NETWORK: f"lacks the plugin {missing[0]}"} if missing else {}
 
 
 def pending() -> list[str]:
     """The components whose files a repair has written."""
     return [name for name in (files.read_text(PENDING) or "").splitlines() if name in NEEDS]
-
-
-def age(path: str) -> int:
-    """Seconds since the file changed, also by a rename or a copy that kept its times; 0 if it does not exist."""
-    return max(1, int(clock.now().timestamp() - os.lstat(path).st_ctime)) if os.path.lexists(path) else 0
-
-
-def dated(differences: Iterable[Difference]) -> list[Difference]:
-    """The differences with their age."""
-    return [replace(one, age=age(one.path)) for one in differences]
-
-
-def cni_plugins() -> list[str]:
-    """The binaries that the active CNI configuration names. A runtime uses the first file, and adds loopback."""
-    first = sorted(path for path in Path(CONFIGURATIONS).glob("*") if path.name.endswith(SUFFIXES))[:1]
-    text = "".join(files.read_text(str(path)) or "" for path in first)
-    try:
-        network = json.loads(text)
-        parts = [part for one in network.get("plugins", [network]) for part in (one, one.get("ipam", {}))]
-        names = [str(part["type"]) for part in parts if "type" in part]
-    except (ValueError, AttributeError, TypeError):
-        names = []
-    return ["loopback", *names, *(("bridge", "host-local") if "flannel" in names else ())]
 
 
 def _any_ours(names: Iterable[str]) -> bool:

@@ -15,6 +15,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+
 from ..._core import files, paths, simple_yaml
 from ..._core.errors import KubeopsError, Unreadable
 from ..._core.runner import Runner
@@ -22,8 +24,8 @@ from ..._etcd import initial_flags
 from ..._health.verify.judge import bracket
 from ..._host import static_pods
 from ..._kube import static_pod
-from ..._kube.api import object_path
 from ..._kubeadm import (
+    argspec,
     by_hand,
     cluster_configuration,
     command,
@@ -34,34 +36,31 @@ from ..._kubeadm import (
     logs,
     lost_manifests,
 )
-from ..._kubeadm.privileged import privileged
-from ..._kubeadm.probe import own_node_name
 from ..._pki import load
 from .credentials import PHASES, SHARED
 from .model import API_SERVER, ETCD, GENERATE, KUBELET, STATIC_PODS, Difference, data_directory, lost
 
 LINES_SHOWN, LINE_WIDTH = 2, 160
+_SETTINGS = {"cluster": {"type": "dict", "options": argspec.CLUSTER}, "node": {"type": "dict", "options": argspec.NODE}}
 _IDENTITY = ("hostname-override", "cloud-provider", "provider-id", "root-dir")
 _PRIVATE = re.compile(r"(?i)^((?:- )?value:|.*?(?:token|secret|passw|credential)[\w-]*[=:]).*")
 
 
-def reference() -> dict[str, Any]:
-    """On a healthy control plane node: the cluster's settings, and this node's manifests. They may contain secrets."""
-    with privileged() as api:
-        stored = {
-            key: ((api.get(object_path("configmaps", name, "kube-system")) or {}).get("data") or {}).get(key, "")
-            for name, key in (("kubeadm-config", "ClusterConfiguration"), ("kubelet-config", "kubelet"))
-        }
-    return {
-        "documents": list(stored.values()) if all("\nkind: " in text for text in stored.values()) else [],
-        "manifests": {name: static_pods.manifest_text(name) for name in STATIC_PODS},
-        "name": own_node_name(),
-    }
+def of(runner: Runner, content: Mapping[str, Any]) -> Wanted:
+    """What kubeadm would write here. content: the option that the action node_repair sets."""
+    if not content["settings"]:
+        raise KubeopsError("the cluster's version is unknown", fix="set kubeops_version in the inventory")
+    checked = ArgumentSpecValidator(_SETTINGS).validate(content["settings"])
+    if checked.error_messages:
+        raise KubeopsError("the inventory is not valid", "; ".join(checked.error_messages), "correct these variables")
+    given = checked.validated_parameters
+    cluster, node = argspec.cluster(given["cluster"]), argspec.node(given["node"])
+    return Wanted(runner, cluster, node, content["peer"], content["group"] == "control_plane")
 
 
 @dataclass(frozen=True)
 class Wanted:
-    """peer: a healthy node's reference(). It counts before the inventory, which may have changes that are not due."""
+    """peer: a healthy node's reference.read(). It counts before the inventory, whose changes may not be due."""
 
     runner: Runner
     cluster: config.Cluster

@@ -14,7 +14,7 @@ from ....module_utils._core import clock
 from ....module_utils._core.errors import Refusal
 from ....module_utils._health.system_objects.model import ADMIN
 from ....module_utils._operations.repair import model
-from ....module_utils._operations.repair.model import APPLY, GENERATE, ISSUE, Difference
+from ....module_utils._operations.repair.model import APPLY, GENERATE, ISSUE, STEPS_OF
 from ..._rules.diagnosis import booting, differences, rank
 from ..._rules.diagnosis.model import Evidence
 from ..._run import observed
@@ -25,21 +25,11 @@ from ..._run.step import Steps, on_demand
 from ..create import cluster, container_runtime, control_plane, kubernetes_packages, load_balancer, node_prep
 from . import diagnosis
 
-# The steps of create_cluster that write each component's files.
-STEPS_OF: Mapping[str, tuple[str, ...]] = {
-    model.RUNTIME: ("container_runtime_files",),
-    model.KUBELET: ("kubelet_unit",),
-    model.HAPROXY: ("load_balancer",),
-    model.KEEPALIVED: ("load_balancer",),
-    model.NETWORK: ("bridge", "kernel"),
-}
 _CREATION: Steps = {
     name: step
     for file in (cluster, container_runtime, kubernetes_packages, load_balancer, node_prep)
     for name, step in file.STEPS.items()
 }
-# Steps with these actions do not say that a file or a setting is wrong.
-_NO_DIFFERENCE = ("enable", "start", "reload", "restart", "daemon-reload", "set attributes", "ready", "remove_route")
 
 
 def suspects(
@@ -47,7 +37,7 @@ def suspects(
 ) -> dict[str, Any]:
     """components: what to compare, by host. settings: whether the run needs the settings of the cluster.
 
-    facts: the hosts whose facts it needs. peer: the control plane node to take the settings from.
+    facts: the hosts whose facts a repair needs. peer: the control plane node to take the settings from.
     waits_until: empty unless the hosts must be inspected again; the input is that of the previous inspection.
     """
     seen = diagnosis.gathered(host, collected, probed)
@@ -71,10 +61,16 @@ def suspects(
 
 def settings(host: Host) -> dict[str, Any]:
     """What the inventory tells kubeadm; empty without the variables of the roles, or without a version."""
-    if "control_plane_version" not in host.variables or not host.get("kubeops_version"):
+    if not host.get("kubeops_version") or "control_plane_version" not in host.variables:
         return {}
     worker = {} if host.name in host.group("control_plane") else {"node": control_plane.node_of(host, "worker")}
     return {**control_plane.documents(host), **worker}
+
+
+def with_facts(host: Host, facts: Mapping[str, Any]) -> Host:
+    """The host as if node_facts had returned these facts."""
+    variables: Any = host.variables  # ChainMap wants mutable mappings, but only reads them here
+    return replace(host, variables=ChainMap({"ansible_facts": {observed.FACT: observed.stamped(facts)}}, variables))
 
 
 def _options(host: Host, step: str) -> Mapping[str, Any] | None:
@@ -83,31 +79,15 @@ def _options(host: Host, step: str) -> Mapping[str, Any] | None:
         return None
     runtime = host.node.get("runtime") or {}
     if step == "container_runtime_files" and runtime.get("configured") and not runtime.get("managed"):
-        facts = {**host.node, "runtime": {**runtime, "managed": True, "drop_ins": "imported"}}
-        variables: Any = host.variables  # ChainMap wants mutable mappings, but only reads them here
-        host = replace(host, variables=ChainMap({"ansible_facts": {observed.FACT: facts}}, variables))
+        host = with_facts(host, {**host.node, "runtime": {**runtime, "managed": True, "drop_ins": "imported"}})
     return _CREATION[step].options(host)
 
 
 def parts(host: Host, components: Collection[str]) -> list[dict[str, Any]]:
-    """The option of node_compare for these components."""
+    """The steps of create_cluster that write these components' files, each with its module and options."""
     names = dict.fromkeys(name for component in components for name in STEPS_OF.get(component, ()))
     found = ({"name": name, "module": _CREATION[name].module, "options": _options(host, name)} for name in names)
     return [part for part in found if part["options"] is not None]
-
-
-def differences_of(compared: Result, components: Collection[str]) -> list[dict[str, Any]]:
-    """The result of node_compare as differences."""
-    found = []
-    for name, part in compared.get("parts", {}).items():
-        for step in (step for step in part.get("plan", ()) if step["action"] not in _NO_DIFFERENCE):
-            owners = [one for one, steps in STEPS_OF.items() if name in steps]
-            component = next((one for one in owners if one in step["target"]), owners[0])
-            target = f"the route to {step['target']}" if step["action"] == "replace_route" else step["target"]
-            problem = f"differs from the inventory ({step['reason']})"
-            if component in components:
-                found.append(Difference(target, problem, component, APPLY, damaged=False, source=name).as_dict())
-    return found
 
 
 def files(host: Host, *, due: Sequence[Result]) -> dict[str, Any] | None:
