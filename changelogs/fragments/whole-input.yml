@@ -16,3 +16,5 @@ bugfixes:
   - take_over_cluster - every previous version of ``group_vars/all.yml`` is kept.
   - DNS names can have underscores, and a Corefile can have blocks on one line. A change after which a name would not
     resolve is refused.
+  - create_cluster, rebuild_cluster - preflight refuses a version for the group ``etcd`` that ``kubeadm init`` would
+    reject, unless ``kubeops_ignore_preflight`` has ``ExternalEtcdVersion``.

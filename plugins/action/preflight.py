@@ -49,7 +49,7 @@ from ..plugin_utils._rules.inventory import (
 from ..plugin_utils._rules.inventory.rules_playbook import TEMPLATE_RULE, not_templated
 from ..plugin_utils._rules.inventory.rules_windows import WINDOWS, reachable
 from ..plugin_utils._rules.preflight import rules as node_rules
-from ..plugin_utils._rules.preflight import rules_kubespray
+from ..plugin_utils._rules.preflight import rules_etcd, rules_kubespray
 from ..plugin_utils._rules.preflight.model import Observed, Thresholds
 from ..plugin_utils._rules.preflight.targets import targets
 from ..plugin_utils._run import (
@@ -260,7 +260,7 @@ class ActionModule(OnceForAllHosts):
             groups[WINDOWS] = [host for host in groups[WINDOWS] if host not in groups[LEFT_ALONE]]
         broken: list[Finding] = []
         # These may use facts that are not known yet.
-        optional = rules_no_effect.OF_ROLES.keys() - {*OTHER_VARIABLES}
+        optional = {*rules_no_effect.OF_ROLES, *rules_etcd.VARIABLES} - {*OTHER_VARIABLES}
         names = optional.union(OTHER_VARIABLES)
         hosts = {host: self._host(variables, host, broken, names) for host in Inventory(groups, {}).hosts}
         broken = [finding for finding in broken if finding.variable not in optional]

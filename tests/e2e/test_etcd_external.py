@@ -9,6 +9,8 @@ from itertools import pairwise
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.releases import oldest_external_etcd
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion, numbers
 
 from .cluster import BUNDLE, FULL_ONLY, Cluster, Probe
 from .conftest import bundle_versions, own_lab
@@ -24,7 +26,7 @@ NODES = "e1:etcd,e2:etcd,e3:etcd,cp1:control_plane,cp2:control_plane,w1:workers"
 @pytest.fixture(scope="module")
 def external(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
     """With the oldest etcd of the bundle, so that there is one to come."""
-    cluster = make_cluster(own_lab("etcd"), version, NODES)
+    cluster = make_cluster(own_lab("etcd"), accepting(bundled_etcd(bundle_versions()[0]), version), NODES)
     cluster.extra_vars["etcd_kubernetes_version"] = bundle_versions()[0]
     foreseen = cluster.run("--check", "--diff")
     assert foreseen.rc == 0 and set(MEMBERS) <= set(foreseen.changed_hosts), foreseen.tail()
@@ -41,6 +43,15 @@ def bundled_etcd(kubernetes: str) -> str:
         and f"v{kubernetes}" in (file["kubernetes"] or f"v{kubernetes}")
     }
     return str(found)
+
+
+def accepting(etcd: str, version: str) -> str:
+    """The bundle's newest Kubernetes, up to this version, whose kubeadm accepts that external etcd."""
+    candidates = [one for one in bundle_versions() if numbers(one) <= numbers(version)]
+    fitting = [one for one in candidates if numbers(etcd) >= oldest_external_etcd(KubeVersion.parse(one))]
+    if not fitting:
+        pytest.skip(f"no kubeadm of the bundle up to {version} accepts etcd {etcd} as an external etcd")
+    return fitting[-1]
 
 
 def running_versions(cluster: Cluster) -> list[str]:

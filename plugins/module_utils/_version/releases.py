@@ -34,6 +34,9 @@ OLDEST = Minor(1, 33)
 CGROUP_V1_REFUSED_SINCE = Minor(1, 35)
 CONTAINERD_2_WANTED_SINCE = Minor(1, 34)
 CONTAINERD_2_REQUIRED_SINCE = Minor(1, 38)
+# The release data has the minimum external etcd of each minor's newest patch. These patches raised it, from this value
+# (MinExternalEtcdVersion in cmd/kubeadm/app/constants/constants.go, at the tags v1.33.5, v1.33.6, v1.34.1 and v1.34.2).
+ETCD_RAISED = {Minor(1, 33): (6, (3, 5, 11)), Minor(1, 34): (2, (3, 5, 21))}
 
 
 @dataclass(frozen=True)
@@ -142,6 +145,12 @@ def release(minor: Minor) -> Release | None:
 def floors(minor: Minor) -> Release:
     """The table's entry, or the nearest one where the minor is not in the table."""
     return KNOWN.floors(minor)
+
+
+def oldest_external_etcd(version: KubeVersion) -> tuple[int, ...]:
+    """The oldest external etcd that kubeadm init of this patch release accepts."""
+    raised_in, before = ETCD_RAISED.get(version.line, (0, ()))
+    return before if version.patch < raised_in else floors(version.line).etcd
 
 
 def supported(today: date) -> tuple[Minor, ...]:

@@ -9,6 +9,7 @@ from ....module_utils._core.finding import Finding
 from . import (
     rules_between,
     rules_cni,
+    rules_etcd,
     rules_installation,
     rules_local_balancer,
     rules_node,
@@ -24,6 +25,7 @@ RULES = (
     *rules_installation.RULES,
     *rules_between.RULES,
     *rules_cni.RULES,
+    *rules_etcd.RULES,
     *rules_vip.RULES,
     *rules_local_balancer.RULES,
     *rules_windows.RULES,
