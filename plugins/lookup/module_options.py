@@ -53,7 +53,7 @@ from ansible.errors import AnsibleError, AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
 from ..module_utils._core import saved_text
-from ..module_utils._core.errors import KubeopsError
+from ..module_utils._core.errors import KubeopsError, Refusal
 from ..plugin_utils._operations.registry import function
 from ..plugin_utils._run import inputs
 from ..plugin_utils._run.host import Host, Templated
@@ -70,7 +70,7 @@ class LookupModule(LookupBase):
         try:
             return [_plain(function(term)(host, **given) or {}) for term in terms]
         except KubeopsError as error:
-            raise AnsibleLookupError(str(error)) from None
+            raise AnsibleLookupError(_message(error)) from None
 
     def _host(self, variables: Mapping[str, Any]) -> Host:
         def find(path: str) -> str:
@@ -90,6 +90,12 @@ class LookupModule(LookupBase):
                 self._loader.cleanup_tmp_file(plain)
 
         return Host(Templated(self, variables), find, read)
+
+
+def _message(error: KubeopsError) -> str:
+    """A lookup has no result for the key rule, so the message names it."""
+    rule = error.rule if isinstance(error, Refusal) else ""
+    return f"Refused by rule {rule}: {error}" if rule and f"by rule {rule}" not in error.what else str(error)
 
 
 def _plain(options: Mapping[str, Any]) -> dict[str, Any]:
