@@ -7,6 +7,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: adopt_cluster
     playbook_needs: [all]
 
 - name: Adopt - write an inventory from a running cluster

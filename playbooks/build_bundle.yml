@@ -9,6 +9,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: build_bundle
     playbook_needs: []
 
 - name: Bundle - download Kubernetes, its tools and its images

@@ -10,6 +10,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: configure_awx
     ansible_become: false
     playbook_needs: []
 

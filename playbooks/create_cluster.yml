@@ -31,6 +31,11 @@
     - name: Given variables
       ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: given}
 
+    # With kubeops_joining, the importing playbook has already checked it.
+    - name: Check that the cluster is not stopped
+      ansible.builtin.import_tasks: common/tasks/refuse_stopped.yml
+      when: kubeops_joining is not defined
+
 - name: Variables - keep the cluster's values for unset variables
   hosts: >-
     {{ ['control_plane', 'workers', 'windows_workers', 'load_balancers', 'etcd']

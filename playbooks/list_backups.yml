@@ -6,6 +6,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: list_backups
     playbook_needs: ["{{ groups | kubeops.cluster.etcd_group }}"]
 
 - name: Backup - list the snapshots on the backup targets

@@ -7,6 +7,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: rehearse_upgrade
     playbook_needs: [control_plane]
     playbook_variables: [kubeops_version, rehearse_upgrade_version]
 

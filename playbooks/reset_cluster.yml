@@ -9,6 +9,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: reset_cluster
     playbook_needs: [control_plane, workers, windows_workers, etcd, load_balancers]
 
 - name: Lock

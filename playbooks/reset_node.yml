@@ -8,6 +8,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: reset_node
     playbook_needs: [control_plane, workers, windows_workers, etcd, load_balancers]
     playbook_hosts: [node]
 

@@ -9,6 +9,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: ship_backup
     playbook_needs: ["{{ groups | kubeops.cluster.etcd_group }}"]
 
 - name: Backup - upload a snapshot to the backup targets

@@ -7,6 +7,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: stop_cluster
     playbook_needs: [control_plane, workers, etcd]
     playbook_requires: [control_plane]
 

@@ -8,6 +8,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: verify_windows
     playbook_needs: [control_plane, windows_workers]
     playbook_requires: [control_plane]
 

@@ -195,7 +195,8 @@ class ActionModule(OnceForAllHosts):
         if not variables["groups"].get("all"):
             found = [*not_plain(inventories(), self._loader)] or found
         declared, here = BY_NAME.get(options["playbook"]) if run.selected else None, of_task(self, variables)
-        found += dict.fromkeys(run_inputs.findings(declared, here, variables)) if declared else []
+        found += dict.fromkeys(run_inputs.findings(declared, here, variables)) if declared and declared.shared else []
+        result["refuses_stopped"] = run.selected and (declared is None or declared.refuses_stopped)
         own_page = declared and REPORT in declared.shared and run_inputs.is_given(variables, REPORT)
         if own_page:
             found += filter(None, [report.replaced(str(here[REPORT]))])

@@ -175,6 +175,10 @@ report:
   returned: in the phase V(playbook)
   type: dict
   sample: {file: report.html, cluster: production}
+refuses_stopped:
+  description: Whether the playbook must refuse a cluster that C(stop_cluster) has stopped.
+  type: bool
+  returned: in the phase V(playbook)
 release_data:
   description: The date of the collection's Kubernetes release data, and its age.
   returned: in the phase V(inventory)

@@ -27,10 +27,13 @@ class Playbook:
 
     windows, unmanaged_windows: for a Windows worker that this collection installed, or another tool.
     inputs: the usual variables of a single run, in the order of the AWX survey. required: those that need an answer.
-    shared: this playbook's own name for each shared input. Such a playbook passes playbook_id to its first play.
+    shared: this playbook's own name for each shared input.
     role: the prefix of its own variables, if that is not its name.
     roles: other roles whose variables it reads, apart from playbook_inputs.SETTINGS.
     ignores: patterns for variables of those roles that have no effect on it. awx: it has a job template.
+    while_stopped: it may change a cluster that stop_cluster has stopped.
+
+    A playbook passes playbook_id to its first play if it has shared inputs, or does not refuse a stopped cluster.
     """
 
     name: str
@@ -45,6 +48,7 @@ class Playbook:
     roles: tuple[str, ...] = ()
     ignores: tuple[str, ...] = ()
     awx: bool = True
+    while_stopped: bool = False
 
     @property
     def prefixes(self) -> tuple[str, ...]:
@@ -64,6 +68,11 @@ class Playbook:
     def creates_nodes(self) -> bool:
         """Whether it runs the plays of create_cluster."""
         return {*CREATION} <= {*self.roles}
+
+    @property
+    def refuses_stopped(self) -> bool:
+        """Renewals do too: start_cluster starts the services before it renews a certificate, or asks for one."""
+        return self.effect != READS and not self.while_stopped
 
     @property
     def needs_approval_in_production(self) -> bool:
@@ -221,6 +230,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             ENCRYPTION_CONFIG: "rebuild_cluster_encryption_file",
         },
         roles=(*CREATION, "etcd_fetch"),
+        while_stopped=True,
     ),
     Playbook(
         "recover_certificates", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -270,11 +280,13 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             CONFIRM, "etcd_backup_controller_directory", "reset_cluster_snapshot_directory", "reset_cluster_snapshot",
         ),
         role="reset_node",
+        while_stopped=True,
     ),
     Playbook(
         "reset_node", DESTROYS, STANDARD, windows=HANDLES, unmanaged_windows=HANDLES,
         inputs=(NODE, CONFIRM),
         required=(NODE,),
+        while_stopped=True,
     ),
     Playbook(
         "restore_etcd", DESTROYS, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -309,6 +321,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         "start_cluster", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("start_cluster_timeout",),
         roles=(*RENEWAL, "renew_certificates"),
+        while_stopped=True,
     ),
     Playbook(
         "stop_cluster", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -316,6 +329,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             CONFIRM, "stop_cluster_power_off", "stop_cluster_backup", "stop_cluster_accept_unreachable",
             "stop_cluster_grace_period", "etcd_backup_controller_directory",
         ),
+        while_stopped=True,
     ),
     Playbook(
         "take_over_cluster", CHANGES, STANDARD, windows=REFUSES, unmanaged_windows=REFUSES,

@@ -26,7 +26,7 @@ def test_it_outranks_host_vars_on_linux_and_a_task_overrides_it_only_on_windows(
     ]
     first = str(paths.ROOT / "playbooks/common/inventory.yml")
     plays = [
-        {"import_playbook": first, "vars": {"playbook_needs": ["control_plane"]}},
+        {"import_playbook": first, "vars": {"playbook_id": "check_cluster", "playbook_needs": ["control_plane"]}},
         {"hosts": "all", "gather_facts": False, "tasks": tasks},
     ]
     (tmp_path / "play.yml").write_text(json.dumps(plays))

@@ -1,22 +1,35 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a stop and a start both need to know about the cluster's machines."""
+"""What a stop and a start both need to know about the cluster's machines, and the refusal of a stopped cluster."""
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from ....module_utils._core.errors import Refusal
+from ....module_utils._core import paths
+from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
+from ....module_utils._host.systemd import hold
 from ....module_utils._pki.expected_certificates import OPERATOR
 from ..._plan.decide import Change
+from ..._run import commands
+from ..._run.cluster_lock import LOGIN_FAILED
+from ..._run.control_plane import GROUP, ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost, Result
+from ..._run.step import Steps, procedure
 from ..create.control_plane import ETCD_CLIENT
 
 GROUPS = ("control_plane", "workers", "etcd", "load_balancers")
+HELD, RELEASED = "kubeops-held", "kubeops-released"
+# A shell command is faster than a module, and a new machine needs no Python for it. Such a machine prints nothing.
+PROBE = (
+    f"if [ -e {paths.KUBELET_CONF} ]; then "
+    f"if [ -e {hold.DROP_IN.format('kubelet')} ]; then echo {HELD}; else echo {RELEASED}; fi; fi"
+)
 
 
 def of_cluster(host: Host) -> list[str]:
@@ -54,3 +67,32 @@ def changes(stage: str, rows: Iterable[tuple[Sequence[str], str, str]]) -> list[
         for names, change, reason in rows
         for name in names
     ]
+
+
+def refuse_stopped(nodes: ControlPlanes, host: Host, _options: Result) -> Result:
+    """Refuse if stop_cluster has stopped every reachable control plane node. In a running cluster, one is asked.
+
+    So a machine that has missed the start blocks nothing, not even its own removal.
+    """
+    held = []
+    for name in sorted(host.group(GROUP), key=lambda one: one not in host["ansible_play_hosts"]):
+        try:
+            words = nodes.shell(name, shlex.join(["sh", "-c", PROBE])).split()
+        except KubeopsError as error:  # the playbook reports the host, if it needs it
+            if LOGIN_FAILED.search(error.seen):
+                break  # more attempts could lock the account
+            continue
+        if RELEASED in words:
+            return {}
+        held += [name] if HELD in words else []
+    if held:
+        raise Refusal(
+            "the cluster is stopped",
+            f"stop_cluster has stopped {some(held)}",
+            f"start it, then run this playbook again: {commands.of_run().playbook('start_cluster')}",
+            rule="power.stopped",
+        )
+    return {}
+
+
+STEPS: Steps = {"refuse_stopped": procedure("maintenance", refuse_stopped)}

@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Playbooks that change a cluster refuse one that stop_cluster has stopped."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.power import machines
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
+
+from tests.rehearsal import Rehearsal, playbook
+
+STEP = "power/machines.py:refuse_stopped"
+JOINED = "etc/kubernetes/kubelet.conf"
+HOLD = "etc/systemd/system/kubelet.service.d/90-kubeops-stopped.conf"
+FILES = {"running": [JOINED], "held": [JOINED, HOLD], "new": []}
+ERRORS = {"off": "No route to host", "denied": "Permission denied (publickey,password)"}
+
+
+class Machines:
+    """Runs the command on a directory for each host."""
+
+    def __init__(self, directory: Path, states: dict[str, str]) -> None:
+        self.directory, self.states, self.asked = directory, states, list[str]()
+
+    def shell(self, host: str, command: str) -> str:
+        self.asked.append(host)
+        if self.states[host] in ERRORS:
+            raise KubeopsError("unreachable", ERRORS[self.states[host]])
+        for name in FILES[self.states[host]]:
+            (self.directory / host / name).parent.mkdir(parents=True)
+            (self.directory / host / name).touch()
+        return subprocess.check_output(
+            ["sh", "-c", command.replace("/etc/", f"{self.directory}/{host}/etc/")], text=True
+        )
+
+
+@pytest.mark.parametrize(
+    ("states", "asked", "stopped"),
+    [
+        ("running running running", 1, ""),
+        ("held held held", 3, "cp1, cp2, cp3"),
+        ("off new held", 3, "cp3"),
+        ("held running running", 2, ""),
+        ("off running running", 2, ""),
+        ("new new new", 3, ""),
+        ("denied denied denied", 1, ""),
+    ],
+)
+def test_what_counts_as_stopped(tmp_path: Path, states: str, asked: int, stopped: str) -> None:
+    names = ["cp1", "cp2", "cp3"]
+    nodes: Any = Machines(tmp_path, dict(zip(names, states.split())))
+    host = Host({"groups": {"control_plane": names}, "ansible_play_hosts": names})
+    if stopped:
+        with pytest.raises(Refusal, match=rf"has stopped {stopped}\. Fix: .*kubeops.cluster.start_cluster"):
+            machines.refuse_stopped(nodes, host, {})
+    else:
+        machines.refuse_stopped(nodes, host, {})
+    assert len(nodes.asked) == asked
+
+
+@pytest.mark.parametrize(
+    ("name", "refused"),
+    [("rotate_ca", True), ("create_cluster", True), ("start_cluster", False), ("list_backups", False)],
+)
+def test_the_refusal_ends_the_run_before_the_lock(tmp_path: Path, name: str, refused: bool) -> None:
+    answers: Any = {"nodes/connections.py:keepalive": {"hosts": []}, STEP: {"failed": True}}
+    groups = {"control_plane": ["cp1", "cp2"], "workers": ["w1"]}
+    stage = Rehearsal(tmp_path, groups, answers=answers, roles=(), decisions=("preflight",))
+    done = stage.run_plays([playbook(name)])
+    called = [call.module for call in stage.calls]
+    assert (done.returncode != 0, called.count(STEP), called[-1] == STEP) == (refused, refused, refused), done.stdout
+    assert not refused or "nodes/maintenance.py:lock" not in called
