@@ -9,3 +9,5 @@ minor_changes:
   - create_cluster - new clusters have graceful node shutdown, also on nodes with unattended-upgrades. Existing clusters
     keep their settings.
   - node_drain - add the state ``settled``, which only waits for the conditions of ``wait_for``.
+bugfixes:
+  - create_cluster - start the stopped kubelet of a node that has joined, unless ``stop_cluster`` has stopped it.

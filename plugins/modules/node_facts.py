@@ -267,10 +267,12 @@ ansible_facts:
           returned: always
           sample: {name: containerd, version: 2.1.4, socket: /run/containerd/containerd.sock, live: true, managed: true}
         services:
-          description: systemd units of interest.
+          description:
+            - systemd units of interest.
+            - The kubelet's C(state) is V(running) (also in a crash loop), V(down), or V(held) by C(stop_cluster).
           type: dict
           returned: always
-          sample: {kubelet: {active: true, enabled: true}}
+          sample: {kubelet: {active: true, enabled: true, state: running}}
         installation:
           description:
             - The kubelet's systemd C(unit), the C(config) file that it reads, and the files of kubeadm that it does not

@@ -29,6 +29,7 @@ from .._host.kernel import probe as kernel
 from .._host.kernel.swap import fstab_swaps
 from .._host.runtime import ownership
 from .._host.runtime.model import RUNTIMES
+from .._host.systemd import hold
 from .._host.systemd.probe import read_units
 from .._kubeadm import graceful_shutdown, installation
 from .._kubeadm.probe import probe_kubernetes
@@ -261,9 +262,10 @@ def _binary(runner: Runner, name: str, path: str) -> dict[str, str | None]:
     return {"path": path, "version": parse.program_version(name, result.stdout + result.stderr)}
 
 
-def _services(runner: Runner) -> dict[str, dict[str, bool | None]]:
+def _services(runner: Runner) -> dict[str, dict[str, Any]]:
     units = read_units(runner, SERVICES)
-    return {name: {"active": unit.active, "enabled": unit.enabled} for name, unit in units.items()}
+    found = {name: {"active": unit.active, "enabled": unit.enabled} for name, unit in units.items()}
+    return {**found, "kubelet": {**found["kubelet"], "state": hold.state(units["kubelet"])}}
 
 
 def _runtime(runner: Runner) -> dict[str, Any]:

@@ -32,6 +32,7 @@ ORDER = (
     "bundle",
     "kubernetes_packages",
     "kubelet_unit",
+    "stopped_kubelet",
     "load_balancer_firewall",
     "load_balancer_policy",
     "load_balancer",

@@ -9,6 +9,8 @@ from typing import Any
 
 from ....module_utils._host.hardening.profiles import NONE
 from ....module_utils._host.runtime.model import RUNTIMES
+from ....module_utils._host.systemd.hold import DOWN
+from ....module_utils._kubeadm.state import COMPLETE
 from ....module_utils._version.version import minor_of
 from ..._run.host import Host
 from ..._run.step import RoleStep, Steps
@@ -119,8 +121,21 @@ def kubelet_unit(host: Host) -> dict[str, Any] | None:
     }
 
 
+def stopped_kubelet(host: Host) -> dict[str, Any] | None:
+    """Start the kubelet of a complete node; None if it runs, if stop_cluster has stopped it, or in an upgrade.
+
+    A crash looping kubelet is left to the later steps, which may correct its settings.
+    """
+    kubelet = (host.node.get("services") or {}).get("kubelet") or {}
+    complete = (host.node.get("kubernetes") or {}).get("state") == COMPLETE
+    if not complete or kubelet.get("state") != DOWN or host["kubernetes_packages_step"] != "all":
+        return None
+    return {"files": [], "services": [{"name": "kubelet", "start": True}]}
+
+
 STEPS: Steps = {
     "bundle": RoleStep("kubernetes_packages", "bundle_install", bundle),
     "kubernetes_packages": RoleStep("kubernetes_packages", "packages", packages),
     "kubelet_unit": RoleStep("kubernetes_packages", "managed_files", kubelet_unit),
+    "stopped_kubelet": RoleStep("kubernetes_packages", "managed_files", stopped_kubelet),
 }

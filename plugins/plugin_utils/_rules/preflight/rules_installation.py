@@ -1,13 +1,14 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Preflight rules about a kubelet unit or binaries that another tool installed (pure)."""
+"""Preflight rules about a kubelet unit or binaries that another tool installed, and a stopped kubelet (pure)."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding
+from ....module_utils._host.systemd.hold import HELD
 from ....module_utils._kubeadm.state import COMPLETE
 from .. import installation
 from ..inventory.rules_version import wanted
@@ -65,4 +66,12 @@ def shadowed(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             )
 
 
-RULES = (kubelet_unit, shadowed)
+def held(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Only a warning, because the workers of a stopped cluster must not block its rebuild."""
+    for host, facts in observed.nodes():
+        if section(section(facts, "services"), "kubelet").get("state") == HELD:
+            message = "stop_cluster has stopped the kubelet, and this run does not start it"
+            yield Finding("node.kubelet_held", WARNING, message, "run start_cluster", (host,))
+
+
+RULES = (kubelet_unit, shadowed, held)
