@@ -3,5 +3,6 @@
 bugfixes:
   - restore_etcd - a snapshot from before a CA rotation, a new endpoint, an upgrade, or a change of settings or nodes no
     longer leaves the cluster's objects at odds with its machines. The plan lists what has changed, and the run ends only
-    when DNS and Services work.
+    when DNS and Services work. flannel, Calico and the DNS cache are brought up to date if they matched the inventory
+    before the restore.
   - diagnose_cluster - components that are still starting after a boot are no longer findings.

@@ -73,6 +73,20 @@
     inputs: {wanted: "{{ __etcd_aftermath.awaited }}"}
   run_once: true
 
+- name: Load the variables of the pod network
+  ansible.builtin.include_role: {name: kubeops.cluster.cni, tasks_from: variables, public: true}
+  run_once: true
+
+- name: Load the variables of the test pods
+  ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, public: true}
+  run_once: true
+
+- name: Bring the pod network and the DNS cache up to date
+  kubeops.cluster.node_step:
+    function: etcd/restored_network.py:update
+    per_host: {compared: __etcd_restore_network}
+  run_once: true
+
 - name: Delete the Nodes that were removed since the snapshot, and wait for CoreDNS and kube-proxy
   kubeops.cluster.restored_cluster:
     state: ready

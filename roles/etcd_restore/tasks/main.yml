@@ -9,10 +9,26 @@
   register: __etcd_restore_seen
   when: "'control_plane' in group_names"
 
+- name: Load the variables of the pod network
+  ansible.builtin.include_role: {name: kubeops.cluster.cni, tasks_from: variables, public: true}
+  run_once: true
+  when: __etcd_rescue_snapshot is undefined
+
+- name: Compare the pod network and the DNS cache with the inventory
+  kubeops.cluster.node_step:
+    function: etcd/restored_network.py:compare
+    per_host: {seen: __etcd_restore_seen}
+  check_mode: true
+  register: __etcd_restore_network
+  run_once: true
+  when: __etcd_rescue_snapshot is undefined
+
 - name: Show what has changed since the snapshot
   kubeops.cluster.role_plan:
     function: etcd/since_snapshot.py:changes
-    inputs: {path: "{{ etcd_fetch_result.path }}"}
+    inputs:
+      path: "{{ etcd_fetch_result.path }}"
+      network: "{{ __etcd_restore_network }}"
     per_host: {seen: __etcd_restore_seen}
   register: __etcd_restore_changes
   run_once: true

@@ -23,17 +23,18 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.step import SHOWN
+from . import restored_network
 from .etcd import connection
 
 ENTRIES = {key.name: (f"/registry/configmaps/kube-system/{key.name}".encode(), name) for key, name in SETTINGS.items()}
 PREFIXES = (stored.NODES, stored.ROOT_CA[0], trust.AUTHENTICATION, *(key for key, _name in ENTRIES.values()))
 NOT_KEPT = (
-    "The pod network, the DNS cache and Helm releases come from the snapshot. If they have changed, or contain the "
-    "old endpoint, run create_cluster after the restore."
+    "Helm releases, and network settings that are not in the inventory, come from the snapshot. If they have changed, "
+    "or contain the old endpoint, run create_cluster after the restore."
 )
 UNKNOWN = (
-    "No API server has the cluster's present state, so its settings and Node objects become those of the snapshot. "
-    "Run create_cluster after the restore, before any other change."
+    "No API server has the cluster's present state, so its settings, pod network, DNS cache and Node objects become "
+    "those of the snapshot. Run create_cluster after the restore, before any other change."
 )
 
 
@@ -48,8 +49,8 @@ def authorities(host: Host, *, seen: PerHost) -> dict[str, Any]:
     return {**connection(host), "machines": machines(host, seen=seen)}
 
 
-def changes(host: Host, *, path: str, seen: PerHost) -> dict[str, Any]:
-    """The lines for the plan. path: the snapshot on the controller, which has been verified."""
+def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[str, Any]:
+    """The lines for the plan. path: the verified snapshot on the controller. network: see restored_network.compare."""
     known = [seen[name]["before"] for name in host.group("control_plane")]
     before: Result = next((one for one in known if one["nodes"]), {"nodes": [], "settings": {}})
     values = _values(path, host["etcd_restore_decryption_file"])
@@ -59,8 +60,13 @@ def changes(host: Host, *, path: str, seen: PerHost) -> dict[str, Any]:
         if found
         else []
     )
+    reasons = ["kubeops_snapshot names it", *([f"Newer, and kept: {'; '.join(found)}"] if found else [])]
+    if network["kept"]:
+        reasons.append(f"Updated afterwards, if the snapshot differs: {' and '.join(network['kept'])}")
+        lines.append(f"{reasons[-1]}.")
+    lines += restored_network.warnings(network["left"])
     return {
-        "reason": "kubeops_snapshot names it" + (f". Newer, and kept: {'; '.join(found)}" if found else ""),
+        "reason": ". ".join(reasons),
         SHOWN: lines if before["nodes"] or not known else [*lines, UNKNOWN],
     }
 

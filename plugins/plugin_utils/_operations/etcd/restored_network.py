@@ -1,0 +1,114 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Keeps the pod network and the DNS cache through a restore, with the steps of create_cluster.
+
+A step is repeated afterwards only if it had nothing to do before. So a restore never rolls out a pending change of the
+inventory, or takes over a network that another tool manages: those need create_cluster's preflight and approval.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ansible.utils.display import Display
+
+from ....module_utils._core.errors import KubeopsError
+from ..._run import commands
+from ..._run.control_plane import GROUP, PATIENCE_SECONDS, ControlPlanes
+from ..._run.host import Host
+from ..._run.inputs import PerHost, Result
+from ..._run.maintenance import error_of
+from ..._run.step import COLLECTION, Steps, procedure
+from ..create import dns, network_rollout
+
+NETWORK, CACHE = "the pod network", "the DNS cache"
+display = Display()
+
+
+def _cache(host: Host) -> Result | None:
+    """The restore itself keeps CoreDNS's settings."""
+    options = dns.settings(host) or {}
+    return {name: value for name, value in options.items() if name not in dns.SETTINGS} if "cache" in options else None
+
+
+# The module of each part, and its options.
+PARTS: Mapping[str, tuple[str, Callable[[Host], Result | None]]] = {
+    NETWORK: ("pod_network", network_rollout.pod_network),
+    CACHE: ("cluster_dns", _cache),
+}
+
+
+def compare(nodes: ControlPlanes, host: Host, _options: Result, *, seen: PerHost) -> dict[str, Any]:
+    """Before the restore, in check mode. kept: the parts that match the inventory. left: the others, with the reason.
+
+    seen: the results of restored_cluster.
+    """
+    if not any(seen[name]["before"]["nodes"] for name in host.group(GROUP)):
+        return {"kept": [], "left": {}}  # the plan asks for create_cluster in this case
+    kept, left = [], {}
+    for part, (module, options_of) in PARTS.items():
+        try:
+            if (options := options_of(host)) is None:
+                continue
+            if _run(nodes, module, options, patience=0).get("changed"):
+                raise KubeopsError("it differed from the inventory before the restore")
+            kept.append(part)
+        except Exception as error:  # no variable or manifest may prevent a restore
+            left[part] = _reason(error)
+    return {"kept": kept, "left": left}
+
+
+def update(nodes: ControlPlanes, host: Host, _options: Result, *, compared: PerHost) -> dict[str, Any]:
+    """After the restore. A failure is a warning: the data is restored, and the run still tests DNS and Services."""
+    before = next((compared[name] for name in host.group(GROUP) if "kept" in compared[name]), {})
+    updated, left = [], dict(before.get("left", {}))
+    for part in before.get("kept", ()):
+        try:
+            if _apply(nodes, host, part).get("changed"):
+                updated.append(part)
+                display.display(f"update {part}: the snapshot has an older version or older settings")
+        except KubeopsError as error:  # noqa: PERF203 - every part is tried
+            left[part] = _reason(error)
+    for line in warnings(left):
+        display.warning(line)
+    return {"changed": bool(updated), "updated": updated}
+
+
+def warnings(left: Mapping[str, str]) -> list[str]:
+    """One line for each part that the restore does not bring up to date."""
+    command = commands.of_run().playbook("create_cluster")
+    return [
+        f"The restore does not update {part}, because {reason}. Afterwards, run: {command}"
+        for part, reason in left.items()
+    ]
+
+
+def _apply(nodes: ControlPlanes, host: Host, part: str) -> Result:
+    module, options_of = PARTS[part]
+    options = options_of(host)
+    if options is None:
+        return {}
+    if part == NETWORK:
+        return network_rollout.apply_pod_network(nodes, host, options)
+    return _run(nodes, module, options, PATIENCE_SECONDS)
+
+
+def _run(nodes: ControlPlanes, module: str, options: Result, patience: float) -> Result:
+    __, answer = nodes.run(COLLECTION + module, options, patience=patience)
+    if answer.get("failed"):
+        raise error_of(answer)
+    return answer
+
+
+def _reason(error: Exception) -> str:
+    if not isinstance(error, KubeopsError):
+        return f"of an unexpected error ({type(error).__name__}: {error})"
+    return f"{error.what} ({error.seen})" if error.seen else error.what
+
+
+STEPS: Steps = {
+    "compare_network_before_restore": procedure("etcd", compare),
+    "update_restored_network": procedure("etcd", update),
+}

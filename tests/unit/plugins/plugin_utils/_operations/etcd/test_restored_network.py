@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A restore keeps the pod network and the DNS cache if they matched the inventory, and otherwise names the command."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import since_snapshot
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.restored_network import CACHE, NETWORK
+
+from tests.rehearsal import Rehearsal
+from tests.role_variables import host
+from tools import paths
+
+FLANNEL = "flannel.yml"
+CONFIG = {"kind": "ConfigMap", "metadata": {"name": "kube-flannel-cfg"}, "data": {"net-conf.json": "{}"}}
+RUNNING = {"before": {"nodes": ["cp1"], "settings": {}}}
+
+
+def tasks_up_to(role: str, function: str, count: int) -> list[dict[str, Any]]:
+    """The role's task with this function, and those before it that load variables."""
+    tasks = yaml.safe_load((paths.ROOT / "roles" / role / "tasks/main.yml").read_text())
+    (last,) = (number for number, task in enumerate(tasks) if f"restored_network.py:{function}" in str(task))
+    return list(tasks[last + 1 - count : last + 1])
+
+
+@pytest.mark.parametrize(
+    ("manifest", "answers", "nodes", "calls", "warning"),
+    [
+        (FLANNEL, {}, ["cp1"], ["pod_network", "cluster_dns"] * 2, ""),
+        (FLANNEL, {"pod_network": {"changed": True}}, ["cp1"], ["pod_network", *["cluster_dns"] * 2], "it differed"),
+        ("/missing.yml", {}, ["cp1"], ["cluster_dns"] * 2, "the manifest /missing.yml cannot be read"),
+        ("odd.yml", {}, ["cp1"], ["cluster_dns"] * 2, "of an unexpected error"),
+        (FLANNEL, {}, [], [], ""),
+    ],
+    ids=["matching", "pending change", "no manifest", "odd manifest", "no API"],
+)
+def test_the_tasks_before_and_after_the_restore(
+    tmp_path: Path, manifest: str, answers: dict[str, Any], nodes: list[str], calls: list[str], warning: str
+) -> None:
+    groups = {"etcd": ["e1"], "control_plane": ["cp1"], "workers": ["w1"]}
+    stage = Rehearsal(tmp_path, groups, answers=answers, roles=("cni", "cluster_verify"))
+    (tmp_path / "calls").touch()
+    (tmp_path / FLANNEL).write_text(yaml.safe_dump(CONFIG))
+    (tmp_path / "odd.yml").write_text(yaml.safe_dump({**CONFIG, "data": {}}))
+    seen = {"set_fact": {"__etcd_restore_seen": {"before": {"nodes": nodes}}}}
+    plays = [
+        {"hosts": "etcd:control_plane", "tasks": [seen, *tasks_up_to("etcd_restore", "compare", 2)]},
+        {"hosts": "workers:control_plane", "tasks": tasks_up_to("etcd_aftermath", "update", 3)},
+    ]
+    plays = [{**play, "gather_facts": False} for play in plays]
+    done = stage.run_plays(plays, cni_manifest=str(tmp_path / manifest), kubeops_dns_cache=True)
+    output = " ".join((done.stdout + done.stderr).split())
+    assert done.returncode == 0, output
+    assert [call.module for call in stage.calls] == calls, output
+    assert (f"does not update the pod network, because {warning}" in output) == bool(warning)
+    assert ("kubeops.cluster.create_cluster" in output) == bool(warning)
+
+
+def test_the_plan_names_both(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(since_snapshot, "_values", lambda *_: {})
+    network = {"kept": [CACHE], "left": {NETWORK: "it is broken"}}
+    seen = {"cp1": RUNNING, "cp2": RUNNING}
+    given = host("cni", etcd_restore_decryption_file="")
+    found = since_snapshot.changes(given, path="", seen=seen, network=network)
+    assert found["reason"].endswith("if the snapshot differs: the DNS cache")
+    assert "the pod network, because it is broken" in found["shown"][-1]
