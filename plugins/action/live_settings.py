@@ -60,16 +60,22 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return each host's variables; none if no control plane node responds."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        variables = task_vars or {}
-        result["observed_at"] = clock.now().timestamp()
+        super().run(tmp, task_vars)
+        variables, began = task_vars or {}, clock.now().timestamp()
         host, answer = ControlPlanes(self, variables).run(MODULE, {})
-        result.update(changed=False, kept={}, manual={}, pod_subnets=[], idle_windows=False, control_plane=host)
+        return {**self.evaluate(host, answer, variables, quiet=bool(variables.get(QUIET))), "observed_at": began}
+
+    def evaluate(
+        self, host: str, answer: Mapping[str, Any], variables: Mapping[str, Any], *, quiet: bool
+    ) -> dict[str, Any]:
+        """The result for a control plane node's answer. quiet: without warnings about what a run would change."""
+        result: dict[str, Any] = {"changed": False, "kept": {}, "manual": {}, "pod_subnets": []}
+        result.update(idle_windows=False, control_plane=host)
         if not host:
             return result
         if answer.get("failed"):
             return {**result, **answer}
-        if not answer["live"]:
+        if not answer.get("live"):
             return result
         try:
             found = compare(answer["live"], variables)
@@ -84,7 +90,7 @@ class ActionModule(ActionBase):
         show({host: {name: HIDDEN if name in encrypted else own[name] for name in own} for host, own in kept.items()})
         # add_nodes leaves the other nodes as they are.
         warnings = found.warnings("the next create_cluster" if "kubeops_joining" in variables else "this run")
-        for warning in () if variables.get(QUIET) else warnings:
+        for warning in () if quiet else warnings:
             display.warning(warning)
         self._warn_of_rename(cluster_configuration.cluster_name(answer["live"]["cluster"]), variables)
         told = {name: answer["live"].get(name) for name in TOLD}

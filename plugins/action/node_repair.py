@@ -13,10 +13,7 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
-from ..module_utils._kubeadm import cluster_configuration
 from ..module_utils._operations.repair.model import BY_KUBEADM, COPY, GENERATE, INSTALL, ISSUE, RUNTIME
-from ..plugin_utils._inventory import extra_vars
-from ..plugin_utils._inventory.secret_text import HIDDEN
 from ..plugin_utils._operations.health import diagnosis, repair
 from ..plugin_utils._run import host, observed, role_defaults, several_lines
 from ..plugin_utils._run.control_plane import ControlPlanes
@@ -53,28 +50,13 @@ class ActionModule(live_settings.ActionModule):
 
         With no_log, it also has the peer's reference, which saves a call for each node that is compared.
         """
-        result: dict[str, Any] = {"changed": False, "observed_at": clock.now().timestamp()}
+        began = clock.now().timestamp()
         peer_first = ControlPlanes(self, {**variables, observed.LIVE: {"control_plane": peer}})
         name, answer = peer_first.run(READER, {"read": "live"})
-        result.update(kept={}, manual={}, pod_subnets=[], idle_windows=False, control_plane=name)
+        result = {**self.evaluate(name, answer, variables, quiet=True), "observed_at": began}
         if name == peer and self._task.no_log:
             result["reference"] = answer.get("content")
-        if name and answer.get("failed"):
-            return {**result, **answer}
-        try:
-            return {**result, **self._kept(answer["live"], variables)} if answer.get("live") else result
-        except ValueError as error:
-            return {**result, "failed": True, "msg": str(error)}
-
-    def _kept(self, live: Mapping[str, Any], variables: Mapping[str, Any]) -> dict[str, Any]:
-        found = live_settings.compare(live, variables)
-        kept = {name: live_settings.facts(own, extra_vars.current()) for name, own in found.kept.items()}
-        encrypted = self._encrypted(variables, found.kept)
-        hidden = {name: {key: HIDDEN if key in encrypted else own[key] for key in own} for name, own in kept.items()}
-        live_settings.show(hidden)
-        self._warn_of_rename(cluster_configuration.cluster_name(live["cluster"]), variables)
-        told = {name: live.get(name) for name in live_settings.TOLD}
-        return {"kept": kept, "manual": found.manual, "as_stored": found.as_stored, "encrypted": encrypted, **told}
+        return result
 
     def _compare(self, here: host.Host, options: Mapping[str, Any], variables: dict[str, Any]) -> dict[str, Any]:
         components, facts = options["components"], dict(options["facts"])
