@@ -12,6 +12,7 @@ from __future__ import annotations
 import operator
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from ..._core import clock
 from ..._core.errors import KubeopsError
@@ -24,6 +25,8 @@ from . import publish
 from .publish import Item, Owner
 
 REASON = "rotate_ca"
+# A budget's status lags, and a webhook may just have restarted.
+RETRY_SECONDS, POLL_SECONDS = 15.0, 3.0
 RESUME = "then run rotate_ca again to resume"
 
 
@@ -88,23 +91,27 @@ class Restart:
         found = self.observe()
         first = {one.pod.uid for one in found}
         while due := [one for one in found if one.old and one.pod.uid in first]:
-            owners = self._evict(due) or self._release(due, found)
+            owners = clock.watch(partial(self._evict, first), bool, min(self.timeout, RETRY_SECONDS), POLL_SECONDS)
+            owners = owners or self._release(due, self.observe())
             self._await_replacements([one for one in found if one.owner in owners])
             found = self.observe()
 
-    def _evict(self, due: Sequence[Member]) -> set[Owner]:
-        """Evict one pod of each owner, if its budget allows that. Return these owners."""
+    def _evict(self, uids: Collection[str]) -> set[Owner]:
+        """Evict one of these pods for each owner, if its budget allows that. Return these owners."""
+        found = self.observe()
+        due = [one for one in found if one.old and one.pod.uid in uids]
         owners = {one.owner for one in due if one.pod.deleting}
-        for one in due:
+        for one in (one for one in due if not obstacle(one, found)):
             if one.owner not in owners and len(owners) < self.at_once and not act.evict(self.client, one.pod):
                 owners.add(one.owner)
         return owners
 
     def _release(self, due: Sequence[Member], found: Sequence[Member]) -> set[Owner]:
         """Cordon the node of a protected pod, so that its operator moves that role to another pod."""
-        replicated = [one for one in due if any(_stands_in(other, one) for other in found)]
+        reasons = {one.pod.uid: obstacle(one, found) or _alone(one, found) for one in due}
+        replicated = [one for one in due if not reasons[one.pod.uid]]
         if not replicated:
-            raise _protected(due, "they have no ready replica on another node")
+            raise _protected(due, "; ".join(dict.fromkeys(reasons.values())))
         one = replicated[0]
         ours = not act.node(self.client, one.pod.node).unschedulable
         if ours:
@@ -150,8 +157,19 @@ def short_of_pods(before: Sequence[Member], now: Sequence[Member]) -> list[str]:
     return [str(owner) for owner in owners if owner in terminating or ready(now, owner) < ready(before, owner)]
 
 
-def _stands_in(other: Member, one: Member) -> bool:
-    return other.owner == one.owner and other.serves and other.pod.node != one.pod.node
+def obstacle(one: Member, found: Sequence[Member]) -> str:
+    """Why an eviction could cost data or a quorum, which only a budget would prevent; empty if it cannot (pure)."""
+    others = [other for other in found if other.owner == one.owner and other.pod.uid != one.pod.uid]
+    if one.pod.empty_dirs and not any(other.serves for other in others):
+        return f"{one.owner} has data in emptyDir volumes, and no other ready pod"
+    if one.serves and not all(other.serves for other in others):
+        return f"another pod of {one.owner} is not ready"
+    return ""
+
+
+def _alone(one: Member, found: Sequence[Member]) -> str:
+    elsewhere = any(other.owner == one.owner and other.serves and other.pod.node != one.pod.node for other in found)
+    return "" if elsewhere else f"the eviction was rejected, and {one.owner} has no ready pod on another node"
 
 
 def _protected(due: Sequence[Member], why: str) -> KubeopsError:
@@ -159,6 +177,6 @@ def _protected(due: Sequence[Member], why: str) -> KubeopsError:
     return KubeopsError(
         f"these pods trust only the old CAs, and cannot be evicted: {some([one.pod.key for one in due], 10)}",
         seen=f"{why}. The old CAs still sign",
-        fix=f"restart them when you can accept their downtime ({commands}); {RESUME}",
+        fix=f"repair that, or restart them when you can accept the consequences ({commands}); {RESUME}",
         details={"changed": True},
     )

@@ -131,3 +131,23 @@ def test_the_next_eviction_waits_for_the_replacement(change: dict[str, Any], wai
     pods = [pod("Cluster/db", "a"), pod("Cluster/db", "b")]
     before, now = (operator_pods.members(one, (), (), PUBLISHED) for one in (pods, [pods[0], {**pods[1], **change}]))
     assert operator_pods.short_of_pods(before, now) == (["shop/db (Cluster)"] if waits else [])
+
+
+SCRATCH = [{"name": "data", "emptyDir": {}}]
+
+
+@pytest.mark.parametrize(
+    ("one", "others", "why"),
+    [
+        (pod("Cluster/db"), [], ""),
+        (pod("Cluster/db", volumes=SCRATCH), [], "emptyDir"),
+        (pod("Cluster/db", volumes=SCRATCH), [pod("Cluster/other", "b")], "emptyDir"),
+        (pod("Cluster/db", volumes=SCRATCH), [pod("Cluster/db", "b")], ""),
+        (pod("Cluster/db"), [{**pod("Cluster/db", "b"), "status": {}}], "not ready"),
+        ({**pod("Cluster/db"), "status": {}}, [pod("Cluster/db", "b")], ""),
+    ],
+)
+def test_no_eviction_costs_the_only_copy_or_a_second_replica(one: dict[str, Any], others: list[Any], why: str) -> None:
+    found = operator_pods.members([one, *others], (), (), PUBLISHED)
+    obstacle = operator_pods.obstacle(found[0], found)
+    assert why in obstacle and bool(obstacle) is bool(why)
