@@ -2,14 +2,10 @@
 ---
 - name: Pull the images on all control planes at once
   ansible.builtin.command:
-    argv:
-      - kubeadm
-      - config
-      - images
-      - pull
-      - "--kubernetes-version=v{{ control_plane_version | regex_replace('^v', '') }}"
-      - "--image-repository={{ control_plane_image_repository }}"
-      - "--cri-socket={{ __control_plane.cri_socket }}"
+    argv: [kubeadm, config, images, pull, --config=/dev/stdin]
+    stdin: "{{ __control_plane_options.configuration | string }}"
+  vars:
+    __control_plane_options: "{{ lookup('kubeops.cluster.module_options', 'create/images.py:of_new_node') }}"
   changed_when: true
   when: not ansible_check_mode
 

@@ -76,30 +76,20 @@
         # One at a time, for the same reason as with a bundle.
         - name: Pull images on control planes, one at a time
           ansible.builtin.command:
-            argv:
-              - "{{ __upgrade_cluster_release }}/kubeadm"
-              - config
-              - images
-              - pull
-              - --kubernetes-version=v{{ upgrade_cluster_hop.to }}
-              - --image-repository={{ upgrade_cluster_image_repository }}
-              - --cri-socket=unix://{{ __upgrade_cluster_options.socket }}
+            argv: ["{{ __upgrade_cluster_release }}/kubeadm", config, images, pull, --config=/dev/stdin]
+            stdin: "{{ __upgrade_cluster_options.configuration | string }}"
           vars:
-            __upgrade_cluster_options: >-
-              {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:runtime_socket') }}
+            __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:images') }}"
           changed_when: true
           throttle: 1
           when: inventory_hostname in groups['control_plane']
 
         - name: List the images
           ansible.builtin.command:
-            argv:
-              - "{{ __upgrade_cluster_release }}/kubeadm"
-              - config
-              - images
-              - list
-              - --kubernetes-version=v{{ upgrade_cluster_hop.to }}
-              - --image-repository={{ upgrade_cluster_image_repository }}
+            argv: ["{{ __upgrade_cluster_release }}/kubeadm", config, images, list, --config=/dev/stdin]
+            stdin: "{{ __upgrade_cluster_options.configuration | string }}"
+          vars:
+            __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:images') }}"
           changed_when: false
           register: __upgrade_cluster_listed
           when: inventory_hostname not in groups['control_plane']

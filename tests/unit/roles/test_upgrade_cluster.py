@@ -48,10 +48,9 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
     )
     assert run.returncode == 0, run.stdout
     assert {call.asked["step"] for call in stage.calls if call.module == "kubernetes_packages"} == {"download"}
-    images = "--kubernetes-version=v1.36.3 --image-repository=registry.k8s.io"
     assert called.read_text().splitlines() == [
-        f"{kubeadm} config images pull {images} --cri-socket=unix:///run/containerd/containerd.sock via {PROXY}",
-        f"{kubeadm} config images list {images} via {PROXY}",
+        f"{kubeadm} config images pull --config=/dev/stdin via {PROXY}",
+        f"{kubeadm} config images list --config=/dev/stdin via {PROXY}",
     ]
     (pull,) = (call for call in stage.calls if call.module == "kubelet_upgrade")
     assert (pull.host, pull.asked["state"]) == ("w1", "pulled")

@@ -345,7 +345,6 @@ def plan(host: Host) -> dict[str, Any]:
         "init_host": choice["init_host"],
         "overlapping": overlapping(host, choice["init_host"]),
         "unsettled": unsettled(host, choice["init_host"]),
-        "cri_socket": CRI_SOCKETS[host["control_plane_container_runtime"]],
     }
 
 

@@ -28,6 +28,7 @@ from ..._run.output_path import as_json, output_path
 from ..._run.run_result import reported
 from ..._run.step import Steps, cluster_step_on_demand, on_demand
 from ..create.control_plane import client_files, patches, patches_directory
+from ..create.images import configuration
 from .upgrade import hops, mode, names, order, skipped, unpins_etcd
 
 ON_WORKERS = ("kube-proxy", "coredns", "pause")
@@ -191,6 +192,13 @@ def runtime_restart(host: Host) -> dict[str, Any]:
 def runtime_socket(host: Host) -> dict[str, str]:
     """Where images are imported or pulled."""
     return {"socket": RUNTIMES[host["upgrade_cluster_container_runtime"]].socket}
+
+
+def images(host: Host) -> dict[str, str]:
+    """The configuration from which the target's kubeadm lists and pulls images."""
+    extra = host.get("control_plane_kubeadm_extra") or host.get("kubeops_kubeadm_extra") or {}
+    version, socket = host["upgrade_cluster_hop"]["to"], f"unix://{runtime_socket(host)['socket']}"
+    return {"configuration": configuration(version, host["upgrade_cluster_image_repository"], socket, extra)}
 
 
 def worker_images(_host: Host, *, listed: Result) -> dict[str, Any]:

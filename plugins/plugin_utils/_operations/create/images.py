@@ -1,0 +1,49 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Tells `kubeadm config images pull` which images a cluster uses. Its flags can name neither etcd's nor CoreDNS's."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ....module_utils._kubeadm import config
+from ..._run.host import Host
+from . import control_plane
+
+API_VERSION = "kubeadm.k8s.io/v1beta4"
+# kubeadm only validates it. Without an address, it would need a default route.
+UNUSED_ADDRESS = "192.0.2.1"
+
+
+def configuration(version: str, repository: str, socket: str, extra: Mapping[str, Any]) -> str:
+    """The configuration file. extra: kubeops_kubeadm_extra.
+
+    etcd's image is also pulled for an external etcd, because rehearsals and restores of objects run its binaries.
+    """
+    given = extra.get("ClusterConfiguration") or {}
+    cluster = {
+        "kubernetesVersion": f"v{version.removeprefix('v')}",
+        "imageRepository": given.get("imageRepository") or repository,
+        "etcd": {"local": _image((given.get("etcd") or {}).get("local"))},
+        "dns": _image(given.get("dns")),
+    }
+    node = {"nodeRegistration": {"criSocket": socket}, "localAPIEndpoint": {"advertiseAddress": UNUSED_ADDRESS}}
+    kinds = {"InitConfiguration": node, "ClusterConfiguration": cluster}
+    return config.dump({"apiVersion": API_VERSION, "kind": kind, **fields} for kind, fields in kinds.items())
+
+
+def _image(section: Mapping[str, Any] | None) -> dict[str, Any]:
+    return {name: value for name, value in (section or {}).items() if name in ("imageRepository", "imageTag")}
+
+
+def of_new_node(host: Host) -> dict[str, str]:
+    """For a control plane node that initializes or joins."""
+    text = configuration(
+        host["control_plane_version"],
+        host["control_plane_image_repository"],
+        control_plane.CRI_SOCKETS[host["control_plane_container_runtime"]],
+        host["control_plane_kubeadm_extra"] or {},
+    )
+    return {"configuration": text}
