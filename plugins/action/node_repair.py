@@ -16,7 +16,7 @@ from ..module_utils._core.module_call import failure
 from ..module_utils._operations.repair.model import BY_KUBEADM, COPY, GENERATE, INSTALL, ISSUE, RUNTIME
 from ..plugin_utils._operations.health import diagnosis, repair
 from ..plugin_utils._run import host, observed, role_defaults, several_lines
-from ..plugin_utils._run.control_plane import ControlPlanes
+from ..plugin_utils._run.control_plane import GROUP, ControlPlanes
 from . import live_settings
 
 MODULE = "kubeops.cluster.node_repair"
@@ -52,7 +52,10 @@ class ActionModule(live_settings.ActionModule):
         """
         began = clock.now().timestamp()
         peer_first = ControlPlanes(self, {**variables, observed.LIVE: {"control_plane": peer}})
-        name, answer = peer_first.run(READER, {"read": "live"})
+        # Manual settings matter to a comparison only if a variable makes them the cluster's.
+        owners = [variables, *(variables["hostvars"][one] for one in variables["groups"].get(GROUP, ()))]
+        keeps = any(live_settings.MANUAL in one for one in owners)
+        name, answer = peer_first.run(READER, {"read": "live", "content": {"manual": keeps}})
         result = {**self.evaluate(name, answer, variables, quiet=True), "observed_at": began}
         if name == peer and self._task.no_log:
             result["reference"] = answer.get("content")

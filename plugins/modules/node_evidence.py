@@ -71,7 +71,7 @@ options:
     default: evidence
     version_added: 1.2.0
   content:
-    description: With O(read=differences), the components and their settings. The action plugin sets it.
+    description: What to compare, and with which settings. The action plugin sets it.
     type: dict
     default: {}
     version_added: 1.2.0
@@ -124,7 +124,7 @@ def live(module: AnsibleModule) -> dict[str, Any]:
     """The settings of the running cluster, and this node's reference if it can be read."""
     from ..module_utils._kubeadm import live_settings_probe
 
-    found = {"live": live_settings_probe.probe(Runner(module))}
+    found = {"live": live_settings_probe.probe(Runner(module), manual=bool(module.params["content"].get("manual")))}
     with suppress(KubeopsError, OSError):  # a comparison that needs it asks again, and reports the error
         found.update(of_peer(module))
     return found

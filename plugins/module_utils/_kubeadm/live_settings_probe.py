@@ -33,8 +33,11 @@ KINDS = "KubeletConfiguration,KubeProxyConfiguration"
 TIMEOUT_SECONDS = 30.0
 
 
-def probe(runner: Runner) -> dict[str, Any]:
-    """Return the documents and what no document says; nothing while the cluster is still being created."""
+def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
+    """Return the documents and what no document says; nothing while the cluster is still being created.
+
+    manual: look for manual settings, which runs kubeadm several times.
+    """
     with admin() as api:
         api.require_healthy()
         texts = {name: _config_map(api, name) for name in ("kubeadm-config", "kubelet-config", "kube-proxy", "coredns")}
@@ -85,7 +88,7 @@ def probe(runner: Runner) -> dict[str, Any]:
         },
         "advertised": advertised(pods),
         "pod_subnets": [node.as_dict() for node in bridge.from_api({"items": items})],
-        "manual": _manual(runner, apiserver, pods),
+        "manual": _manual(runner, apiserver, pods) if manual else {},
     }
 
 

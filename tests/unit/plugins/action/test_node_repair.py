@@ -56,6 +56,12 @@ def test_the_settings_are_those_of_live_settings(nodes: Nodes, down: list[str]) 
     assert {**own, "observed_at": 0} == {**theirs, "observed_at": 0}
 
 
+@pytest.mark.parametrize("given", [{}, {live_settings.MANUAL: "keep"}])
+def test_manual_settings_are_read_only_if_they_may_be_kept(nodes: Nodes, given: dict[str, Any]) -> None:
+    nodes.run(node_repair, given, stage="settings", peer="cp1")
+    assert nodes.calls == [("cp1", "live", {"manual": bool(given)})]
+
+
 def test_a_comparison_needs_one_call_to_the_peer_and_one_to_the_node(nodes: Nodes) -> None:
     live = nodes.run(node_repair, {}, no_log=True, stage="settings", peer="cp2")
     nodes.run(node_repair, {observed.LIVE: live}, stage="compare", components=["kube-scheduler"], peer="cp2")
