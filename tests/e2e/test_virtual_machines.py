@@ -201,7 +201,6 @@ class TestWorker(HolderOfTheVirtualAddress):
         containers = "cp1:control_plane+load_balancers"
         with with_new_machine("vm-worker", version, containers, "workers+load_balancers", FEATURES) as made:
             made.sh("v1", f"test -e /root/zones || {ZONES} > /root/zones")
-            made.sh("v1", power.CAP)
             yield made
 
     def test_a_second_run_changes_nothing(self, cluster: Cluster) -> None:
@@ -209,6 +208,8 @@ class TestWorker(HolderOfTheVirtualAddress):
         assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
 
     def test_a_reboot_waits_longer_than_unattended_upgrades_allows(self, cluster: Cluster) -> None:
+        inhibitors = cluster.sh("v1", "systemd-inhibit --list")
+        assert "kubelet" in inhibitors and "Unattended Upgrades" in inhibitors
         power.create(cluster, power.pod("slow", "v1", 40, power.ON_HOST))
         reboot_vm(cluster)
         assert power.events(cluster, ["v1"]) == ["slow-hook", "slow-stopped"]

@@ -20,10 +20,12 @@ PACKAGES = (
     *("firewalld", "ufw", "network-manager"),
     *("selinux-policy-default", "policycoreutils", "policycoreutils-python-utils", "selinux-utils", "auditd"),
     *("zram-tools", "systemd-zram-generator", "dphys-swapfile"),
+    "unattended-upgrades",
 )
 DISABLED = (
     *("lab-boot.service", "firewalld.service", "ufw.service", "auditd.service", "systemd-timesyncd.service"),
     *("NetworkManager.service", "NetworkManager-wait-online.service", "zramswap.service", "dphys-swapfile.service"),
+    *("apt-daily.timer", "apt-daily-upgrade.timer"),
 )
 FILES = {
     # A small initramfs: unpacking it is slow under emulation.
