@@ -150,9 +150,10 @@ def test_a_plain_reboot_of_the_primary(site: Site, rows: Rows) -> None:
 
 
 def test_rotate_ca(site: Site, rows: Rows) -> None:
+    """Ten workloads that start at once overload two cores, and the API with them."""
     began = f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
     with rows.writing():
-        site.succeeds("rotate_ca", **CONFIRMED, rotate_ca_made_before=began)
+        site.succeeds("rotate_ca", **CONFIRMED, rotate_ca_made_before=began, rotate_ca_restart_at_once=2)
     assert rows.gap <= GAP_SECONDS
     for pod in site.get("-n notes pods -l cnpg.io/podRole=instance")["items"]:
         assert pod["status"]["containerStatuses"][0]["state"]["running"]["startedAt"] > began
