@@ -137,7 +137,7 @@ class Restart:
             raise KubeopsError(
                 f"evicted pods were not replaced for {some(left, 10)}",
                 seen=f"waited {self.timeout:g} s",
-                fix=f"find out why in the operator's log, or raise rotate_ca_rollout_timeout; {RESUME}",
+                fix=f"find out why in the operator's log; {RESUME}",
             )
 
 
