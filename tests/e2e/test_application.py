@@ -28,7 +28,7 @@ from .application import dex
 from .application.rows import Rows
 from .application.site import ADDONS, CONFIRMED, IMAGES, Site, missing_images, with_sources
 from .background import in_background
-from .cluster import FIVE_NODES, FULL_ONLY, Cluster, merged
+from .cluster import FIVE_NODES, FULL_ONLY, Cluster
 from .conftest import KEEP, bundle_versions, own_lab
 from .prometheus import job, prometheus
 
@@ -218,7 +218,7 @@ def test_flagger_rolls_a_canary_back(site: Site, client: Rows, tmp_path: Path) -
                 statuses.append(status())
 
     (chart,) = recipes()["Flagger"][ADDONS]
-    site.install(merged(chart, {"values": {"metricsServer": f"http://{address}"}}))
+    site.install({**chart, "values": {**chart["values"], "metricsServer": f"http://{address}"}})
     with prometheus(tmp_path, traefik_jobs(site), address) as query:
         query('up{job=~"traefik.*"} == 1')
         site.kubectl("cp1", "create namespace canary")

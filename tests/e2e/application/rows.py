@@ -49,7 +49,8 @@ class Rows:
 
     def serial_number(self) -> str:
         with closing(self.connect()) as connection:
-            return str(connection.sock.getpeercert()["serialNumber"])
+            assert isinstance(connection.sock, ssl.SSLSocket)
+            return str((connection.sock.getpeercert() or {})["serialNumber"])
 
     def write(self) -> bool:
         number = next(self._numbers)

@@ -30,7 +30,7 @@ def configuration(version: str, repository: str, socket: str, extra: Mapping[str
         "dns": _image(given.get("dns")),
     }
     node = {"nodeRegistration": {"criSocket": socket}, "localAPIEndpoint": {"advertiseAddress": UNUSED_ADDRESS}}
-    kinds = {"InitConfiguration": node, "ClusterConfiguration": cluster}
+    kinds: dict[str, Mapping[str, Any]] = {"InitConfiguration": node, "ClusterConfiguration": cluster}
     return config.dump({"apiVersion": API_VERSION, "kind": kind, **fields} for kind, fields in kinds.items())
 
 
