@@ -149,6 +149,18 @@ def keep_aside(path: str, backup_root: str = BACKUP_ROOT) -> str | None:
     return str(kept)
 
 
+def copy(source: str | Path, target: str | Path) -> str:
+    """Copy a file that may hold a secret, with its mode and times, to a path or into a directory. Returns the path.
+
+    shutil.copy2 alone sets the mode last, so the content would be readable until then.
+    """
+    path = Path(target, Path(source).name) if Path(target).is_dir() else Path(target)
+    Path(source).stat()  # a missing source leaves no empty copy
+    path.touch(mode=0o600)
+    path.chmod(0o600)
+    return str(shutil.copy2(source, path))
+
+
 def sync(path: str) -> None:
     """Make a file's content survive a power cut."""
     handle = os.open(path, os.O_RDONLY)

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import re
-import shutil
 import tempfile
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -138,7 +137,7 @@ def shared(config_maps: Mapping[str, Mapping[str, str]], documents: Sequence[con
 def _init(runner: Runner, documents: Sequence[config.Document], skipped: Sequence[str]) -> Generated:
     with tempfile.TemporaryDirectory(dir=paths.RUN) as scratch, command.config_file(config.dump(documents)) as path:
         # The phases that upload look for it here, to read from the live API; a dry run writes nothing.
-        copy = shutil.copy2(paths.ADMIN_CONF, scratch)
+        copy = files.copy(paths.ADMIN_CONF, scratch)
         # Without an answer, kubeadm prints the default Corefile as if it were due (cmd/kubeadm/app/phases/addons/dns).
         own = "" if set(UPLOADS) <= set(skipped) else ready_url()
         if own:
@@ -159,7 +158,7 @@ def worker(runner: Runner, patches: str) -> Generated:
     with tempfile.TemporaryDirectory(dir=paths.RUN) as scratch:
         # Without the node's own file a dry run assumes the default container runtime socket.
         for own in filter(Path.exists, (Path(paths.KUBELET, name) for name in INSTANCE_FILES)):
-            shutil.copy2(own, scratch)
+            files.copy(own, scratch)
         argv = ["upgrade", "node", "phase", "kubelet-config", "--dry-run", *(["--patches", patches] if patches else [])]
         text = _dry_run(runner, argv, {"KUBEADM_UPGRADE_DRYRUN_DIR": scratch})
     return Generated(kubelet={"config.yaml": output.dry_run_file(text, paths.KUBELET_CONFIG)})

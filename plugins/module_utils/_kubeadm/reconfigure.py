@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import shutil
 import socket
 import ssl
 import tempfile
@@ -263,7 +262,7 @@ def renew_certificate(runner: Runner, configuration: Callable[[str], str], names
     Path(paths.RUN).mkdir(mode=0o700, parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=paths.RUN) as scratch:
         for name in ("ca.crt", "ca.key"):
-            shutil.copy2(f"{paths.PKI}/{name}", scratch)
+            files.copy(f"{paths.PKI}/{name}", scratch)
         with command.config_file(configuration(scratch)) as path:
             command.run(runner, ["init", "phase", "certs", "apiserver", "--config", path], PHASE_TIMEOUT)
         for name, mode in (("apiserver.key", 0o600), ("apiserver.crt", 0o644)):

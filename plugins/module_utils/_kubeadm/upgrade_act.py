@@ -195,7 +195,7 @@ def keeping_initial_flags(
         return
     with tempfile.TemporaryDirectory(dir=paths.RUN) as directory:
         for file in Path(settings.patches).iterdir() if settings.patches else ():
-            shutil.copy2(file, directory)
+            files.copy(file, directory)
         files.write_atomic(f"{directory}/{INITIAL_FLAGS_PATCH}", patch, mode=0o600)
         yield replace(settings, patches=directory)
 

@@ -105,7 +105,7 @@ class Copy:
         """Return the copy with another EncryptionConfiguration; unchanged if encryption_file is empty."""
         if not encryption_file:
             return self
-        shutil.copy2(encryption_file, directory / API_SERVER / ENCRYPTION)
+        files.copy(encryption_file, directory / API_SERVER / ENCRYPTION)
         flags = pod.without(self.api_server, ENCRYPTION_FLAG)
         return replace(self, api_server=(*flags, f"--{ENCRYPTION_FLAG}=/{ENCRYPTION}"))
 
@@ -203,7 +203,7 @@ def copy_files(container: pod.Container, root: Path) -> None:
         if source.is_dir():
             shutil.copytree(source, target, symlinks=True, ignore=_special, dirs_exist_ok=True)
         elif source.is_file():
-            shutil.copy2(source, target)
+            files.copy(source, target)
 
 
 def _special(directory: str, names: list[str]) -> list[str]:

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import re
-import shutil
 import tempfile
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
@@ -133,7 +132,7 @@ class Wanted:
             staged(Path(paths.ETCD_CA)).parent.mkdir(parents=True)
             for pair in (pair for pair in SHARED.items() if all(Path(path).exists() for path in pair)):
                 for path in pair:
-                    shutil.copy2(path, staged(Path(path)))
+                    files.copy(path, staged(Path(path)))
             options = ["--kubeconfig-dir", scratch] if target.suffix == ".conf" else []
             with command.config_file(self.configuration(str(staged(Path(paths.PKI))))) as file:
                 argv = ["kubeadm", "init", "phase", *phase.split(), "--config", file, *options]

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -80,7 +79,7 @@ def keep(path: str) -> None:
     """Copy a file, if it exists."""
     if Path(path).is_file():
         target = kept_path(path)
-        shutil.copy2(path, target)
+        files.copy(path, target)
         files.sync(target)
         files.sync_directory(str(Path(target).parent))
 

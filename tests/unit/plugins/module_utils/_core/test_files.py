@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import stat
 from pathlib import Path
 
@@ -93,3 +94,21 @@ def test_selinux_labels_of_new_and_replaced_files(tmp_path: Path, monkeypatch: p
     for content in ("new", "replaced"):
         files.write_atomic(str(tmp_path / "kubelet"), content)
     assert labels == [b"policy for kubelet", b"existing"]
+
+
+@pytest.mark.parametrize("into", ["directory", "directory/key", "wide"])
+def test_a_copy_is_private_before_it_has_content(tmp_path, monkeypatch, into):
+    source, modes, copy_content = tmp_path / "key", [], shutil.copyfile
+
+    def watched(*arguments, **options):
+        copied = copy_content(*arguments, **options)
+        modes.append(Path(copied).stat().st_mode & 0o777)
+        return copied
+
+    source.write_text("secret")
+    source.chmod(0o640)
+    (tmp_path / "directory").mkdir()
+    (tmp_path / "wide").touch(mode=0o644)
+    monkeypatch.setattr(shutil, "copyfile", watched)
+    copied = Path(files.copy(source, tmp_path / into))
+    assert (modes, copied.read_text(), copied.stat().st_mode & 0o777) == ([0o600], "secret", 0o640)
