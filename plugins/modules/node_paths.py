@@ -71,6 +71,7 @@ paths:
   description:
     - For each probe, C(kind) (V(dns_service), V(dns_pod), V(large_packets), V(api_service) or V(endpoint)), C(target),
       C(source), C(milliseconds), and C(seen), which is the error, or empty on success.
+    - A probe of a DNS pod from the node also has C(routed), which is false if only a default route leads to that pod.
   returned: always
   type: list
   elements: dict

@@ -475,6 +475,13 @@ def agent_fails(cluster: Cluster) -> Iterator[float]:
     cluster.kubectl("cp1", "-n kube-flannel rollout undo daemonset kube-flannel-ds")
 
 
+@fault("pods.routes")
+def routes_lost(cluster: Cluster) -> Iterator[float]:
+    cluster.sh("w2", "ip link set flannel.1 down && ip link set flannel.1 up")
+    yield 0
+    cluster.kubectl("cp1", "-n kube-flannel delete pod --field-selector spec.nodeName=w2")
+
+
 @fault("pods.mtu")
 def large_packets_lost(cluster: Cluster) -> Iterator[float]:
     rule = "PREROUTING -p udp --dport 8472 -m length --length 1400: -j DROP"

@@ -39,6 +39,11 @@
     function: health/repair.py:restore_objects
     inputs: {planned: "{{ __repair_cluster }}"}
 
+# A cause can leave an effect behind, such as an alarm of etcd.
+- name: Verify the repair
+  ansible.builtin.include_tasks: verify.yml
+  when: __repair_cluster.changes | length > 0 and not ansible_check_mode
+
 - name: Report what could not be repaired
   ansible.builtin.fail:
     msg: "{{ __repair_cluster.left | join('; ') }}"

@@ -119,6 +119,7 @@ def pod_summary(pod: Mapping[str, Any]) -> dict[str, Any]:
     waits = [entry for entry in status.get("conditions", ()) if entry["type"] == "PodScheduled"]
     return {
         "name": pod["metadata"]["name"],
+        "namespace": pod["metadata"].get("namespace", ""),
         "app": labels.get("k8s-app") or labels.get("app") or labels.get("component") or "",
         "node": pod["spec"].get("nodeName", ""),
         "address": status.get("podIP", ""),

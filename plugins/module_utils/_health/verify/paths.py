@@ -12,6 +12,8 @@ import ctypes
 import ipaddress
 import os
 import re
+import socket
+import sys
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from concurrent.futures.thread import BrokenThreadPool
@@ -20,7 +22,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, http
+from ..._core import clock, files, http
 from ..._core.errors import KubeopsError
 from . import dns
 from .judge import bracket
@@ -47,6 +49,9 @@ def look(options: Mapping[str, Any]) -> list[dict[str, Any]]:
     """Every path with its kind, target, source, milliseconds and error, which is empty if the path works."""
     attempts, pod = list(_attempts(options)), options["pod"]
     found = _tried(attempts, "node", None)
+    known = routes(Path("/proc/net"))
+    for target, path in zip(options["dns_pods"], (path for path in found if path["kind"] == DNS_POD)):
+        path["routed"] = any(ipaddress.ip_address(target["address"]) in network for network in known)
     process = owner(pod["address"]) if pod else None
     if process is not None:
         others = [attempt for attempt in attempts if attempt[0] != ENDPOINT]
@@ -122,6 +127,17 @@ def addresses(directory: Path) -> set[str]:
     six = directory / "if_inet6"
     listed = [line.split()[0] for line in six.read_text().splitlines()] if six.exists() else []
     return {*local, *(_address6(digits) for digits in listed)}
+
+
+def routes(directory: Path) -> list[ipaddress.IPv4Network | ipaddress.IPv6Network]:
+    """The destinations of the routes in /proc/net, without default routes. IPv4 addresses are in host byte order."""
+    four, six = ((files.read_text(str(directory / name)) or "").splitlines() for name in ("route", "ipv6_route"))
+    found = [
+        "/".join(socket.inet_ntoa(int(row[column], 16).to_bytes(4, sys.byteorder)) for column in (1, 7))
+        for row in map(str.split, four[1:])
+    ]
+    found += [f"{_address6(row[0])}/{int(row[1], 16)}" for row in map(str.split, six)]
+    return [network for network in (ipaddress.ip_network(one, strict=False) for one in found) if network.prefixlen]
 
 
 def _address6(digits: str) -> str:

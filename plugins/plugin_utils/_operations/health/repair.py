@@ -146,6 +146,14 @@ def plan(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHost) 
     }
 
 
+def remaining(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHost) -> dict[str, Any]:
+    """The findings after a repair. They do not fail the run, because pods may still be recovering."""
+    seen = diagnosis.gathered(host, collected, probed, compared)
+    causes = rank.ranked(seen)
+    first = ["The repair is done, but these findings remain. Pods may need a minute, so diagnose again first."]
+    return {"shown": [*(first if causes else ()), *rank.table(causes, seen.access)]}
+
+
 def restore_objects(host: Host, *, planned: Result) -> dict[str, Any] | None:
     """Options of node_repair."""
     return {"stage": "objects"} if host.name == planned["objects_host"] else None

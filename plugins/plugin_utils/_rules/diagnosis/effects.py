@@ -27,7 +27,7 @@ _OTHER_COMPONENTS = tuple(
     f"{name}.{fault}" for name in ("kube-controller-manager", "kube-scheduler") for fault in ("flag", "exited")
 )
 _POD_NETWORK = (*_PODS, *_PRESSURE, "proxy.down", "pods.agent", "kubelet.pod_network")
-_TRAFFIC = ("pods.forwarding", "pods.firewall", "pods.kube_proxy", "pods.services")
+_TRAFFIC = ("pods.forwarding", "pods.routes", "pods.firewall", "pods.kube_proxy", "pods.services")
 _JOIN = ("join.clock", "join.endpoint", "join.token", "join.ca_hash", "join.certificate_key")
 _STORAGE = ("api.etcd_quorum", "api.etcd_space")
 _OBJECTS = ("objects.control_plane", "objects.discovery")
@@ -55,6 +55,7 @@ SAME_HOST: Mapping[str, tuple[str, ...]] = {
     "proxy.down": (*_PODS, *_PRESSURE),
     "pods.agent": (*_PODS, *_PRESSURE, "proxy.down"),
     "kubelet.pod_network": (*_PODS, "proxy.down", "pods.agent"),
+    "pods.routes": _POD_NETWORK,
     "pods.sandbox": _POD_NETWORK,
     "pods.kube_proxy": _POD_NETWORK,
     "pods.services": _POD_NETWORK,
@@ -99,7 +100,7 @@ ANY_HOST: Mapping[str, tuple[str, ...]] = {
     "pods.agent": (*_API, "kubelet.controller_manager", "job.token"),
     "pods.kube_proxy": (*_API, *_ADDONS),
     "pods.services": _API,
-    "pods.firewall": ("pods.forwarding", *_ADDONS),
+    "pods.firewall": ("pods.forwarding", "pods.routes", *_ADDONS),
     "pods.unreachable": (*_POD_NETWORK, *_TRAFFIC, *_ADDONS, "pods.sandbox"),
     "dns.failing": (*_API, *_ADDONS, "job.token"),
     "dns.missing": (*_WRITES, "addons.coredns", "kubelet.controller_manager"),

@@ -68,6 +68,7 @@ RULES: tuple[Callable[[Evidence], Iterator[Cause]], ...] = (
     rules_kubelet.no_pod_network,
     rules_pods.sandbox,
     rules_pods.forwarding,
+    rules_pods.routes,
     rules_pods.firewall,
     rules_pods.mtu,
     rules_dns.unscheduled,

@@ -172,7 +172,8 @@ def space(seen: Evidence) -> Iterator[Cause]:
     lines = (node.quote(ETCD, f"alarm {FULL}"), node.quote(ETCD, usage.describe(tightest)) if tightest else "", logged)
     fix = Fix("remove old revisions and unused pages, and clear the alarm", playbook("maintain_etcd"))
     if tightest and usage.cause(tightest) == usage.LIVE:
-        fix = _higher_quota(seen, usage.suggested_quota(tightest))
+        # No member's quota is lowered.
+        fix = _higher_quota(seen, max(usage.suggested_quota(tightest), *(one.quota for one in measured)))
     yield Cause("api.etcd_space", (CLUSTER,), what, lines, _with_lost_member(seen, node, fix))
 
 

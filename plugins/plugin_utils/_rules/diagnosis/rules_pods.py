@@ -21,7 +21,19 @@ from .model import (
     quote_path,
     quote_pod,
 )
-from .remedy import CREATE_CLUSTER, FIREWALL, SYSTEM_PODS, Fix, container_log, inspect, journal, module, query, shell
+from .remedy import (
+    CREATE_CLUSTER,
+    FIREWALL,
+    SYSTEM_PODS,
+    Fix,
+    container_log,
+    inspect,
+    journal,
+    kubectl,
+    module,
+    query,
+    shell,
+)
 
 # By the app label of a CNI plugin's DaemonSet: its main container, and what it needs between nodes by default.
 AGENTS = {
@@ -157,6 +169,22 @@ def firewall(seen: Evidence) -> Iterator[Cause]:
             yield Cause(
                 "pods.firewall", (node.host,), "a firewall drops pod traffic", lines, Fix(fix, FIREWALL), LIKELY
             )
+
+
+def routes(seen: Evidence) -> Iterator[Cause]:
+    """A node lacks routes that other nodes have. The CNI plugin's pod writes them when it starts."""
+    routed = {path["target"] for paths in seen.paths.values() for path in paths if path.get("routed")}
+    for node in seen.reachable:
+        failed = (path for path in seen.paths.get(node.host, ()) if path["seen"] and path["target"] in routed)
+        lost = [path for path in failed if path.get("routed") is False]
+        agents = [pod for pod in seen.pods_on(node) if pod["app"] in AGENTS and pod["ready"]]
+        if lost and agents:
+            restart = kubectl(f"-n {agents[0]['namespace']} delete pod {agents[0]['name']}")
+            text = f"restart its {agents[0]['app']} pod, which writes the routes again. Check whether a network "
+            text += "manager on the node removes them"
+            line = node.quote("routes", f"none to {lost[0]['target']}, but other nodes have one")
+            what = "the node has lost its routes to the pods of other nodes"
+            yield Cause("pods.routes", (node.host,), what, (line, quote_path(node.host, lost[0])), Fix(text, restart))
 
 
 def mtu(seen: Evidence) -> Iterator[Cause]:

@@ -61,3 +61,18 @@ def test_large_packets_are_judged_where_small_ones_arrive(
     monkeypatch.setattr(paths.dns, "ask", lambda *__: "")
     found = paths.look({**options, "dns_pods": pods, "pod": None})
     assert [(one["kind"], one["seen"]) for one in found] == [("dns_pod", ""), ("large_packets", seen)]
+
+
+def test_routes_without_the_default_ones(tmp_path: Path) -> None:
+    (tmp_path / "route").write_text(
+        "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n"
+        "eth0\t00000000\t018A400A\t0003\t0\t0\t0\t00000000\t0\t0\t0\n"
+        "eth0\t008A400A\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0\n"
+    )
+    assert [str(one) for one in paths.routes(tmp_path)] == ["10.64.138.0/24"]
+    none = "0" * 32
+    (tmp_path / "ipv6_route").write_text(
+        f"fe80{none[4:]} 40 {none} 00 {none} 00000100 00000001 00000000 00000001     eth0\n"
+        f"{none} 00 {none} 00 {none} ffffffff 00000001 00000000 00200200       lo\n"
+    )
+    assert [str(one) for one in paths.routes(tmp_path)] == ["10.64.138.0/24", "fe80::/64"]

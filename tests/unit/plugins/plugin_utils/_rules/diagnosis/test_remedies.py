@@ -45,6 +45,15 @@ def test_other_flags_of_etcd_are_repeated_unless_they_are_templates_or_secret(fl
     assert len(found["commands"]) == 2 and ('"a": ' in found["commands"][0]) == repeated
 
 
+def test_a_member_with_a_small_quota_does_not_lower_that_of_the_others():
+    def member(name, quota):
+        etcd = {"alarms": [("1", "NOSPACE")], "usage": {**USAGE, "quota": quota}}
+        return Node(name, name, control_plane=True, observed={"facts": {"kubernetes": JOINED}, "etcd": etcd})
+
+    seen = Evidence([member("cp1", 100), member("cp2", 8 * 2**30)])
+    assert str(8 * 2**30) in rank.as_dict(rank.ranked(seen)[0], seen.access)["commands"][0]
+
+
 @pytest.mark.parametrize(
     ("path", "held", "room", "verb"),
     [
