@@ -30,7 +30,8 @@ class Limits:
     """grace: termination grace period in seconds, -1 for the pod's own. timeout: seconds until all pods have left.
 
     A workload's last ready replica waits for a replacement for at most half of the timeout: the replacement may be
-    unable to start while the old pod runs, for example because they share a volume.
+    unable to start while the old pod runs, for example because they share a volume. Operators wait for a switchover
+    for at most a quarter of it.
     """
 
     grace: int = -1
@@ -111,6 +112,7 @@ def evict_all(api: ApiClient, name: str, limits: Limits, beside: Iterable[str] =
     gone: dict[str, None] = {}
     several: set[str] = set()
     refused: dict[str, str] = {}
+    switching = _switchovers(api, draining) if patience > began else set()
 
     def evict_round() -> list[model.Pod]:
         left = leaving(api, name)
@@ -118,6 +120,8 @@ def evict_all(api: ApiClient, name: str, limits: Limits, beside: Iterable[str] =
         pods = _neighbours(api, here) if clock.monotonic() < patience else []
         several.update(plan.replicated(pods))
         kept = plan.kept_back(here, pods, draining, several)
+        if switching and clock.monotonic() < began + limits.timeout / 4:
+            kept.update(plan.possible_operators(here, _unfinished(api, switching, draining)))
         refused.clear()
         refused.update({pod.key: kept.get(pod.key) or evict(api, pod, limits.grace) for pod in here})
         gone.update(dict.fromkeys(pod.key for pod in left if not refused.get(pod.key)))
@@ -135,10 +139,26 @@ def _elsewhere(api: ApiClient, draining: Collection[str]) -> bool:
     return any(node.takes_pods for node in nodes if node.name not in draining)
 
 
+def _switchovers(api: ApiClient, draining: Collection[str]) -> set[str]:
+    """Read the keys of the budgets for which operators have to move a role off these nodes."""
+    owned = [one for one in map(model.budget, api.items(BUDGETS)) if one.owner]
+    pods = [pod for name in draining for pod in leaving(api, name)] if owned else []
+    return {one.key for one in plan.switchovers(owned, pods)}
+
+
+def _unfinished(api: ApiClient, keys: Collection[str], draining: Collection[str]) -> list[model.Budget]:
+    """An operator may also change or delete its budget."""
+    budgets = [one for one in map(model.budget, api.items(BUDGETS)) if one.key in keys]
+    return plan.unfinished(budgets, _pods_in(api, {one.namespace for one in budgets}), draining)
+
+
 def _neighbours(api: ApiClient, pods: Iterable[model.Pod]) -> list[model.Pod]:
     """Read all pods of the namespaces in which these have a workload."""
-    namespaces = sorted({pod.namespace for pod in pods if pod.workload})
-    lists = (api.items(object_path("pods", "", namespace)) for namespace in namespaces)
+    return _pods_in(api, {pod.namespace for pod in pods if pod.workload})
+
+
+def _pods_in(api: ApiClient, namespaces: Iterable[str]) -> list[model.Pod]:
+    lists = (api.items(object_path("pods", "", namespace)) for namespace in sorted(namespaces))
     return [model.pod(item) for items in lists for item in items]
 
 

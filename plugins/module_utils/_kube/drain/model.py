@@ -54,6 +54,7 @@ class Pod:
         apart: it must not share a node with others of its kind (required anti-affinity by hostname).
         empty_dirs: names of its emptyDir volumes that can hold data.
         claims, ephemeral_claims: names of its PersistentVolumeClaims; the latter are deleted with the pod.
+        own_account: it has another ServiceAccount than default, as every operator has.
     """
 
     namespace: str
@@ -71,6 +72,7 @@ class Pod:
     labels: Mapping[str, str] = field(default_factory=dict)
     claims: tuple[str, ...] = ()
     ephemeral_claims: tuple[str, ...] = ()
+    own_account: bool = False
 
     @property
     def key(self) -> str:
@@ -189,6 +191,7 @@ def pod(item: Mapping[str, Any]) -> Pod:
         labels=metadata.get("labels", {}),
         claims=tuple(one["persistentVolumeClaim"]["claimName"] for one in volumes if "persistentVolumeClaim" in one),
         ephemeral_claims=tuple(f"{metadata['name']}-{one['name']}" for one in volumes if "ephemeral" in one),
+        own_account=spec.get("serviceAccountName", "default") != "default",
     )
 
 

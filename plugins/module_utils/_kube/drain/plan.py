@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 
 from ..._core.plan import Plan, Step
-from .model import Node, Pod
+from .model import BUILT_IN, Budget, Node, Pod
 
 CORDON, EVICT, UNCORDON = "cordon", "evict", "uncordon"
 
@@ -49,6 +49,32 @@ def kept_back(
         pod.key: f"waiting for a replica of {pod.owner} to become ready on another node"
         for pod in leaving
         if pod.key in last
+    }
+
+
+def switchovers(budgets: Iterable[Budget], leaving: Sequence[Pod]) -> list[Budget]:
+    """Return the budgets of custom resources whose operator has to act before one of these pods may go."""
+    owned = (one for one in budgets if one.owner and one.owner.partition("/")[0] not in BUILT_IN)
+    return [one for one in owned if not one.allowed and any(pod.ready and one.covers(pod) for pod in leaving)]
+
+
+def unfinished(budgets: Iterable[Budget], pods: Sequence[Pod], draining: Collection[str]) -> list[Budget]:
+    """Return the budgets that the pods on other nodes do not satisfy yet. A budget's own status lags."""
+    serving = [pod for pod in pods if pod.ready and not pod.deleting and pod.node not in draining]
+    return [one for one in budgets if sum(map(one.covers, serving)) < one.desired]
+
+
+def possible_operators(leaving: Iterable[Pod], budgets: Sequence[Budget]) -> dict[str, str]:
+    """Return the pods that stay during these switchovers, by key with the reason.
+
+    An operator that is evicted in the middle of one leaves its database without a primary until it runs again.
+    Nothing says which pod that is. Pods with volumes do not wait, because a storage operator waits for them.
+    """
+    return {
+        pod.key: f"waiting for the operator of {budgets[0].owner}, which may be this pod"
+        for pod in leaving
+        if budgets and pod.own_account and pod.owner.startswith(("ReplicaSet/", "StatefulSet/"))
+        if not (pod.claims or pod.ephemeral_claims or any(one.covers(pod) for one in budgets))
     }
 
 

@@ -119,3 +119,45 @@ def test_a_failed_drain_reports_the_rejected_evictions(monkeypatch: pytest.Monke
     with pytest.raises(KubeopsError, match="shop/web-0: HTTP 403: namespace shop is being terminated"):
         act.evict_all(api, "w1", act.Limits(timeout=100.0))
     assert 100 <= seen.now < 110
+
+
+@dataclass
+class WithDatabase(Simulated):
+    """Its pods may be an operator. The primary of a database is on old_node, and from switched_at on w2."""
+
+    account: str = "operator"
+    budget_owner: str = "Cluster"
+    old_node: str = "w3"
+    switched_at: float = 10.0
+
+    def get(self, path: str) -> dict[str, Any]:
+        metadata = {"namespace": "db", "name": "db", "labels": {"role": "primary"}}
+        if path == act.BUDGETS:
+            owned = {**metadata, "ownerReferences": [{"kind": self.budget_owner, "name": "db"}]}
+            spec = {"selector": {"matchLabels": metadata["labels"]}}
+            return {"items": [{"metadata": owned, "spec": spec, "status": {"desiredHealthy": 1}}]}
+        where = "w2" if self.now >= self.switched_at else self.old_node
+        if "/db/" in path or path.endswith(f"%3D{where}"):
+            return {"items": [{**node(""), "metadata": metadata, "spec": {"nodeName": where}}]}
+        return super().get(path)
+
+    def _item(self, name: str) -> dict[str, Any]:
+        found = super()._item(name)
+        return {**found, "spec": {**found["spec"], "serviceAccountName": self.account}}
+
+
+@pytest.mark.parametrize(
+    ("settings", "evicted_at"),
+    [
+        ({}, 10.0),
+        ({"switched_at": 1e9}, 25.0),
+        ({"old_node": "w2"}, 0.0),
+        ({"account": "default"}, 0.0),
+        ({"budget_owner": "Deployment"}, 0.0),
+    ],
+)
+def test_an_operator_stays_during_a_switchover_in_its_batch(monkeypatch, settings, evicted_at):
+    seen = WithDatabase(("w1",), "w2", **settings)
+    simulate(monkeypatch, seen)
+    act.evict_all(seen, "w1", act.Limits(timeout=100.0), ["w3"])
+    assert seen.evicted_at == [evicted_at]
