@@ -23,7 +23,7 @@ from tests.api_server import free_port
 from tests.recipes import recipes
 from tests.virtual_machine import eventually, reboot
 
-from . import power
+from . import power, test_monitoring
 from .application import dex
 from .application.rows import Rows
 from .application.site import ADDONS, CONFIRMED, IMAGES, Site, missing_images, with_sources
@@ -31,6 +31,7 @@ from .background import in_background
 from .cluster import FIVE_NODES, FULL_ONLY, Cluster
 from .conftest import KEEP, bundle_versions, own_lab
 from .prometheus import job, prometheus
+from .test_check_cluster import ANY_HOST
 
 
 def needs(*images: str) -> pytest.MarkDecorator:
@@ -51,6 +52,7 @@ def site(make_cluster: Callable[[str, str, str], Cluster]) -> Iterator[Site]:
         if not (made.directory / "kubeconfig").exists():
             made.configure("version", kubeops_version=made.version)
             made.configure("login", kubeops_api_server_files=dex.api_server_files(made))
+            made.configure("monitoring", **test_monitoring.recipe(made))
             made.succeeds("create_cluster")
         yield made
     if not KEEP:
@@ -87,7 +89,10 @@ def assert_no_crash_recovery(site: Site, *pods: str) -> None:
 
 def assert_no_finding(site: Site) -> None:
     assert "Nothing wrong was found" in site.succeeds("diagnose_cluster").output
-    site.succeeds("check_cluster")
+    checked = site.succeeds("check_cluster", check_cluster_fail_on="error", **ANY_HOST).output
+    # These two can be true: the version may be old, and the first backup comes later.
+    assert set(re.findall(r"^WARNING +(\S+)", checked, re.MULTILINE)) <= {"support", "backups.missing"}
+    assert not re.search(r"^unknown ", checked, re.MULTILINE)
 
 
 @pytest.mark.usefixtures("rows")
@@ -103,7 +108,7 @@ def test_checks_have_no_false_finding(site: Site) -> None:
 
 
 def test_patches_with_reboots(site: Site, rows: Rows) -> None:
-    for node in ("cp2", "w1", "w2"):
+    for node in NODES[-3:]:
         site.sh(node, "touch /run/reboot-required")
     with rows.writing():
         site.succeeds("patch_nodes", patch_nodes_only="reboots")
@@ -172,6 +177,11 @@ def test_upgrade(site: Site, rows: Rows) -> None:
     assert_no_finding(site)
 
 
+def test_an_alert_fires(site: Site, tmp_path: Path) -> None:
+    with test_monitoring.scraper_token(site) as token:
+        test_monitoring.assert_an_alert_fires(site, token, tmp_path)
+
+
 @needs("dex")
 @pytest.mark.usefixtures("client")
 def test_a_login_through_dex(site: Site) -> None:
@@ -183,7 +193,7 @@ def test_a_login_through_dex(site: Site) -> None:
         return str(json.loads(site.sh(node, whoami))["status"]["userInfo"]["username"])
 
     token = dex.log_in(site)
-    eventually(lambda: {user(node) for node in NODES[:3]} == {dex.USER}, 90)
+    eventually(lambda: {user(node) for node in NODES[:-2]} == {dex.USER}, 90)
 
 
 @needs("vpa-recommender")

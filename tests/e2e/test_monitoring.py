@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -31,22 +32,22 @@ TARGETS = {
 METRICS = "/var/lib/node_exporter"
 
 
-def recipe() -> dict[str, Any]:
-    """The recipe's variables for create_cluster."""
+def recipe(cluster: Cluster) -> dict[str, Any]:
+    """The recipe's variables for create_cluster, in addition to those that the lab needs."""
     section = (REPO / "docs/addon_recipes.md").read_text().partition("\n## Prometheus\n")[2]
     variables = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", section, re.DOTALL)[0])
-    return {name: value for name, value in variables.items() if name != "kubeops_extra_addons"}
+    del variables["kubeops_extra_addons"]
+    return {name: merged(cluster.inventory_vars().get(name), value) for name, value in variables.items()}
 
 
 @pytest.fixture(scope="module")
 def cluster(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
-    """One node with the recipe's settings, in addition to those that the lab needs."""
     made = make_cluster(own_lab("metrics"), version, "cp1:control_plane")
-    return made.created(**{name: merged(made.inventory_vars().get(name), value) for name, value in recipe().items()})
+    return made.created(**recipe(made))
 
 
-@pytest.fixture
-def token(cluster: Cluster) -> Iterator[str]:
+@contextmanager
+def scraper_token(cluster: Cluster) -> Iterator[str]:
     """The token of a service account that may read /metrics."""
     cluster.kubectl("cp1", "create serviceaccount scraper")
     cluster.kubectl(
@@ -56,12 +57,18 @@ def token(cluster: Cluster) -> Iterator[str]:
     cluster.kubectl("cp1", "delete serviceaccount/scraper clusterrolebinding/scraper")
 
 
-def test_the_control_plane_is_scraped_and_an_alert_fires(cluster: Cluster, token: str, tmp_path: Path) -> None:
+def test_the_control_plane_is_scraped_and_an_alert_fires(cluster: Cluster, tmp_path: Path) -> None:
+    with scraper_token(cluster) as token:
+        assert_an_alert_fires(cluster, token, tmp_path)
+
+
+def assert_an_alert_fires(cluster: Cluster, token: str, tmp_path: Path) -> None:
     # Certificates are valid for a year, so with this threshold all of them expire soon.
-    cluster.sh("cp1", f"mkdir -p {METRICS}")
+    for node in cluster.nodes():
+        cluster.sh(node, f"mkdir -p {METRICS}")
     soon = {"check_certificates_metric_directory": METRICS, "check_certificates_warning": "400d"}
     checked = cluster.run(playbook="check_certificates", extra=soon)
-    written = cluster.sh("cp1", f"cat {METRICS}/kubeops_certificates.prom && rm -r {METRICS}", check=False)
+    written = cluster.sh("cp1", f"cat {METRICS}/kubeops_certificates.prom", check=False)
     assert written, checked.tail()
     (tmp_path / "textfile").mkdir()
     (tmp_path / "textfile/metrics.txt").write_text(written)

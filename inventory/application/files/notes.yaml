@@ -13,9 +13,6 @@ spec:
   imageName: ghcr.io/cloudnative-pg/postgresql:17
   storage: {size: 1Gi}
   affinity: {podAntiAffinityType: required}
-  # A commit waits for the replica, unless that is down.
-  postgresql:
-    synchronous: {method: any, number: 1, dataDurability: preferred}
   # Open connections must not delay the stop for longer than a node's shutdown waits.
   smartShutdownTimeout: 5
   bootstrap:

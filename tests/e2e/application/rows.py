@@ -63,9 +63,10 @@ class Rows:
         return number in self.acknowledged
 
     def lost(self) -> list[int]:
+        expected = set(self.acknowledged.copy())  # before the read, because writes may go on
         status, body = self._request("GET")
         assert status == http.HTTPStatus.OK, body
-        return sorted(self.acknowledged.keys() - {row["id"] for row in json.loads(body)})
+        return sorted(expected - {row["id"] for row in json.loads(body)})
 
     @contextmanager
     def writing(self) -> Iterator[None]:
