@@ -90,8 +90,9 @@ def assert_no_crash_recovery(site: Site, *pods: str) -> None:
 def assert_no_finding(site: Site) -> None:
     assert "Nothing wrong was found" in site.succeeds("diagnose_cluster").output
     checked = site.succeeds("check_cluster", check_cluster_fail_on="error", **ANY_HOST).output
-    # These two can be true: the version may be old, and the first backup comes later.
-    assert set(re.findall(r"^WARNING +(\S+)", checked, re.MULTILINE)) <= {"support", "backups.missing"}
+    # These are true: the version may be old, and the example has no daily backup with a test restore.
+    true = {"support", "backups.missing", "backups.unproven"}
+    assert set(re.findall(r"^WARNING +(\S+)", checked, re.MULTILINE)) <= true
     assert not re.search(r"^unknown ", checked, re.MULTILINE)
 
 

@@ -42,7 +42,9 @@
 # A cause can leave an effect behind, such as an alarm of etcd.
 - name: Verify the repair
   ansible.builtin.include_tasks: verify.yml
-  when: __repair_cluster.changes | length > 0 and not ansible_check_mode
+  when:
+    - __repair_cluster.changes | length > 0 and not ansible_check_mode
+    - ansible_play_hosts == ansible_play_hosts_all  # a host that has failed would keep its old evidence
 
 - name: Report what could not be repaired
   ansible.builtin.fail:

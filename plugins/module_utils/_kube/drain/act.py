@@ -112,7 +112,7 @@ def evict_all(api: ApiClient, name: str, limits: Limits, beside: Iterable[str] =
     gone: dict[str, None] = {}
     several: set[str] = set()
     refused: dict[str, str] = {}
-    switching = _switchovers(api, draining) if patience > began else set()
+    switching = _switchovers(api, draining)
 
     def evict_round() -> list[model.Pod]:
         left = leaving(api, name)

@@ -53,9 +53,14 @@ def kept_back(
 
 
 def switchovers(budgets: Iterable[Budget], leaving: Sequence[Pod]) -> list[Budget]:
-    """Return the budgets of custom resources whose operator has to act before one of these pods may go."""
+    """Return the budgets of custom resources whose operator may have to act before one of these pods goes.
+
+    A switchover that has begun may have taken the budget's label off the pod already.
+    """
+    owners = {(pod.namespace, pod.owner) for pod in leaving}
     owned = (one for one in budgets if one.owner and one.owner.partition("/")[0] not in BUILT_IN)
-    return [one for one in owned if not one.allowed and any(pod.ready and one.covers(pod) for pod in leaving)]
+    blocking = (one for one in owned if not one.allowed)
+    return [one for one in blocking if (one.namespace, one.owner) in owners or any(map(one.covers, leaving))]
 
 
 def unfinished(budgets: Iterable[Budget], pods: Sequence[Pod], draining: Collection[str]) -> list[Budget]:

@@ -150,8 +150,8 @@ def remaining(host: Host, *, collected: PerHost, probed: PerHost, compared: PerH
     """The findings after a repair. They do not fail the run, because pods may still be recovering."""
     seen = diagnosis.gathered(host, collected, probed, compared)
     causes = rank.ranked(seen)
-    first = ["The repair is done, but these findings remain. Pods may need a minute, so diagnose again first."]
-    return {"shown": [*(first if causes else ()), *rank.table(causes, seen.access)]}
+    first = ["These findings remain. Pods may need a minute to recover, so diagnose again before you act."]
+    return {"shown": [*(first if causes else ()), *rank.table(causes, seen.access), *diagnosis.left_out(host)]}
 
 
 def restore_objects(host: Host, *, planned: Result) -> dict[str, Any] | None:

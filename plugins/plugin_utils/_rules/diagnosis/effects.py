@@ -100,6 +100,7 @@ ANY_HOST: Mapping[str, tuple[str, ...]] = {
     "pods.agent": (*_API, "kubelet.controller_manager", "job.token"),
     "pods.kube_proxy": (*_API, *_ADDONS),
     "pods.services": _API,
+    "pods.routes": (*_API, "pods.agent"),
     "pods.firewall": ("pods.forwarding", "pods.routes", *_ADDONS),
     "pods.unreachable": (*_POD_NETWORK, *_TRAFFIC, *_ADDONS, "pods.sandbox"),
     "dns.failing": (*_API, *_ADDONS, "job.token"),
@@ -140,7 +141,7 @@ NOT_FROM_FILES = (
 # What a firewall rule can cause, on its own host and on those that connect to it.
 _BLOCKED = (
     "start.network", "pods.firewall", "join.endpoint", "job.kubelet", "job.kubelet_client", "api.load_balancer",
-    "api.etcd_quorum", "kubelet.stopped", "kubelet.not_ready", "pods.kube_proxy", "pods.unreachable",
+    "api.etcd_quorum", "kubelet.stopped", "kubelet.not_ready", "pods.kube_proxy", "pods.routes", "pods.unreachable",
 )  # fmt: skip
 # A cause that takes the place of these findings.
 STANDS_FOR: Mapping[str, tuple[str, ...]] = {

@@ -173,7 +173,12 @@ def firewall(seen: Evidence) -> Iterator[Cause]:
 
 def routes(seen: Evidence) -> Iterator[Cause]:
     """A node lacks routes that other nodes have. The CNI plugin's pod writes them when it starts."""
-    routed = {path["target"] for paths in seen.paths.values() for path in paths if path.get("routed")}
+    routed = {
+        path["target"]
+        for node in seen.reachable
+        for path in seen.paths.get(node.host, ())
+        if path.get("routed") and not path["target"].endswith(f" on {node.name}")  # its own node always has a route
+    }
     for node in seen.reachable:
         failed = (path for path in seen.paths.get(node.host, ()) if path["seen"] and path["target"] in routed)
         lost = [path for path in failed if path.get("routed") is False]
@@ -184,7 +189,8 @@ def routes(seen: Evidence) -> Iterator[Cause]:
             text += "manager on the node removes them"
             line = node.quote("routes", f"none to {lost[0]['target']}, but other nodes have one")
             what = "the node has lost its routes to the pods of other nodes"
-            yield Cause("pods.routes", (node.host,), what, (line, quote_path(node.host, lost[0])), Fix(text, restart))
+            lines = (line, quote_path(node.host, lost[0]))
+            yield Cause("pods.routes", (node.host,), what, lines, Fix(text, restart), LIKELY)
 
 
 def mtu(seen: Evidence) -> Iterator[Cause]:
