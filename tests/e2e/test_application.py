@@ -90,8 +90,8 @@ def assert_no_crash_recovery(site: Site, *pods: str) -> None:
 def assert_no_finding(site: Site) -> None:
     assert "Nothing wrong was found" in site.succeeds("diagnose_cluster").output
     checked = site.succeeds("check_cluster", check_cluster_fail_on="error", **ANY_HOST).output
-    # These are true: the version may be old, and the example has no daily backup with a test restore.
-    true = {"support", "backups.missing", "backups.unproven"}
+    # These are true: the versions may be old, and the example has no daily backup with a test restore.
+    true = {"support", "floor.container_runtime", "backups.missing", "backups.unproven"}
     assert set(re.findall(r"^WARNING +(\S+)", checked, re.MULTILINE)) <= true
     assert not re.search(r"^unknown ", checked, re.MULTILINE)
 
@@ -236,7 +236,7 @@ def test_flagger_rolls_a_canary_back(site: Site, client: Rows, tmp_path: Path) -
         site.apply(Path(dex.__file__).with_name("canary.yaml").read_text().replace("PROMETHEUS", address))
         eventually(lambda: phase() == "Initialized" and status() == 200, 120)
         with in_background(browse):
-            site.kubectl("cp1", "-n canary set env deployment/web ROOT=/bin")
+            site.kubectl("cp1", "-n canary set env deployment/web ROOT=/dev")
             eventually(lambda: phase() == "Failed", 180)
     assert set(statuses) == {200, 404}
     assert "Halt web.canary advancement errors" in site.kubectl("cp1", "-n canary get events")

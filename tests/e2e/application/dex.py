@@ -12,13 +12,15 @@ from urllib.request import HTTPSHandler, ProxyHandler, build_opener
 
 import yaml
 
-from tests.docker_registry import BCRYPT, PASSWORD
+from tests.docker_registry import PASSWORD
 from tests.e2e.cluster import REPO
 from tests.package_repository import Certificate
 
 from .site import Site
 
 USER = "operator@example.com"
+# Dex requires a cost of 10, which would slow the registry down.
+BCRYPT = "$2b$10$kubeopslabregistrysaleptM3rJB1Zd/hV1CzNRU/LufeWVbfQ/."
 CLIENT = {"id": "kubernetes", "name": "kubernetes", "public": True}
 
 
