@@ -4,6 +4,7 @@ minor_changes:
   - The example ``inventory/application`` goes from bare machines to an application with a replicated PostgreSQL at an
     HTTPS address.
   - install_addons - one run prints the missing checksums of all charts.
+  - upgrade_cluster, patch_nodes - the plan warns of an operator's only pod that a PodDisruptionBudget protects.
 bugfixes:
   - upgrade_cluster, patch_nodes, remove_node - a drain could evict an operator such as CloudNativePG in the middle of the
     switchover that the cordon had started. Operators now stay until it is complete.

@@ -23,6 +23,11 @@ DEADLOCK = "drain.budget_deadlock"
 BATCH = "drain.budget_batch"
 SEVERAL_BUDGETS = "drain.several_budgets"
 LOCAL_VOLUME = "drain.local_volume"
+RELEASE = "the drain cordons the node and waits for its release"
+NO_SWITCHOVER = (
+    "it has no other pod to switch over to, so the drain will probably time out. Add an instance, or accept the "
+    "downtime and turn the budget off (for CloudNativePG, set enablePDB to false)"
+)
 
 
 @dataclass(frozen=True)
@@ -113,7 +118,8 @@ def warnings(seen: Seen, names: Iterable[str]) -> list[str]:
         about = f"pod {pod.key} on {pod.node}"
         local = [str(pinned[key]) for key in (f"{pod.namespace}/{claim}" for claim in pod.claims) if key in pinned]
         if budget := managed(pod, seen.budgets):
-            found.append(f"{about} is protected by {budget}: the drain cordons the node and waits for its release")
+            alone = pod.key in single and any(one.owner == pod.owner and one.covers(pod) for one in seen.budgets)
+            found.append(f"{about} is protected by {budget}: {NO_SWITCHOVER if alone else RELEASE}")
         elif local:
             found.append(f"{about} uses the local {', '.join(local)}: that data is not available on any other node")
         elif pod.key in single:

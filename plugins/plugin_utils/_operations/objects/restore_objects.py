@@ -122,13 +122,23 @@ def exported(nodes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> di
 def outcome(host: Host, *, planned: Result, done: Result) -> dict[str, Any]:
     """What the run has done."""
     actions, dest = planned["summary"]["actions"], path_of(host, "restore_objects_dest")
+    kept = _kept(host, planned["summary"]["states"].get(model.DIFFERS, 0))
     if done.get("skipped"):
-        return {SHOWN: [f"There is nothing to {'export, so no file was written' if dest else 'restore'}."]}
+        nothing = "Nothing was restored." if kept else "There is nothing to restore."
+        return {SHOWN: ["There is nothing to export, so no file was written." if dest else nothing, *kept]}
     restored = f"Restored {counted(sum(actions.values()), 'object')}."
     lines = [f"Exported to {dest}. Secrets in this file are not encrypted." if dest else restored]
     if done["backup_file"]:
         lines.append(f"What was replaced is in {done['backup_file']} on {'the controller' if dest else host.name}.")
-    return {SHOWN: lines}
+    return {SHOWN: [*lines, *kept]}
+
+
+def _kept(host: Host, count: int) -> list[str]:
+    """An operator may have created a deleted object again, such as a Secret with another key."""
+    if not count or host.yes("restore_objects_overwrite"):
+        return []
+    options = f"-e restore_objects_overwrite=true -e kubeops_confirm={host.setting('kubeops_cluster_name')}"
+    return [f"Left out: {counted(count, 'object')} with other content in the cluster. To overwrite, add {options}"]
 
 
 def _objects(nodes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> Iterator[model.Body]:

@@ -282,3 +282,14 @@ def test_what_the_api_says_of_a_budget() -> None:
     assert model.budget(item) == model.Budget("shop", "web", None)
     item["spec"] = {"selector": {}, "unhealthyPodEvictionPolicy": "AlwaysAllow"}
     assert model.budget(item) == model.Budget("shop", "web", {}, always_allow=True)
+
+
+@pytest.mark.parametrize(
+    ("instances", "budget_owner", "end"),
+    [(1, "Cluster/db", predict.NO_SWITCHOVER), (2, "Cluster/db", predict.RELEASE), (1, "", predict.RELEASE)],
+)
+def test_an_only_instance_cannot_switch_over(instances, budget_owner, end):
+    pods = tuple(web(f"w{number + 1}", f"db-{number}", owner="Cluster/db") for number in range(instances))
+    primary = model.Budget("shop", "db", {"matchLabels": WEB}, healthy=1, desired=1, expected=1, owner=budget_owner)
+    (warning,) = predict.warnings(predict.Seen(NODES, pods, (primary,)), ["w1"])
+    assert warning.endswith(end)

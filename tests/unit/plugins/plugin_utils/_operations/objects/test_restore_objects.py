@@ -124,3 +124,11 @@ def test_an_export_is_private_atomic_and_keeps_the_old_file(tmp_path: Path) -> N
     assert list(yaml.safe_load_all(path.read_text())) == OBJECTS
     assert path.stat().st_mode & 0o777 == 0o600
     assert export.write(path, OBJECTS) == (False, "")
+
+
+@pytest.mark.parametrize(("different", "overwrite", "advised"), [(1, False, True), (1, True, False), (0, False, False)])
+@pytest.mark.parametrize("done", [{"skipped": True}, {"backup_file": ""}])
+def test_the_result_says_how_to_overwrite_what_was_left_out(different, overwrite, advised, done):
+    planned = {"summary": {"actions": {}, "states": {model.DIFFERS: different}}}
+    shown = restore_objects.outcome(host(overwrite=overwrite), planned=planned, done=done)["shown"]
+    assert ("restore_objects_overwrite=true" in shown[-1]) == advised
