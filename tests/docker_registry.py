@@ -67,7 +67,7 @@ class Registry:
     def fill(self, bundle: Path) -> None:
         """Push the images that it lacks."""
         for name, archive in images(bundle).items():
-            repository, _, tag = name.rpartition(":")
+            repository, __, tag = name.rpartition(":")
             if not (self.directory / "docker/registry/v2/repositories" / repository / "_manifests/tags" / tag).exists():
                 with tarfile.open(archive) as tar:
                     kind = "oci-archive" if "index.json" in tar.getnames() else "docker-archive"

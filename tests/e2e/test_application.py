@@ -240,7 +240,7 @@ def test_flagger_rolls_a_canary_back(site: Site, client: Rows, tmp_path: Path) -
             eventually(lambda: phase() == "Failed", 180)
     assert set(statuses) == {200, 404}
     assert "Halt web.canary advancement errors" in site.kubectl("cp1", "-n canary get events")
-    eventually(lambda: {status() for _ in range(30)} == {200}, 30)
+    eventually(lambda: {status() for __ in range(30)} == {200}, 30)
     site.kubectl("cp1", "delete namespace canary")
 
 

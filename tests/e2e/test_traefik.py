@@ -80,7 +80,7 @@ def soon(condition: Callable[[], bool]) -> None:
     deadline = time.monotonic() + 30
     while time.monotonic() < deadline:
         with suppress(OSError):
-            if all(condition() for _ in range(10)):
+            if all(condition() for __ in range(10)):
                 return
         time.sleep(0.5)
     assert condition()
@@ -193,7 +193,7 @@ def test_the_differences_in_the_manual_hold(client: Client, name: str, status: i
 def test_a_second_run_only_restores_a_deleted_ingress_class(cluster: Cluster, client: Client) -> None:
     cluster.kubectl("cp1", "delete ingressclass nginx")
     soon(lambda: client.get("plain")[0] == 404)
-    ((task, _),) = install(cluster, INGRESS_CLASS, traefik()).changed_tasks
+    ((task, __),) = install(cluster, INGRESS_CLASS, traefik()).changed_tasks
     assert INGRESS_CLASS["name"] in task
     soon(lambda: client.reaches_pod("plain"))
 

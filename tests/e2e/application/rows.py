@@ -55,7 +55,7 @@ class Rows:
     def write(self) -> bool:
         number = next(self._numbers)
         try:
-            status, _ = self._request("POST", json.dumps({"id": number, "text": "row"}))
+            status, __ = self._request("POST", json.dumps({"id": number, "text": "row"}))
         except (OSError, http.client.HTTPException):
             return False
         if status == http.HTTPStatus.CREATED:

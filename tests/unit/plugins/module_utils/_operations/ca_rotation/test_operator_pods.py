@@ -17,7 +17,7 @@ PUBLISHED = {"shop": "2026-11-21T12:00:00Z"}
 
 
 def metadata(name: str, owner: str = "") -> dict[str, Any]:
-    kind, _, owner_name = owner.partition("/")
+    kind, __, owner_name = owner.partition("/")
     owned = [{"kind": kind, "name": owner_name, "controller": True}] if owner else []
     return {"namespace": "shop", "name": name, "uid": name, "ownerReferences": owned}
 
