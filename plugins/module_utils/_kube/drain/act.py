@@ -141,7 +141,7 @@ def _elsewhere(api: ApiClient, draining: Collection[str]) -> bool:
 
 def _switchovers(api: ApiClient, draining: Collection[str]) -> set[str]:
     """Read the keys of the budgets for which operators have to move a role off these nodes."""
-    owned = [one for one in map(model.budget, api.items(BUDGETS)) if one.owner]
+    owned = [one for one in map(model.budget, api.items(BUDGETS)) if one.operated]
     pods = [pod for name in draining for pod in leaving(api, name)] if owned else []
     return {one.key for one in plan.switchovers(owned, pods)}
 

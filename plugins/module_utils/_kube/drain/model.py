@@ -118,6 +118,11 @@ class Budget:
         """namespace/name."""
         return f"{self.namespace}/{self.name}"
 
+    @property
+    def operated(self) -> bool:
+        """A custom resource owns it."""
+        return _is_custom(self.owner)
+
     def covers(self, pod: Pod) -> bool:
         """Tell whether the selector matches the pod. An empty selector matches all pods, a missing one none."""
         return pod.namespace == self.namespace and self.selector is not None and selected(self.selector, pod.labels)
@@ -139,7 +144,11 @@ class Budget:
         (internal/controller/replicas.go; pkg/operator/ceph/disruption/clusterdisruption/osd.go). Longhorn's budgets
         have no owner, but its pods do (syncInstanceManagerPDB in controller/instance_manager_controller.go).
         """
-        return next((one for one in (self.owner, pod.owner) if one and one.partition("/")[0] not in BUILT_IN), "")
+        return next(filter(_is_custom, (self.owner, pod.owner)), "")
+
+
+def _is_custom(owner: str) -> bool:
+    return bool(owner) and owner.partition("/")[0] not in BUILT_IN
 
 
 def node(item: Mapping[str, Any]) -> Node:

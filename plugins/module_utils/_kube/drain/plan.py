@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 
 from ..._core.plan import Plan, Step
-from .model import BUILT_IN, Budget, Node, Pod
+from .model import Budget, Node, Pod
 
 CORDON, EVICT, UNCORDON = "cordon", "evict", "uncordon"
 
@@ -58,8 +58,7 @@ def switchovers(budgets: Iterable[Budget], leaving: Sequence[Pod]) -> list[Budge
     A switchover that has begun may have taken the budget's label off the pod already.
     """
     owners = {(pod.namespace, pod.owner) for pod in leaving}
-    owned = (one for one in budgets if one.owner and one.owner.partition("/")[0] not in BUILT_IN)
-    blocking = (one for one in owned if not one.allowed)
+    blocking = (one for one in budgets if one.operated and not one.allowed)
     return [one for one in blocking if (one.namespace, one.owner) in owners or any(map(one.covers, leaving))]
 
 
