@@ -14,26 +14,9 @@ from typing import Any
 from tests.package_repository import Package
 
 from .cluster import BUNDLE
-from .plain_kubeadm import DROP_IN
+from .plain_kubeadm import DROP_IN, UNIT
 
 UNITS = "usr/lib/systemd/system"
-# As kubernetes/release has them, with Debian's directory for the environment.
-KUBELET = """\
-[Unit]
-Description=kubelet: The Kubernetes Node Agent
-Documentation=https://kubernetes.io/docs/
-Wants=network-online.target
-After=network-online.target
-
-[Service]
-ExecStart=/usr/bin/kubelet
-Restart=always
-StartLimitInterval=0
-RestartSec=10
-
-[Install]
-WantedBy=multi-user.target
-"""
 
 
 def bundled(kind: str, name: str = "", version: str = "") -> Path:
@@ -60,7 +43,7 @@ def packages(version: str, cni: dict[str, str | Path]) -> list[Package]:
     programs = {name: bundled("binary", name, version) for name in ("kubeadm", "kubelet", "kubectl")}
     kubelet: dict[str, str | Path] = {
         "usr/bin/kubelet": programs["kubelet"],
-        f"{UNITS}/kubelet.service": KUBELET,
+        f"{UNITS}/kubelet.service": UNIT,
         "etc/default/kubelet": "KUBELET_EXTRA_ARGS=\n",
         "var/lib/kubelet/.kubelet-keep": "",
         "etc/kubernetes/manifests/.kubelet-keep": "",

@@ -15,9 +15,12 @@ from .cluster import BUNDLE, REPO, Cluster
 
 POD_SUBNET = "10.10.0.0/16"
 ON_NODE = "/var/lib/kubeops/bundle"
+# As kubernetes/release has them, with Debian's directory for the environment.
 UNIT = """\
 [Unit]
 Description=kubelet: The Kubernetes Node Agent
+Documentation=https://kubernetes.io/docs/
+Wants=network-online.target
 After=network-online.target
 
 [Service]
