@@ -145,7 +145,9 @@ def test_a_node_is_added(foreign: ForeignCluster) -> None:
     with no_outage(foreign):
         run = foreign.run()
     assert run.rc == 0, run.tail()
-    assert set(run.changed_hosts) == {"w2"}, run.changed_tasks
+    # Removing the startup taint of w2 counts for the first host of the play.
+    changed = {host for task, host in run.changed_tasks if not task.endswith("Annotate the nodes that passed")}
+    assert changed == {"w2"}, run.changed_tasks
     foreign.assert_healthy(["cp1", "cp2", "w1", "w2"])
 
 

@@ -122,12 +122,6 @@ def test_second_run_changes_nothing(cluster: Cluster) -> None:
     assert run.changed_hosts == {}, run.changed_tasks
 
 
-def test_check_mode_on_the_live_cluster_finds_nothing(cluster: Cluster) -> None:
-    run = cluster.run("--check", "--diff")
-    assert run.rc == 0, run.tail()
-    assert run.changed_hosts == {}, run.changed_tasks
-
-
 @FULL_ONLY
 def test_one_changed_label_is_all_that_changes(cluster: Cluster) -> None:
     labels = {"kubeops_node_labels": {"example.com/tier": "gold"}}

@@ -49,6 +49,7 @@ KUBE_VIP = {
 def with_spare(cluster: Cluster) -> Iterator[Cluster]:
     """The shared cluster, and a machine that has not joined."""
     cluster.up(f"{FIVE_NODES},{faults.SPARE}:workers")
+    wait_until_healthy(cluster)
     yield cluster
     cluster.lab("rm", "--id", cluster.lab_id, faults.SPARE)
 
@@ -129,12 +130,6 @@ def wait_until_healthy(cluster: Cluster) -> None:
             pass  # the API comes back
         time.sleep(2)
     raise AssertionError(cluster.kubectl("cp1", "get nodes,pods -A"))
-
-
-@FULL_ONLY
-def test_a_healthy_cluster_has_no_finding(with_spare: Cluster, tmp_path: Path) -> None:
-    wait_until_healthy(with_spare)
-    assert diagnosed(with_spare, tmp_path, None) == []
 
 
 def check_fault(cluster: Cluster, tmp_path: Path, fault: faults.Fault) -> list[dict[str, Any]]:

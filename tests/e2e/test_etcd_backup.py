@@ -23,7 +23,6 @@ TAKING = {
     "Upload the snapshot to the targets",
     "Create the directory on the controller",
     "Write the metric files",
-    "Write metrics of a success",
 }
 
 

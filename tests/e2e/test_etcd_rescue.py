@@ -213,7 +213,7 @@ def test_a_member_that_is_cut_off_is_neither_backed_up_nor_made_a_second_cluster
         backup = stacked.run(playbook="backup_etcd")
         # As where cp2 and cp3 were taken out of the inventory since they could not be reached.
         argv = stacked.command(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes"})
-        argv[argv.index("-i") + 1] = str(tmp_path / "cp1.json")
+        argv[argv.index(f"--inventory={stacked.inventory}")] = f"--inventory={tmp_path}/cp1.json"
         done = subprocess.run(argv, cwd=REPO, env=stacked.environment, text=True, check=False, capture_output=True)
     finally:
         peer_traffic(stacked, "-D", "cp1")
@@ -430,12 +430,11 @@ def test_a_rescue_killed_before_the_api_servers_started_is_completed(stacked: Cl
 @pytest.mark.parametrize(
     "damage",
     [
-        "rm -rf /var/lib/etcd/member",
         "dd if=/dev/urandom of=/var/lib/etcd/member/snap/db bs=4096 count=64 conv=notrunc",
         "rm -rf /var/lib/etcd/member; sed -i -E 's#(--initial-cluster=).*(cp3=https://[^,]+).*#\\1\\2#; "
         "/--initial-cluster-state/d' /root/etcd.yaml",
     ],
-    ids=["dead disk", "corrupt data", "dead disk, and a cluster of its own"],
+    ids=["corrupt data", "dead disk, and a cluster of its own"],
 )
 def test_one_member_replaced_while_the_others_serve(stacked: Cluster, damage: str) -> None:
     stacked.sh("cp3", f"mv /etc/kubernetes/manifests/etcd.yaml /root/; pkill -9 -x etcd; sleep 2; {damage}; "

@@ -89,7 +89,7 @@ JOBS = {
     "stop_cluster": Job({"stop_cluster_power_off": "false"}, CHECK),
     "take_over_cluster": Job(refusal="cannot be taken over"),
     "upgrade_cluster": Job({"kubeops_version": "{version}", "upgrade_cluster_at_once": "50%"}, CHECK),
-    "verify_windows": Job(refusal="no Windows workers to verify"),
+    "verify_windows": Job(refusal="no managed Windows workers to verify"),
 }
 
 

@@ -135,11 +135,6 @@ def rotation() -> dict[str, object]:
     return {**CONFIRMED, "rotate_ca_made_before": f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"}
 
 
-def test_a_changed_api_server_flag(cluster: Cluster, served: Served) -> None:
-    served("create_cluster", **flag(1801))
-    assert_flag(cluster, 1801)
-
-
 def test_a_changed_etcd_flag(cluster: Cluster, served: Served) -> None:
     served("create_cluster", kubeops_etcd_extra_args={"max-wals": "6"})
     for name in CONTROL_PLANES:

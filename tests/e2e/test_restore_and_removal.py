@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The last tests on the shared cluster: etcd is restored from a snapshot, then nodes leave.
+"""Nodes leave the shared cluster in its last test. The check of a restore is for test_small_cluster.py.
 
-The long tests of both are in test_etcd_rescue.py and test_remove_node.py.
+More tests of removals are in test_remove_node.py, and of restores in test_etcd_rescue.py.
 """
 
 from __future__ import annotations
@@ -10,12 +10,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from . import pods_view
-from .cluster import FULL_ONLY, Cluster
+from .cluster import Cluster
 from .conftest import SHARED_NAMES
-from .etcd_gateway import STACKED, assert_same_content
 from .test_remove_node import CONFIRMED, assert_control_planes, removed, watched
-
-CONTROL_PLANES = ("cp1", "cp2", "cp3")
 
 
 def back_up_and_restore(cluster: Cluster, tmp_path: Path, names: Sequence[str]) -> None:
@@ -31,12 +28,6 @@ def back_up_and_restore(cluster: Cluster, tmp_path: Path, names: Sequence[str]) 
     found = cluster.kubectl("cp1", "get configmaps -o name").split()
     assert "configmap/before-the-snapshot" in found and "configmap/after-the-snapshot" not in found
     cluster.assert_healthy(names)
-
-
-@FULL_ONLY
-def test_a_restore_brings_back_the_state_of_the_snapshot(cluster: Cluster, tmp_path: Path) -> None:
-    back_up_and_restore(cluster, tmp_path, SHARED_NAMES)
-    assert_same_content(cluster, CONTROL_PLANES, STACKED)
 
 
 def test_nodes_leave_while_the_api_answers(cluster: Cluster) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Mapping
+from datetime import datetime, timezone
 from pathlib import Path
 
 import pytest
@@ -143,8 +144,10 @@ def test_credentials_that_are_taken_out_of_the_inventory(guarded: Cluster) -> No
 
 
 def test_rotate_ca(guarded: Cluster) -> None:
-    done = run(guarded, "rotate_ca", **CONFIRMED)
+    before, now = guarded.sh("cp1", "cat /etc/kubernetes/pki/ca.crt"), datetime.now(timezone.utc)
+    done = run(guarded, "rotate_ca", **CONFIRMED, rotate_ca_made_before=f"{now:%Y-%m-%dT%H:%M:%SZ}")
     assert done.rc == 0, done.tail()
+    assert before not in guarded.sh("cp1", "cat /etc/kubernetes/pki/ca.crt")
     assert guarded.kubectl("cp1", "get --raw /api/v1/nodes/w1/proxy/healthz") == "ok", "it trusts the kubelet"
 
 
