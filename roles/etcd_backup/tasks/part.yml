@@ -2,6 +2,7 @@
 # Runs one backup step, __etcd_backup_part. A failure is recorded and reported at the end.
 ---
 - name: Run this backup step
+  any_errors_fatal: false  # it would drop the other hosts before their steps
   block:
     - name: Include the tasks of this backup step
       ansible.builtin.include_tasks: "{{ __etcd_backup_part }}.yml"

@@ -15,18 +15,20 @@
   # The next task installs a missing binary.
   failed_when: false
 
+# No rescue block: with any_errors_fatal, even a rescued failure drops the hosts that are outside the block.
 - name: Install age if the node has a package mirror
+  ansible.builtin.include_role:
+    name: kubeops.cluster.node_prep
+    tasks_from: packages
+  vars:
+    __node_prep_packages: [age]
+    __node_prep_optional: true
   when: __etcd_backup_age.rc != 0
-  block:
-    - name: Install age
-      ansible.builtin.include_role:
-        name: kubeops.cluster.node_prep
-        tasks_from: packages
-      vars:
-        __node_prep_packages: [age]
-  rescue:
-    - name: Continue without age
-      ansible.builtin.debug:
-        msg: >-
-          WARNING: age could not be installed, so the backup encrypts with python3-cryptography instead. Fix: without a
-          package mirror, copy the binary from age's release to /usr/local/bin.
+
+- name: Continue without age
+  ansible.builtin.debug:
+    msg: >-
+      WARNING: age could not be installed, so the backup encrypts with python3-cryptography instead.
+      Seen: {{ __node_prep_installed.seen | default(__node_prep_installed.msg, true) }}.
+      Fix: without a package mirror, copy the binary from age's release to /usr/local/bin.
+  when: __etcd_backup_age.rc != 0 and __node_prep_installed.msg is defined
