@@ -89,7 +89,9 @@ def summary(plan: Document) -> str:
     differ = f"; only in the cluster or only in the inventory: {some(others)} (see --check)" if others else ""
     if not plan.to_do:
         hosts = counted(len(plan.hosts), "host")
-        return f"Nothing to do: {plan.cluster} matches the inventory ({hosts} checked){differ}."
+        compared = plan.playbook == "create_cluster"
+        found = "matches the inventory" if compared else f"needs no change from {plan.playbook}"
+        return f"Nothing to do: {plan.cluster} {found} ({hosts} checked){differ}."
     changes = counted(len(plan.to_do), "change")
     return f"Plan for {plan.cluster}: {changes}, {typical.about(plan.seconds)}{differ}"
 

@@ -65,6 +65,11 @@ def test_one_line_where_nothing_is_to_do() -> None:
     ]
 
 
+def test_only_a_comparison_with_the_inventory_claims_a_match() -> None:
+    plan = replace(PLAN, playbook="restore_objects", changes=())
+    assert document.summary(plan) == "Nothing to do: production needs no change from restore_objects (4 hosts checked)."
+
+
 def test_nodes_that_only_one_has_need_no_approval() -> None:
     plan = replace(PLAN, changes=tuple(unlisted_nodes(["w9"])))
     assert (plan.to_approve, plan.drift) == ((), plan.changes)
