@@ -125,7 +125,8 @@ from ..module_utils._host.systemd.probe import read_units
 from ..module_utils._kubeadm import journal, probe
 from ..module_utils._operations.power import order, pods
 
-KUBELET, ETCD = "kubelet", "etcd"
+KUBELET = "kubelet"
+ETCD = "etcd"
 # The module of an interrupted run may still be waiting for a database.
 LOCK_SECONDS = 3600.0
 RUNTIME_SECONDS = 120.0

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from pathlib import Path
+from types import MappingProxyType
 from typing import Any
 
 from ansible.errors import AnsibleError
@@ -24,7 +25,7 @@ from ..._run.step import SHOWN
 from ..etcd import etcd_fetch
 from ..etcd.etcd_newer_snapshots import etcd_newer_snapshots
 
-NONE: Result = {"snapshot": "", "traits": {}}
+NONE: Result = MappingProxyType({"snapshot": "", "traits": {}})
 # With these flags, sa.key does not sign the tokens.
 OTHER_SIGNER = ("service-account-signing-key-file", "service-account-signing-endpoint")
 

@@ -40,7 +40,7 @@ def blocked(seen: Evidence, found: Sequence[Cause]) -> Iterator[Cause]:
     filtering = [node for node in seen.reachable if node.part("network").get("rulesets")]
     by_host: dict[str, list[Flow]] = {}
     for flow in flows.needed(seen, found) if filtering else ():
-        for host in {flow.source.host, (flow.target or flow.source).host}:
+        for host in dict.fromkeys((flow.source.host, (flow.target or flow.source).host)):
             by_host.setdefault(host, []).append(flow)
     for node in filtering:
         own = by_host.get(node.host, [])
