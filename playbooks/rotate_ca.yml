@@ -25,7 +25,7 @@
 - name: CAs - create the new ones
   hosts: control_plane
   gather_facts: false
-  serial: 1
+  serial: [1, "100%"]  # the others copy them from the first
   any_errors_fatal: true
   roles:
     - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: made}

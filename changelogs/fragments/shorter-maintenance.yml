@@ -3,4 +3,5 @@
 minor_changes:
   - maintenance of control plane nodes - load balancers are updated in parallel, and the API server leaves the Service
     ``kubernetes`` while their requests finish.
-  - rotate_ca - a node's controller manager and scheduler restart at the same time.
+  - rotate_ca - a node's controller manager and scheduler restart at the same time, and the new CAs are copied with
+    one call for each node.

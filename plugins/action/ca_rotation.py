@@ -6,16 +6,20 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Mapping
+import re
+import shlex
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible.plugins.action import ActionBase
 
+from ..module_utils._core.errors import KubeopsError
 from ..module_utils._operations.ca_rotation.model import NAMES, OBSERVED, Place, fetched
 from ..plugin_utils._run.control_plane import GROUP, ControlPlanes
 
 MODULE = "kubeops.cluster.ca_rotation"
-SLURP = "ansible.builtin.slurp"
+# The brackets set the files apart from what a login script prints.
+READ = 'for file; do echo "<$file $(base64 -w 0 "$file" 2>/dev/null)>"; done'
 
 
 class ActionModule(ActionBase):
@@ -46,8 +50,7 @@ class ActionModule(ActionBase):
         control_plane = here in variables["groups"].get(GROUP, [])
         stage = str(arguments.get("stage") or OBSERVED)
         needed = fetched(stage, arguments.get("authorities", NAMES), control_plane=control_plane)
-        planes = ControlPlanes(self, variables)
-        found = {place.name: _pair(planes, holder, place, control_plane) for place in needed}
+        found = _read(ControlPlanes(self, variables), holder, needed, control_plane)
         lacking = [name for name, pair in found.items() if not all(pair.values())]
         # Without them a control plane would create its own CAs, and a worker would be left behind.
         if lacking and stage != OBSERVED:
@@ -58,12 +61,15 @@ class ActionModule(ActionBase):
         return {name: pair for name, pair in found.items() if name not in lacking}
 
 
-def _pair(planes: ControlPlanes, holder: str, place: Place, with_key: bool) -> dict[str, str]:
-    """The holder's files; a missing file is an empty string."""
-    paths = {"certificate": place.next_cert, **({"key": place.next_key} if with_key else {})}
-    return {part: _content(planes, holder, path) for part, path in paths.items()}
-
-
-def _content(planes: ControlPlanes, host: str, path: str) -> str:
-    answer = planes.run_on(host, SLURP, {"src": path})
-    return base64.b64decode(answer.get("content", "")).decode("ascii")
+def _read(planes: ControlPlanes, holder: str, places: Sequence[Place], with_keys: bool) -> dict[str, dict[str, str]]:
+    """The holder's files, in one call. A file that cannot be read is an empty string."""
+    wanted = {
+        one.name: {"certificate": one.next_cert, **({"key": one.next_key} if with_keys else {})} for one in places
+    }
+    paths = [path for pair in wanted.values() for path in pair.values()]
+    try:
+        output = planes.shell(holder, shlex.join(["sh", "-c", READ, "sh", *paths])) if paths else ""
+    except KubeopsError:  # the caller names what is missing; the error's text could contain a key
+        output = ""
+    found = {path: base64.b64decode(text).decode("ascii") for path, text in re.findall(r"<(/\S+) (\S+)>", output)}
+    return {name: {part: found.get(path, "") for part, path in pair.items()} for name, pair in wanted.items()}

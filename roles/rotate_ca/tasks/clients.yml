@@ -16,7 +16,7 @@
     budget: "{{ rotate_ca_error_budget }}"
   delegate_to: "{{ __rotate_ca_probe_host }}"
   run_once: true
-  when: __rotate_ca_now.due
+  when: __rotate_ca_now.due and rotate_ca_stage != 'made'  # which changes nothing that is in use
 
 - name: Report API availability
   ansible.builtin.include_tasks: report.yml
