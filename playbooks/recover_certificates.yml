@@ -8,6 +8,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: recover_certificates
     playbook_needs: [control_plane, workers, etcd]
 
 # The plan is the request: more certificates may expire between the signature and the run.

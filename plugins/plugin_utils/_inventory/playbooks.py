@@ -32,8 +32,9 @@ class Playbook:
     roles: other roles whose variables it reads, apart from playbook_inputs.SETTINGS.
     ignores: patterns for variables of those roles that have no effect on it. awx: it has a job template.
     while_stopped: it may change a cluster that stop_cluster has stopped.
+    while_restoring: it may change one whose API servers an interrupted restore or rescue has stopped.
 
-    A playbook passes playbook_id to its first play if it has shared inputs, or does not refuse a stopped cluster.
+    A playbook passes playbook_id to its first play if it has shared inputs, or may run on a stopped cluster.
     """
 
     name: str
@@ -49,6 +50,7 @@ class Playbook:
     ignores: tuple[str, ...] = ()
     awx: bool = True
     while_stopped: bool = False
+    while_restoring: bool = False
 
     @property
     def prefixes(self) -> tuple[str, ...]:
@@ -237,6 +239,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         inputs=("recover_certificates_before",),
         role="renew_certificates",
         roles=RENEWAL,
+        while_restoring=True,
     ),
     Playbook(
         "rehearse_upgrade", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -273,6 +276,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         role="etcd_rescue",
         shared={NODE: "member"},
         roles=RESTORE,
+        while_restoring=True,
     ),
     Playbook(
         "reset_cluster", DESTROYS, STANDARD, windows=HANDLES, unmanaged_windows=HANDLES,
@@ -294,6 +298,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         role="etcd_restore",
         shared={SNAPSHOT: "etcd_restore_snapshot", BACKUP_KEY: "etcd_restore_decryption_file"},
         roles=RESTORE,
+        while_restoring=True,
     ),
     Playbook(
         "restore_objects", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Playbooks that change a cluster refuse one that stop_cluster has stopped."""
+"""Playbooks that change a cluster refuse one that stop_cluster or an unfinished restore has stopped."""
 
 from __future__ import annotations
 
 import subprocess
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +18,14 @@ from tests.rehearsal import Rehearsal, playbook
 STEP = "power/machines.py:refuse_stopped"
 JOINED = "etc/kubernetes/kubelet.conf"
 HOLD = "etc/systemd/system/kubelet.service.d/90-kubeops-stopped.conf"
-FILES = {"running": [JOINED], "held": [JOINED, HOLD], "new": []}
+ASIDE, MANIFEST = (f"etc/kubernetes/{folder}/kube-apiserver.yaml" for folder in ("kubeops/stopped", "manifests"))
+FILES = {
+    "running": [JOINED],
+    "held": [JOINED, HOLD],
+    "new": [],
+    "restoring": [JOINED, ASIDE],
+    "replaced": [JOINED, ASIDE, MANIFEST],
+}
 ERRORS = {"off": "No route to host", "denied": "Permission denied (publickey,password)"}
 
 
@@ -61,6 +69,25 @@ def test_what_counts_as_stopped(tmp_path: Path, states: str, asked: int, stopped
     else:
         machines.refuse_stopped(nodes, host, {})
     assert len(nodes.asked) == asked
+
+
+@pytest.mark.parametrize(
+    ("states", "name", "refused"),
+    [
+        ("restoring restoring", "create_cluster", True),
+        ("off restoring", "", True),
+        ("restoring restoring", "restore_etcd", False),
+        ("restoring restoring", "rescue_etcd", False),
+        ("restoring running", "remove_node", False),
+        ("replaced replaced", "create_cluster", False),
+    ],
+)
+def test_only_a_restore_continues_a_restore(tmp_path: Path, states: str, name: str, refused: bool) -> None:
+    names = ["cp1", "cp2"]
+    nodes: Any = Machines(tmp_path, dict(zip(names, states.split())))
+    host = Host({"groups": {"control_plane": names}, "ansible_play_hosts": names})
+    with pytest.raises(Refusal, match="run the same restore_etcd") if refused else nullcontext():
+        machines.refuse_stopped(nodes, host, {"playbook": name})
 
 
 @pytest.mark.parametrize(

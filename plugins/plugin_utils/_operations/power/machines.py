@@ -12,8 +12,11 @@ from typing import Any
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
+from ....module_utils._host import static_pods
 from ....module_utils._host.systemd import hold
+from ....module_utils._kubeadm.local_health import API_SERVER
 from ....module_utils._pki.expected_certificates import OPERATOR
+from ..._inventory.playbooks import BY_NAME
 from ..._plan.decide import Change
 from ..._run import commands
 from ..._run.cluster_lock import LOGIN_FAILED
@@ -24,11 +27,13 @@ from ..._run.step import Steps, procedure
 from ..create.control_plane import ETCD_CLIENT
 
 GROUPS = ("control_plane", "workers", "etcd", "load_balancers")
-HELD, RELEASED = "kubeops-held", "kubeops-released"
+HELD, RESTORING, RELEASED = "kubeops-held", "kubeops-restoring", "kubeops-released"
 # A shell command is faster than a module, and a new machine needs no Python for it. Such a machine prints nothing.
 PROBE = (
     f"if [ -e {paths.KUBELET_CONF} ]; then "
-    f"if [ -e {hold.DROP_IN.format('kubelet')} ]; then echo {HELD}; else echo {RELEASED}; fi; fi"
+    f"if [ -e {hold.DROP_IN.format('kubelet')} ]; then echo {HELD}; "
+    f"elif [ -e {static_pods.stopped_manifest(API_SERVER)} ] && [ ! -e {static_pods.manifest(API_SERVER)} ]; "
+    f"then echo {RESTORING}; else echo {RELEASED}; fi; fi"
 )
 
 
@@ -69,12 +74,12 @@ def changes(stage: str, rows: Iterable[tuple[Sequence[str], str, str]]) -> list[
     ]
 
 
-def refuse_stopped(nodes: ControlPlanes, host: Host, _options: Result) -> Result:
-    """Refuse if stop_cluster has stopped every reachable control plane node. In a running cluster, one is asked.
+def refuse_stopped(nodes: ControlPlanes, host: Host, options: Result) -> Result:
+    """Refuse if stop_cluster or a restore has stopped every reachable control plane node.
 
-    So a machine that has missed the start blocks nothing, not even its own removal.
+    In a running cluster, one is asked. So a machine that has missed the start blocks nothing, not even its own removal.
     """
-    held = []
+    held, restoring = [], []
     for name in sorted(host.group(GROUP), key=lambda one: one not in host["ansible_play_hosts"]):
         try:
             words = nodes.shell(name, shlex.join(["sh", "-c", PROBE])).split()
@@ -85,12 +90,21 @@ def refuse_stopped(nodes: ControlPlanes, host: Host, _options: Result) -> Result
         if RELEASED in words:
             return {}
         held += [name] if HELD in words else []
+        restoring += [name] if RESTORING in words else []
     if held:
         raise Refusal(
             "the cluster is stopped",
             f"stop_cluster has stopped {some(held)}",
             f"start it, then run this playbook again: {commands.of_run().playbook('start_cluster')}",
             rule="power.stopped",
+        )
+    declared = BY_NAME.get(options.get("playbook", ""))
+    if restoring and not (declared and declared.while_restoring):
+        raise Refusal(
+            "a restore or rescue of etcd has not finished, so its members may have different data",
+            f"it has stopped the API server on {some(restoring)}, whose manifest is in {static_pods.STOPPED}",
+            "wait for it; if it was interrupted, run the same restore_etcd or rescue_etcd command again",
+            rule="restore.unfinished",
         )
     return {}
 
