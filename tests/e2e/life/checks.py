@@ -30,20 +30,24 @@ SETTLE_SECONDS = 20
 
 
 def problems(attempt: Attempt, *, join: bool) -> list[str]:
-    """The diagnosis follows the new pod, which it would see starting. The join is last, as it changes the inventory."""
+    """The diagnosis follows the new pod, which it would see starting. The join is last, as it changes the inventory.
+
+    Two playbooks at once would starve the API servers on a small machine, and the leaders would lose their Leases.
+    """
     site, state, client = attempt.site, attempt.state, Client(attempt.site)
     readers: dict[str, Check] = {
         "writes": lambda: writes.problems(client, state.writes),
         "retired credentials": lambda: credentials.problems(client, state.retired),
+        "revoked access": lambda: [f"{path} exists" for path in state.revoked if client.api("GET", path, ignore=404)],
         "leftovers": lambda: _leftovers(client),
         "settings": lambda: _settings(site, client, proxy=state.proxy),
     }
-    with ThreadPoolExecutor(len(readers) + 1) as pool:
-        running = [pool.submit(_checked, attempt, "drift", lambda: _drift(attempt))]
+    with ThreadPoolExecutor(len(readers)) as pool:
+        running = [pool.submit(_checked, attempt, name, check, SETTLE_SECONDS) for name, check in readers.items()]
         found = _checked(attempt, "new pod", lambda: client.symptoms(TRIAL_SECONDS))
-        running += [pool.submit(_checked, attempt, name, check, SETTLE_SECONDS) for name, check in readers.items()]
-        found += _checked(attempt, "diagnosis", lambda: _diagnosis(attempt))
         found += [problem for one in running for problem in one.result()]
+    found += _checked(attempt, "drift", lambda: _drift(attempt))
+    found += _checked(attempt, "diagnosis", lambda: _diagnosis(attempt))
     if join and attempt.step.kind.joins:
         found += _checked(attempt, "new node", lambda: _join(attempt))
     return found

@@ -4,23 +4,26 @@
 from __future__ import annotations
 
 import json
+import secrets
 from collections.abc import Callable
 from datetime import datetime, timezone
 from functools import partial
 
 from tests.e2e.fault_generator import access
-from tests.e2e.fault_generator.access import SYSTEM_APPS, retried
+from tests.e2e.fault_generator.access import SYSTEM, SYSTEM_APPS, retried
 from tests.e2e.fault_generator.user import DEFAULT, require
 from tests.e2e.faults import KUBEADM_CONFIG
 from tests.lab.shell import write
 
 from . import credentials, recovery
 from .attempt import Attempt, failure
+from .sequence import parse
 from .site import Client
 
 WORKER, ADDED_WORKER = "w2", "w3"
 SPARE_OCTET = 240
 ANNOTATION = "e2e/step"
+CLUSTER_ROLE_BINDINGS = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"
 # What kubeadm does in a login shell that has a proxy.
 INHERIT = f"""set -e
 {KUBEADM_CONFIG}
@@ -224,6 +227,9 @@ def install_addons(attempt: Attempt) -> None:
 
 
 def issue_kubeconfig(attempt: Attempt) -> None:
+    """Also creates a bootstrap token that never expires, as for an autoscaler."""
+    create_token = f"kubeadm token create --ttl 0 life{attempt.number:02}.{secrets.token_hex(8)}"
+    attempt.once("create a token", partial(attempt.site.sh, _control_plane(attempt), create_token))
     file = attempt.directory / "kubeconfig"
     attempt.play(
         "issue_kubeconfig",
@@ -232,6 +238,19 @@ def issue_kubeconfig(attempt: Attempt) -> None:
         issue_kubeconfig_bindings=[{"cluster_role": "view"}],
     )
     retried(lambda: access.request(Client(attempt.site).endpoint, access.credentials(file.read_text()), "GET", DEFAULT))
+
+
+def revoke_access(attempt: Attempt) -> None:
+    """What the last step named issue_kubeconfig has granted."""
+    names = [parse(text).name for text in attempt.state.steps[: attempt.number]]
+    number = len(names) - names[::-1].index("issue_kubeconfig")
+    token, user = f"{SYSTEM}/secrets/bootstrap-token-life{number:02}", f"user-{number}"
+    attempt.once("delete the token", partial(Client(attempt.site).delete, token))
+    file = str(attempt.directory / "kubeconfig")
+    attempt.play(
+        "issue_kubeconfig", issue_kubeconfig_user=user, issue_kubeconfig_dest=file, issue_kubeconfig_state="absent"
+    )
+    attempt.state.revoked += [token, f"{CLUSTER_ROLE_BINDINGS}/kubeops:user:{user}:clusterrole:view"]
 
 
 def stop_cluster(attempt: Attempt) -> None:
@@ -253,8 +272,8 @@ OPERATIONS: dict[str, Callable[[Attempt], None]] = {
     for operation in (
         add_worker, change_address, create, drill, encrypt, failed_upgrade, inherit_proxy, install_addons,
         issue_kubeconfig, maintain_etcd, move_endpoint, patch_coredns, patch_nodes, reconfigure, recover_certificates,
-        remove_worker, renew_certificates, repair, replace_control_plane, reset_node, rotate_ca, rotate_sa,
-        serving_certificates, start_cluster, stop_cluster, upgrade, recovery.backup, recovery.rebuild,
+        remove_worker, renew_certificates, repair, replace_control_plane, reset_node, revoke_access, rotate_ca,
+        rotate_sa, serving_certificates, start_cluster, stop_cluster, upgrade, recovery.backup, recovery.rebuild,
         recovery.rescue_member, recovery.rescue_quorum, recovery.reset_cluster, recovery.restore,
         recovery.restore_objects,
     )

@@ -114,6 +114,7 @@ def reset_cluster(attempt: Attempt) -> None:
 def _rebuild_from(attempt: Attempt, source: Backup) -> None:
     """It ends with this backup's data and the present inventory, whichever fixes that takes."""
     site, state = attempt.site, attempt.state
+    state.revoked = []  # no API server knows what was revoked
     names = (VERSION, ENDPOINT, ENCRYPTED, "kubeops_vip")
     present = attempt.note("settings", lambda: {name: site.inventory_vars().get(name) for name in names})
     snapshot, old = _rebuild_with_fixes(attempt, source.path, present)

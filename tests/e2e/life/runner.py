@@ -13,6 +13,8 @@ from pathlib import Path
 from tests.e2e import node_client
 from tests.e2e.background import in_background
 from tests.e2e.pod_client import Counted
+from tests.lab import cgroups
+from tests.lab.paths import Paths
 from tools.collection_data import numbers
 from tools.make_cluster import bundle_versions
 
@@ -59,7 +61,8 @@ class Runner:
     def run(self, *, keep_going: bool = False) -> list[str]:
         """Returns the failures of the step at which it stopped. keep_going: only a failed operation stops it."""
         while self.state.finished < len(self.state.steps):
-            failures = self._attempt(Attempt(self.site, self.state, self.state.finished + 1))
+            with cgroups.favored(cgroups.detect(), Paths.from_environment().scope):
+                failures = self._attempt(Attempt(self.site, self.state, self.state.finished + 1))
             if failures and not (keep_going and OPERATED in self.state.done):
                 return failures
             self.advance(failed=bool(failures))

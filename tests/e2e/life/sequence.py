@@ -61,6 +61,7 @@ KINDS = {
     "reset_node": Kind("reset_node", 3),
     "restore": Kind("restore_etcd", 25, weight=6, joins=True, reads_backup=True, rewinds=True),
     "restore_objects": Kind("restore_objects", 2, planned=True, reads_backup=True),
+    "revoke_access": Kind("issue_kubeconfig", 0, weight=0, planned=True),
     "rotate_ca": Kind("rotate_ca", 100, weight=3, planned=True, joins=True),
     "rotate_sa": Kind("rotate_ca", 80, weight=3, planned=True, joins=True),
     "serving_certificates": Kind("approve_kubelet_certificates", 0, planned=True),
@@ -126,6 +127,7 @@ def obstacle(step: Step, past: Sequence[Step], start: Start) -> str:
         "no newer version is left": step.kind.playbook == "upgrade_cluster" and count("upgrade") >= start.upgrades,
         "the worker is already added": step.name == "add_worker" and added,
         "it needs add_worker first": step.name == "remove_worker" and not added,
+        "it needs issue_kubeconfig first": step.name == "revoke_access" and not count("issue_kubeconfig"),
         f"the cluster has no host {step.host}": step.host and step.host not in start.hosts,
     }
     return next((reason for reason, applies in reasons.items() if applies), "")

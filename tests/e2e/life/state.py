@@ -41,6 +41,7 @@ class State:
 
     hosts, versions: the first machines, and the versions for upgrades. retired: see credentials.py.
     proxy: the control plane has inherited one. failed: steps that were left behind with a failure.
+    revoked: the API paths of bootstrap tokens and bindings that must not exist.
     """
 
     hosts: list[str]
@@ -54,6 +55,7 @@ class State:
     writes: Writes = field(default_factory=Writes)
     backups: list[Backup] = field(default_factory=list)
     retired: list[dict[str, str]] = field(default_factory=list)
+    revoked: list[str] = field(default_factory=list)
 
     def save(self, file: Path) -> None:
         write(file, json.dumps(asdict(self), indent=1), 0o600)
