@@ -23,7 +23,7 @@ options:
     description:
       - V(observed) reads the files of a control plane node, and the cluster if its API server responds.
       - V(saved) also keeps that in a file, and V(absent) removes the file.
-      - V(trusted) writes the CAs into etcd. The API servers must be stopped.
+      - V(trusted) writes the CAs into etcd, and deletes O(revoked). The API servers must be stopped.
       - V(updated) changes the other objects through this node's API server.
       - V(ready) deletes the Nodes in O(stale), and waits for CoreDNS and kube-proxy on O(nodes).
       - V(verified) waits until this node reaches O(targets).
@@ -49,6 +49,11 @@ options:
     type: list
     elements: str
     default: []
+  revoked:
+    description: The keys in etcd of bootstrap tokens and bindings that were deleted since the snapshot.
+    type: list
+    elements: str
+    default: []
   targets:
     description: C(dns_address), C(api_address) and C(pod), as for M(kubeops.cluster.node_paths).
     type: dict
@@ -71,7 +76,9 @@ machine:
   returned: with V(observed) and V(saved)
   type: dict
 before:
-  description: The names of the cluster's C(nodes), hashes of its C(settings), and whether they are C(saved).
+  description:
+    - The names of the cluster's C(nodes), hashes of its C(settings), and whether they are C(saved).
+    - C(access) has the keys in etcd of its bootstrap tokens, users' bindings and namespaces.
   returned: with V(observed) and V(saved)
   type: dict
 plan:
@@ -108,7 +115,7 @@ from ..module_utils._core.runner import Runner
 from ..module_utils._etcd import argspec
 from ..module_utils._etcd.gateway import first_answer
 from ..module_utils._kubeadm.privileged import privileged
-from ..module_utils._operations.restored import before, trust, update, verify
+from ..module_utils._operations.restored import access, before, trust, update, verify
 from ..module_utils._operations.restored.model import Machines, digest
 
 
@@ -118,19 +125,25 @@ def _observed(module: AnsibleModule) -> dict[str, Any]:
         before.save(found)
     hashes = {name: digest(text) for name, text in found.settings.items()}
     summary = {"nodes": sorted(found.nodes), "settings": hashes, "saved": bool(before.saved().nodes)}
-    return {"changed": saving, "machine": vars(before.machine()), "before": summary}
+    return {"changed": saving, "machine": vars(before.machine()), "before": {**summary, "access": list(found.access)}}
 
 
 def _trusted(module: AnsibleModule) -> dict[str, Any]:
     """The API servers must start even if this fails, as with a full etcd."""
+    left, deleted = list(module.params["revoked"]), False
     try:
         etcd, _members = first_answer(argspec.gateways(module.params))
+        while left and not module.check_mode:
+            deleted |= etcd.delete(left[-1].encode())
+            left.pop()
         values = trust.outdated(etcd, Machines(**module.params["machines"]))
         for key, value in () if module.check_mode else values.items():
             etcd.put(key, value)
     except KubeopsError as error:
-        return {"changed": False, "warnings": [f"Pods that start now may read the snapshot's CA, because {error}"]}
-    return {"changed": bool(values)}
+        warnings = [f"Pods that start now may read the snapshot's CA, because {error}"]
+        warnings += [f"Revoked access is back. Delete the {access.object_of(key)}." for key in left]
+        return {"changed": deleted, "warnings": warnings}
+    return {"changed": deleted or bool(values)}
 
 
 def _updated(module: AnsibleModule) -> dict[str, Any]:
@@ -188,6 +201,7 @@ def main() -> None:
         "nodes": {"type": "list", "elements": "str", "default": []},
         "control_planes": {"type": "list", "elements": "str", "default": []},
         "stale": {"type": "list", "elements": "str", "default": []},
+        "revoked": {"type": "list", "elements": "str", "default": []},
         "targets": {"type": "dict", "default": {}},
         "timeout": {"type": "int", "default": 180},
     }

@@ -228,6 +228,11 @@ class Gateway:
         pair = {"key": key, "value": value}
         self._post("/v3/kv/put", {name: b2a_base64(one, newline=False).decode("ascii") for name, one in pair.items()})
 
+    def delete(self, key: bytes) -> bool:
+        """Delete a key. Returns whether it existed."""
+        answer = self._post("/v3/kv/deleterange", {"key": b2a_base64(key, newline=False).decode("ascii")})
+        return bool(int(answer.get("deleted", 0)))
+
     def below(self, directory: bytes) -> Iterator[tuple[bytes, bytes]]:
         """Yield every key that starts with directory and a slash, with its value. Reads are linearizable."""
         start, end = directory + b"/", b2a_base64(directory + b"0", newline=False).decode("ascii")

@@ -81,7 +81,7 @@
   ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, public: true}
   run_once: true
 
-- name: Bring the pod network and the DNS cache up to date
+- name: Bring the pod network and the DNS settings up to date
   kubeops.cluster.node_step:
     function: etcd/restored_network.py:update
     per_host: {compared: __etcd_restore_network}

@@ -14,7 +14,7 @@
   run_once: true
   when: __etcd_rescue_snapshot is undefined
 
-- name: Compare the pod network and the DNS cache with the inventory
+- name: Compare the pod network and the DNS settings with the inventory
   kubeops.cluster.node_step:
     function: etcd/restored_network.py:compare
     per_host: {seen: __etcd_restore_seen}

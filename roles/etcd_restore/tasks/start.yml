@@ -63,10 +63,11 @@
   register: __etcd_restore_seen
   when: "'control_plane' in group_names"
 
-- name: Replace retired CAs in the restored data
+- name: Remove retired CAs and revoked access from the restored data
   kubeops.cluster.restored_cluster:
     state: trusted
     machines: "{{ __etcd_restore_options.machines }}"
+    revoked: "{{ __etcd_restore_changes.revoked | default([]) }}"
     endpoints: "{{ __etcd_restore_options.endpoints | default(omit) }}"
     ca_file: "{{ __etcd_restore_options.ca_file | default(omit) }}"
     cert_file: "{{ __etcd_restore_options.cert_file | default(omit) }}"

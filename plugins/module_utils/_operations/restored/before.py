@@ -25,7 +25,7 @@ from ..._kube.api import ApiClient, object_path
 from ..._kubeadm import upgrade_trial
 from ..._kubeadm.local_health import API_SERVER
 from ..._kubeadm.privileged import privileged
-from . import nodes
+from . import access, nodes
 from .model import DNS_RECORD, SETTINGS, Before, Machines, digest, is_managed
 
 FILE = f"{paths.STATE}/before-restore.json"
@@ -84,8 +84,8 @@ def _read(api: ApiClient) -> Before:
         for name, key in WORKLOADS.items()
         if (item := api.get(key.path)) and is_managed(item, "spec", "template", "spec") and workload.rolled_out(item)
     }
-    found = api.items(object_path("nodes", ""))
-    return Before(settings, addons, {node["metadata"]["name"]: nodes.essentials(node) for node in found})
+    found = {node["metadata"]["name"]: nodes.essentials(node) for node in api.items(object_path("nodes", ""))}
+    return Before(settings, addons, found, access.present(api))
 
 
 def save(before: Before) -> None:

@@ -22,12 +22,11 @@ from ..._kubeadm import api_service, cluster_configuration, credentials
 from ..._kubeadm.addons import KUBE_PROXY, NAMESPACE
 from ..._network.dns.coredns import RESTARTED
 from ..ca_rotation import tokens
-from . import nodes, settings
+from . import access, nodes, settings
 from .model import CLUSTER, CREATE, DELETE, DNS_RECORD, REPLACE, UPDATE, Before, Machines
 
 RESTART, READMIT = "restart", "readmit"
 FINISH = "ansible control_plane:workers -i INVENTORY -m include_role -a name=kubeops.cluster.etcd_aftermath"
-TOKENS = f"{object_path('secrets', '', NAMESPACE)}?fieldSelector=type%3Dbootstrap.kubernetes.io%2Ftoken"
 
 
 def plan(runner: Runner, api: ApiClient, before: Before, machines: Machines, control_planes: Collection[str]) -> Plan:
@@ -84,7 +83,7 @@ def _leftovers(api: ApiClient) -> Iterator[Step]:
         yield Step(
             READMIT, node, "its API server was in maintenance at the time of the snapshot", {"key": Key("Node", node)}
         )
-    for secret in api.items(TOKENS):
+    for secret in api.items(access.TOKENS):
         if _value(secret, "description") == credentials.DESCRIPTION:
             key = Key("Secret", secret["metadata"]["name"], NAMESPACE)
             yield Step(DELETE, str(key), "the join that it was for has ended", {"key": key})

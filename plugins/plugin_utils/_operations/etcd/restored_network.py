@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps the pod network and the DNS cache through a restore, with the steps of create_cluster.
+"""Keeps the pod network and the DNS settings through a restore, with the steps of create_cluster.
 
 A step is repeated afterwards only if it had nothing to do before. So a restore never rolls out a pending change of the
 inventory, or takes over a network that another tool manages: those need create_cluster's preflight and approval.
@@ -23,12 +23,17 @@ from ..._run.maintenance import error_of
 from ..._run.step import COLLECTION, Steps, procedure
 from ..create import dns, network_rollout
 
-NETWORK, CACHE = "the pod network", "the DNS cache"
+NETWORK, COREFILE, CACHE = "the pod network", "the Corefile", "the DNS cache"
 display = Display()
 
 
+def _corefile(host: Host) -> Result | None:
+    """A Corefile that was also edited with kubectl comes from the snapshot, with the entries of that time."""
+    options = {name: value for name, value in (dns.settings(host) or {}).items() if name != "cache"}
+    return options if options.keys() & {*dns.SETTINGS} else None
+
+
 def _cache(host: Host) -> Result | None:
-    """The restore itself keeps CoreDNS's settings."""
     options = dns.settings(host) or {}
     return {name: value for name, value in options.items() if name not in dns.SETTINGS} if "cache" in options else None
 
@@ -36,6 +41,7 @@ def _cache(host: Host) -> Result | None:
 # The module of each part, and its options.
 PARTS: Mapping[str, tuple[str, Callable[[Host], Result | None]]] = {
     NETWORK: ("pod_network", network_rollout.pod_network),
+    COREFILE: ("cluster_dns", _corefile),
     CACHE: ("cluster_dns", _cache),
 }
 

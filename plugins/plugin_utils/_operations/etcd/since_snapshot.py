@@ -17,8 +17,8 @@ from ....module_utils._etcd import bolt, packing
 from ....module_utils._etcd.identity import fingerprints
 from ....module_utils._kubeadm import cluster_configuration
 from ....module_utils._operations.rebuild import stored
-from ....module_utils._operations.restored import trust
-from ....module_utils._operations.restored.model import SETTINGS, Machines, agreed, digest
+from ....module_utils._operations.restored import access, trust
+from ....module_utils._operations.restored.model import DNS_RECORD, SETTINGS, Machines, agreed, digest
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
@@ -27,14 +27,27 @@ from . import restored_network
 from .etcd import connection
 
 ENTRIES = {key.name: (f"/registry/configmaps/kube-system/{key.name}".encode(), name) for key, name in SETTINGS.items()}
-PREFIXES = (stored.NODES, stored.ROOT_CA[0], trust.AUTHENTICATION, *(key for key, _name in ENTRIES.values()))
+PREFIXES = (
+    stored.NODES,
+    stored.ROOT_CA[0],
+    trust.AUTHENTICATION,
+    *(key for key, _name in ENTRIES.values()),
+    *map(str.encode, access.PREFIXES),
+)
 NOT_KEPT = (
     "Helm releases, and network settings that are not in the inventory, come from the snapshot. If they have changed, "
     "or contain the old endpoint, run create_cluster after the restore."
 )
+EDITED = (
+    "Missing, broken or edited by hand, and taken from the snapshot: the settings in {}. If the inventory has changed "
+    "them since the snapshot, run create_cluster after the restore."
+)
+# Not in the signed plan: a token may expire between the approval and the run.
+REVOKED = "Access that was revoked or has expired since the snapshot, and stays deleted:"
 UNKNOWN = (
     "No API server has the cluster's present state, so its settings, pod network, DNS cache and Node objects become "
-    "those of the snapshot. Run create_cluster after the restore, before any other change."
+    "those of the snapshot. Run create_cluster after the restore, before any other change. Bootstrap tokens and role "
+    "bindings that were deleted since the snapshot come back: delete them again."
 )
 
 
@@ -50,7 +63,10 @@ def authorities(host: Host, *, seen: PerHost) -> dict[str, Any]:
 
 
 def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[str, Any]:
-    """The lines for the plan. path: the verified snapshot on the controller. network: see restored_network.compare."""
+    """The lines for the plan, and the keys of revoked access.
+
+    path: the verified snapshot on the controller. network: see restored_network.compare.
+    """
     known = [seen[name]["before"] for name in host.group("control_plane")]
     before: Result = next((one for one in known if one["nodes"]), {"nodes": [], "settings": {}})
     values = _values(path, host["etcd_restore_decryption_file"])
@@ -64,9 +80,15 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
     if network["kept"]:
         reasons.append(f"Updated afterwards, if the snapshot differs: {' and '.join(network['kept'])}")
         lines.append(f"{reasons[-1]}.")
+    if edited := from_snapshot(values, before):
+        lines.append(EDITED.format(", ".join(edited)))
+    revoked = access.revoked((key.decode() for key in values), before.get("access", ()))
+    if revoked:
+        lines += [REVOKED, *(f"  {access.object_of(key)}" for key in revoked)]
     lines += restored_network.warnings(network["left"])
     return {
         "reason": ". ".join(reasons),
+        "revoked": revoked,
         SHOWN: lines if before["nodes"] or not known else [*lines, UNKNOWN],
     }
 
@@ -102,6 +124,12 @@ def differences(values: Mapping[bytes, bytes], now: Machines, before: Result) ->
         yield f"nodes that have joined: {some(joined)}"
     if before["nodes"] and (removed := sorted(nodes - {*before["nodes"]})):
         yield f"nodes that were removed, unless they are in the inventory or still run: {some(removed)}"
+
+
+def from_snapshot(values: Mapping[bytes, bytes], before: Result) -> list[str]:
+    """The ConfigMaps whose present settings the restore does not keep (pure)."""
+    names = [name for name in ENTRIES if name not in (*before["settings"], DNS_RECORD.name)] if before["nodes"] else []
+    return [name for name in names if ENTRIES[name][0] in values]
 
 
 def updater(host: Host, *, seen: PerHost) -> dict[str, Any]:

@@ -14,6 +14,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.system_obj
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import kubeconfig
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rebuild import stored
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.restored import (
+    access,
     before,
     nodes,
     settings,
@@ -157,3 +158,24 @@ def test_the_state_of_an_abandoned_restore_is_ignored(hours, machine, kept, tmp_
     monkeypatch.setattr(before, "_fingerprint", lambda: machine)
     monkeypatch.setattr(before.clock, "now", lambda: later)
     assert before.saved() == (state if kept else Before())
+
+
+TOKEN = "/registry/secrets/kube-system/bootstrap-token-abcdef"
+VIEWER = "/registry/clusterrolebindings/kubeops:user:jane:clusterrole:view"
+EDITOR = "/registry/rolebindings/shop/kubeops:user:jane:clusterrole:edit"
+OTHERS = ["/registry/rolebindings/shop/ci", "/registry/clusterrolebindings/ci", "/registry/minions/w1"]
+SYSTEM, SHOP = "/registry/namespaces/kube-system", "/registry/namespaces/shop"
+
+
+@pytest.mark.parametrize(
+    ("now", "deleted"),
+    [
+        ([], []),
+        ([SYSTEM, SHOP, TOKEN, VIEWER, EDITOR], []),
+        ([SYSTEM, SHOP], [VIEWER, EDITOR, TOKEN]),
+        ([SYSTEM, TOKEN], [VIEWER]),
+    ],
+    ids=["unknown", "unchanged", "all-revoked", "namespace-deleted"],
+)
+def test_revoked_access_stays_deleted(now, deleted):
+    assert access.revoked([TOKEN, VIEWER, EDITOR, *OTHERS], now) == deleted

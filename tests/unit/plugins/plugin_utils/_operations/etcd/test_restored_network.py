@@ -9,7 +9,12 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import since_snapshot
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.restored_network import CACHE, NETWORK
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.restored_network import (
+    CACHE,
+    COREFILE,
+    NETWORK,
+    PARTS,
+)
 
 from tests.rehearsal import Rehearsal
 from tests.role_variables import host
@@ -68,3 +73,16 @@ def test_the_plan_names_both(monkeypatch: pytest.MonkeyPatch) -> None:
     found = since_snapshot.changes(given, path="", seen=seen, network=network)
     assert found["reason"].endswith("if the snapshot differs: the DNS cache")
     assert "the pod network, because it is broken" in found["shown"][-1]
+
+
+def test_the_plan_names_settings_that_were_edited_by_hand() -> None:
+    values = {key: b"stored" for key, _entry in since_snapshot.ENTRIES.values()}
+    kept = dict.fromkeys(("kubeadm-config", "kubelet-config", "kube-proxy"), "")
+    assert since_snapshot.from_snapshot(values, {"nodes": ["cp1"], "settings": kept}) == ["coredns"]
+    assert since_snapshot.from_snapshot(values, {"nodes": [], "settings": {}}) == []
+
+
+@pytest.mark.parametrize(("given", "parts"), [({}, []), ({"kubeops_dns_hosts": {}}, [COREFILE])])
+def test_the_corefile_is_updated_if_the_inventory_has_dns_settings(given: dict[str, Any], parts: list[str]) -> None:
+    here = host("cni", ansible_play_hosts=["cp1"], **given)
+    assert [part for part in (COREFILE, CACHE) if PARTS[part][1](here)] == parts
