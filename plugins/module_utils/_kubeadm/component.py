@@ -14,11 +14,12 @@ from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from .._core import clock, files, paths
+from .._core import clock, files, paths, processes
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import leader, quorum
 from .._host import static_pods
+from .._host.runtime import cri
 from .._kube import api
 from . import api_storage, containers, failure, kubelet_server, kubelet_unit, local_health, own_etcd
 from .local_health import API_SERVER, ETCD, KUBELET
@@ -34,6 +35,8 @@ CRASH_LOOP = f"exited {EXITS} times"
 STOP_SECONDS = 30
 # A stopped container that is not replaced in this time is held back by the kubelet's back-off.
 BACK_OFF_SECONDS = 12.0
+# The kubelet forgets a restart after twice its longest back-off (Backoff in client-go's util/flowcontrol).
+BACK_OFF_MEMORY_SECONDS = 600.0
 # A kubelet that starts while its API server has no etcd waits 34 s for each request about a mirror pod, and starts etcd
 # more than a minute later. The first three back-offs of 10, 20 and 40 s are shorter.
 ETCD_BACK_OFF_SECONDS = 55.0
@@ -209,9 +212,9 @@ class StaticPod(Component):
             if self.name == ETCD and before and not self._ends(before):
                 static_pods.stop_sandboxes([ETCD])
             return
+        seconds = self._successor_seconds()
         with suppress(KubeopsError):  # it may have exited meanwhile; the caller waits for a new container
             containers.stop(self.name, STOP_SECONDS)
-        seconds = ETCD_BACK_OFF_SECONDS if self.name == ETCD else BACK_OFF_SECONDS
         if not (before and clock.until(lambda: self.instance() != before, seconds, POLL_SECONDS)):
             Kubelet(self.runner).reload()  # it keeps the back-off in memory only
 
@@ -239,6 +242,13 @@ class StaticPod(Component):
         finally:
             kubelet_unit.start(self.runner)
 
+    def _successor_seconds(self) -> float:
+        """How long to wait for the kubelet to replace the container, before the kubelet is restarted."""
+        if self.name == ETCD:
+            return ETCD_BACK_OFF_SECONDS
+        found, kubelet = containers.newest().get(self.name), processes.started([KUBELET]).get(KUBELET, 0.0)
+        return 0.0 if found and will_back_off(found, kubelet, clock.now().timestamp()) else BACK_OFF_SECONDS
+
     def _ends(self, container: str) -> bool:
         ended = clock.until(lambda: containers.running(self.name) != container, static_pods.KUBELET_SECONDS, 0.5)
         return ended or not local_health.healthy(KUBELET)  # nothing would start a successor
@@ -253,6 +263,14 @@ class StaticPod(Component):
             with kubelet_server.at_endpoint(self.runner, api.own_url()):
                 yield
                 api_storage.require_working(HEALTH_SECONDS)
+
+
+def will_back_off(container: cri.Container, kubelet_began: float, now: float) -> bool:
+    """Whether the running kubelet has restarted the container recently, and will delay the next restart (pure).
+
+    See doBackOff in pkg/kubelet/kuberuntime/kuberuntime_manager.go.
+    """
+    return container.attempt > 0 and container.began > max(kubelet_began, now - BACK_OFF_MEMORY_SECONDS)
 
 
 def transfer_leadership() -> str:

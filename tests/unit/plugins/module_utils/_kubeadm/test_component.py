@@ -169,6 +169,7 @@ def test_how_a_static_pod_is_restarted(
 ) -> None:
     calls: list[str] = []
     monkeypatch.setattr(component, "BACK_OFF_SECONDS", 0.0)
+    monkeypatch.setattr(component.containers, "newest", dict)
     monkeypatch.setattr(component.containers, "running", lambda _name: running)
     monkeypatch.setattr(component.containers, "stop", lambda *_arguments: calls.append("stop"))
     monkeypatch.setattr(component.StaticPod, "instance", lambda _self: "b" if replaced else running)
@@ -182,6 +183,7 @@ def test_how_a_static_pod_is_restarted(
 @pytest.mark.parametrize(("name", "kubelet_restarts"), [("etcd", 0), ("kube-scheduler", 1)])
 def test_etcd_waits_out_a_short_back_off(name: str, kubelet_restarts: int, monkeypatch: pytest.MonkeyPatch) -> None:
     restarts: list[str] = []
+    monkeypatch.setattr(component.containers, "newest", dict)
     monkeypatch.setattr(component.containers, "running", lambda _name: "old")
     monkeypatch.setattr(component.containers, "stop", lambda *_arguments: None)
     monkeypatch.setattr(
@@ -190,3 +192,12 @@ def test_etcd_waits_out_a_short_back_off(name: str, kubelet_restarts: int, monke
     monkeypatch.setattr(component.kubelet_unit, "_systemctl", lambda _runner, verb: restarts.append(verb))
     component.StaticPod(RUNNER, name).reload()
     assert len(restarts) == kubelet_restarts
+
+
+@pytest.mark.parametrize(
+    ("attempt", "began", "kubelet", "expected"),
+    [(1, 900, 100, True), (0, 900, 100, False), (1, 300, 100, False), (1, 900, 950, False)],
+    ids=["restarted recently", "never restarted", "restarted long ago", "by an earlier kubelet"],
+)
+def test_when_the_kubelet_will_back_off(attempt: int, began: float, kubelet: float, expected: bool) -> None:
+    assert component.will_back_off(component.cri.Container(began=began, attempt=attempt), kubelet, 1000.0) == expected
