@@ -63,7 +63,8 @@ def current() -> Before:
     if not stored:
         return live
     joined = {name: node for name, node in live.nodes.items() if node["metadata"]["creationTimestamp"] > stored["time"]}
-    return replace(saved(), nodes={**saved().nodes, **joined})
+    granted = {*saved().access}.intersection(live.access or saved().access)
+    return replace(saved(), nodes={**saved().nodes, **joined}, access=sorted(granted))
 
 
 def _read(api: ApiClient) -> Before:
@@ -85,7 +86,9 @@ def _read(api: ApiClient) -> Before:
         if (item := api.get(key.path)) and is_managed(item, "spec", "template", "spec") and workload.rolled_out(item)
     }
     found = {node["metadata"]["name"]: nodes.essentials(node) for node in api.items(object_path("nodes", ""))}
-    return Before(settings, addons, found, access.present(api))
+    with suppress(KubeopsError):  # one Secret that cannot be decrypted fails the list; the plan warns
+        return Before(settings, addons, found, access.present(api))
+    return Before(settings, addons, found)
 
 
 def save(before: Before) -> None:

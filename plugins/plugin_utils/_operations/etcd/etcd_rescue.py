@@ -173,7 +173,7 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
         raise Refusal(
             "Cannot determine whether etcd has a quorum",
             f"etcd is running, but could not be queried, on {json.dumps(unasked)}",
-            "fix these errors (for certificates, run the playbook renew_certificates or the etcd role); or stop etcd "
+            "fix these errors (for certificates, run the playbook recover_certificates or the etcd role); or stop etcd "
             "on that host, so that its data is read from disk; or discard its data with -e "
             f"etcd_rescue_ignore={','.join(unasked)}",
         )

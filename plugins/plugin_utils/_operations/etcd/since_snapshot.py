@@ -43,11 +43,11 @@ EDITED = (
     "them since the snapshot, run create_cluster after the restore."
 )
 # Not in the signed plan: a token may expire between the approval and the run.
-REVOKED = "Access that was revoked or has expired since the snapshot, and stays deleted:"
+REVOKED = "Access that the cluster no longer has stays revoked. To get one of these back, use restore_objects:"
+ACCESS_UNKNOWN = "All bootstrap tokens and role bindings of the snapshot come back. Delete those that you have revoked."
 UNKNOWN = (
-    "No API server has the cluster's present state, so its settings, pod network, DNS cache and Node objects become "
-    "those of the snapshot. Run create_cluster after the restore, before any other change. Bootstrap tokens and role "
-    "bindings that were deleted since the snapshot come back: delete them again."
+    "No API server has the cluster's present state, so its settings, pod network, DNS and Node objects become "
+    "those of the snapshot. Run create_cluster after the restore, before any other change."
 )
 
 
@@ -82,9 +82,11 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
         lines.append(f"{reasons[-1]}.")
     if edited := from_snapshot(values, before):
         lines.append(EDITED.format(", ".join(edited)))
-    revoked = access.revoked((key.decode() for key in values), before.get("access", ()))
-    if revoked:
+    granted = () if host.yes("etcd_restore_other_cluster") else before.get("access", ())
+    if revoked := access.revoked((key.decode() for key in values), granted):
         lines += [REVOKED, *(f"  {access.object_of(key)}" for key in revoked)]
+    if known and not granted:
+        lines.append(ACCESS_UNKNOWN)
     lines += restored_network.warnings(network["left"])
     return {
         "reason": ". ".join(reasons),

@@ -69,7 +69,7 @@ def test_the_plan_names_both(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(since_snapshot, "_values", lambda *_: {})
     network = {"kept": [CACHE], "left": {NETWORK: "it is broken"}}
     seen = {"cp1": RUNNING, "cp2": RUNNING}
-    given = host("cni", etcd_restore_decryption_file="")
+    given = host("cni", etcd_restore_decryption_file="", etcd_restore_other_cluster=False)
     found = since_snapshot.changes(given, path="", seen=seen, network=network)
     assert found["reason"].endswith("if the snapshot differs: the DNS cache")
     assert "the pod network, because it is broken" in found["shown"][-1]
