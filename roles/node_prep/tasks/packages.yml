@@ -13,4 +13,4 @@
       {{ lookup('kubeops.cluster.module_options', 'create/node_prep.py:requested_packages',
                 names=__node_prep_packages) }}
   register: __node_prep_installed
-  failed_when: __node_prep_installed is failed and not __node_prep_optional | default(false)
+  failed_when: __node_prep_installed is failed and not __node_prep_optional

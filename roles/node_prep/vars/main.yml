@@ -2,3 +2,4 @@
 ---
 # Set by roles that include packages.yml.
 __node_prep_packages: []
+__node_prep_optional: false
