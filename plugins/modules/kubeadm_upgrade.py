@@ -167,6 +167,7 @@ def _kubelet_elsewhere(runner: Runner, seen: upgrade.Observed) -> AbstractContex
 
 def _upgrade(runner: Runner, settings: upgrade.Settings, step: Step, name: str, *, last: bool) -> list[dict[str, Any]]:
     born, started, addons_moved = upgrade_act.etcd_with_initial_flags(), time.time(), False
+    kubelet = upgrade_act.kubelet_files()
     try:
         with upgrade_act.keeping_initial_flags(runner, step.target, settings, born) as patched:
             phases = upgrade_act.act(runner, step.target, step.action, patched)
@@ -176,18 +177,21 @@ def _upgrade(runner: Runner, settings: upgrade.Settings, step: Step, name: str, 
     except KubeopsError as error:
         # A killed kubeadm does not report how far it got.
         addons_moved = addons_moved or upgrade_act.kube_proxy_is(step.target)
-        outcome = _roll_back(runner, started, settings.manifests_timeout, addons_moved=addons_moved)
+        outcome = _roll_back(runner, started, kubelet, settings.manifests_timeout, addons_moved=addons_moved)
         raise _explained(error, step.target, name, outcome) from error
     upgrade_act.remove_older_etcd_copies()
     return command.describe(phases)
 
 
-def _roll_back(runner: Runner, started: float, seconds: float, *, addons_moved: bool) -> str:
+def _roll_back(
+    runner: Runner, started: float, kubelet: dict[str, str | None], seconds: float, *, addons_moved: bool
+) -> str:
     """Roll back if that helps, and describe the outcome. kubeadm rolls back only while it waits for static pods."""
     if not upgrade_act.static_pods():
         return "the kubelet was not changed"
     if addons_moved:
         return "it was not rolled back: kubeadm has upgraded kube-proxy, which must not be newer than an API server"
+    upgrade_act.restore_kubelet_files(kubelet)
     return upgrade_act.roll_back(runner, started, seconds)
 
 

@@ -263,6 +263,24 @@ def remove_older_etcd_copies() -> None:
         shutil.rmtree(path, ignore_errors=True)  # what cannot be removed takes space, and nothing else
 
 
+def kubelet_files() -> dict[str, str | None]:
+    """The kubelet's files that kubeadm upgrade rewrites, by path; None for a missing one."""
+    found = (f"{paths.KUBELET}/{name}" for name in (*generate.KUBELET_FILES, *generate.INSTANCE_FILES))
+    return {path: files.read_text(path) for path in found}
+
+
+def restore_kubelet_files(before: Mapping[str, str | None]) -> None:
+    """kubeadm 1.34 moves the runtime's socket from the flags to the configuration, where 1.33 would overwrite it.
+
+    The kubelet needs no restart, because kubeadm has not restarted it.
+    """
+    for path, text in before.items():
+        if text is None:
+            files.remove(path, backup=True)
+        elif text != files.read_text(path):
+            files.write_atomic(path, text, mode=0o600, backup=True)
+
+
 def roll_back(runner: Runner, since: float, seconds: float = VERIFY_SECONDS) -> str:
     """Restore the replaced Kubernetes manifests and wait until they are ready; returns the outcome as text.
 
