@@ -22,7 +22,7 @@ options:
   state:
     description:
       - V(observed) reads the files of a control plane node, and the cluster if its API server responds.
-      - V(saved) also keeps that in a file, and V(absent) removes the file.
+      - V(saved) also keeps that and O(revoked) in a file, and V(absent) removes the file.
       - V(trusted) writes the CAs into etcd, and deletes O(revoked). The API servers must be stopped.
       - V(updated) changes the other objects through this node's API server.
       - V(ready) deletes the Nodes in O(stale), and waits for CoreDNS and kube-proxy on O(nodes).
@@ -79,6 +79,7 @@ before:
   description:
     - The names of the cluster's C(nodes), hashes of its C(settings), and whether they are C(saved).
     - C(access) has the keys in etcd of its bootstrap tokens, users' bindings and namespaces.
+    - C(revoked) has the keys that an unfinished restore has saved.
   returned: with V(observed) and V(saved)
   type: dict
 plan:
@@ -122,10 +123,11 @@ from ..module_utils._operations.restored.model import Machines, digest
 def _observed(module: AnsibleModule) -> dict[str, Any]:
     found, saving = before.current(), module.params["state"] == "saved"
     if saving and not module.check_mode:
-        before.save(found)
+        before.save(found, module.params["revoked"])
     hashes = {name: digest(text) for name, text in found.settings.items()}
     summary = {"nodes": sorted(found.nodes), "settings": hashes, "saved": bool(before.saved().nodes)}
-    return {"changed": saving, "machine": vars(before.machine()), "before": {**summary, "access": list(found.access)}}
+    keys = {"access": list(found.access), "revoked": before.revoked()}
+    return {"changed": saving, "machine": vars(before.machine()), "before": {**summary, **keys}}
 
 
 def _trusted(module: AnsibleModule) -> dict[str, Any]:

@@ -83,6 +83,7 @@
     - name: Save the cluster's settings and nodes
       kubeops.cluster.restored_cluster:
         state: saved
+        revoked: "{{ __etcd_restore_changes.revoked }}"
       when: "'control_plane' in group_names and __etcd_rescue_snapshot is undefined"
 
     - name: Require all members to pass the checks

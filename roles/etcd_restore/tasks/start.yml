@@ -57,25 +57,8 @@
     __etcd_restore_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd.py:connection') }}"
   when: not ansible_check_mode and __etcd_restore.first
 
-- name: Read the CAs of the control plane
-  kubeops.cluster.restored_cluster:
-    state: observed
-  register: __etcd_restore_seen
-  when: "'control_plane' in group_names"
-
-- name: Remove retired CAs and revoked access from the restored data
-  kubeops.cluster.restored_cluster:
-    state: trusted
-    machines: "{{ __etcd_restore_options.machines }}"
-    revoked: "{{ __etcd_restore_changes.revoked | default([]) }}"
-    endpoints: "{{ __etcd_restore_options.endpoints | default(omit) }}"
-    ca_file: "{{ __etcd_restore_options.ca_file | default(omit) }}"
-    cert_file: "{{ __etcd_restore_options.cert_file | default(omit) }}"
-    key_file: "{{ __etcd_restore_options.key_file | default(omit) }}"
-  vars:
-    __etcd_restore_options: >-
-      {{ lookup('kubeops.cluster.module_options', 'etcd/since_snapshot.py:authorities', per_host={'seen': '__etcd_restore_seen'}) }}
-  when: not ansible_check_mode and __etcd_restore.first
+- name: Update what the restored data trusts
+  ansible.builtin.import_tasks: trust.yml
 
 - name: Require healthy etcd on all hosts before starting API servers
   ansible.builtin.include_tasks: together.yml

@@ -91,17 +91,22 @@ def _read(api: ApiClient) -> Before:
     return Before(settings, addons, found)
 
 
-def save(before: Before) -> None:
+def save(before: Before, revoked_keys: Sequence[str] = ()) -> None:
     """Write the file. An empty state is saved too, so that a repeated run does not take the snapshot for it."""
     time = _stored().get("time") or clock.now().strftime(TIME)
     Path(FILE).parent.mkdir(parents=True, exist_ok=True)
     content = {"format": FORMAT, "time": time, "machine": _fingerprint(), "cluster": vars(before)}
-    files.write_atomic(FILE, json.dumps(content), mode=0o600)
+    files.write_atomic(FILE, json.dumps({**content, "revoked": list(revoked_keys)}), mode=0o600)
 
 
 def saved() -> Before:
     """What save has written."""
     return Before(**_stored().get("cluster", {}))
+
+
+def revoked() -> list[str]:
+    """The keys that an unfinished restore must delete. A rescue that finishes it does not have its snapshot."""
+    return list(_stored().get("revoked", ()))
 
 
 def pending() -> tuple[Step, ...]:

@@ -57,9 +57,10 @@ def machines(host: Host, *, seen: PerHost) -> dict[str, str]:
     return vars(found if found.endpoint == host.get("kubeops_endpoint") else replace(found, endpoint=""))
 
 
-def authorities(host: Host, *, seen: PerHost) -> dict[str, Any]:
-    """Options of restored_cluster on an etcd member."""
-    return {**connection(host), "machines": machines(host, seen=seen)}
+def authorities(host: Host, *, seen: PerHost, revoked: Sequence[str] = ()) -> dict[str, Any]:
+    """Options of restored_cluster on an etcd member. revoked: see changes. A rescue has only the saved keys."""
+    saved = (key for name in host.group("control_plane") for key in seen[name].get("before", {}).get("revoked", ()))
+    return {**connection(host), "machines": machines(host, seen=seen), "revoked": sorted({*revoked, *saved})}
 
 
 def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[str, Any]:

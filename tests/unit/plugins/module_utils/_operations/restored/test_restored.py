@@ -152,12 +152,13 @@ def test_the_state_of_an_abandoned_restore_is_ignored(hours, machine, kept, tmp_
     monkeypatch.setattr(before, "FILE", str(tmp_path / "before.json"))
     monkeypatch.setattr(before, "_fingerprint", lambda: "a")
     state, later = Before(nodes={"w1": node("w1")}), before.clock.now() + timedelta(hours=hours)
-    before.save(state)
+    before.save(state, [TOKEN])
     before.begin(steps := update.removal(["w2"]).steps)
     assert before.pending() == steps
     monkeypatch.setattr(before, "_fingerprint", lambda: machine)
     monkeypatch.setattr(before.clock, "now", lambda: later)
     assert before.saved() == (state if kept else Before())
+    assert before.revoked() == ([TOKEN] if kept else [])
 
 
 TOKEN = "/registry/secrets/kube-system/bootstrap-token-abcdef"

@@ -86,3 +86,9 @@ def test_the_plan_names_settings_that_were_edited_by_hand() -> None:
 def test_the_corefile_is_updated_if_the_inventory_has_dns_settings(given: dict[str, Any], parts: list[str]) -> None:
     here = host("cni", ansible_play_hosts=["cp1"], **given)
     assert [part for part in (COREFILE, CACHE) if PARTS[part][1](here)] == parts
+
+
+def test_a_rescue_deletes_the_revoked_access_that_any_node_has_saved(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(since_snapshot, "connection", lambda _host: {})
+    seen: dict[str, Any] = {"cp1": {}, "cp2": {"before": {"revoked": ["token"]}}}
+    assert since_snapshot.authorities(host("cni"), seen=seen)["revoked"] == ["token"]
