@@ -57,7 +57,7 @@ options:
     description: Its C(revision), the arguments of its C(restore), and C(bin_dir) with etcdutl.
     type: dict
   staying:
-    description: Names of the new control plane nodes. An old Node with such a name is kept.
+    description: Names of the new control plane nodes and of empty workers. An old Node with such a name is kept.
     type: list
     elements: str
     default: []

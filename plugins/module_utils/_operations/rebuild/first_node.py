@@ -125,9 +125,14 @@ def forget_old_nodes(api: ApiClient, staying: Collection[str]) -> None:
 
     Mirror pods always go: kubeadm join reads etcd's addresses from them (getEtcdEndpoints in app/util/etcd/etcd.go).
     A providerID cannot be changed, and names the lost machine.
+    An empty worker's Node is only marked as not Ready: kubeadm join refuses the name of a Ready one.
     """
-    for node in api.items(f"{object_path('nodes', '')}?labelSelector={CONTROL_PLANE_LABEL}"):
+    for node in api.items(object_path("nodes", "")):
         name = node["metadata"]["name"]
+        if CONTROL_PLANE_LABEL not in node["metadata"].get("labels", {}):
+            if name in staying:
+                credentials.forget_as_asked(api, None, config.Node(name, ""), plan.READINESS)
+            continue
         stays = name in staying and not node["spec"].get("providerID")
         for pod in api.items(f"{object_path('pods', '')}?fieldSelector=spec.nodeName={name}"):
             metadata = pod["metadata"]

@@ -97,6 +97,7 @@ def first_node(host: Host, *, backup: Result, plan: Result) -> dict[str, Any]:
         client = {field: external[name] for name, field in ETCD_FILES.items()}
         cluster["etcd"] = {"external": {"endpoints": external["endpoints"], **client}}
     files = keys(host, backup["path"], str(backup["configuration"]))[sealed.CONTROL_PLANE]
+    joining = unique(host.group("control_plane"), plan["empty_workers"])
     return {
         "node": {**control_plane.node(host), "api_port": int(host["control_plane_api_port"])},
         "documents": [cluster, kubelet],
@@ -106,6 +107,6 @@ def first_node(host: Host, *, backup: Result, plan: Result) -> dict[str, Any]:
             "revision": backup["revision"],
             "bin_dir": host.get("etcd_restore_bin_dir") or "",
         },
-        "staying": [node["name"] for node in cluster_nodes(host.group("control_plane"), host.hostvars)],
+        "staying": [node["name"] for node in cluster_nodes(joining, host.hostvars)],
         "wait_for_network": not (host.in_inventory("kubeops_cni") or host.in_inventory("cni_plugin")),
     }

@@ -142,6 +142,7 @@ def decide(host: Host, *, backup: Result, observed: PerHost, later: Result = his
     """Refuse, or return the plan.
 
     first: the node to start; empty if it runs. members: the hosts that restore the snapshot. marked: those rebuilt.
+    empty_workers: those that must join again.
     """
     request(host)
     seen = {name: observed[name]["observed"] for name in host["ansible_play_hosts"]}
@@ -162,6 +163,7 @@ def decide(host: Host, *, backup: Result, observed: PerHost, later: Result = his
         "first": first,
         "members": restored,
         "marked": unique(nodes, [] if survivors else members),
+        "empty_workers": [name for name in host.group("workers") if name in seen and not seen[name]["joined"]],
         # Clients may have seen the revisions of a later restore, which no disk remembers. The clock outruns them.
         "above_revision": int(clock.now().timestamp()) * REVISIONS_PER_SECOND,
         "hardening": profiles.strongest(one["hardening"] for one in seen.values()),

@@ -4,9 +4,11 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rebuild import first_node
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_backup
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.rebuild import options, plan
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
@@ -177,3 +179,12 @@ def test_settings_that_changed_after_the_backup(given: dict[str, Any], traits: d
 def test_a_machine_without_the_inherited_proxy_is_named() -> None:
     __, warning = decide({"cp1": {"proxy_variables": ["https_proxy"]}})[plan.SHOWN]
     assert "had https_proxy, which /etc/environment on cp2 lacks" in warning
+
+
+@pytest.mark.parametrize(("joined", "patched"), [(True, []), (False, ["/api/v1/nodes/w1/status"])])
+def test_only_the_node_of_an_empty_worker_is_marked_as_not_ready(joined: bool, patched: list[str]) -> None:
+    api = Mock()
+    api.items.return_value = [{"metadata": {"name": "w1"}, "spec": {}}]
+    first_node.forget_old_nodes(api, decide({"w1": {"joined": joined}})["empty_workers"])
+    assert [call.args[0] for call in api.patch.call_args_list] == patched
+    api.delete.assert_not_called()
