@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+release_summary: >-
+  Rebuild of a lost control plane, restore of single objects, repair after a diagnosis, planned shutdowns, a check of
+  all your clusters, and the same input names in all playbooks. Read the porting guide below before you update.
+breaking_changes:
+  - Create and sign approved plans again after the update.
+  - AWX - build the execution environment again, and run ``configure_awx``.
+  - Drift - the first ``create_cluster`` writes a file for needrestart, and one more if CoreDNS or kube-proxy has a
+    kubeadm patch. It also applies such patches that have not taken effect. Read its dry run first.
+  - Proxies - a new cluster's control plane no longer inherits a proxy from ``/etc/environment``. If its API server
+    needs one, see ``docs/preparing_nodes.md``. Existing clusters keep theirs.
+  - Proxies - uploads to S3 try ``kubeops_https_proxy`` first. Set ``proxy`` to an empty string on a target that must
+    never use it.
+  - Windows - the next ``create_cluster`` labels managed workers with ``kubeops.io/windows-worker``. Their flannel and
+    kube-proxy pods restart once if the cluster has an unmanaged Windows node, or if the role ``cni`` runs without
+    ``preflight``.
+  - Windows - to use ``runas``, set both ``ansible_become`` and ``ansible_become_method`` in the inventory. ``--become``
+    alone no longer enables it.
+  - rebuild_cluster, restore_objects - in production, a rebuild and a restore that overwrites objects need a second
+    person's approval. Earlier builds of 1.2.0 did not enforce that. Set ``kubeops_approvers`` before you need it.
+  - restore_etcd - if all control plane nodes were reset, use ``rebuild_cluster``. A restore now keeps the running
+    cluster's settings, pod CIDRs and revoked access, so it no longer brings everything back into a newly created
+    cluster.
