@@ -219,9 +219,8 @@ def test_a_member_that_is_cut_off_is_neither_backed_up_nor_made_a_second_cluster
         peer_traffic(stacked, "-D", "cp1")
     assert backup.rc == 0 and "quorum is lost" not in backup.output, backup.tail()
     rescue = PlaybookRun(done.returncode, done.stdout, 0.0)
-    assert rescue.rc != 0 and "may have a quorum. Seen: etcd's member list includes cp2, cp3" in rescue.refusals, (
-        rescue.tail()
-    )
+    refusal = rescue.refusals.replace("''", "'")  # YAML doubles an apostrophe in a quoted string
+    assert rescue.rc != 0 and "may have a quorum. Seen: etcd's member list includes cp2, cp3" in refusal, rescue.tail()
     assert not rescue.changed_hosts, rescue.changed_tasks
     stacked.assert_healthy([*CONTROL_PLANES, "w1"])
 
@@ -260,7 +259,7 @@ def test_a_member_that_bootstrapped_a_new_cluster_is_no_quorum(stacked: Cluster,
     wait_for_voters(stacked, "cp1", 1)
     confirmed = {"kubeops_confirm": "kubernetes"}
     one = stacked.run(playbook="rescue_etcd", extra={**confirmed, "member": "cp2"})
-    assert one.rc != 0 and "it lists 1 of the 3 voters" in one.output, one.tail()
+    assert one.rc != 0 and "it lists 1 of the 3 voters" in one.refusals, one.tail()
     assert not one.changed_hosts, one.changed_tasks
     run = stacked.run(playbook="rescue_etcd", extra={**confirmed, "etcd_rescue_directory": str(tmp_path)})
     assert run.rc == 0, run.tail()
@@ -501,16 +500,21 @@ def test_a_node_without_its_kubelet_hides_no_phantom(stacked: Cluster, tmp_path:
 
 
 def test_all_control_planes_reset_restored_from_the_shipped_copy(stacked: Cluster, tmp_path: Path) -> None:
+    """The procedure of 1.1.0, which runbooks may still have. The guide now uses rebuild_cluster."""
     stacked.kubectl("cp1", "create configmap before-the-reset")
+    there = json.dumps({"spec": {"nodeName": "w1"}})
+    stacked.kubectl("cp1", f"run application --image={AGNHOST} --overrides='{there}' -- pause")
+    stacked.kubectl("cp1", "wait --for=condition=Ready pod/application --timeout=60s")
     run = stacked.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path)})
     assert run.rc == 0, run.tail()
-    before = containers(stacked, "w1")
+    # A restore moves CoreDNS away from a node whose kubelet is stopped.
+    before = containers(stacked, "w1") - set(stacked.containers("w1", "coredns"))
     kept = "ca.* sa.* front-proxy-ca.* etcd/ca.*"
     stacked.sh("cp1", f"cd /etc/kubernetes/pki && tar -cf /root/pki.tar {kept}")
     for node in CONTROL_PLANES:
         stacked.sh(node, "kubeadm reset --force")
         stacked.sh(node, "rm -rf /var/lib/kubeops/etcd-snapshots /etc/kubernetes/kubeops")
-    # As the guide has it: kubelets of workers wait, the CAs come back, a new cluster gets the old data.
+    # The workers' kubelets wait, the CAs come back, and a new cluster gets the old data.
     stacked.sh("w1", "systemctl stop kubelet")
     stacked.sh("cp1", "mkdir -p /etc/kubernetes/pki && tar -C /etc/kubernetes/pki -xf /root/pki.tar")
     run = stacked.run("--limit", "control_plane")
