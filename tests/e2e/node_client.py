@@ -16,14 +16,19 @@ ENDPOINT, SERVICE = "endpoint", "service"
 # Runs on the node, with the kubelet's current identity and CA.
 # Each request has a new connection, and fails after five seconds.
 PROGRAM = """
-import http.client, itertools, json, pathlib, re, ssl, sys, time
+import functools, http.client, itertools, json, pathlib, re, ssl, sys, time
 node, stop, *fixed = sys.argv[1:]
+FILES = "/etc/kubernetes/pki/ca.crt", "/var/lib/kubelet/pki/kubelet-client-current.pem"
+@functools.lru_cache(1)
+def load(*_contents):
+    context = ssl.create_default_context(cafile=FILES[0])
+    context.load_cert_chain(FILES[1])
+    return context
 for number in itertools.takewhile(lambda _number: not pathlib.Path(stop).exists(), itertools.count()):
     started, conf = time.monotonic(), pathlib.Path("/etc/kubernetes/kubelet.conf").read_text()
     server = fixed[0] if fixed else re.search(r"https://([\\w.:]+)", conf)[1]
     body = None if number % 5 else json.dumps({"metadata": {"annotations": {"e2e/client": str(number)}}})
-    context = ssl.create_default_context(cafile="/etc/kubernetes/pki/ca.crt")
-    context.load_cert_chain("/var/lib/kubelet/pki/kubelet-client-current.pem")
+    context = load(*(pathlib.Path(path).read_bytes() for path in FILES))
     connection = http.client.HTTPSConnection(server, timeout=5, context=context)
     try:
         headers = {"Content-Type": "application/merge-patch+json"}

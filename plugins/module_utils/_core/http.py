@@ -15,6 +15,8 @@ import ssl
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
+from functools import lru_cache
+from pathlib import Path
 from typing import IO, Any
 from urllib.parse import SplitResult, unquote, urlsplit
 
@@ -83,7 +85,9 @@ def request(
         payload = body
     target = parts.path + (f"?{parts.query}" if parts.query else "")
     try:
-        context = tls_context(ca_file, cert_file, key_file, insecure, ca)
+        contents = tuple(Path(path).read_bytes() for path in (ca_file, cert_file, key_file) if path)
+        without_tls = parts.scheme in ("http", SOCKET_SCHEME)
+        context = _shared_context(ca_file, cert_file, key_file, insecure or without_tls, ca, contents)
         connection = _connection(parts, context, server_name, timeout, proxy)
         try:
             connection.connect()
@@ -95,6 +99,14 @@ def request(
             connection.close()
     except _FAILURES as error:
         raise _no_response(url, error) from error
+
+
+@lru_cache(maxsize=8)
+def _shared_context(
+    ca_file: str | None, cert_file: str | None, key_file: str | None, insecure: bool, ca: str | None, _contents: object
+) -> ssl.SSLContext:
+    """Parsing the files takes longer than a request. They are parsed again when their contents change."""
+    return tls_context(ca_file, cert_file, key_file, insecure, ca)
 
 
 class KeptConnection:

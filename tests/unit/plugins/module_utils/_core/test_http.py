@@ -7,7 +7,9 @@ import errno
 import os
 import ssl
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -104,3 +106,20 @@ def test_an_ipv6_address_without_a_port(scheme: str, port: int) -> None:
     context = http.tls_context(None, None, None, insecure=True)
     connection = http._connection(urlsplit(f"{scheme}://[fd00:96::1]/readyz"), context, None, 1.0)
     assert (connection.host, connection.port) == ("fd00:96::1", port)
+
+
+def test_a_replaced_ca_file_is_read_again(tmp_path: Path) -> None:
+    """Requests share a context, but a CA rotation replaces the file while a module runs."""
+    ca, other = (certificate(tmp_path / name, "-addext", "basicConstraints=critical,CA:TRUE") for name in ("ca", "b"))
+    served = certificate(tmp_path / "api", "-CA", ca, "-CAkey", f"{ca}.key", "-addext", "subjectAltName=IP:127.0.0.1")
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(served, f"{served}.key")
+    with HTTPServer(("127.0.0.1", 0), BaseHTTPRequestHandler) as server, ThreadPoolExecutor(1) as pool:
+        server.socket, server.timeout = context.wrap_socket(server.socket, server_side=True), 10
+        url = f"https://127.0.0.1:{server.server_port}/"
+        pool.submit(server.handle_request)
+        assert http.request(url, ca_file=ca).status == 501
+        Path(ca).write_bytes(Path(other).read_bytes())
+        pool.submit(server.handle_request)
+        with pytest.raises(KubeopsError, match="CERTIFICATE_VERIFY_FAILED"):
+            http.request(url, ca_file=ca)
