@@ -19,6 +19,5 @@ breaking_changes:
     alone no longer enables it.
   - rebuild_cluster, restore_objects - in production, a rebuild and a restore that overwrites objects need a second
     person's approval. Earlier builds of 1.2.0 did not enforce that. Set ``kubeops_approvers`` before you need it.
-  - restore_etcd - if all control plane nodes were reset, use ``rebuild_cluster``. A restore now keeps the running
-    cluster's settings, pod CIDRs and revoked access, so it no longer brings everything back into a newly created
-    cluster.
+  - restore_etcd - if all control plane nodes were reset, use ``rebuild_cluster``. A restore into a newly created
+    cluster now keeps that cluster's settings and pod CIDRs. A worker whose pod CIDR is taken gets another one.

@@ -80,6 +80,7 @@ before:
     - The names of the cluster's C(nodes), hashes of its C(settings), and whether they are C(saved).
     - C(access) has the keys in etcd of its bootstrap tokens, users' bindings and namespaces.
     - C(revoked) has the keys that an unfinished restore has saved.
+    - C(uid) is that of the namespace C(kube-system).
   returned: with V(observed) and V(saved)
   type: dict
 plan:
@@ -126,7 +127,7 @@ def _observed(module: AnsibleModule) -> dict[str, Any]:
         before.save(found, module.params["revoked"])
     hashes = {name: digest(text) for name, text in found.settings.items()}
     summary = {"nodes": sorted(found.nodes), "settings": hashes, "saved": bool(before.saved().nodes)}
-    keys = {"access": list(found.access), "revoked": before.revoked()}
+    keys = {"access": list(found.access), "revoked": before.revoked(), "uid": found.uid}
     return {"changed": saving, "machine": vars(before.machine()), "before": {**summary, **keys}}
 
 

@@ -87,7 +87,8 @@ def _read(api: ApiClient) -> Before:
     }
     found = {node["metadata"]["name"]: nodes.essentials(node) for node in api.items(object_path("nodes", ""))}
     with suppress(KubeopsError):  # one Secret that cannot be decrypted fails the list; the plan warns
-        return Before(settings, addons, found, access.present(api))
+        system = api.get(object_path("namespaces", "kube-system")) or {}
+        return Before(settings, addons, found, access.present(api), system.get("metadata", {}).get("uid", ""))
     return Before(settings, addons, found)
 
 

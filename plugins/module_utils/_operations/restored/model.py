@@ -43,13 +43,14 @@ class Before:
     """The cluster just before the restore. It is empty if no API server was responding.
 
     settings: by name of the ConfigMap. addons: their workloads. nodes: Node objects by name.
-    access: see access.present.
+    access: see access.present. uid: that of the namespace kube-system.
     """
 
     settings: Mapping[str, str] = field(default_factory=dict)
     addons: Mapping[str, Item] = field(default_factory=dict)
     nodes: Mapping[str, Item] = field(default_factory=dict)
     access: Sequence[str] = field(default_factory=list)
+    uid: str = ""
 
 
 def agreed(nodes: Sequence[Mapping[str, Any]]) -> Machines:

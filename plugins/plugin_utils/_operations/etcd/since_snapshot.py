@@ -27,7 +27,9 @@ from . import restored_network
 from .etcd import connection
 
 ENTRIES = {key.name: (f"/registry/configmaps/kube-system/{key.name}".encode(), name) for key, name in SETTINGS.items()}
+SYSTEM_NAMESPACE = b"/registry/namespaces/kube-system"
 PREFIXES = (
+    SYSTEM_NAMESPACE,
     stored.NODES,
     stored.ROOT_CA[0],
     trust.AUTHENTICATION,
@@ -83,7 +85,7 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
         lines.append(f"{reasons[-1]}.")
     if edited := from_snapshot(values, before):
         lines.append(EDITED.format(", ".join(edited)))
-    granted = () if host.yes("etcd_restore_other_cluster") else before.get("access", ())
+    granted = () if host.yes("etcd_restore_other_cluster") else present_access(values, before)
     if revoked := access.revoked((key.decode() for key in values), granted):
         lines += [REVOKED, *(f"  {access.object_of(key)}" for key in revoked)]
     if known and not granted:
@@ -94,6 +96,13 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
         "revoked": revoked,
         SHOWN: lines if before["nodes"] or not known else [*lines, UNKNOWN],
     }
+
+
+def present_access(values: Mapping[bytes, bytes], before: Result) -> Sequence[str]:
+    """Empty for a cluster that was created anew with the old CAs: it never had the snapshot's access (pure)."""
+    namespace = values.get(SYSTEM_NAMESPACE, b"")
+    created_anew = namespace.startswith(trust.MAGIC) and before.get("uid", "").encode() not in namespace
+    return [] if created_anew else list(before.get("access", ()))
 
 
 def _values(path: str, key_file: str) -> dict[bytes, bytes]:

@@ -28,7 +28,11 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._operations.restor
     digest,
     is_managed,
 )
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.since_snapshot import differences
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.since_snapshot import (
+    SYSTEM_NAMESPACE,
+    differences,
+    present_access,
+)
 
 RECORDED = json.loads(Path(__file__).with_name("recorded.json").read_text())
 OBJECTS = {system.Key.of(item): item for item in RECORDED["objects"]}
@@ -180,3 +184,16 @@ SYSTEM, SHOP = "/registry/namespaces/kube-system", "/registry/namespaces/shop"
 )
 def test_revoked_access_stays_deleted(now, deleted):
     assert access.revoked([TOKEN, VIEWER, EDITOR, *OTHERS], now) == deleted
+
+
+@pytest.mark.parametrize(
+    ("namespace", "uid", "counts"),
+    [
+        pytest.param(b"k8s\0 uid-1", "uid-1", True, id="the same cluster"),
+        pytest.param(b"k8s\0 uid-1", "uid-2", False, id="created anew"),
+        pytest.param(b"k8s:enc:secretbox", "uid-2", True, id="namespaces are encrypted"),
+        pytest.param(b"k8s\0 uid-1", "", True, id="saved without a UID"),
+    ],
+)
+def test_a_new_cluster_has_revoked_nothing(namespace, uid, counts):
+    assert present_access({SYSTEM_NAMESPACE: namespace}, {"uid": uid, "access": ["key"]}) == (["key"] if counts else [])
