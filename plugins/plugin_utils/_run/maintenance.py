@@ -33,6 +33,7 @@ from ...module_utils._core import clock
 from ...module_utils._core.errors import KubeopsError, Refusal
 from ...module_utils._kube.static_pod import KUBERNETES
 from ...module_utils._kubeadm.api_storage import RULE as WITHOUT_STORAGE
+from ...module_utils._kubeadm.state import ABSENT
 from ...module_utils._network.load_balancer import server
 from ...module_utils._network.load_balancer.handover import SERVICE
 from .._ansible.results import is_internal
@@ -40,7 +41,7 @@ from .._inventory.cluster_nodes import cluster_nodes
 from . import cluster_lock
 from .control_plane import GROUP, ControlPlanes
 from .host import Host
-from .local_balancers import LocalBalancers, Results, call_each
+from .local_balancers import MODULE, LocalBalancers, Results, call_each
 
 ETCD, API_SERVER = "etcd", "kube-apiserver"
 WHOLE_NODE = (ETCD, *KUBERNETES)
@@ -295,10 +296,11 @@ def during_outage(nodes: ControlPlanes, name: str) -> Disruption | None:
 
 def resume(nodes: ControlPlanes, host: Host) -> list[str]:
     """End the maintenance that an interrupted run left behind. Returns the nodes that were drained."""
-    balancers, drained = load_balancers(host), LocalBalancers(nodes, host).drained()
-    for name in balancers:
-        # An unreachable load balancer must not stop a repair. create_cluster finds its drained servers later.
-        seen = nodes.run_on(name, "kubeops.cluster.load_balancer_server", {"state": server.OBSERVED})
+    drained = LocalBalancers(nodes, host).drained()
+    balancers = [name for name in load_balancers(host) if host.node_of(name).get("load_balancer") != ""]
+    # An unreachable load balancer must not stop a repair. create_cluster finds its drained servers later.
+    states = call_each(host, balancers, lambda name: nodes.run_on(name, MODULE, {"state": server.OBSERVED}))
+    for seen in states.values():
         drained.update(seen.get("drained", ()))
     drained.add(_out_of_service(nodes, host))
     found = [node for node in cluster_nodes(host.group(GROUP), host.hostvars) if node["name"] in drained]
@@ -310,7 +312,8 @@ def resume(nodes: ControlPlanes, host: Host) -> list[str]:
 def _out_of_service(nodes: ControlPlanes, host: Host) -> str:
     """The Node that is kept out of the Service kubernetes, by the first control plane of the play that knows."""
     names = host.group(GROUP) if len(host.group(GROUP)) > 1 else []
-    for name in sorted(names, key=lambda name: name not in (host.get("ansible_play_hosts") or ())):
+    members = [name for name in names if (host.node_of(name).get("kubernetes") or {}).get("state") != ABSENT]
+    for name in sorted(members, key=lambda name: name not in (host.get("ansible_play_hosts") or ())):
         seen = nodes.run_on(name, "kubeops.cluster.static_pods", {"state": "observed", "names": []})
         if "withdrawn" in seen:
             return str(seen["withdrawn"])

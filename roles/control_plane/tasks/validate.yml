@@ -7,3 +7,6 @@
     node: "{{ __control_plane_options.node }}"
   vars:
     __control_plane_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
+  when: >-
+    ansible_facts.kubeops_node.kubernetes.state | default('') != 'absent'
+    or ansible_facts.kubeops_node.binaries.kubeadm is defined

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import fan_out, maintenance
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import fan_out, maintenance, observed
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.maintenance import Disruption, Maintenance
 
@@ -41,7 +41,7 @@ class Nodes:
 
 
 def host(**variables: Any) -> Host:
-    hostvars: dict[str, Any] = {name: {} for name in ("cp1", "cp2")}
+    hostvars: dict[str, Any] = {name: {} for name in ("cp1", "cp2", "lb1", "lb2")}
     return Host({"groups": GROUPS, "hostvars": hostvars, "ansible_check_mode": False, **variables})
 
 
@@ -172,3 +172,19 @@ def test_only_etcd_and_the_api_server_need_it(steps: list[tuple[str, str]], comp
 )
 def test_load_balancers(variables: dict[str, Any], names: list[str]) -> None:
     assert maintenance.load_balancers(host(**variables)) == names
+
+
+@pytest.mark.parametrize(
+    ("empty", "asked", "returned"),
+    [
+        pytest.param("", "lb1 lb2 cp1 cp2", ["cp2"], id="without facts"),
+        pytest.param("cp1 cp2 lb1", "lb2", ["cp2"], id="a load balancer outlives its cluster"),
+        pytest.param("cp1 cp2 lb1 lb2", "", [], id="new machines"),
+    ],
+)
+def test_resume_skips_empty_machines(empty: str, asked: str, returned: list[str]) -> None:
+    nodes: Any = Nodes({"lb2 observed": {"drained": ["cp2"]}})
+    facts = {observed.FACT: observed.stamped({"load_balancer": "", "kubernetes": {"state": "absent"}})}
+    hostvars = {**host().hostvars, **{name: {"ansible_facts": facts} for name in empty.split()}}
+    assert maintenance.resume(nodes, host(hostvars=hostvars)) == returned
+    assert [call.split()[0] for call in nodes.calls if call.endswith("observed")] == asked.split()
