@@ -41,7 +41,7 @@ BACK_OFF_MEMORY_SECONDS = 600.0
 # more than a minute later. The first three back-offs of 10, 20 and 40 s are shorter.
 ETCD_BACK_OFF_SECONDS = 55.0
 LEADER_SECONDS = 60.0
-POLL_SECONDS = 0.5
+POLL_SECONDS = 0.25
 
 
 @dataclass(frozen=True)
@@ -52,7 +52,8 @@ class Component(ABC):
     name: str
     # Of its files, unless they are stricter already.
     MODE = 0o600
-    POLL_SECONDS = POLL_SECONDS
+    # How long a new process must stay healthy.
+    STABLE_SECONDS = 0.5
 
     @abstractmethod
     def instance(self) -> str:
@@ -82,7 +83,7 @@ class Component(ABC):
         Otherwise the previous files are restored, if it worked with them, and KubeopsError says how the node was left.
         """
         previous = {path: files.read_text(path) for path in texts}
-        worked = roll_back and clock.until(self.healthy, WORKED_SECONDS, self.POLL_SECONDS)
+        worked = roll_back and clock.until(self.healthy, WORKED_SECONDS, POLL_SECONDS)
         before, began = self.instance(), clock.now().timestamp()
         reason = self._run_with(texts, {"", before}, HEALTH_SECONDS)
         if not reason:
@@ -127,21 +128,22 @@ class Component(ABC):
             raise failure.observe(self.runner, self.name, began).error(self.name, reason, fix)
 
     def _wait(self, stale: Collection[str], seconds: float, exits: float) -> str:
-        """Why no new process is healthy; empty once one has passed two checks in a row."""
+        """Why no new process is healthy; empty once one has passed all checks for STABLE_SECONDS."""
         seen: set[str] = set()
-        passed = ""
+        passed, since = "", 0.0
 
         def check() -> str:
-            nonlocal passed
+            nonlocal passed, since
             instance = self.instance()
             healthy = instance not in stale and self.healthy()
-            if healthy and instance == passed:
+            if not (healthy and instance == passed):
+                passed, since = instance if healthy else "", clock.monotonic()
+            elif clock.monotonic() - since >= self.STABLE_SECONDS:
                 return ""
-            passed = instance if healthy else ""
             seen.update({instance} - set(stale))
             return CRASH_LOOP if len(seen) > exits else f"did not become healthy within {seconds:g} s"
 
-        return clock.watch(check, lambda reason: reason in ("", CRASH_LOOP), seconds, self.POLL_SECONDS)
+        return clock.watch(check, lambda reason: reason in ("", CRASH_LOOP), seconds, POLL_SECONDS)
 
 
 @dataclass(frozen=True)
@@ -151,7 +153,7 @@ class Kubelet(Component):
     name: str = KUBELET
     MODE = 0o644
     # It responds for a moment before it exits on a bad setting.
-    POLL_SECONDS = 1.0
+    STABLE_SECONDS = 1.0
 
     def instance(self) -> str:
         shown = self.runner.run(["systemctl", "show", "--property=InvocationID", KUBELET], timeout=30)

@@ -74,14 +74,19 @@ def require_cryptography() -> None:
 
 def make_key(kind: str = "rsa-2048") -> bytes:
     """Return a new private key as PEM, unencrypted, in the format that kubeadm writes. Secret."""
+    return _key_pem(_generate(kind))
+
+
+def _generate(kind: str) -> PrivateKey:
     require_cryptography()
-    key: PrivateKey
     if kind in CURVES:
-        key = ec.generate_private_key(getattr(ec, CURVES[kind].upper())())
-    elif kind in KEY_TYPES:
-        key = rsa.generate_private_key(public_exponent=65537, key_size=int(kind.partition("-")[2]))
-    else:
-        raise KubeopsError(f"unknown key type {kind!r}", fix=f"use one of {', '.join(KEY_TYPES)}")
+        return ec.generate_private_key(getattr(ec, CURVES[kind].upper())())
+    if kind in KEY_TYPES:
+        return rsa.generate_private_key(public_exponent=65537, key_size=int(kind.partition("-")[2]))
+    raise KubeopsError(f"unknown key type {kind!r}", fix=f"use one of {', '.join(KEY_TYPES)}")
+
+
+def _key_pem(key: PrivateKey) -> bytes:
     return key.private_bytes(
         serialization.Encoding.PEM, serialization.PrivateFormat.TraditionalOpenSSL, serialization.NoEncryption()
     )
@@ -109,7 +114,10 @@ def make_ca(key: bytes, common_name: str, now: datetime, valid_for: timedelta) -
 
 def make_csr(key: bytes, leaf: Leaf) -> bytes:
     """Return a CSR for this leaf, signed by its key. It contains no secret."""
-    private = _private_key(key)
+    return _csr(_private_key(key), leaf)
+
+
+def _csr(private: PrivateKey, leaf: Leaf) -> bytes:
     builder = x509.CertificateSigningRequestBuilder().subject_name(_subject(leaf))
     names = _alternative_names(leaf)
     if names:
@@ -155,8 +163,8 @@ def issue(
     leaf: Leaf, ca_cert: bytes, ca_key: bytes, now: datetime, valid_for: timedelta, kind: str = "rsa-2048"
 ) -> tuple[bytes, bytes]:
     """Return (key, certificate) where key and CA are on the same node."""
-    key = make_key(kind)
-    return key, sign(make_csr(key, leaf), leaf, ca_cert, ca_key, now, valid_for)
+    key = _generate(kind)  # loading it from PEM would test its primes again
+    return _key_pem(key), sign(_csr(key, leaf), leaf, ca_cert, ca_key, now, valid_for)
 
 
 def leaf_of(certificate: bytes) -> Leaf:

@@ -7,8 +7,7 @@
     server: "{{ rotate_ca_endpoint }}"
     hours: 72
   delegate_to: "{{ __rotate_ca_probe_host }}"
-  run_once: true
-  when: rotate_ca_stage == 'moved'
+  when: rotate_ca_stage == 'moved' and inventory_hostname == ansible_play_hosts_all[0]
 
 - name: Compare with the error budget
   kubeops.cluster.api_probe:
