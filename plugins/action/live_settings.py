@@ -35,7 +35,7 @@ REFUSE = "refuse"
 QUIET = "__preflight_live_quiet"
 PREFIXES = ("kubeops_", "control_plane_")
 # Facts about the running cluster that roles need, and that have no variable.
-TOLD = (
+LIVE_FACTS = (
     "pod_subnets",
     "idle_windows",
     "windows_nodes",
@@ -93,14 +93,14 @@ class ActionModule(ActionBase):
         for warning in () if quiet else warnings:
             display.warning(warning)
         self._warn_of_rename(cluster_configuration.cluster_name(answer["live"]["cluster"]), variables)
-        told = {name: answer["live"].get(name) for name in TOLD}
+        live_facts = {name: answer["live"].get(name) for name in LIVE_FACTS}
         return {
             **result,
             "kept": kept,
             "manual": found.manual,
             "as_stored": found.as_stored,
             "encrypted": encrypted,
-            **told,
+            **live_facts,
         }
 
     def _encrypted(self, variables: Mapping[str, Any], kept: Mapping[str, Mapping[str, Any]]) -> list[str]:

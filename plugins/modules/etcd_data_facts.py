@@ -140,16 +140,16 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     """Inspect the data directory and the snapshots."""
     params = module.params
     data_dir, metrics_url = params["data_dir"], params["metrics_url"]
-    told = ondisk.configured_flags(by_manifest=params["static_pod"]) if data_dir else StaticPod()
+    flags = ondisk.configured_flags(by_manifest=params["static_pod"]) if data_dir else StaticPod()
     if data_dir and params["static_pod"]:
-        data_dir, metrics_url = ondisk.places(told, data_dir, metrics_url)
+        data_dir, metrics_url = ondisk.places(flags, data_dir, metrics_url)
     data = _data(data_dir, metrics_url, identify=params["identify"])
     newest, postdated = ondisk.newest(params["directory"], params["cluster_name"])
     return {
         "changed": False,
         "data_dir": data_dir,
         "held": hold.is_held("kubelet") or hold.is_held("etcd"),
-        "member": ondisk.member(told, data_dir),
+        "member": ondisk.member(flags, data_dir),
         "data": data.as_dict(),
         "kubernetes_cas": list(identity.fingerprints(files.read_bytes(params["ca_file"]) or b"")),
         "encryption_keys": encryption.readable(parse(static_pods.manifest_text("kube-apiserver"))),

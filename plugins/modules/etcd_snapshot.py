@@ -549,8 +549,8 @@ def stored(module: AnsibleModule) -> dict[str, Any]:
     path = module.params["path"] or _newest(module.params["directory"])
     facts = stored_snapshot.check(path)
     snapshot.settle(path)
-    told = {"verification": facts.as_dict()} if facts else {}
-    return {"changed": False, "snapshot": path, "manifest": sealed.shown(snapshot.read_manifest(path) or {}), **told}
+    extra = {"verification": facts.as_dict()} if facts else {}
+    return {"changed": False, "snapshot": path, "manifest": sealed.shown(snapshot.read_manifest(path) or {}), **extra}
 
 
 def _refuse_other_cluster(path: str, facts: snapshot.Facts, wanted: Mapping[str, Any]) -> None:

@@ -71,8 +71,8 @@ def observe(module: AnsibleModule) -> dict[str, Any]:
             "invalid Kubernetes version", seen=str(error), fix="use a full version, such as 1.36.3", rule="input"
         ) from error
     found, complaint = listed.versions(Runner(module), url, lines)
-    told = f"{url} lists no Kubernetes versions, so the available versions are unknown: {complaint.strip()}"
-    return {"changed": False, "versions": list(map(str, found)), "warnings": [] if found else [told]}
+    warning = f"{url} lists no Kubernetes versions, so the available versions are unknown: {complaint.strip()}"
+    return {"changed": False, "versions": list(map(str, found)), "warnings": [] if found else [warning]}
 
 
 def main() -> None:

@@ -101,12 +101,14 @@ def top_level(text: str, key: str, resolve: Resolver = as_string) -> Any:
 
 def _document(lines: list[str]) -> list[str]:
     """Return the lines without document start and end markers; rejects a second document."""
-    said = [number for number, line in enumerate(lines) if line.strip() and not line.lstrip().startswith("#")]
-    if said and _BEGIN.match(lines[said[0]]):
-        lines[said[0]] = lines[said[0]].replace("---", "   ", 1)
-    if said and _END.fullmatch(lines[said[-1]]):
-        lines[said.pop()] = ""
-    for number in said:
+    content_indexes = [
+        number for number, line in enumerate(lines) if line.strip() and not line.lstrip().startswith("#")
+    ]
+    if content_indexes and _BEGIN.match(lines[content_indexes[0]]):
+        lines[content_indexes[0]] = lines[content_indexes[0]].replace("---", "   ", 1)
+    if content_indexes and _END.fullmatch(lines[content_indexes[-1]]):
+        lines[content_indexes.pop()] = ""
+    for number in content_indexes:
         if _BEGIN.match(lines[number]) or lines[number].startswith("..."):
             raise NotRead(f"line {number + 1}: multiple documents are not supported")
     return lines

@@ -69,7 +69,7 @@ def missing(wanted: Wanted, members: Sequence[Member], statuses: Sequence[Status
     if wanted.cluster_id not in ("", found):
         return f"the cluster ID is {found}, expected {wanted.cluster_id}: etcd is running on different data"
     errors = {status.member.name: alarms.split(status.errors)[1] for status in statuses}
-    ill = [f"{name}: {', '.join(told)}" for name, told in errors.items() if told]
+    ill = [f"{name}: {', '.join(messages)}" for name, messages in errors.items() if messages]
     learners = [member.name for member in members if member.is_learner and member.name not in away]
     if ill or learners:
         return "; ".join(ill + [f"{name} is a learner" for name in learners])
@@ -147,12 +147,12 @@ def _against_others(gateway: Gateway, own: Member) -> Content:
     others = [status for status in following if status.member.id != own.id]
     versions = sorted({status.version for status in following})
     if not others or len(versions) > 1:
-        told = (
+        reason = (
             f"they run different versions ({', '.join(versions)}), whose hashes may differ"
             if others
             else "no other voter responds"
         )
-        return Content(UNKNOWN, told)
+        return Content(UNKNOWN, reason)
     revision, index = min(status.revision for status in others), max(status.raft_index for status in others)
     mine = gateway.of(own)
     applied = status_from_json(own, mine.status()).raft_index

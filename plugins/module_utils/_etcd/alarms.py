@@ -31,9 +31,9 @@ def hindering(errors: Iterable[str], member_id: str) -> tuple[str, ...]:
 
 def split(errors: Iterable[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Split the errors in a status into alarms and other errors."""
-    told = tuple(errors)
-    alarms = tuple(error for error in told if _owner(error) is not None)
-    return alarms, tuple(error for error in told if error not in alarms)
+    messages = tuple(errors)
+    alarms = tuple(error for error in messages if _owner(error) is not None)
+    return alarms, tuple(error for error in messages if error not in alarms)
 
 
 def warnings(alarms: Iterable[tuple[str, str]], members: Sequence[Member]) -> list[str]:

@@ -247,8 +247,8 @@ class _Walk:
         begin = first + len(sizes) * _LEAF_ELEMENT.size
         starts = list(accumulate(sizes, initial=begin))
         end = starts.pop()
-        told = list(map(add, positions, range(first, begin, _LEAF_ELEMENT.size)))
-        if end > limit or not all(keys) or told != starts:
+        offsets = list(map(add, positions, range(first, begin, _LEAF_ELEMENT.size)))
+        if end > limit or not all(keys) or offsets != starts:
             raise _DamageError(f"{where} has elements at invalid offsets")
         return starts
 

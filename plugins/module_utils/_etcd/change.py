@@ -192,7 +192,7 @@ class _Change:
 
 def _described(seen: Observed, member: Any) -> dict[str, Any]:
     status = seen.status(member)
-    told = {
+    status_fields = {
         "is_leader": bool(status and status.is_leader),
         "version": status.version if status else "",
         "revision": status.revision if status else 0,
@@ -202,7 +202,7 @@ def _described(seen: Observed, member: Any) -> dict[str, Any]:
         "quota": seen.quota(status) if status else 0,
         "errors": list(status.own_errors) if status else ["the member did not respond"],
     }
-    return {**member.as_dict(), **told}
+    return {**member.as_dict(), **status_fields}
 
 
 def _name(seen: Observed, member_id: str) -> str:

@@ -20,12 +20,12 @@ RESOURCE_ERRORS = (
 )  # fmt: skip
 
 
-def ran_out_of_resources(code: int | None, said: str) -> bool:
+def ran_out_of_resources(code: int | None, output: str) -> bool:
     """Return whether a process failed for lack of node resources, not because of its data (pure).
 
     code: its exit code; None if it is still running. A memory limit kills it with a signal.
     """
-    return code is None or code < 0 or code > 128 or any(words in said.lower() for words in RESOURCE_ERRORS)
+    return code is None or code < 0 or code > 128 or any(words in output.lower() for words in RESOURCE_ERRORS)
 
 
 def killed_with_module(runner: Runner, argv: Sequence[str]) -> list[str]:

@@ -35,8 +35,8 @@ def judge(own: str, revision: int, hashes: Mapping[str, tuple[int, int]], voters
     """
     ((right, count),) = Counter(hashes.values()).most_common(1)
     mine = hashes.get(own)
-    told = ", ".join(f"{name} {hashes[name][0]}" for name in sorted(hashes))
-    seen = f"hashes of all keys at revision {revision}: {told}"
+    summary = ", ".join(f"{name} {hashes[name][0]}" for name in sorted(hashes))
+    seen = f"hashes of all keys at revision {revision}: {summary}"
     if count < quorum(voters):
         return Content(UNKNOWN, f"{seen}; fewer than {quorum(voters)} of {voters} voters have the same hash")
     if mine == right:

@@ -49,8 +49,8 @@ class Etcdctl(Gateway):
 
     def alarms(self) -> list[tuple[str, str]]:
         """Return every alarm as a member's id and the alarm's name."""
-        told = self._json("alarm", "list").get("alarms") or []
-        return [(str(entry.get("memberID", "0")), ALARMS[entry.get("alarm", 0)]) for entry in told]
+        entries = self._json("alarm", "list").get("alarms") or []
+        return [(str(entry.get("memberID", "0")), ALARMS[entry.get("alarm", 0)]) for entry in entries]
 
     def disarm(self, member_id: str, alarm: str) -> None:
         """Disarm one alarm of a member."""

@@ -52,9 +52,9 @@ def has_leader(url: str, seconds: float = ELECTION_SECONDS) -> bool | None:
     """
     deadline = clock.monotonic() + seconds
     while True:
-        told = _asked(f"{url}/metrics")
-        if told is not False or clock.monotonic() >= deadline:
-            return told
+        leader_known = _asked(f"{url}/metrics")
+        if leader_known is not False or clock.monotonic() >= deadline:
+            return leader_known
         time.sleep(POLL_SECONDS)
 
 

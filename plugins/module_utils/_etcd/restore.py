@@ -65,8 +65,8 @@ class Request:
 
     def identity(self, sha256: str, bump: int) -> str:
         """Return a hash that identifies a restore: the same identity produces the same data."""
-        told = [sha256, self.name, sorted(self.initial_cluster.items()), self.token, bump, self.mark_compacted]
-        return hashlib.sha256(json.dumps(told).encode()).hexdigest()
+        inputs = [sha256, self.name, sorted(self.initial_cluster.items()), self.token, bump, self.mark_compacted]
+        return hashlib.sha256(json.dumps(inputs).encode()).hexdigest()
 
 
 @dataclass(frozen=True)

@@ -212,16 +212,16 @@ def _proof(
 
     Raises KubeopsError if it ran and failed: the snapshot is then unusable.
     """
-    told: dict[str, Any] = {"proof": None}
+    manifest_fields: dict[str, Any] = {"proof": None}
     try:
-        told["keys"] = gateway.keys_at(manifest["revision"])
+        manifest_fields["keys"] = gateway.keys_at(manifest["revision"])
     except KubeopsError as error:
-        return told, error
+        return manifest_fields, error
     try:
-        told["proof"] = prove(plain, manifest["revision"], {**manifest, **told}, source, canary)
+        manifest_fields["proof"] = prove(plain, manifest["revision"], {**manifest, **manifest_fields}, source, canary)
     except NotProvenError as error:
-        return told, error
-    return told, None
+        return manifest_fields, error
+    return manifest_fields, None
 
 
 def _source_fields(chosen: choice.Choice, contents: Contents, saved: snapshot.Saved) -> dict[str, Any]:
@@ -289,8 +289,8 @@ def origin(path: str, manifest: Mapping[str, Any], now: datetime) -> dict[str, A
     The time is in UTC and whole seconds, so that it sorts as text. Unknown values are empty.
     """
     by_name = next(iter(named([path])), None)
-    told = manifest.get("taken_at")
-    taken_at = by_name.taken_at if by_name else datetime.fromisoformat(told) if told else None
+    timestamp = manifest.get("taken_at")
+    taken_at = by_name.taken_at if by_name else datetime.fromisoformat(timestamp) if timestamp else None
     return {
         "cluster_name": str(manifest.get("cluster_name") or (by_name.cluster_name if by_name else "")),
         "taken_at": taken_at.astimezone(timezone.utc).replace(microsecond=0).isoformat() if taken_at else "",

@@ -160,11 +160,11 @@ def _wait(gateway: Gateway, serving: Serving, work: str) -> None:
         except KubeopsError as error:
             seen = str(error)
         time.sleep(POLL_SECONDS)
-    what, said = "the temporary etcd did not start on the snapshot", _log_tail(work) or seen
-    if child_process.ran_out_of_resources(serving.code(), said):
-        raise NotProvenError(what, said, REPAIR)
+    what, output = "the temporary etcd did not start on the snapshot", _log_tail(work) or seen
+    if child_process.ran_out_of_resources(serving.code(), output):
+        raise NotProvenError(what, output, REPAIR)
     raise KubeopsError(
-        what, said, "do not rely on this snapshot; take a new one from another member", details={"check": "proof"}
+        what, output, "do not rely on this snapshot; take a new one from another member", details={"check": "proof"}
     )
 
 

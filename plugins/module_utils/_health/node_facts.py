@@ -270,11 +270,11 @@ def _services(runner: Runner) -> dict[str, dict[str, Any]]:
 
 def _runtime(runner: Runner) -> dict[str, Any]:
     """The runtime that the kubelet is configured for, else the first one found; name is None if there is none."""
-    told = parse.runtime_endpoint(_text(paths.KUBELET_CONFIG), _text(paths.KUBELET_FLAGS))
+    endpoint = parse.runtime_endpoint(_text(paths.KUBELET_CONFIG), _text(paths.KUBELET_FLAGS))
     for name, runtime in RUNTIMES.items():
         path = runtime.socket
-        if told in (None, path, f"/var{path}") and (Path(path).exists() or runner.which(runtime.binary)):
-            socket_path, managed = told or path, ownership.managed(name)
+        if endpoint in (None, path, f"/var{path}") and (Path(path).exists() or runner.which(runtime.binary)):
+            socket_path, managed = endpoint or path, ownership.managed(name)
             live = _answers(socket_path)
             return {
                 "name": name,
@@ -287,7 +287,7 @@ def _runtime(runner: Runner) -> dict[str, Any]:
                 "cri_drop_ins": ownership.cri_drop_ins(),
                 **ownership.base_spec(),
             }
-    return {"name": None, "version": None, "socket": told, "live": bool(told) and _answers(str(told))}
+    return {"name": None, "version": None, "socket": endpoint, "live": bool(endpoint) and _answers(str(endpoint))}
 
 
 def _answers(path: str) -> bool:

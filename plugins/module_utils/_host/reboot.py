@@ -79,8 +79,8 @@ def needrestart_says(output: str) -> list[str]:
 
 def _needs_restarting(runner: Runner) -> list[str]:
     """Ask dnf's needs-restarting plugin, which may not be installed."""
-    told = runner.run(["dnf", "needs-restarting", "--reboothint"], check=False, timeout=TIMEOUT_SECONDS)
-    return needs_restarting_says(told.stdout)
+    result = runner.run(["dnf", "needs-restarting", "--reboothint"], check=False, timeout=TIMEOUT_SECONDS)
+    return needs_restarting_says(result.stdout)
 
 
 def needs_restarting_says(output: str) -> list[str]:

@@ -35,10 +35,10 @@ _UNKNOWN_FIELD = re.compile(r'unknown field \\?"([\w.\[\]]+)')
 
 def kubelet(runner: Runner, old: Settings, new: Settings) -> list[str]:
     """Raise Refusal if the kubelet rejects the new settings. Returns warnings about fields that it ignores."""
-    said = _kubelet_output(runner, new)
-    if said and KUBELET_VALID not in said and KUBELET_VALID in _kubelet_output(runner, old):
-        raise _refusal("the kubelet", said, "kubeops_node_kubelet_config, kubeops_kubelet_config or its flags")
-    return [f"This version of the kubelet ignores the field {name}." for name in _UNKNOWN_FIELD.findall(said)]
+    output = _kubelet_output(runner, new)
+    if output and KUBELET_VALID not in output and KUBELET_VALID in _kubelet_output(runner, old):
+        raise _refusal("the kubelet", output, "kubeops_node_kubelet_config, kubeops_kubelet_config or its flags")
+    return [f"This version of the kubelet ignores the field {name}." for name in _UNKNOWN_FIELD.findall(output)]
 
 
 def _kubelet_output(runner: Runner, settings: Settings) -> str:
@@ -66,9 +66,9 @@ def etcd(live: str, wanted: str, run: Callable[[Sequence[str]], str] = _in_etcd_
     same = all(old.get(key) == new.get(key) for key in ("image", "env"))
     if indirect or not same or not before[:1] == after[:1] == ["etcd"]:
         return
-    said = run([*after, *ETCD_STOP])
-    if said and ETCD_VALID not in said and ETCD_VALID in run([*before, *ETCD_STOP]):
-        raise _refusal("etcd", said, "kubeops_etcd_extra_args")
+    output = run([*after, *ETCD_STOP])
+    if output and ETCD_VALID not in output and ETCD_VALID in run([*before, *ETCD_STOP]):
+        raise _refusal("etcd", output, "kubeops_etcd_extra_args")
 
 
 def _container(manifest: str) -> dict[str, Any]:
@@ -76,8 +76,8 @@ def _container(manifest: str) -> dict[str, Any]:
     return next((one for one in found if one.get("name") == "etcd"), {})
 
 
-def _refusal(name: str, said: str, variables: str) -> Refusal:
-    lines = said.partition("\nUsage:")[0].splitlines()
+def _refusal(name: str, output: str, variables: str) -> Refusal:
+    lines = output.partition("\nUsage:")[0].splitlines()
     reason = failure.message(logs.failure_reason(lines)).partition(", path: &")[0]
     fix = f"correct the setting in {variables}, then run again"
     return Refusal(f"{name} rejects the new settings, so it was not restarted", logs.redacted(reason), fix, rule=RULE)

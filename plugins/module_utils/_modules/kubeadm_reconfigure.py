@@ -76,8 +76,8 @@ def run(module: Call) -> dict[str, Any]:
 def with_own_socket(node: config.Node) -> config.Node:
     """Return the node with the CRI socket that its kubelet is configured with; one socket can have two paths."""
     texts = (files.read_text(path) or "" for path in (paths.KUBELET_CONFIG, paths.KUBELET_FLAGS))
-    told = runtime_endpoint(*texts)
-    return replace(node, cri_socket=f"unix://{told}") if told and Path(told).exists() else node
+    endpoint = runtime_endpoint(*texts)
+    return replace(node, cri_socket=f"unix://{endpoint}") if endpoint and Path(endpoint).exists() else node
 
 
 def _worker(module: Call, node: config.Node) -> dict[str, Any]:

@@ -51,7 +51,7 @@ PART: dict[str, Any] = {
 }
 OPTIONS: dict[str, Any] = {"parts": {"type": "list", "elements": "dict", "default": [], "options": PART}}
 # Large, and printed by the task that makes the change.
-NOT_TOLD = ("diff", "warnings")
+OMITTED_KEYS = ("diff", "warnings")
 
 
 @dataclass
@@ -88,7 +88,7 @@ def answer(module: Call, part: Mapping[str, Any]) -> dict[str, Any]:
     except OSError as error:
         found = {"changed": True, "failed": True, **failure(os_errors.explained(error))}
     module.no_log_values |= question.no_log_values
-    return {key: value for key, value in found.items() if key not in NOT_TOLD}
+    return {key: value for key, value in found.items() if key not in OMITTED_KEYS}
 
 
 def run(module: Call) -> dict[str, Any]:

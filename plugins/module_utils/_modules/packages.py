@@ -126,9 +126,9 @@ def _fallback(given: Mapping[str, Any] | None) -> Fallback | None:
 
 
 def _require_version(runner: Runner, name: str, version: str, advice: str) -> None:
-    told = runner.run([name, "--version"]).stdout.strip()
-    if version not in told:
-        raise KubeopsError(f"the installed package does not provide {name} {version}", seen=told, fix=advice)
+    output = runner.run([name, "--version"]).stdout.strip()
+    if version not in output:
+        raise KubeopsError(f"the installed package does not provide {name} {version}", seen=output, fix=advice)
 
 
 def _merged(results: Sequence[Mapping[str, Any]]) -> dict[str, Any]:

@@ -169,8 +169,8 @@ class Kubelet:
     @property
     def own_serving(self) -> str:
         """Path of its self-signed serving certificate; empty if it uses, or may use, a different one."""
-        told = self.cert_file or self.serving_requested or self.serving_unknown
-        return "" if told else f"{self.cert_dir}/kubelet.crt"
+        other_source = self.cert_file or self.serving_requested or self.serving_unknown
+        return "" if other_source else f"{self.cert_dir}/kubelet.crt"
 
     @property
     def endpoints(self) -> tuple[Endpoint, ...]:

@@ -124,13 +124,15 @@ class Client:
         if 200 <= answer.status < 300 and not (method == "POST" and b"<Error>" in answer.body):
             return answer
         # Other elements repeat the request, with its session token.
-        said = [text for name in ("Code", "Message", "Region", "Endpoint") for text in elements(name, answer.text)]
+        error_fields = [
+            text for name in ("Code", "Message", "Region", "Endpoint") for text in elements(name, answer.text)
+        ]
         rejected = 300 <= answer.status < 500 or answer.status == NOT_IMPLEMENTED
-        temporary = not rejected or answer.status in THROTTLED or "RequestTimeout" in said
+        temporary = not rejected or answer.status in THROTTLED or "RequestTimeout" in error_fields
         raise (KubeopsError if temporary else LastingError)(
             f"{self.url} refused {method} {key or '(list objects)'}",
-            seen=f"HTTP {answer.status}: {', '.join(said) or answer.text[:300]}",
-            fix=SERVER_FIX if temporary else FIXES.get(said[0] if said else "", ANY_FIX),
+            seen=f"HTTP {answer.status}: {', '.join(error_fields) or answer.text[:300]}",
+            fix=SERVER_FIX if temporary else FIXES.get(error_fields[0] if error_fields else "", ANY_FIX),
             details={"status": answer.status, "temporary": temporary},
         )
 

@@ -128,8 +128,8 @@ def _last_words(runner: Runner) -> str:
     if failures:
         return str(failures[-1]["reason"])
     journal = ["journalctl", f"--unit={UNIT}", "--lines=3", "--output=cat", "--no-pager"]
-    said = runner.run(journal, check=False, timeout=30).stdout.strip()  # empty on a node without a journal
-    return said or "the probe has not sent a request yet"
+    output = runner.run(journal, check=False, timeout=30).stdout.strip()  # empty on a node without a journal
+    return output or "the probe has not sent a request yet"
 
 
 def hold(holder: str, former: str = "") -> None:

@@ -68,8 +68,8 @@ def _etcd(url: str) -> dict[str, float]:
     """Empty if the node has no etcd member."""
     manifest = files.read_text(f"{paths.MANIFESTS}/etcd.yaml")
     if manifest is not None:
-        told = static_pod.parse(manifest).argument("listen-metrics-urls", static_pod.ETCD_METRICS)
-        url = told.partition(",")[0]
+        metrics_urls = static_pod.parse(manifest).argument("listen-metrics-urls", static_pod.ETCD_METRICS)
+        url = metrics_urls.partition(",")[0]
     if not url:
         return {}
     client: Mapping[str, Any] = {"insecure": True}

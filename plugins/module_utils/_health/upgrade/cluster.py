@@ -217,8 +217,10 @@ def _etcd() -> dict[str, Any]:
             continue
         statuses = gateway.statuses(members)
         by_id = {status.member.id: status for status in statuses}
-        told = [{**member.as_dict(), **_status(by_id.get(member.id))} for member in with_health(members, statuses)]
-        return {"members": told, "external": own is None, "error": ""}
+        member_facts = [
+            {**member.as_dict(), **_status(by_id.get(member.id))} for member in with_health(members, statuses)
+        ]
+        return {"members": member_facts, "external": own is None, "error": ""}
     return {"members": [], "external": own is None, "error": error}
 
 

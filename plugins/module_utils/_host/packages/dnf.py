@@ -45,9 +45,9 @@ class Dnf:
     def _version(self, name: str) -> str:
         """The version of the package, or of one that provides it. rpm also prints "not installed" on stdout."""
         for argv in ((*QUERY, name), (*QUERY, "--whatprovides", name)):
-            told = self._runner.run(argv, check=False)
-            if told.rc == 0:
-                return told.stdout.split()[-1]
+            result = self._runner.run(argv, check=False)
+            if result.rc == 0:
+                return result.stdout.split()[-1]
         return ""
 
     def files(self, source: Source, wanted: Wanted) -> list[FileRequest]:

@@ -55,8 +55,8 @@ def _complaints(result: Result) -> str:
     """ "Err:2 https://..." and the reason below it on stdout, the rest on stderr."""
     lines = result.stdout.splitlines()
     numbers = {number + more for number, line in enumerate(lines) if line.startswith("Err:") for more in (0, 1)}
-    told = [line.strip() for number, line in enumerate(lines) if number in numbers]
-    return "\n".join([*told, *result.stderr.strip().splitlines()])
+    errors = [line.strip() for number, line in enumerate(lines) if number in numbers]
+    return "\n".join([*errors, *result.stderr.strip().splitlines()])
 
 
 def _dnf(runner: Runner, repositories: Sequence[Repository]) -> str:

@@ -97,8 +97,8 @@ def upgrade(runner: Runner, keep: Sequence[str], check_mode: bool, keep_minor: I
         excluded = [f"--exclude={pattern}" for pattern in (*keep, *beyond)]
         argv = ["dnf", "--assumeyes", *excluded, "upgrade"]
         # Exit code 100 means that updates are available.
-        told = runner.run(["dnf", "--quiet", *excluded, "check-update"], check=False)
-        steps = listed(told.stdout) if told.rc == 100 else []
+        result = runner.run(["dnf", "--quiet", *excluded, "check-update"], check=False)
+        steps = listed(result.stdout) if result.rc == 100 else []
     if steps and not check_mode:
         automatic = _automatically_installed(runner, lines)
         runner.run(argv, env=NONINTERACTIVE)

@@ -35,12 +35,12 @@ def observe(wanted: plan.Wanted) -> Plan:
     with admin() as api:
         api.require_healthy()
         proxy, pods, info = api.get(PROXY_CONFIG) or {}, api.get(PROXY) or {}, api.get(CLUSTER_INFO) or {}
-        told = _annotation(proxy.get("metadata", {}))
+        annotation = _annotation(proxy.get("metadata", {}))
         seen = plan.Cluster(
             configuration=stored_configuration.read(api),
             proxy=kubeconfig.server(proxy.get("data", {}).get(PROXY_KEY, "")),
             info=kubeconfig.server(info.get("data", {}).get("kubeconfig", "")),
-            proxy_behind=bool(pods and told) and _annotation(pods["spec"]["template"]["metadata"]) != told,
+            proxy_behind=bool(pods and annotation) and _annotation(pods["spec"]["template"]["metadata"]) != annotation,
         )
     return plan.cluster(wanted, seen)
 

@@ -37,12 +37,12 @@ def pack(runner: Runner, archive: str) -> str:
     kubeadm = runner.which(KUBEADM) or KUBEADM
     images.setdefault(copy.ETCD, copy.etcd_image(runner, kubeadm, images[copy.API_SERVER]))
     flags = pod.read(manifests[copy.API_SERVER] or "").flags
-    told = {"images": images, "flags": [f"--{name}={value}" for name in KEPT if (value := pod.value(flags, name))]}
+    metadata = {"images": images, "flags": [f"--{name}={value}" for name in KEPT if (value := pod.value(flags, name))]}
     with workdir.work_directory(workdir.room(), PREFIX) as work:
         for name, image in images.items():
             copy.copy_programs(runner, image, name, Path(work, name, "bin"))
         shutil.copy2(kubeadm, Path(work, KUBEADM))
-        Path(work, FLAGS).write_text(json.dumps(told), encoding="utf-8")
+        Path(work, FLAGS).write_text(json.dumps(metadata), encoding="utf-8")
         with tarfile.open(archive, "w:gz", compresslevel=1) as tar:
             tar.add(work, arcname=".")
     Path(archive).chmod(0o644)
@@ -57,8 +57,8 @@ def unpack(runner: Runner, archive: str, directory: str) -> copy.Copy:
             for entry in tar:
                 if entry.isreg() and ".." not in entry.name:
                     tar.extract(entry, room)
-        told = json.loads((room / FLAGS).read_text(encoding="utf-8"))
-        made = create(runner, room, str(room / KUBEADM), told["images"], told["flags"])
+        metadata = json.loads((room / FLAGS).read_text(encoding="utf-8"))
+        made = create(runner, room, str(room / KUBEADM), metadata["images"], metadata["flags"])
         made.save(room)
         return made
 

@@ -119,8 +119,8 @@ def kinds(etcd: Gateway, prefix: str = PREFIX) -> Iterator[Stored]:
 def of_value(value: bytes) -> tuple[str, str]:
     """Return a stored object's API version and kind; empty if they cannot be read (pure)."""
     if value.startswith(PROTOBUF):
-        told = grpc.field(value[len(PROTOBUF) :], 1)
-        return grpc.field(told, 1).decode(), grpc.field(told, 2).decode()
+        type_meta = grpc.field(value[len(PROTOBUF) :], 1)
+        return grpc.field(type_meta, 1).decode(), grpc.field(type_meta, 2).decode()
     try:
         read: Any = json.loads(value) if value.startswith(b"{") else {}
     except ValueError:

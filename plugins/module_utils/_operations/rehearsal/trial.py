@@ -141,20 +141,20 @@ class Trial:
                 words = self._limited(["chroot", str(self.directory / name), f"/bin/{name}", *flags])
                 serving = once.enter_context(self.runner.serving(words, str(log), str(self.directory), {}))
                 ready = self._wait(serving, answers)
-                said = files.read_text(str(log)) or ""
-                found = refused.read(said)
+                output = files.read_text(str(log)) or ""
+                found = refused.read(output)
                 self._blame(name, found, WARNING if ready else ERROR)
                 if ready:
                     held.enter_context(once.pop_all())
                     return True
                 ended = not serving.alive()
-            if ended and not found and refused.was_slow(said):
+            if ended and not found and refused.was_slow(output):
                 slow += 1
                 if slow < MOST_SLOW_STARTS:
                     continue
                 raise KubeopsError(
                     f"this host is too busy to start a test copy of {name}",
-                    seen=refused.last_errors(said),
+                    seen=refused.last_errors(output),
                     fix="run again when the host is under less load",
                 )
             left = tuple(flags)
@@ -162,7 +162,7 @@ class Trial:
                 left = pod.without(left, one.flag, one.item)
             if not ended or left == tuple(flags):
                 how = "does not start" if ended else f"is not ready after {START_SECONDS:g} s"
-                self._find("start", f"{name} {how}: {refused.last_errors(said)}", START_FIX)
+                self._find("start", f"{name} {how}: {refused.last_errors(output)}", START_FIX)
                 return False
             flags = left
         return False
@@ -200,8 +200,10 @@ class Trial:
         if clock.monotonic() - self.failing.setdefault(failing, clock.monotonic()) < STUCK_SECONDS:
             return False
         logs = self.directory.glob(f"{copied.API_SERVER}.*.log")
-        said = refused.last_errors(max(logs, key=lambda path: path.stat().st_mtime).read_text("utf-8", "replace"))
-        self._find("start", f"{copied.API_SERVER} does not become ready; failing checks: {failing}: {said}", START_FIX)
+        errors = refused.last_errors(max(logs, key=lambda path: path.stat().st_mtime).read_text("utf-8", "replace"))
+        self._find(
+            "start", f"{copied.API_SERVER} does not become ready; failing checks: {failing}: {errors}", START_FIX
+        )
         return True
 
     def _ready_text(self) -> str:
@@ -239,8 +241,8 @@ class Trial:
 def require_memory(limit: int) -> None:
     """Refuse if the host has less available memory than the copy may use."""
     lines = (files.read_text("/proc/meminfo") or "").splitlines()
-    told: Mapping[str, str] = dict(line.split(":", 1) for line in lines if ":" in line)
-    free = int(told["MemAvailable"].split()[0]) * 1024
+    meminfo: Mapping[str, str] = dict(line.split(":", 1) for line in lines if ":" in line)
+    free = int(meminfo["MemAvailable"].split()[0]) * 1024
     if free < limit:
         raise Refusal(
             "not enough available memory on this host for a copy of the control plane",

@@ -60,11 +60,11 @@ def _remove_pods(runner: Runner, step: Step) -> None:
         _remove(runner, turn)
     if _left(runner, step):
         with _no_pod_network():
-            said = clock.watch(lambda: _remove(runner, _left(runner, step)), operator.not_, NETWORK_SECONDS)
-        if said:
+            errors = clock.watch(lambda: _remove(runner, _left(runner, step)), operator.not_, NETWORK_SECONDS)
+        if errors:
             raise KubeopsError(
                 "pods cannot be removed",
-                seen=said,
+                seen=errors,
                 fix="restart the container runtime and run the playbook again; if that fails, reboot the machine",
             )
 
@@ -103,16 +103,16 @@ def _no_pod_network() -> Iterator[None]:
 
 def _unmount(runner: Runner, step: Step) -> None:
     places: tuple[str, ...] = step.data["mounts"]
-    said = ""
+    stderr = ""
     for start in range(0, len(places), AT_ONCE):
         done = runner.run(["umount", *places[start : start + AT_ONCE]], check=False, timeout=UNMOUNT_SECONDS)
-        said += done.stderr
+        stderr += done.stderr
     left = mounts.below(probe.mounted(), step.target.removesuffix("/*"))
     if left:
         users = f"in use by {', '.join(_users(left[0])) or 'an unknown process'}"
         raise KubeopsError(
             f"{left[0]} cannot be unmounted, so nothing was deleted",
-            seen="; ".join(filter(None, (said.strip(), users))),
+            seen="; ".join(filter(None, (stderr.strip(), users))),
             fix="stop the process that uses it, then run the playbook again",
         )
 

@@ -76,10 +76,12 @@ def mounted() -> tuple[str, ...]:
 
 def socket(runner: Runner) -> str:
     """The one that the kubelet is told, else of a container runtime that runs; empty where there is none."""
-    told = cri.kubelet_socket()
-    known = [runtime for runtime in RUNTIMES.values() if told in ("", runtime.socket, f"/var{runtime.socket}")]
-    found = (told or one.socket for one in known if Path(one.socket).exists() or (told and runner.which(one.binary)))
-    return next(found, told if told and Path(told).exists() else "")
+    endpoint = cri.kubelet_socket()
+    known = [runtime for runtime in RUNTIMES.values() if endpoint in ("", runtime.socket, f"/var{runtime.socket}")]
+    found = (
+        endpoint or one.socket for one in known if Path(one.socket).exists() or (endpoint and runner.which(one.binary))
+    )
+    return next(found, endpoint if endpoint and Path(endpoint).exists() else "")
 
 
 def contents(directory: str) -> list[Path]:
@@ -142,12 +144,12 @@ def saved_rules(runner: Runner) -> dict[str, str]:
 def _etcd_data(given: Iterable[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Data that kubeadm's manifest or the settings of our unit name, and what else looks like data of etcd."""
     ours = prunable([ondisk.ENVIRONMENT], ())
-    told = [
+    flag_sets = [
         ondisk.configured_flags(by_manifest=True),
         ondisk.configured_flags(by_manifest=False) if ours else static_pod.StaticPod(),
     ]
-    named = [flags.argument("data-dir") for flags in told if flags.argument("data-dir")]
-    logs = [f"{flags.argument('wal-dir')}/*.wal" for flags in told if flags.argument("wal-dir")]
+    named = [flags.argument("data-dir") for flags in flag_sets if flags.argument("data-dir")]
+    logs = [f"{flags.argument('wal-dir')}/*.wal" for flags in flag_sets if flags.argument("wal-dir")]
     certain = tuple(_found([*_data_patterns(named), *logs]))
     guessed = _found(_data_patterns([paths.ETCD_DATA, *given]))
     return certain, tuple(path for path in guessed if path not in certain)

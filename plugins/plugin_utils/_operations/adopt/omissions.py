@@ -47,9 +47,9 @@ def of_hosts(groups: Mapping[str, Sequence[str]], used: Collection[str]) -> Iter
             yield f"Left out: the group {name} ({', '.join(hosts)}).{kept}"
 
 
-def without_effect(theirs: Mapping[str, Values], result: Callable[[str, Values], Any], said: str) -> list[str]:
-    """The variables, or keys of them, without which a host's result is the same. said: the other comments."""
-    named = {name.rstrip(".") for name in re.findall(r"[\w.-]+", said)}
+def without_effect(theirs: Mapping[str, Values], result: Callable[[str, Values], Any], comments: str) -> list[str]:
+    """The variables, or keys of them, without which a host's result is the same. comments: those written so far."""
+    named = {name.rstrip(".") for name in re.findall(r"[\w.-]+", comments)}
     idle: set[str] = set()
     tried: set[tuple[str, str]] = set()
     for host, values in theirs.items():

@@ -33,14 +33,14 @@ def name(host: Host) -> str:
 
 
 def _kept(host: Host) -> str:
-    told, control_planes = host.live.get("hardening"), host.group("control_plane")
+    live_profile, control_planes = host.live.get("hardening"), host.group("control_plane")
     # Reading other hosts' variables is slow, and there may be a thousand workers.
-    asked = control_planes if not told or host.name in control_planes else []
+    asked = control_planes if not live_profile or host.name in control_planes else []
     seen = [host.node_of(other).get("kubernetes") or {} for other in asked]
-    if not told and seen and all(node.get("state") == ABSENT for node in seen):
+    if not live_profile and seen and all(node.get("state") == ABSENT for node in seen):
         return profiles.BASELINE
     members = [node for node in (*seen, host.node.get("kubernetes") or {}) if node.get("state") != ABSENT]
-    return profiles.strongest([told, *(node.get("hardening") for node in members)])
+    return profiles.strongest([live_profile, *(node.get("hardening") for node in members)])
 
 
 def profile(host: Host) -> profiles.Profile:

@@ -322,9 +322,9 @@ def health(host: Host) -> dict[str, Any]:
     return {"endpoints": [url], **client(host), "bin_dir": host["__etcd_bin"]}
 
 
-def refuse_unhealthy(host: Host, told: Mapping[str, Any]) -> None:
+def refuse_unhealthy(host: Host, result: Mapping[str, Any]) -> None:
     """Health needs quorum, so a recovery must run on all members at once."""
-    if not any(member["name"] == host["etcd_name"] and member["works"] for member in told["members"]):
+    if not any(member["name"] == host["etcd_name"] and member["works"] for member in result["members"]):
         raise KubeopsError("the etcd member is not healthy")
 
 

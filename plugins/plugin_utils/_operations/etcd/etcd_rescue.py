@@ -156,19 +156,19 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
 
     lost: etcd hosts without data or unit. API servers do not wait for these, since they cannot be started.
     """
-    told = _quorum_state(host, asked, disks)
-    if told["quorum"]:
+    state = _quorum_state(host, asked, disks)
+    if state["quorum"]:
         if not unfinished(host, aside, units):
-            silent = [name for name in hosts(host) if name not in told["answering"]]
+            silent = [name for name in hosts(host) if name not in state["answering"]]
             raise Refusal(
                 "etcd has a quorum, so a rescue is not needed and would lose concurrent writes",
-                f"responding: {', '.join(told['answering'])}; not responding: {listed(silent, 'no member')}",
+                f"responding: {', '.join(state['answering'])}; not responding: {listed(silent, 'no member')}",
                 "to replace one broken member, add -e node=HOST; to go back to earlier data, run the playbook "
                 "restore_etcd",
             )
         return {"lost": [name for name in host.group("etcd") if "status" not in units[name]]}
     # With expired client certificates, all members may be healthy although none can be queried.
-    unasked = {name: reason for name, reason in told["unasked"].items() if name not in ignored(host)}
+    unasked = {name: reason for name, reason in state["unasked"].items() if name not in ignored(host)}
     if unasked:
         raise Refusal(
             "Cannot determine whether etcd has a quorum",
@@ -178,7 +178,7 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
             f"etcd_rescue_ignore={','.join(unasked)}",
         )
     # A cluster restored next to them would be a second cluster with the same CA.
-    elsewhere = [name for name in told["elsewhere"] if name not in _names(host["etcd_rescue_gone"])]
+    elsewhere = [name for name in state["elsewhere"] if name not in _names(host["etcd_rescue_gone"])]
     if elsewhere:
         raise Refusal(
             "etcd members that are not in the inventory may have a quorum",
@@ -265,11 +265,11 @@ def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -
 
 def refuse_older(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost, salvaged: PerHost) -> None:
     """etcd may regain its quorum in the minutes between the snapshot and the stop."""
-    told, found = _quorum_state(host, asked, disks), _choice(host, running, salvaged, disks)
-    if told["quorum"] or found["ahead"]:
+    state, found = _quorum_state(host, asked, disks), _choice(host, running, salvaged, disks)
+    if state["quorum"] or found["ahead"]:
         raise Refusal(
             "etcd regained its quorum while rescue_etcd was running, so the saved snapshot is out of date",
-            f"a quorum on {listed(told['quorum'], 'no host')}; data newer than the saved revision {found['revision']} "
+            f"a quorum on {listed(state['quorum'], 'no host')}; data newer than the saved revision {found['revision']} "
             f"on the disks of {listed(found['ahead'], 'no host')}; nothing was restored",
             "run the same playbook again; it starts from etcd's current data, and does not use that snapshot",
         )

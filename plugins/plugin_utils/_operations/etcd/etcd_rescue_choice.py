@@ -75,5 +75,5 @@ def _disk(host: Mapping[str, Any]) -> Mapping[str, Any]:
 
 
 def _reason(host: Mapping[str, Any]) -> str:
-    said = [(host.get(source) or {}).get("msg") for source in ("salvaged", "running")]
-    return str(next(filter(None, [_disk(host).get("damage"), *said]), "it was not inspected"))[:SHOWN]
+    messages = [(host.get(source) or {}).get("msg") for source in ("salvaged", "running")]
+    return str(next(filter(None, [_disk(host).get("damage"), *messages]), "it was not inspected"))[:SHOWN]

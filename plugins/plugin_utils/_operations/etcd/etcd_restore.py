@@ -86,20 +86,24 @@ def refuse_settings(host: Host, *, found: Result) -> None:
             fix="run start_cluster. If etcd does not work then, run this playbook again",
         )
     member = own(host)
-    told = found.get("member") or {"name": ""}
-    if member and told["name"] and (told["name"] != member["name"] or member["peer_url"] not in told["peer_urls"]):
+    actual = found.get("member") or {"name": ""}
+    if (
+        member
+        and actual["name"]
+        and (actual["name"] != member["name"] or member["peer_url"] not in actual["peer_urls"])
+    ):
         address, name = ("etcd_address", "etcd_name") if external(host) else ("kubeops_node_ip", "kubeops_node_name")
         raise Refusal(
             f"The etcd member on {host.name} has a different name or address than in the inventory, so the restored "
             "members would not find each other",
-            f"etcd is configured as {told['name']} at {listed(told['peer_urls'])}, but the inventory has "
+            f"etcd is configured as {actual['name']} at {listed(actual['peer_urls'])}, but the inventory has "
             f"{member['name']} at {member['peer_url']}",
             f"set the variable {address} for this host to etcd's address; if the name differs, set the variable {name}",
         )
-    if member and told.get("wal_dir"):
+    if member and actual.get("wal_dir"):
         raise Refusal(
             f"etcd on {host.name} has a separate write-ahead log directory, which restore and rescue do not support",
-            f"--wal-dir is {told['wal_dir']}",
+            f"--wal-dir is {actual['wal_dir']}",
             "stop that etcd, move the files to member/wal in its data directory, remove the flag, and start it; if "
             "etcd has quorum, do this on one host at a time",
         )

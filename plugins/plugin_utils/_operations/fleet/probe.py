@@ -104,9 +104,11 @@ def _failure(api: Api, proxy: Proxy, context: Context) -> Failure | None:
     try:
         answer = api.request("/version")
     except KubeopsError:
-        said = proxy.last_error()
+        stderr = proxy.last_error()
         who = "the server or the login plugin" if context.login.kind == "plugin" else "the server"
-        return Failure(LOGIN if said else UNREACHABLE, _short(f"{who} did not respond in {api.timeout:g} s. {said}"))
+        return Failure(
+            LOGIN if stderr else UNREACHABLE, _short(f"{who} did not respond in {api.timeout:g} s. {stderr}")
+        )
     if answer.status == HTTPStatus.FORBIDDEN or (answer.status == HTTPStatus.OK and b'"gitVersion"' in answer.body):
         return None
     if answer.status == HTTPStatus.UNAUTHORIZED:

@@ -141,11 +141,11 @@ def _authority(node: Mapping[str, Any]) -> str:
     return str((node.get("kubernetes") or {}).get("cluster_ca") or "")
 
 
-def _member(told: Mapping[str, Any]) -> Member:
+def _member(fields: Mapping[str, Any]) -> Member:
     same = ("id", "name", "is_learner", "healthy")
-    urls = (tuple(told["peer_urls"]), tuple(told["client_urls"]))
-    own = {name: told[name] for name in same}
-    return Member(**own, peer_urls=urls[0], client_urls=urls[1], full=told["works"] and not told["healthy"])
+    urls = (tuple(fields["peer_urls"]), tuple(fields["client_urls"]))
+    own = {name: fields[name] for name in same}
+    return Member(**own, peer_urls=urls[0], client_urls=urls[1], full=fields["works"] and not fields["healthy"])
 
 
 def plan(host: Host, *, queried: Result, kubelets: Result, resets: PerHost) -> dict[str, Any]:
@@ -163,7 +163,7 @@ def plan(host: Host, *, queried: Result, kubelets: Result, resets: PerHost) -> d
     staying = [name for name in balancers if _balances(host, name, found)]
     if not staying:
         turns = [replace(turn, balanced=False) for turn in turns]
-    told = staying if set(going) & set(host.variables["groups"][CONTROL_PLANE]) else []
+    to_update = staying if set(going) & set(host.variables["groups"][CONTROL_PLANE]) else []
     return {
         "turns": [
             {
@@ -177,9 +177,9 @@ def plan(host: Host, *, queried: Result, kubelets: Result, resets: PerHost) -> d
             for place, turn in enumerate(turns)
         ],
         "drained": [turn.node for turn in turns if turn.drained],
-        "balancers": told,
+        "balancers": to_update,
         "silent": [name for name in going if not host.node_of(name)],
-        "deaf": [name for name in balancers if told and not host.node_of(name)],
+        "deaf": [name for name in balancers if to_update and not host.node_of(name)],
         "taking_part": unique(leaving(host), staying, _members(host, found)),
         "control_planes": len(found.control_planes - {turn.node for turn in turns}),
         "asked": queried["control_plane"],

@@ -58,9 +58,9 @@ def result(host: Host, *, plan: Result, copies: PerHost) -> dict[str, Any]:
     tried = f"Kubernetes {found['version']} with etcd {found['etcd_version']} on a copy of the data, on {chosen_host}"
     if not works and host.yes(f"{ROLE}_fail"):
         raise KubeopsError(f"The upgrade would fail: {tried}\n{table(findings)}\n")
-    told = f"{tried}: {found['objects']} objects read in {found['seconds'].get('all', 0):g} s"
+    summary = f"{tried}: {found['objects']} objects read in {found['seconds'].get('all', 0):g} s"
     lines = [
-        f"{'The upgrade would work' if works else 'The upgrade would fail'}: {told}",
+        f"{'The upgrade would work' if works else 'The upgrade would fail'}: {summary}",
         *table(findings).splitlines(),
     ]
     return {"works": works, "shown": lines, "findings": found["findings"]}

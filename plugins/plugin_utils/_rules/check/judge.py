@@ -70,7 +70,7 @@ def nodes(seen: Seen, __: Limits) -> Check:
 
 def etcd(seen: Seen, limits: Limits) -> Check:
     """Speed and size of each member."""
-    told = {host: seen.nodes[host]["etcd"] for host in seen.etcd_hosts if seen.nodes.get(host, {}).get("etcd")}
+    metrics = {host: seen.nodes[host]["etcd"] for host in seen.etcd_hosts if seen.nodes.get(host, {}).get("etcd")}
     rules = (
         ("write_ms", "Slow writes (p99)", "ms", limits.etcd_write_ms, "move etcd to a faster, dedicated disk"),
         ("size_mib", "Database", "MiB", None, ""),
@@ -85,19 +85,19 @@ def etcd(seen: Seen, limits: Limits) -> Check:
     )  # fmt: skip
     measures, findings = [], []
     for name, title, unit, limit, fix in rules:
-        for host, values in told.items():
+        for host, values in metrics.items():
             # A small database is often fragmented, and defragmenting it is not worth a pause.
             small = name == "fragmentation_percent" and values["size_mib"] < 100
             measures.append(Measure(f"etcd_{name}", title, unit, host, values[name], None if small else limit))
             if limit is not None and values[name] > limit and not small:
                 findings.append(_above(f"etcd.{name}", title, values[name], unit, limit, fix, host, f"etcd_{name}"))
-    slowest = max((values["write_ms"] for values in told.values()), default=0.0)
-    largest = max((values["size_mib"] for values in told.values()), default=0.0)
-    summary = f"{len(told)} members, 99 % of disk writes within {slowest:g} ms, {largest:g} MiB"
+    slowest = max((values["write_ms"] for values in metrics.values()), default=0.0)
+    largest = max((values["size_mib"] for values in metrics.values()), default=0.0)
+    summary = f"{len(metrics)} members, 99 % of disk writes within {slowest:g} ms, {largest:g} MiB"
     if not seen.etcd_hosts:
         return Check("etcd", "etcd", UNMANAGED)
-    unread = _unread(seen, "etcd") or ("" if told else "no member was checked")
-    return Check("etcd", "etcd", summary if told else "unknown", tuple(merge(findings)), tuple(measures), unread)
+    unread = _unread(seen, "etcd") or ("" if metrics else "no member was checked")
+    return Check("etcd", "etcd", summary if metrics else "unknown", tuple(merge(findings)), tuple(measures), unread)
 
 
 def _above(rule: str, title: str, value: float, unit: str, limit: float, fix: str, host: str, name: str) -> Finding:
