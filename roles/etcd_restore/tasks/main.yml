@@ -55,7 +55,7 @@
   any_errors_fatal: true
   block:
     - name: Copy the snapshot and etcdutl to every member
-      ansible.builtin.include_tasks: bring.yml
+      ansible.builtin.include_tasks: copy_files.yml
       when: __etcd_restore.member
 
     - name: Check that every member can be restored before stopping anything
