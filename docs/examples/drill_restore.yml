@@ -5,5 +5,5 @@
   gather_facts: false
   roles:
     - role: kubeops.cluster.drill_restore
-      drill_restore_host: spare1
+      node: spare1
       drill_restore_directory: /home/alice/backups/test
