@@ -18,6 +18,7 @@ minor_changes:
     while a pod uses one.
   - Speed - maintenance updates load balancers in parallel, and does not wait for the kubelet's back-off. ``rotate_ca``
     restarts each etcd member twice instead of three times, and a node's controller manager and scheduler together.
+  - Speed - upgrades no longer wait 10 to 15 seconds before each new static pod starts.
   - Speed - a new cluster's first etcd member no longer restarts. Reordered keys in the audit policy, API server files,
     etcd flags, Windows kubelet flags and Linux container runtime settings restart nothing.
 bugfixes:

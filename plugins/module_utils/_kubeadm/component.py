@@ -21,7 +21,7 @@ from .._etcd import leader, quorum
 from .._host import static_pods
 from .._host.runtime import cri
 from .._kube import api
-from . import api_storage, containers, failure, kubelet_server, kubelet_unit, local_health, own_etcd
+from . import api_storage, containers, failure, kubelet_server, kubelet_unit, local_health, mirror_pods, own_etcd
 from .local_health import API_SERVER, ETCD, KUBELET
 
 # For deciding whether it worked before the change.
@@ -226,7 +226,8 @@ class StaticPod(Component):
         super().restart()
 
     def replace(self, texts: Mapping[str, str], *, roll_back: bool = True) -> None:
-        with self._replacing_etcd() if self.name == ETCD and not self.alone else nullcontext():
+        precautions = self._replacing_etcd() if self.name == ETCD and not self.alone else nullcontext()
+        with precautions, mirror_pods.synced_promptly([self.name]):
             super().replace(texts, roll_back=roll_back)
 
     def replace_offline(self, texts: Mapping[str, str], *, clients: Sequence[str] = ()) -> None:

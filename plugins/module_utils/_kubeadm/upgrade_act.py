@@ -38,6 +38,7 @@ from . import (
     kubelet_flags,
     kubelet_server,
     local_health,
+    mirror_pods,
     output,
     own_etcd,
     probe,
@@ -128,7 +129,8 @@ def act(runner: Runner, target: str, action: str, settings: upgrade.Settings) ->
             await_leaders(api, LEADER_SECONDS)
     with command.config_file(config.dump([upgrade.document(target, settings, addons=not _others_in_trial())])) as path:
         argv = ["upgrade", action, "--config", path, *(["--yes"] if action == upgrade.APPLY else [])]
-        return command.run(runner, argv, TIMEOUT_SECONDS)
+        with mirror_pods.synced_promptly(static_pods()):
+            return command.run(runner, argv, TIMEOUT_SECONDS)
 
 
 def await_leaders(api: ApiClient, seconds: float) -> bool:

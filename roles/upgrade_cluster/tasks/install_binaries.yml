@@ -25,6 +25,7 @@
         cni_bin_dir: "{{ __upgrade_cluster_options.cni_bin_dir | default(omit) }}"
       vars:
         __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:tools') }}"
+      when: "'kubeadm' in __upgrade_cluster_programs"
 
 - name: Install the downloaded packages
   ansible.builtin.include_role:
