@@ -20,3 +20,15 @@
       {{ lookup('kubeops.cluster.module_options', 'etcd/since_snapshot.py:authorities',
                 revoked=__etcd_restore_changes.revoked | default([]), per_host={'seen': '__etcd_restore_seen'}) }}
   when: not ansible_check_mode and __etcd_restore.first
+
+# Otherwise a later rescue would delete access that has been granted again.
+- name: Forget the revoked access
+  when: __etcd_restore_seen.before.revoked | default([]) | length > 0 and not ansible_check_mode
+  block:
+    - name: List the access that stays revoked
+      ansible.builtin.debug:
+        msg: "{{ __etcd_restore_seen.before.revoked }}"
+
+    - name: Save the cluster's state without it
+      kubeops.cluster.restored_cluster:
+        state: saved
