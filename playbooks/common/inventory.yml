@@ -20,7 +20,7 @@
         hosts: "{{ playbook_hosts | default([]) }}"
         drill: "{{ playbook_drill | default(false) }}"
         ignore: "{{ preflight_ignore | default({}) }}"
-      register: __inventory
+      register: __inventory  # only on this play's first host
 
     - name: Add hosts from other tools' groups
       ansible.builtin.add_host:
@@ -56,4 +56,4 @@
     # create_cluster contacts no host until it has checked the variables.
     - name: Check that the cluster is not stopped
       ansible.builtin.import_tasks: tasks/refuse_stopped.yml
-      when: playbook_id | default('') != 'create_cluster'
+      when: __inventory.refuses_stopped | default(false) and playbook_id | default('') != 'create_cluster'

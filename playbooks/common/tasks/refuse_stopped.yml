@@ -6,4 +6,3 @@
     function: power/machines.py:refuse_stopped
     options: {playbook: "{{ playbook_id | default('') }}"}
   run_once: true
-  when: __inventory.refuses_stopped | default(false)

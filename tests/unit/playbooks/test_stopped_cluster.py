@@ -96,7 +96,7 @@ def test_only_a_restore_continues_a_restore(tmp_path: Path, states: str, name: s
 )
 def test_the_refusal_ends_the_run_before_the_lock(tmp_path: Path, name: str, refused: bool) -> None:
     answers: Any = {"nodes/connections.py:keepalive": {"hosts": []}, STEP: {"failed": True}}
-    groups = {"control_plane": ["cp1", "cp2"], "workers": ["w1"]}
+    groups = {"bastion": ["a1"], "workers": ["w1"], "control_plane": ["cp1", "cp2"]}  # plays differ in their first host
     stage = Rehearsal(tmp_path, groups, answers=answers, roles=(), decisions=("preflight",))
     done = stage.run_plays([playbook(name)])
     called = [call.module for call in stage.calls]
