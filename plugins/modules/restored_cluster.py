@@ -22,7 +22,7 @@ options:
   state:
     description:
       - V(observed) reads the files of a control plane node, and the cluster if its API server responds.
-      - V(saved) also keeps that and O(revoked) in a file, and V(absent) removes the file.
+      - V(saved) also keeps that, O(revoked) and O(network) in a file, and V(absent) removes the file.
       - V(trusted) writes the CAs into etcd, and deletes O(revoked). The API servers must be stopped.
       - V(updated) changes the other objects through this node's API server.
       - V(ready) deletes the Nodes in O(stale), and waits for CoreDNS and kube-proxy on O(nodes).
@@ -54,6 +54,10 @@ options:
     type: list
     elements: str
     default: []
+  network:
+    description: The parts of the network that the restore must update, each with a hash of its options.
+    type: dict
+    default: {}
   targets:
     description: C(dns_address), C(api_address) and C(pod), as for M(kubeops.cluster.node_paths).
     type: dict
@@ -79,7 +83,8 @@ before:
   description:
     - The names of the cluster's C(nodes), hashes of its C(settings), and whether they are C(saved).
     - C(access) has the keys in etcd of its bootstrap tokens, users' bindings and namespaces.
-    - C(revoked) has the keys that an unfinished restore has saved.
+    - C(revoked) and C(network) are what an unfinished restore has saved.
+    - C(dns_cache) says whether the kubelet uses the DNS cache.
     - C(uid) is that of the namespace C(kube-system).
   returned: with V(observed) and V(saved)
   type: dict
@@ -124,11 +129,12 @@ from ..module_utils._operations.restored.model import Machines, digest
 def _observed(module: AnsibleModule) -> dict[str, Any]:
     found, saving = before.current(), module.params["state"] == "saved"
     if saving and not module.check_mode:
-        before.save(found, module.params["revoked"])
+        before.save(found, module.params["revoked"], module.params["network"])
     hashes = {name: digest(text) for name, text in found.settings.items()}
     summary = {"nodes": sorted(found.nodes), "settings": hashes, "saved": bool(before.saved().nodes)}
     keys = {"access": list(found.access), "revoked": before.revoked(), "uid": found.uid}
-    return {"changed": saving, "machine": vars(before.machine()), "before": {**summary, **keys}}
+    network = {"network": before.network(), "dns_cache": before.uses_dns_cache()}
+    return {"changed": saving, "machine": vars(before.machine()), "before": {**summary, **keys, **network}}
 
 
 def _trusted(module: AnsibleModule) -> dict[str, Any]:
@@ -205,6 +211,7 @@ def main() -> None:
         "control_planes": {"type": "list", "elements": "str", "default": []},
         "stale": {"type": "list", "elements": "str", "default": []},
         "revoked": {"type": "list", "elements": "str", "default": []},
+        "network": {"type": "dict", "default": {}},
         "targets": {"type": "dict", "default": {}},
         "timeout": {"type": "int", "default": 180},
     }

@@ -84,7 +84,7 @@
 - name: Bring the pod network and the DNS settings up to date
   kubeops.cluster.node_step:
     function: etcd/restored_network.py:update
-    per_host: {compared: __etcd_restore_network}
+    per_host: {compared: __etcd_restore_network, seen: __etcd_aftermath_seen}
   run_once: true
 
 - name: Delete the Nodes that were removed since the snapshot, and wait for CoreDNS and kube-proxy

@@ -84,6 +84,7 @@
       kubeops.cluster.restored_cluster:
         state: saved
         revoked: "{{ __etcd_restore_changes.revoked }}"
+        network: "{{ __etcd_restore_network.hashes | default({}) }}"
       when: "'control_plane' in group_names and __etcd_rescue_snapshot is undefined"
 
     - name: Require all members to pass the checks

@@ -55,6 +55,11 @@ def reconfigure(attempt: Attempt) -> None:
     attempt.play("create_cluster")
 
 
+def dns_cache(attempt: Attempt) -> None:
+    attempt.site.configure(kubeops_dns_cache=True)
+    attempt.play("create_cluster")
+
+
 def patch_coredns(attempt: Attempt) -> None:
     directory, value = attempt.site.directory / "patches", f"step-{attempt.number}"
     patch = {"spec": {"template": {"metadata": {"annotations": {ANNOTATION: value}}}}}
@@ -270,7 +275,7 @@ def start_cluster(attempt: Attempt) -> None:
 OPERATIONS: dict[str, Callable[[Attempt], None]] = {
     operation.__name__: operation
     for operation in (
-        add_worker, change_address, create, drill, encrypt, failed_upgrade, inherit_proxy, install_addons,
+        add_worker, change_address, create, dns_cache, drill, encrypt, failed_upgrade, inherit_proxy, install_addons,
         issue_kubeconfig, maintain_etcd, move_endpoint, patch_coredns, patch_nodes, reconfigure, recover_certificates,
         remove_worker, renew_certificates, repair, replace_control_plane, reset_node, revoke_access, rotate_ca,
         rotate_sa, serving_certificates, start_cluster, stop_cluster, upgrade, recovery.backup, recovery.rebuild,

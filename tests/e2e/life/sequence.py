@@ -38,6 +38,7 @@ KINDS = {
     "backup": Kind("backup_etcd", 15, weight=4, planned=True),
     "change_address": Kind("change_address", 6, planned=True, joins=True),
     "create": Kind("create_cluster", 0, weight=0, planned=True),
+    "dns_cache": Kind("create_cluster", 0, weight=0, planned=True),
     "drill": Kind("drill_node_failure", 5),
     "encrypt": Kind("encrypt_secrets", 10, weight=3, planned=True, joins=True),
     "failed_upgrade": Kind("upgrade_cluster", 0),

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import timedelta
@@ -25,6 +25,7 @@ from ..._kube.api import ApiClient, object_path
 from ..._kubeadm import upgrade_trial
 from ..._kubeadm.local_health import API_SERVER
 from ..._kubeadm.privileged import privileged
+from ..._network.dns import cache
 from . import access, nodes
 from .model import DNS_RECORD, SETTINGS, Before, Machines, digest, is_managed
 
@@ -92,12 +93,13 @@ def _read(api: ApiClient) -> Before:
     return Before(settings, addons, found)
 
 
-def save(before: Before, revoked_keys: Sequence[str] = ()) -> None:
+def save(before: Before, revoked_keys: Sequence[str] = (), parts: Mapping[str, str] | None = None) -> None:
     """Write the file. An empty state is saved too, so that a repeated run does not take the snapshot for it."""
     time = _stored().get("time") or clock.now().strftime(TIME)
     Path(FILE).parent.mkdir(parents=True, exist_ok=True)
     content = {"format": FORMAT, "time": time, "machine": _fingerprint(), "cluster": vars(before)}
-    files.write_atomic(FILE, json.dumps({**content, "revoked": list(revoked_keys)}), mode=0o600)
+    to_do = {"revoked": list(revoked_keys), "network": {**network(), **(parts or {})}}
+    files.write_atomic(FILE, json.dumps({**content, **to_do}), mode=0o600)
 
 
 def saved() -> Before:
@@ -108,6 +110,19 @@ def saved() -> Before:
 def revoked() -> list[str]:
     """The keys that an unfinished restore must delete. A rescue that finishes it does not have its snapshot."""
     return list(_stored().get("revoked", ()))
+
+
+def network() -> dict[str, str]:
+    """The parts of the network that matched the inventory before an unfinished restore, with their options' hash."""
+    return dict(_stored().get("network", {}))
+
+
+def uses_dns_cache() -> bool:
+    """Whether this node's kubelet gives pods the address of the DNS cache."""
+    subnet = static_pod.parse(static_pods.manifest_text(API_SERVER)).argument("service-cluster-ip-range")
+    with suppress(ValueError):  # the node has no manifest
+        return cache.nameservers(subnet)[0] in (files.read_text(paths.KUBELET_CONFIG) or "").split()
+    return False
 
 
 def pending() -> tuple[Step, ...]:

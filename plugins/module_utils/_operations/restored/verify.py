@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import operator
 from collections.abc import Collection, Mapping
+from contextlib import suppress
 from typing import Any
 
 from ..._core import clock
@@ -19,6 +20,7 @@ from ..._kube import api_object
 from ..._kube.api import ApiClient, object_path
 from ..._kubeadm import kubelet_settings
 from ..._kubeadm.addons import COREDNS, KUBE_PROXY, NAMESPACE
+from ..._network.dns import cache
 
 FIX = "do not restore again. Run diagnose_cluster; if nodes or settings have changed since the snapshot, create_cluster"
 
@@ -55,13 +57,23 @@ def _stranded(api: ApiClient, alive: Collection[str]) -> list[str]:
     return [pod["metadata"]["name"] for pod in pods]
 
 
+def first_nameserver(cluster_dns: str, kubelet_config: str) -> str:
+    """The DNS cache if the kubelet gives its address to pods, else the cluster DNS (pure)."""
+    with suppress(ValueError):  # there is no DNS Service
+        if cache.address(cluster_dns) in kubelet_config.split():
+            return cache.address(cluster_dns)
+    return cluster_dns
+
+
 def services(targets: Mapping[str, Any], timeout: float) -> None:
     """Wait until this node, or its pod, reaches DNS and the API through their Services.
 
     One of them is enough, because a NetworkPolicy may admit only pods, or block that pod.
     """
-    domain = yaml_scalar(kubelet_settings.config(), "clusterDomain") or "cluster.local"
+    config = kubelet_settings.config()
+    domain = yaml_scalar(config, "clusterDomain") or "cluster.local"
     options = {**targets, "dns_name": f"kubernetes.default.svc.{domain}", "dns_pods": [], "endpoint": ""}
+    options["dns_address"] = first_nameserver(targets["dns_address"], config)
 
     def failing() -> list[str]:
         found = paths.look(options)

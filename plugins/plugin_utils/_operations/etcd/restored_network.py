@@ -5,16 +5,20 @@
 
 A step is repeated afterwards only if it had nothing to do before. So a restore never rolls out a pending change of the
 inventory, or takes over a network that another tool manages: those need create_cluster's preflight and approval.
+A DNS cache that the kubelets already use is always applied, because pods ask it first.
 """
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from typing import Any
 
 from ansible.utils.display import Display
 
 from ....module_utils._core.errors import KubeopsError
+from ....module_utils._operations.restored.model import digest
 from ..._run import commands
 from ..._run.control_plane import GROUP, PATIENCE_SECONDS, ControlPlanes
 from ..._run.host import Host
@@ -49,28 +53,46 @@ PARTS: Mapping[str, tuple[str, Callable[[Host], Result | None]]] = {
 def compare(nodes: ControlPlanes, host: Host, _options: Result, *, seen: PerHost) -> dict[str, Any]:
     """Before the restore, in check mode. kept: the parts that match the inventory. left: the others, with the reason.
 
-    seen: the results of restored_cluster.
+    seen: the results of restored_cluster. hashes: for a run that finishes this one, when no API server can be asked.
     """
-    if not any(seen[name]["before"]["nodes"] for name in host.group(GROUP)):
-        return {"kept": [], "left": {}}  # the plan asks for create_cluster in this case
-    kept, left = [], {}
-    for part, (module, options_of) in PARTS.items():
+    hashes, left = _known(host, seen), {}
+    # Without an API server, the plan asks for create_cluster.
+    responding = any(seen[name]["before"]["nodes"] for name in host.group(GROUP))
+    for part, (module, options_of) in PARTS.items() if responding else ():
         try:
-            if (options := options_of(host)) is None:
+            if part in hashes or (options := options_of(host)) is None:
                 continue
             if _run(nodes, module, options, patience=0).get("changed"):
                 raise KubeopsError("it differed from the inventory before the restore")
-            kept.append(part)
+            hashes[part] = _hash(options)
         except Exception as error:  # no variable or manifest may prevent a restore
             left[part] = _reason(error)
-    return {"kept": kept, "left": left}
+    return {"kept": [part for part in PARTS if part in hashes], "left": left, "hashes": hashes}
 
 
-def update(nodes: ControlPlanes, host: Host, _options: Result, *, compared: PerHost) -> dict[str, Any]:
+def _known(host: Host, seen: PerHost) -> dict[str, str]:
+    """The parts that need no comparison: an interrupted restore has compared them, or the kubelets depend on them."""
+    nodes = [seen[name].get("before", {}) for name in host.group(GROUP)]
+    found = {}
+    for part, (_module, options_of) in PARTS.items():
+        saved = {node["network"][part] for node in nodes if part in node.get("network", ())}
+        in_use = part == CACHE and any(node.get("dns_cache") for node in nodes)
+        with suppress(Exception):  # compare reports it
+            options = options_of(host) if saved or in_use else None
+            if options and (_hash(options) in saved or (in_use and dns.only_cache(host))):
+                found[part] = _hash(options)
+    return found
+
+
+def _hash(options: Result) -> str:
+    return digest(json.dumps(options, sort_keys=True, default=str))
+
+
+def update(nodes: ControlPlanes, host: Host, _options: Result, *, compared: PerHost, seen: PerHost) -> dict[str, Any]:
     """After the restore. A failure is a warning: the data is restored, and the run still tests DNS and Services."""
     before = next((compared[name] for name in host.group(GROUP) if "kept" in compared[name]), {})
     updated, left = [], dict(before.get("left", {}))
-    for part in before.get("kept", ()):
+    for part in before["kept"] if before else _known(host, seen):
         try:
             if _apply(nodes, host, part).get("changed"):
                 updated.append(part)

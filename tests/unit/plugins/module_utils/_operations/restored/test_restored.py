@@ -20,6 +20,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._operations.restor
     settings,
     trust,
     update,
+    verify,
 )
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.restored.model import (
     Before,
@@ -197,3 +198,11 @@ def test_revoked_access_stays_deleted(now, deleted):
 )
 def test_a_new_cluster_has_revoked_nothing(namespace, uid, counts):
     assert present_access({SYSTEM_NAMESPACE: namespace}, {"uid": uid, "access": ["key"]}) == (["key"] if counts else [])
+
+
+@pytest.mark.parametrize(
+    ("service", "listed", "probed"),
+    [("10.96.0.10", "10.96.0.11", "10.96.0.11"), ("10.96.0.10", "10.96.0.110", "10.96.0.10"), ("", "10.96.0.11", "")],
+)
+def test_the_nameserver_that_pods_ask_first_is_probed(service, listed, probed):
+    assert verify.first_nameserver(service, f"clusterDNS:\n- {listed}\n- 10.96.0.10\n") == probed

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -14,6 +15,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.r
     COREFILE,
     NETWORK,
     PARTS,
+    compare,
 )
 
 from tests.rehearsal import Rehearsal
@@ -92,3 +94,21 @@ def test_a_rescue_deletes_the_revoked_access_that_any_node_has_saved(monkeypatch
     monkeypatch.setattr(since_snapshot, "connection", lambda _host: {})
     seen: dict[str, Any] = {"cp1": {}, "cp2": {"before": {"revoked": ["token"]}}}
     assert since_snapshot.authorities(host("cni"), seen=seen)["revoked"] == ["token"]
+
+
+def compared(answer: dict[str, Any], before: dict[str, Any], **given: Any) -> dict[str, Any]:
+    nodes: Any = SimpleNamespace(run=lambda *_arguments, **_options: ("cp1", answer))
+    seen = {name: {"before": {"nodes": ["cp1"], **before}} for name in ("cp1", "cp2")}
+    return compare(nodes, host("cni", ansible_play_hosts=["cp1"], cni_plugin="bridge", **given), {}, seen=seen)
+
+
+@pytest.mark.parametrize(("address", "kept"), [("10.0.0.1", [COREFILE]), ("10.0.0.2", [])])
+def test_a_repeated_restore_keeps_what_matched_unless_the_inventory_changed(address: str, kept: list[str]) -> None:
+    first = compared({}, {}, kubeops_dns_hosts={"db": "10.0.0.1"})
+    assert compared({"failed": True}, {"network": first["hashes"]}, kubeops_dns_hosts={"db": address})["kept"] == kept
+
+
+@pytest.mark.parametrize("nodes", [["cp1"], []], ids=["broken", "no API"])
+@pytest.mark.parametrize(("used", "wanted", "kept"), [(True, True, [CACHE]), (False, True, []), (True, False, [])])
+def test_a_dns_cache_in_use_is_kept(nodes: list[str], used: bool, wanted: bool, kept: list[str]) -> None:
+    assert compared({"failed": True}, {"nodes": nodes, "dns_cache": used}, kubeops_dns_cache=wanted)["kept"] == kept
