@@ -78,9 +78,9 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan
+from ..module_utils._core.plan import Plan, refuse
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, journal, safety
+from ..module_utils._kubeadm import journal
 from ..module_utils._operations.endpoint import certificate, cluster, node
 from ..module_utils._operations.endpoint.plan import Wanted
 
@@ -93,7 +93,7 @@ def main() -> None:
             "old_endpoints": {"type": "list", "elements": "str", "default": []},
             "stage": {"type": "str", "required": True, "choices": ["certificate", "reached", "node", "cluster"]},
             "names": {"type": "list", "elements": "str"},
-            "lock_timeout": argspec.LOCK_TIMEOUT,
+            "lock_timeout": journal.LOCK_TIMEOUT,
         },
         supports_check_mode=True,
     )
@@ -112,7 +112,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     look, act = _stage(params["stage"], runner, wanted)
     with journal.exclusive(params["lock_timeout"]):
         planned = look()
-        safety.refuse(planned.refusals)
+        refuse(planned.refusals)
         warnings: Sequence[str] = ()
         if planned.changed and not module.check_mode:
             warnings = act(planned) or ()

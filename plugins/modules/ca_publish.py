@@ -99,9 +99,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.errors import KubeopsError, Refusal
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan
+from ..module_utils._core.plan import Plan, refuse
 from ..module_utils._kube import api
-from ..module_utils._kubeadm import safety
 from ..module_utils._operations.ca_rotation import key_files, model, operator_pods, publish, report, tokens
 
 WAS_UNREADY = (
@@ -151,7 +150,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         client.require_healthy()
         steps = publish.plan(client, params["restart_workloads"], rule)
         due = [step for step in steps if step.action == "restart"]
-        safety.refuse(publish.refusals(due))
+        refuse(publish.refusals(due))
         operated = _evictions(client, params).observe()
         steps += operator_pods.steps(operated)
         named = [] if rule.exact else _not_restarted(client, params["restart_workloads"], operated)

@@ -151,9 +151,9 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core import clock, duration, files, timestamps
 from ..module_utils._core.errors import KubeopsError, Refusal
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan, Step
+from ..module_utils._core.plan import Plan, Step, refuse
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, journal, safety
+from ..module_utils._kubeadm import journal
 from ..module_utils._kubeadm import probe as kubernetes
 from ..module_utils._operations.ca_rotation import act, key_files, key_plan, model, plan, probe, tokens
 from ..module_utils._pki import backup, issue
@@ -181,7 +181,7 @@ def main() -> None:
             "ca_valid_for": {"type": "str", "default": "3650d"},
             "kubeconfigs": {"type": "list", "elements": "path", "default": []},
             "key_type": {"type": "str", "choices": ["", *issue.KEY_TYPES], "default": "", "no_log": False},
-            "lock_timeout": argspec.LOCK_TIMEOUT,
+            "lock_timeout": journal.LOCK_TIMEOUT,
             "pairs": {"type": "dict", "default": {}, "no_log": True},
         },
         supports_check_mode=True,
@@ -227,7 +227,7 @@ def _go(module: AnsibleModule, valid_for: Any) -> Plan:
     if stage == model.OBSERVED:
         return Plan()
     planned = plan.plan(stage, _observe(module))
-    safety.refuse(planned.refusals)
+    refuse(planned.refusals)
     act.require_spare(planned)
     if module.check_mode:
         return planned
@@ -294,7 +294,7 @@ def _make(module: AnsibleModule, valid_for: Any) -> tuple[Plan, str]:
         key_plan.require_rotatable(key)
         of_key = plan.made_key(key, handed_out=model.SERVICE_ACCOUNT in pairs)
         planned = Plan((*planned.steps, *of_key.steps), (*planned.refusals, *of_key.refusals))
-    safety.refuse(planned.refusals)
+    refuse(planned.refusals)
     if not planned.changed or module.check_mode:
         return planned, ""
     targets = {step.target for step in planned.steps}

@@ -127,9 +127,9 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core import clock, duration
 from ..module_utils._core.errors import Refusal
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan
+from ..module_utils._core.plan import Plan, refuse
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, journal, safety
+from ..module_utils._kubeadm import journal
 from ..module_utils._operations.renewal import external, renew, renewal
 from ..module_utils._pki import backup
 
@@ -149,7 +149,7 @@ def main() -> None:
             "renew_before": {"type": "str", "default": "60d"},
             "valid_for_at_least": {"type": "str", "default": "30d"},
             "api_required": {"type": "bool", "default": True},
-            "lock_timeout": argspec.LOCK_TIMEOUT,
+            "lock_timeout": journal.LOCK_TIMEOUT,
             "signed": {"type": "dict", "default": {}},
         },
         supports_check_mode=True,
@@ -173,7 +173,7 @@ def _request(module: AnsibleModule, runner: Runner) -> dict[str, Any]:
     observed = renew.observe(runner)
     found = observed.found
     planned = external.plan_requests(found, requested, clock.now())
-    safety.refuse(planned.refusals)
+    refuse(planned.refusals)
     due = [each for each in found if each.entry.name in {step.target for step in planned.steps}]
     fresh = {each.entry.name for each in due if external.waiting(each) is None}
     handed = [each for each in due if not (module.check_mode and each.entry.name in fresh)]

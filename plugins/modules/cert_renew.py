@@ -136,7 +136,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec
+from ..module_utils._kubeadm import journal
 from ..module_utils._operations.renewal import procedure
 
 
@@ -152,7 +152,7 @@ def main() -> None:
             "max_outage": {"type": "float", "default": 5.0},
             "kubeconfigs": {"type": "list", "elements": "path", "default": []},
             "restore": {"type": "path", "default": ""},
-            "lock_timeout": argspec.LOCK_TIMEOUT,
+            "lock_timeout": journal.LOCK_TIMEOUT,
         },
         supports_check_mode=True,
     )

@@ -86,13 +86,13 @@ control_plane:
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.module_call import run_module
-from ..module_utils._kubeadm import cluster_probe
+from ..module_utils._health import cluster_facts
 
 
 def main() -> None:
     """Parse options and run."""
     module = AnsibleModule(argument_spec={}, supports_check_mode=True)
-    run_module(module, lambda _module: {"changed": False, "ansible_facts": {"kubeops_cluster": cluster_probe.probe()}})
+    run_module(module, lambda _module: {"changed": False, "ansible_facts": {"kubeops_cluster": cluster_facts.probe()}})
 
 
 if __name__ == "__main__":

@@ -203,7 +203,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan
+from ..module_utils._core.plan import Plan, refuse
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._host.hardening.probe import recorded
@@ -220,6 +220,7 @@ from ..module_utils._kubeadm import (
     reconfigure,
     safety,
 )
+from ..module_utils._kubeadm.confirmation import require_confirmation
 
 
 def main() -> None:
@@ -231,7 +232,7 @@ def main() -> None:
             "settle_etcd": {"type": "bool", "default": False},
             "on_partial": argspec.ON_PARTIAL,
             **argspec.CONFIRMED,
-            "lock_timeout": argspec.LOCK_TIMEOUT,
+            "lock_timeout": journal.LOCK_TIMEOUT,
         },
         supports_check_mode=True,
     )
@@ -245,8 +246,8 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     with journal.exclusive(module.params["lock_timeout"]):
         observed = probe.probe_kubernetes(runner)
         planned = plan.plan_init(observed, node.name, module.params["on_partial"])
-        safety.require_confirmation(observed, planned, module.params["confirm"], module.params["cluster_name"])
-        safety.refuse(planned.refusals)
+        require_confirmation(observed, planned, module.params["confirm"], module.params["cluster_name"])
+        refuse(planned.refusals)
         if not planned.changed:
             return {**planned.as_result(), "kubernetes": observed}
         safety.require_no_other_cluster(observed, planned, cluster.endpoint)

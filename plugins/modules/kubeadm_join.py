@@ -131,7 +131,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import paths
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan
+from ..module_utils._core.plan import Plan, refuse
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._kubeadm import (
@@ -144,8 +144,8 @@ from ..module_utils._kubeadm import (
     journal,
     plan,
     probe,
-    safety,
 )
+from ..module_utils._kubeadm.confirmation import require_confirmation
 
 
 def main() -> None:
@@ -156,7 +156,7 @@ def main() -> None:
             "role": {"type": "str", "required": True, "choices": ["control_plane", "worker"]},
             "on_partial": argspec.ON_PARTIAL,
             **argspec.CONFIRMED,
-            "lock_timeout": argspec.LOCK_TIMEOUT,
+            "lock_timeout": journal.LOCK_TIMEOUT,
             "token_minutes": {"type": "int", "default": 15, "no_log": False},
             "encryption_file": {"type": "path", "default": ""},
             "extra": {"type": "dict", "default": {}},
@@ -179,11 +179,11 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     with journal.exclusive(params["lock_timeout"]):
         observed = probe.probe_kubernetes(runner)
         planned = plan.plan_join(observed, params["node"]["name"], params["role"], params["on_partial"], known)
-        safety.require_confirmation(observed, planned, params["confirm"], params["cluster_name"])
+        require_confirmation(observed, planned, params["confirm"], params["cluster_name"])
         result = {**planned.as_result(), "kubernetes": observed}
         if known is None and plan.needs_cluster(planned):
             return {**result, "needs_control_plane": True, **_questions(runner, observed, params["on_partial"])}
-        safety.refuse(planned.refusals)
+        refuse(planned.refusals)
         if module.check_mode or not planned.changed:
             return result
         if params["prepare"]:

@@ -104,7 +104,7 @@ from ..module_utils._core import paths
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, component_files, config, journal
+from ..module_utils._kubeadm import component_files, config, journal
 from ..module_utils._operations.rebuild import first_node, probe
 
 OPTIONS: dict[str, Any] = {
@@ -123,7 +123,7 @@ OPTIONS: dict[str, Any] = {
     "proxy_variables": {"type": "list", "elements": "str", "default": []},
     "backup_directory": {"type": "path"},
     "cluster_name": {"type": "str"},
-    "lock_timeout": argspec.LOCK_TIMEOUT,
+    "lock_timeout": journal.LOCK_TIMEOUT,
 }
 REQUIRED = [
     ("state", "described", ["backup_directory", "cluster_name"]),

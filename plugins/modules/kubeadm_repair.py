@@ -59,9 +59,10 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
+from ..module_utils._core.plan import refuse
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, config, journal, lost_manifests, probe, repair, safety
+from ..module_utils._kubeadm import argspec, config, journal, lost_manifests, probe, repair
 
 
 def ensure(module: AnsibleModule) -> dict[str, Any]:
@@ -70,11 +71,11 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     cluster = argspec.cluster(module.params["cluster"])
     with journal.exclusive(module.params["lock_timeout"]):
         manifests = lost_manifests.observe(runner, probe.probe_kubernetes(runner), cluster, node)
-        safety.refuse(manifests.refusals)
+        refuse(manifests.refusals)
         if manifests.changed and not module.check_mode:
             lost_manifests.act(runner, manifests.steps)
         planned = repair.observe(runner, node.name)
-        safety.refuse(planned.refusals)
+        refuse(planned.refusals)
         if planned.changed and not module.check_mode:
             repair.act(runner, planned, config.init_documents(cluster, node))
             _verify(repair.observe(runner, node.name).steps)
@@ -95,7 +96,7 @@ def main() -> None:
     options = {
         "cluster": {"type": "dict", "required": True, "options": argspec.CLUSTER},
         "node": {"type": "dict", "required": True, "options": argspec.NODE},
-        "lock_timeout": argspec.LOCK_TIMEOUT,
+        "lock_timeout": journal.LOCK_TIMEOUT,
     }
     run_module(PrivateModule(argument_spec=options, supports_check_mode=True), ensure)
 

@@ -143,6 +143,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock, files, session_proxy
 from ..module_utils._core.module_call import run_module
+from ..module_utils._core.plan import refuse
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import api
 from ..module_utils._kubeadm import (
@@ -153,7 +154,6 @@ from ..module_utils._kubeadm import (
     encryption,
     own_etcd,
     plan,
-    safety,
     stored_configuration,
 )
 
@@ -196,7 +196,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
 def _grant(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     params, node = module.params, argspec.node(module.params["node"])
     control_plane = bool(params["certificate_key"])
-    safety.refuse(plan.refuse_newer(params["programs"], credentials.version(client)))
+    refuse(plan.refuse_newer(params["programs"], credentials.version(client)))
     if control_plane:
         encryption.require_inherited(own_etcd.api_server(), stored_configuration.read(client))
     etcd = own_etcd.local_etcd()

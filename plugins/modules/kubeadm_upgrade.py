@@ -104,10 +104,10 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan, Step
+from ..module_utils._core.plan import Plan, Step, refuse
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import api
-from ..module_utils._kubeadm import command, journal, kubelet_server, own_etcd, probe, safety, upgrade, upgrade_act
+from ..module_utils._kubeadm import command, journal, kubelet_server, own_etcd, probe, upgrade, upgrade_act
 
 
 def main() -> None:
@@ -136,7 +136,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         seen = upgrade_act.observe(runner, target, settings, name)
         # In check mode, assume that the target kubeadm has been installed.
         planned = upgrade.plan(target, replace(seen, kubeadm=target) if module.check_mode else seen)
-        safety.refuse(planned.refusals)
+        refuse(planned.refusals)
         if not planned.changed or module.check_mode:
             return planned.as_result()
         return {**planned.as_result(), **_act(runner, settings, planned, seen, name)}

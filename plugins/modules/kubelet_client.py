@@ -106,8 +106,9 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock, duration
 from ..module_utils._core.module_call import run_module
+from ..module_utils._core.plan import refuse
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import kubelet_identity, kubelet_repair, safety
+from ..module_utils._kubeadm import kubelet_identity, kubelet_repair
 from ..module_utils._pki import policy
 
 
@@ -141,7 +142,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         planned = kubelet_identity.plan_serving(kubelet_repair.observe(), wanted.serving_renew_before, clock.now())
     else:
         planned = kubelet_identity.plan(kubelet_repair.observe(), wanted, clock.now())
-    safety.refuse((*planned.refusals, *kubelet_identity.unsignable(planned, wanted.node_name, params["no_signer"])))
+    refuse((*planned.refusals, *kubelet_identity.unsignable(planned, wanted.node_name, params["no_signer"])))
     if module.check_mode or not planned.changed:
         return {**planned.as_result(), "request": ""}
     if kubelet_identity.needs_signature(planned) and not params["signed"]:

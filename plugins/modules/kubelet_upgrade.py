@@ -76,10 +76,10 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core import clock
 from ..module_utils._core.errors import VERBOSE, KubeopsError
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan, Step
+from ..module_utils._core.plan import Plan, Step, refuse
 from ..module_utils._core.runner import Runner
 from ..module_utils._host.runtime import cri
-from ..module_utils._kubeadm import component, containers, failure, journal, kubelet, safety, upgrade_act
+from ..module_utils._kubeadm import component, containers, failure, journal, kubelet, upgrade_act
 from ..module_utils._kubeadm.local_health import KUBELET
 
 LOCK_TIMEOUT = 300.0
@@ -140,7 +140,7 @@ def running(module: AnsibleModule, runner: Runner, target: str) -> dict[str, Any
     """Restart the kubelet if it runs another version, and always verify it."""
     seen = kubelet.observe(runner)
     planned = kubelet.plan(target, seen, predicting=module.check_mode)
-    safety.refuse(planned.refusals)
+    refuse(planned.refusals)
     if module.check_mode:
         return planned.as_result()
     before = _static_pods(runner) if planned.changed and kubelet.replaces_static_pods(seen.running, target) else {}

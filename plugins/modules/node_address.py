@@ -67,10 +67,10 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core import files, paths
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan
+from ..module_utils._core.plan import Plan, refuse
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import kubeconfig
-from ..module_utils._kubeadm import argspec, journal, safety
+from ..module_utils._kubeadm import journal
 from ..module_utils._operations.node_address import act, plan, probe
 
 
@@ -81,7 +81,7 @@ def main() -> None:
             "addresses": {"type": "list", "elements": "str", "required": True},
             "endpoint": {"type": "str", "default": ""},
             "others": {"type": "list", "elements": "str", "default": []},
-            "lock_timeout": argspec.LOCK_TIMEOUT,
+            "lock_timeout": journal.LOCK_TIMEOUT,
         },
         supports_check_mode=True,
     )
@@ -98,7 +98,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
 
     with journal.exclusive(params["lock_timeout"]):
         planned = look()
-        safety.refuse(planned.refusals)
+        refuse(planned.refusals)
         if planned.changed:
             act.require_others(planned, params["others"])
         if planned.changed and not module.check_mode:

@@ -328,7 +328,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._health.node_facts import SECTIONS, probe_node
-from ..module_utils._kubeadm import argspec, journal
+from ..module_utils._kubeadm import journal
 
 
 def observe(module: AnsibleModule) -> dict[str, Any]:
@@ -343,7 +343,7 @@ def main() -> None:
         "gather_subset": {"type": "list", "elements": "str", "default": ["all"], "choices": ["all", *SECTIONS]},
         "disks": {"type": "list", "elements": "str", "default": []},
         "reachability": {"type": "str"},  # for the action plugin
-        "lock_timeout": argspec.LOCK_TIMEOUT,
+        "lock_timeout": journal.LOCK_TIMEOUT,
     }
     run_module(AnsibleModule(argument_spec=spec, supports_check_mode=True), observe)
 

@@ -92,10 +92,10 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan, Step
+from ..module_utils._core.plan import Plan, Step, refuse
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import config, journal, safety
+from ..module_utils._kubeadm import config, journal
 from ..module_utils._operations.repair import act, objects, wanted
 from ..module_utils._operations.repair.model import Difference
 
@@ -137,7 +137,7 @@ def restore_objects(module: AnsibleModule) -> dict[str, Any]:
     """Restore API objects."""
     own = settings(module) if module.params["content"]["settings"] else None
     planned = objects.plan(Runner(module), config.init_documents(own.cluster, own.node) if own else ())
-    safety.refuse(planned.refusals)
+    refuse(planned.refusals)
     if not module.check_mode:
         objects.act(Runner(module), planned)
     return planned.as_result()

@@ -74,7 +74,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, journal
+from ..module_utils._kubeadm import journal
 from ..module_utils._operations.reset import reset
 from ..module_utils._operations.reset.probe import Request
 
@@ -95,7 +95,7 @@ def main() -> None:
     options = {
         "etcd_data_dirs": {"type": "list", "elements": "path", "default": []},
         "metric_dirs": {"type": "list", "elements": "path", "default": []},
-        "lock_timeout": argspec.LOCK_TIMEOUT,
+        "lock_timeout": journal.LOCK_TIMEOUT,
     }
     run_module(AnsibleModule(options, supports_check_mode=True), run)
 

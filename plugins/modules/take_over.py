@@ -101,10 +101,10 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan
+from ..module_utils._core.plan import Plan, refuse
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, config, journal, safety
+from ..module_utils._kubeadm import argspec, config, journal
 from ..module_utils._modules.kubeadm_reconfigure import with_own_socket
 from ..module_utils._operations.endpoint.plan import Wanted
 from ..module_utils._operations.take_over import cluster, etcd, node
@@ -126,7 +126,7 @@ def main() -> None:
             "unit_files": {"type": "dict", "default": {}},
             "bin_dir": {"type": "path", "default": BIN_DIR},
             "service_subnet": {"type": "str", "default": ""},
-            "lock_timeout": argspec.LOCK_TIMEOUT,
+            "lock_timeout": journal.LOCK_TIMEOUT,
         },
         required_together=[("cluster", "node")],
         supports_check_mode=True,
@@ -171,7 +171,7 @@ def _request(runner: Runner, params: Mapping[str, Any]) -> Request:
 def ensure(part: Part, request: Request, check_mode: bool) -> Plan:
     """Observe, plan, refuse or act, verify."""
     planned = part.plan(request)
-    safety.refuse(planned.refusals)
+    refuse(planned.refusals)
     if planned.changed and not check_mode:
         part.act(request, planned)
         left = part.plan(request).steps

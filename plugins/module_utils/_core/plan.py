@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any, Union
 
@@ -79,3 +79,9 @@ class Plan:
             "diff": [dict(one) for one in self.diffs] or {"before": self.before, "after": self.after},
             "warnings": list(self.warnings),
         }
+
+
+def refuse(refusals: Sequence[Refused]) -> None:
+    """Raise the first refusal, if there is one."""
+    if refusals:
+        raise refusals[0].as_error()

@@ -16,6 +16,8 @@ from .._core.errors import KubeopsError
 from .._kube.api import ApiClient, admin, object_path
 from .._kubeadm.cluster_probe import STATIC_PODS
 
+TIMEOUT = 5.0
+
 
 @dataclass
 class _Part:
@@ -85,3 +87,8 @@ def observe() -> Iterator[ClusterState]:
 def uncached(client: ApiClient, seconds: float = 0.0) -> ApiClient:
     """A client outside the observation, for dry runs, reviews and second attempts. seconds: another timeout."""
     return ApiClient(client.url, client.ca_file, client.identity_file, seconds or client.timeout, client.retries)
+
+
+def get(client: ApiClient, url: str, headers: Mapping[str, str] | None = None) -> http.Response:
+    """GET with the client's identity; any status is an answer."""
+    return client.at(url).within(TIMEOUT).request("", headers=headers)

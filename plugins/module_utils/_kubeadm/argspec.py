@@ -65,7 +65,6 @@ CONFIRMED: dict[str, Any] = {
     "confirm": {"type": "str", "default": ""},
     "cluster_name": {"type": "str", "default": "kubernetes"},
 }
-LOCK_TIMEOUT: dict[str, Any] = {"type": "int", "default": 300}
 
 
 def cluster(params: Mapping[str, Any]) -> config.Cluster:

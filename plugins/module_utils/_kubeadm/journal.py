@@ -17,11 +17,14 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
 from .._core import clock, files, locks, paths
 from .._core.errors import KubeopsError
 
 POLL_SECONDS = 0.5
+# The option lock_timeout of modules that wait for the lock.
+LOCK_TIMEOUT: dict[str, Any] = {"type": "int", "default": 300}
 # The files that this process has locked, with their descriptors. Its own lock does not count as another run.
 _held: dict[str, int] = {}
 

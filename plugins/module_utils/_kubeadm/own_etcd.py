@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from .._core import clock, files, paths
 from .._core.errors import KubeopsError, Refusal
-from .._etcd import change, quorum, raft_snapshot, usage
+from .._etcd import quorum, raft_snapshot, usage
 from .._etcd.gateway import Gateway, first_answer
 from .._etcd.model import Member
 from .._kube import static_pod
@@ -44,12 +44,6 @@ def prepare_for(tag: str) -> bool:
     etcd, pod = local_etcd(), static_pod.parse(files.read_text(f"{paths.MANIFESTS}/etcd.yaml") or "")
     data_dir = pod.argument("data-dir", paths.ETCD_DATA)
     return etcd is not None and raft_snapshot.before_upgrade(etcd, data_dir, numbers(tag))
-
-
-def has_room() -> bool:
-    """Whether the NOSPACE alarm is off. It is cleared once every member has room, as after a higher quota."""
-    etcd = local_etcd()
-    return etcd is None or change.clear_if_room(etcd)
 
 
 def require_quota(live: static_pod.StaticPod, wanted: static_pod.StaticPod) -> None:

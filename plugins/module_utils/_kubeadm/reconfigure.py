@@ -17,8 +17,9 @@ from urllib.parse import urlsplit
 
 from .._core import clock, files, http, paths
 from .._core.errors import KubeopsError
-from .._core.plan import Plan, Step
+from .._core.plan import Plan, Step, refuse
 from .._core.runner import Runner
+from .._etcd import change
 from .._kube import api_object, static_pod
 from .._kube.api import AS_KUBEADM, ApiClient, admin, object_path
 from . import (
@@ -33,7 +34,6 @@ from . import (
     local_health,
     own_etcd,
     probe,
-    safety,
 )
 from .local_health import API_SERVER, ETCD, KUBELET
 
@@ -150,11 +150,17 @@ def act(runner: Runner, planned: Plan, documents: Sequence[config.Document], url
             _replace_manifest(runner, step)
     kubelet(runner, planned)
     stored = [step for step in planned.steps if step.action == drift.CONFIG_MAP]
-    if (stored or ETCD in restarted(planned)) and not own_etcd.has_room():
+    if (stored or ETCD in restarted(planned)) and not _etcd_has_room():
         done = tuple(step for step in planned.steps if step not in stored)
         return replace(planned, steps=done, warnings=(*planned.warnings, *([STILL_FULL] if stored else ())))
     _config_maps(runner, stored, documents)
     return planned
+
+
+def _etcd_has_room() -> bool:
+    """Whether the NOSPACE alarm is off. It is cleared once every member has room, as after a higher quota."""
+    etcd = own_etcd.local_etcd()
+    return etcd is None or change.clear_if_room(etcd)
 
 
 def kubelet(runner: Runner, planned: Plan) -> None:
@@ -189,7 +195,7 @@ def plan_revival(runner: Runner, documents: Sequence[config.Document]) -> Plan:
     Only components that are down and differ from the settings are replaced. The others wait until the API responds.
     """
     wanted, live = generate.without_api(runner, documents), _own_files()
-    safety.refuse(drift.refuse_remaking(wanted, live))
+    refuse(drift.refuse_remaking(wanted, live))
     broken = {API_SERVER} if local_health.healthy(ETCD) else {API_SERVER, ETCD}
     return drift.plan(
         generate.Generated(

@@ -13,24 +13,12 @@ from urllib.parse import urlsplit
 
 from .._core import files, http, paths
 from .._core.errors import KubeopsError, Refusal
-from .._core.plan import Plan, Refused
+from .._core.plan import Plan
 from .._etcd.model import Member
-from . import identity, own_etcd, plan
+from . import own_etcd, plan
 
 HTTPS_PORT = 443
 TIMEOUT_SECONDS = 2.0
-
-
-def refuse(refusals: Sequence[Refused]) -> None:
-    """Raise the first refusal, if there is one."""
-    if refusals:
-        raise refusals[0].as_error()
-
-
-def require_confirmation(observed: Mapping[str, Any], planned: Plan, confirm: str, cluster_name: str) -> None:
-    """Raise Refusal when a node that was a member of a cluster would be reset, unless that was confirmed."""
-    if plan.empties(planned):
-        refuse(plan.refuse_unconfirmed(observed, confirm, cluster_name, identity.here(cluster_name)))
 
 
 def require_no_other_cluster(observed: Mapping[str, Any], planned: Plan, endpoint: str) -> None:

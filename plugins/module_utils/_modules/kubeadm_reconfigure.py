@@ -12,7 +12,7 @@ from typing import Any
 from .._core import files, paths
 from .._core.errors import KubeopsError, Refusal
 from .._core.module_call import Call
-from .._core.plan import Plan, Step
+from .._core.plan import Plan, Step, refuse
 from .._core.runner import Runner
 from .._host.parse import runtime_endpoint
 from .._kube import api, static_pod
@@ -35,7 +35,6 @@ from .._kubeadm import (
     kubelet_settings,
     own_etcd,
     reconfigure,
-    safety,
     staged_patches,
 )
 from .._operations.etcd_instance import versions
@@ -52,7 +51,7 @@ OPTIONS: dict[str, Any] = {
     "manual": {"type": "dict", "default": {}},
     "patch_files": staged_patches.OPTION,
     "drain": {"type": "str", "choices": ["refuse", "request", "done"], "default": "refuse"},
-    "lock_timeout": argspec.LOCK_TIMEOUT,
+    "lock_timeout": journal.LOCK_TIMEOUT,
 }
 # The variables of the role etcd, and what sets the same for stacked etcd.
 STACKED_ETCD = {
@@ -132,8 +131,8 @@ def _result(module: Call, planned: Plan) -> dict[str, Any]:
 
 def _control_plane(module: Call, cluster: config.Cluster, node: config.Node) -> dict[str, Any]:
     with api.admin() as client:
-        safety.refuse(drift.refuse_trial(files.read_text(f"{paths.MANIFESTS}/kube-apiserver.yaml") or ""))
-        safety.refuse(drift.refuse_version(cluster.version, reconfigure.own_version()))
+        refuse(drift.refuse_trial(files.read_text(f"{paths.MANIFESTS}/kube-apiserver.yaml") or ""))
+        refuse(drift.refuse_version(cluster.version, reconfigure.own_version()))
         if cluster.encryption_file:
             encryption.require(cluster.encryption_file)
         planned = revived = _revive(module, cluster, node) if reconfigure.is_down(client) else Plan()
@@ -195,7 +194,7 @@ def _settings(module: Call, client: api.ApiClient, cluster: config.Cluster, node
     wanted = generate.control_plane(runner, documents, cluster.addons)
     names = reconfigure.wanted_names(cluster, node)
     live = reconfigure.observe_control_plane(client)
-    safety.refuse(drift.refuse_remaking(wanted, live))
+    refuse(drift.refuse_remaking(wanted, live))
     manual = by_hand.read(module.params["manual"])
     wanted = drift.leave_manual(wanted, live, manual, node.name)
     if module.params["keep_kubelet_flags"]:
@@ -203,7 +202,7 @@ def _settings(module: Call, client: api.ApiClient, cluster: config.Cluster, node
             wanted, live, reconfigure.found_addresses(live), kubelet_settings.running_flags(), node.address
         )
     planned = drift.with_rename(drift.plan(wanted, live, names), wanted, live, identity.observe)
-    safety.refuse(drift.refuse_losing(planned, manual))
+    refuse(drift.refuse_losing(planned, manual))
     planned = _with_kubelet_checked(module, planned)
     if restarted := reconfigure.restarted(planned):
         guard.require_spare(restarted)

@@ -79,7 +79,7 @@ def _why_not_ready(api: ApiClient) -> str:
     if not ready.ready:
         return ready.reason
     try:
-        answer = probe.get(api, api.url + object_path("namespaces", "default"))
+        answer = state.get(api, api.url + object_path("namespaces", "default"))
     except KubeopsError as error:
         return str(error)
     return "" if answer.status < 500 else f"HTTP {answer.status}: {answer.text[:200]}"

@@ -15,8 +15,7 @@ from ..._network.cni import bridge
 from ..._network.reachability import OPEN, try_tcp
 from . import local
 from .judge import finding
-from .model import Node
-from .probe import THREADS
+from .model import THREADS, Node
 
 KUBELET_PORT = 10250
 

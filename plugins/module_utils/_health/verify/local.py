@@ -17,9 +17,8 @@ from ..._network.reachability import OPEN, try_tcp
 from . import dns
 from . import paths as pod_paths
 from .judge import bracket, finding
-from .model import Node
+from .model import THREADS, Node
 from .pods import PORT
-from .probe import THREADS
 
 TIMEOUT = 5.0
 

@@ -21,6 +21,8 @@ VERIFIED_NETWORK = "kubeops.io/verified-network"
 UNINITIALIZED = "node.cloudprovider.kubernetes.io/uninitialized"
 # An interrupted run is repeated soon. What is older was left unverified by choice, or comes from another tool.
 RECENT = timedelta(days=1)
+# How many nodes are checked at once.
+THREADS = 16
 
 
 @dataclass(frozen=True)

@@ -14,9 +14,9 @@ from ..._core.errors import KubeopsError
 from ..._core.finding import Finding
 from ..._kube import startup_taint
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
+from ..state import get
 from .judge import bracket, finding
-from .model import VERIFIED_NETWORK, Condition, Node, pod_condition
-from .probe import THREADS, get
+from .model import THREADS, VERIFIED_NETWORK, Condition, Node, pod_condition
 
 NAMESPACE = "kubeops-verify"
 NAME = "echo"

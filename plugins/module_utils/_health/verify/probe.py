@@ -11,18 +11,16 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from urllib.parse import quote
 
-from ..._core import http, paths
+from ..._core import paths
 from ..._core.errors import KubeopsError
 from ..._etcd.gateway import Gateway, loopback_url
 from ..._etcd.model import Member
 from ..._kube.api import ApiClient, object_path
-from ..state import ClusterState
+from ..state import ClusterState, get
 from . import addresses
 from .judge import bracket
-from .model import Api, Condition, Expected, Observed, SeenNode, nodes_from_api, static_pods_from_api
+from .model import THREADS, Api, Condition, Expected, Observed, SeenNode, nodes_from_api, static_pods_from_api
 
-THREADS = 16
-TIMEOUT = 5.0
 DNS_SERVICE = "kube-dns"  # its name for compatibility, whatever serves it
 DNS_DEPLOYMENT = "coredns"
 # https://kubernetes.io/docs/reference/using-api/api-concepts/#receiving-resources-as-tables
@@ -80,11 +78,6 @@ def pods_of(client: ApiClient, node: str) -> list[addresses.Pod]:
     """Pods that run on a node."""
     selector = f"fieldSelector=spec.nodeName%3D{quote(node)}"
     return addresses.pods_from_api(client.get(f"{object_path('pods', '')}?{selector}") or {})
-
-
-def get(client: ApiClient, url: str, headers: Mapping[str, str] | None = None) -> http.Response:
-    """GET with the client's identity; any status is an answer."""
-    return client.at(url).within(TIMEOUT).request("", headers=headers)
 
 
 def api_server(client: ApiClient, address: str) -> Api:

@@ -11,9 +11,9 @@ from typing import Any
 
 from ..._core import clock, duration, files
 from ..._core.errors import KubeopsError
-from ..._core.plan import Plan, Refused, Step
+from ..._core.plan import Plan, Refused, Step, refuse
 from ..._core.runner import Runner
-from ..._kubeadm import journal, safety
+from ..._kubeadm import journal
 from ..._pki import backup, observe
 from . import archive, renew, renewal, watch
 
@@ -27,7 +27,7 @@ def ensure(runner: Runner, params: dict[str, Any], *, check_mode: bool = False) 
             planned = _restore_plan(params["restore"], params["names"], observed)
         else:
             planned = _plan(observed, params, valid_for)
-        safety.refuse(planned.refusals)
+        refuse(planned.refusals)
         if planned.changed and params["api_required"]:
             restarts = renewal.restarts(observed.found, observed.components, _names(observed, planned))
             renew.require_spare(restarts, renewal.over(observed.found, clock.now()))

@@ -9,9 +9,9 @@ from pathlib import Path
 
 from ..._core import paths
 from ..._core.errors import KubeopsError
-from ..._core.plan import Plan
+from ..._core.plan import Plan, refuse
 from ..._core.runner import Runner
-from ..._kubeadm import journal, safety
+from ..._kubeadm import journal
 from ..._kubeadm import plan as kubeadm_plan
 from . import act, plan, probe
 from .probe import Request
@@ -23,7 +23,7 @@ ROUNDS = 3 * len(plan.STAGES)
 def planned(runner: Runner, request: Request) -> Plan:
     """Return the plan; raises Refusal if the reset is not allowed."""
     found = plan.make(probe.observe(runner, request))
-    safety.refuse(found.refusals)
+    refuse(found.refusals)
     return found
 
 
