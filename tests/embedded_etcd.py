@@ -192,12 +192,20 @@ class EtcdCluster:
         for member in self.members:
             member.start()
         deadline = time.monotonic() + START_SECONDS
-        while wait and not self.has_leader():
+        while wait and not self.is_formed():
             assert time.monotonic() < deadline, (self.folder / "m1.log").read_text()[-2000:]
             time.sleep(0.1)
 
     def gateway(self, number: int = 0) -> Gateway:
         return Gateway(self.members[number].url, **self.authority.options())
+
+    def is_formed(self) -> bool:
+        """A member may know the leader before it has learned the client URLs of the others."""
+        try:
+            views = (self.gateway(number).members_with_health() for number in range(len(self.members)))
+            return all(sum(member.works for member in view) >= len(self.members) for view in views)
+        except KubeopsError:
+            return False
 
     def has_leader(self) -> bool:
         try:
