@@ -104,7 +104,7 @@ def test_pods_change_only_for_unmanaged_nodes_and_a_managed_node_that_is_down_ke
     register(api, "unmanaged", "unlisted")
     assert clock.until(lambda: placed(api) == sorted([*COMMANDS, "down", "unlisted"] * 2), 60, 0.2), placed(api)
     run = host(api)
-    for name, wanted in cluster.metadata(run)["nodes"].items():
+    for name, wanted in (cluster.metadata(run) or {})["nodes"].items():
         api.patch(f"{NODES}/{name}", {"metadata": {"labels": wanted["labels"]}}, MERGE_PATCH)
     for path, item in daemon_sets(run):
         api.patch(f"{path}/{item['metadata']['name']}", item, MERGE_PATCH)

@@ -45,7 +45,7 @@ class Nodes:
 @pytest.fixture
 def nodes(monkeypatch: pytest.MonkeyPatch) -> Nodes:
     found = Nodes()
-    monkeypatch.setattr(ControlPlanes, "run_on", lambda _self, *given: found.call(*given))
+    monkeypatch.setattr(ControlPlanes, "run_on", lambda _self, *given, **_: found.call(*given))
     return found
 
 

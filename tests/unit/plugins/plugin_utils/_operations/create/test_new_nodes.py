@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The startup taint, from the join to its removal."""
+"""The startup taint, from the join to its removal, and the steps that a new cluster skips."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.verify imp
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.windows import network as windows
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import metadata, startup_taint
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import act
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import cluster, worker
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import cluster, new_nodes, worker
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import observed
 
 from tests.role_variables import host
@@ -61,7 +61,7 @@ def test_which_nodes_are_tainted(given: dict[str, Any], by_flag: bool, by_api: b
     flags = worker.join(here, verified_later=later)["node"]["kubelet_extra_args"]
     assert (startup_taint.FLAG_VALUE in flags.values()) == by_flag
     assert startup_taint.FLAG_VALUE not in str(worker.settings(here)["node"])
-    nodes = cluster.metadata(here, verified_later=later)["nodes"]
+    nodes = (cluster.metadata(here, verified_later=later) or {})["nodes"]
     tainted = [name for name, wanted in nodes.items() if wanted.get("unverified")]
     assert tainted == ["w1"] * by_api
 
@@ -123,3 +123,29 @@ def test_removal_keeps_a_taint_that_was_added_meanwhile() -> None:
     assert startup_taint.remove(api, node(startup_taint.TAINT))
     assert api.current["spec"]["taints"] == [OTHER]
     assert not startup_taint.remove(api, api.current)
+
+
+@pytest.mark.parametrize(
+    ("state", "given", "new", "labelled"),
+    [
+        ("absent", {}, True, False),
+        ("absent", {"kubeops_node_labels": {"rack": "a"}}, True, True),
+        ("absent", {"kubeops_node_taints": []}, True, True),
+        ("partial", {}, False, True),
+        ("complete", {}, False, True),
+        pytest.param("absent", {"ansible_facts": {}}, False, True, id="not observed"),
+        pytest.param(
+            "absent", {"ansible_facts": {"kubeops_node": {"kubernetes": {"state": "absent"}}}}, False, True, id="cached"
+        ),
+    ],
+)
+def test_only_a_new_cluster_skips_steps(state: str, given: dict[str, Any], new: bool, labelled: bool) -> None:
+    hostvars: dict[str, Any] = {
+        name: {"ansible_facts": {"kubeops_node": observed.stamped({"kubernetes": {"state": seen}})}}
+        for name, seen in (("cp1", "absent"), ("cp2", state), ("w1", "absent"))
+    }
+    hostvars["cp2"].update(given, group_names=["control_plane"])
+    here = host("cni", hostvars=hostvars, cni_plugin="flannel")
+    assert new_nodes.cluster_is_new(here) == new
+    assert (cluster.metadata(here) is not None) == labelled
+    assert cluster.unreachable_pods(here) == (None if new else {"node_ranges": True})

@@ -375,6 +375,24 @@ def test_packages_of_the_distribution(given: dict[str, Any], facts: dict[str, An
     assert [package["name"] for package in (found or {"packages": []})["packages"]] == names
 
 
+@pytest.mark.parametrize(
+    ("mode", "chrony", "due"),
+    [
+        ("enable", {"loaded": True, "active": True, "enabled": True}, False),
+        ("enable", {"loaded": True, "active": False, "enabled": True}, True),
+        ("enable", {"loaded": True, "active": True, "enabled": False}, True),
+        ("enable", {"loaded": False}, False),
+        ("enable", {}, True),
+        ("install", {"loaded": False}, True),
+        ("ignore", {"loaded": True, "active": False, "enabled": False}, False),
+    ],
+)
+def test_when_the_time_service_is_enabled(mode: str, chrony: dict[str, bool], due: bool) -> None:
+    services = {**{name: {"loaded": False} for name in node_prep.TIME_SERVICES}, "chrony": chrony}
+    here = node("node_prep", facts={"services": services}, node_prep_time_sync=mode)
+    assert (node_prep.time_service(here) is not None) == due
+
+
 def test_proxies_and_keys(tmp_path: Any) -> None:
     """Files are read on the controller. A proxy with a password would be in the environment of a command."""
     (tmp_path / "k.asc").write_text("key")
