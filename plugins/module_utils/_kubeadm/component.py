@@ -249,8 +249,7 @@ class StaticPod(Component):
         """How long to wait for the kubelet to replace the container, before the kubelet is restarted."""
         if self.name == ETCD:
             return ETCD_BACK_OFF_SECONDS
-        found, kubelet = containers.newest().get(self.name), processes.started([KUBELET]).get(KUBELET, 0.0)
-        return 0.0 if found and will_back_off(found, kubelet, clock.now().timestamp()) else BACK_OFF_SECONDS
+        return 0.0 if backs_off(self.name) else BACK_OFF_SECONDS
 
     def _ends(self, container: str) -> bool:
         ended = clock.until(lambda: containers.running(self.name) != container, static_pods.KUBELET_SECONDS, 0.5)
@@ -266,6 +265,12 @@ class StaticPod(Component):
             with kubelet_server.at_endpoint(self.runner, api.own_url()):
                 yield
                 api_storage.require_working(HEALTH_SECONDS)
+
+
+def backs_off(name: str) -> bool:
+    """Whether the kubelet would delay the next start of this static pod."""
+    found, kubelet = containers.newest().get(name), processes.started([KUBELET]).get(KUBELET, 0.0)
+    return found is not None and will_back_off(found, kubelet, clock.now().timestamp())
 
 
 def will_back_off(container: cri.Container, kubelet_began: float, now: float) -> bool:

@@ -9,7 +9,7 @@ import os
 import ssl
 import tempfile
 from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from datetime import timedelta
 from pathlib import Path
 
@@ -18,7 +18,7 @@ from ..._core.errors import KubeopsError
 from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
 from ..._kube import api, kubeconfig
-from ..._kubeadm import component, guard
+from ..._kubeadm import component, containers, guard
 from ..._pki import certificate_files, issue
 from ..._pki.model import Certificate
 from ..renewal import renew
@@ -28,7 +28,7 @@ from . import key_files, key_plan, kubelet_client, model, plan, tokens
 # API servers reload their client CAs at once, and poll every minute in case they missed the change.
 TRUST_TIMEOUT = 120.0
 POLL_SECONDS = 0.5
-KUBELET = "kubelet"
+KUBELET, ETCD = "kubelet", "etcd"
 AT_ONCE = "recover it first, then run rotate_ca again to resume"
 
 
@@ -73,15 +73,37 @@ def require_spare(planned: Plan) -> None:
 
 
 def restart_together(runner: Runner, names: Sequence[str]) -> None:
-    """Restart these components at the same time. An error is raised only when no restart is under way."""
+    """Stop these components in order, and let them start at the same time.
+
+    An error is raised only when no restart is under way.
+    """
+    if ETCD in names:
+        component.transfer_leadership()
+        # Only a restart of the kubelet ends a back-off, and that must not happen while etcd is down.
+        if any(map(component.backs_off, names)):
+            for name in reversed(names):
+                restart(runner, name)
+            return
+    restarts: list[Future[None]] = []
     with ThreadPoolExecutor() as pool:
-        restarts = [pool.submit(restart, runner, name) for name in names]
+        for name in names:
+            if not any(one.done() and one.exception() for one in restarts):
+                restarts.append(_begin_restart(pool, runner, name))
     for one in restarts:
         one.result()
 
 
+def _begin_restart(pool: ThreadPoolExecutor, runner: Runner, name: str) -> Future[None]:
+    """Returns when the old container has stopped."""
+    old = "" if name == KUBELET else containers.running(name)
+    begun = pool.submit(restart, runner, name)
+    if old:
+        clock.until(lambda: begun.done() or containers.running(name) != old, 2 * component.STOP_SECONDS, 0.1)
+    return begun
+
+
 def restart(runner: Runner, name: str) -> None:
-    """Restart a component and wait until it is healthy. The API server follows etcd, so etcd does not wait for it."""
+    """Restart a component and wait until it is healthy. etcd does not also wait for the API server."""
     if name == KUBELET:
         component.Kubelet(runner).restart()
     else:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Mapping, Sequence
-from itertools import groupby
 
 from ..._core import paths
 from ..._core.plan import Plan, Refused, Step
@@ -44,6 +43,12 @@ READ_ONCE: Mapping[str, tuple[str, ...]] = {
     for component, names in expected_certificates.READ_ONCE.items()
 }
 API_SERVER = "kube-apiserver"
+# An API server needs etcd to shut down, and etcd waits for its connections. The second group needs an API server to
+# start. A kubelet that restarts after its pods have stopped starts them without delay.
+RESTART_GROUPS = (
+    (API_SERVER, "etcd"),
+    (expected_certificates.CONTROLLER_MANAGER, expected_certificates.SCHEDULER, "kubelet"),
+)
 # An API server keeps using it for up to five minutes after its replacement, and kubelets stop trusting the old CA
 # sooner than that.
 API_SERVER_CLIENT = "apiserver-kubelet-client"
@@ -137,10 +142,9 @@ def restarts(node: Node, touched: Collection[str] = ()) -> list[Step]:
 
 
 def restart_groups(steps: Sequence[Step]) -> list[list[str]]:
-    """The components in order. The controller manager and the scheduler do not use each other, and form one group."""
-    together = (expected_certificates.CONTROLLER_MANAGER, expected_certificates.SCHEDULER)
-    groups = groupby((step.target for step in steps), lambda name: together if name in together else (name,))
-    return [list(names) for __, names in groups]
+    """The components that restart together, in the order in which they stop."""
+    due = {step.target for step in steps}
+    return [names for group in RESTART_GROUPS if (names := [name for name in group if name in due])]
 
 
 def _is_new_client(leaf: model.Leaf, touched: Collection[str]) -> bool:

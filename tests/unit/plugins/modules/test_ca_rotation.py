@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import time
 from threading import Barrier
 from types import SimpleNamespace
 from typing import Any
@@ -74,18 +75,23 @@ def test_a_port_that_serves_the_old_certificate_ends_the_run(tmp_path: Any, monk
     act.wait_until_served(None)  # type: ignore[arg-type]
 
 
-def test_only_the_controller_manager_and_the_scheduler_restart_together(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_group_stops_in_order_and_starts_together(monkeypatch: pytest.MonkeyPatch) -> None:
     steps = tuple(Step("restart", name, "") for name in ca_rotation.plan.READ_ONCE)
-    both, restarted = Barrier(2, timeout=10), list[str]()
+    servers, clients, stopped, started = Barrier(2, timeout=10), Barrier(3, timeout=10), list[str](), set[str]()
 
     def restart(_runner: object, name: str) -> None:
-        if name in ("kube-controller-manager", "kube-scheduler"):
-            assert restarted == ["etcd", "kube-apiserver"]
-            both.wait()
+        is_server = name in ("etcd", "kube-apiserver")
+        assert started == (set() if is_server else {"etcd", "kube-apiserver"})
+        time.sleep(0.05 if name.startswith("kube-") else 0)
+        stopped.append(name)
+        (servers if is_server else clients).wait()
         if name == "kube-scheduler":
             raise KubeopsError("the scheduler is crash looping")
-        restarted.append(name)
+        started.add(name)
 
+    monkeypatch.setattr(act.component, "transfer_leadership", str)
+    monkeypatch.setattr(act.component, "backs_off", lambda _name: False)
+    monkeypatch.setattr(act.containers, "running", lambda name: "" if name in stopped else "old")
     monkeypatch.setattr(ca_rotation, "_observe", lambda _module: None)
     monkeypatch.setattr(ca_rotation.plan, "plan", lambda *_arguments: Plan(steps))
     monkeypatch.setattr(ca_rotation.plan, "restarts", lambda _node: steps)
@@ -93,4 +99,23 @@ def test_only_the_controller_manager_and_the_scheduler_restart_together(monkeypa
     module: Any = SimpleNamespace(params={"stage": "trusted", "kubeconfigs": []})
     with pytest.raises(KubeopsError, match="crash looping"):
         ca_rotation._carry_out(module, Plan(steps), None)
-    assert restarted == ["etcd", "kube-apiserver", "kube-controller-manager"]
+    assert stopped == ["kube-apiserver", "etcd", "kube-controller-manager", "kube-scheduler", "kubelet"]
+    assert started == {*stopped} - {"kube-scheduler"}
+
+
+@pytest.mark.parametrize(("backs_off", "tried"), [(False, "kube-apiserver"), (True, "etcd")])
+def test_nothing_stops_after_a_failure(monkeypatch: pytest.MonkeyPatch, backs_off: bool, tried: str) -> None:
+    events: list[str] = []
+
+    def restart(_runner: object, name: str) -> None:
+        events.append(name)
+        raise KubeopsError("it cannot be stopped")
+
+    monkeypatch.setattr(act.component, "transfer_leadership", lambda: events.append("transfer"))
+    monkeypatch.setattr(act.component, "backs_off", lambda _name: backs_off)
+    monkeypatch.setattr(act.containers, "running", lambda _name: "old")
+    monkeypatch.setattr(act, "restart", restart)
+    runner: Any = None
+    with pytest.raises(KubeopsError, match="cannot be stopped"):
+        act.restart_together(runner, ca_rotation.plan.RESTART_GROUPS[0])
+    assert events == ["transfer", tried]
