@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
+import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from datetime import datetime, timezone
 from typing import TypeVar
 
@@ -51,3 +53,16 @@ def watch(look: Callable[[], Seen], good: Callable[[Seen], bool], seconds: float
             if monotonic() >= deadline:
                 raise
         time.sleep(poll_seconds)
+
+
+@contextmanager
+def meanwhile(watcher: Callable[[threading.Event], None], grace_seconds: float) -> Iterator[None]:
+    """Run watcher in a thread during the block. Its event is set at the end, and it has grace_seconds to return."""
+    stop = threading.Event()
+    thread = threading.Thread(target=watcher, args=(stop,), daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join(grace_seconds)

@@ -6,7 +6,9 @@
 from __future__ import annotations
 
 import shutil
+import threading
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -15,8 +17,8 @@ from .._core import clock, files, paths, workdir
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import service_data
-from .._kube import startup_taint, static_pod
-from . import command, config, journal, kubelet_flags, kubelet_unit, output, plan, probe, state
+from .._kube import api, startup_taint, static_pod
+from . import command, config, journal, kubelet_flags, kubelet_unit, local_health, output, plan, probe, state
 
 # kubeadm's own timeouts are much shorter; this one only prevents a run from hanging forever.
 TIMEOUT_SECONDS = 1200.0
@@ -57,7 +59,23 @@ def init(runner: Runner, documents: Sequence[config.Document]) -> list[output.Ph
 
 def join(runner: Runner, document: config.Document, role: str) -> list[output.Phase]:
     """Run kubeadm join with this document."""
-    return _kubeadm(runner, plan.JOIN, role, [document])
+    if role != "control_plane" or Path(api.API_SERVER_MANIFEST).exists():
+        return _kubeadm(runner, plan.JOIN, role, [document])
+    with clock.meanwhile(lambda stop: _end_bootstrap_back_off(runner, stop), kubelet_unit.TIMEOUT_SECONDS):
+        return _kubeadm(runner, plan.JOIN, role, [document])
+
+
+def _end_bootstrap_back_off(runner: Runner, stop: threading.Event) -> None:
+    """Restart the kubelet once, if it still lacks its certificate when this node's API server is ready.
+
+    With ControlPlaneKubeletLocalMode it asks that API server, and has been backing off for 2, 4, 8 and 16 s (run in
+    client-go's util/certificate/certificate_manager.go). If this fails, the join merely takes longer.
+    """
+    with suppress(KubeopsError, OSError):
+        while not stop.wait(0.3) and not Path(paths.KUBELET_CLIENT).exists():
+            if api.own_url() and local_health.healthy(local_health.API_SERVER):
+                kubelet_unit.restart(runner)
+                return
 
 
 def remove_startup_flag() -> None:

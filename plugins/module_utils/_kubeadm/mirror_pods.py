@@ -30,14 +30,10 @@ REJECTED = (400, 403, 404, 409, 422)
 @contextmanager
 def synced_promptly(names: Collection[str]) -> Iterator[None]:
     """For a block that may replace the manifests of these components."""
-    stop, manifests = threading.Event(), {name: static_pods.manifest_text(name) for name in names}
-    watcher = threading.Thread(target=_watch, args=(manifests, stop), daemon=True)
-    watcher.start()
-    try:
+    manifests = {name: static_pods.manifest_text(name) for name in names}
+    # A runtime that hangs must not delay a rollback.
+    with clock.meanwhile(lambda stop: _watch(manifests, stop), 2 * REQUEST_SECONDS):
         yield
-    finally:
-        stop.set()
-        watcher.join(2 * REQUEST_SECONDS)  # a runtime that hangs must not delay a rollback
 
 
 def _watch(manifests: Mapping[str, str], stop: threading.Event) -> None:
