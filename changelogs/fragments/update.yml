@@ -15,8 +15,6 @@ breaking_changes:
   - Windows - the next ``create_cluster`` labels managed workers with ``kubeops.io/windows-worker``. Their flannel and
     kube-proxy pods restart once if the cluster has an unmanaged Windows node, or if the role ``cni`` runs without
     ``preflight``.
-  - Windows - to use ``runas``, set both ``ansible_become`` and ``ansible_become_method`` in the inventory. ``--become``
-    alone no longer enables it.
   - rebuild_cluster, restore_objects - in production, a rebuild and a restore that overwrites objects need a second
     person's approval. Earlier builds of 1.2.0 did not enforce that. Set ``kubeops_approvers`` before you need it.
   - restore_etcd - if all control plane nodes were reset, use ``rebuild_cluster``. A restore into a newly created

@@ -41,6 +41,8 @@ class ActionModule(ActionBase):
         facts = result.get("ansible_facts") or {}
         if facts.get(observed.FACT):
             facts[observed.FACT] = observed.stamped(facts[observed.FACT])
+            if here.windows:  # no template can see --become or a play's keyword
+                facts[observed.FACT]["runas"] = actions.connection(self).become is not None
         time = facts.get(observed.FACT, {}).get("time")
         if time:
             time["offset"] = [round(time["unix"] - received, 3), round(time["unix"] - sent, 3)]
