@@ -102,7 +102,7 @@ def take(lock, holder, observed_at=None):
 
 cluster_lock.ClusterLock.take = take
 cluster_lock.ClusterLock.release = lambda lock: note("cluster_lock", "controller", {"state": "released"})
-control_plane.ControlPlanes.run_on = lambda nodes, host, module, options: note(module.split(".")[-1], host, options)
+control_plane.ControlPlanes.run_on = lambda _, host, module, options, **__: note(module.split(".")[-1], host, options)
 
 class ActionModule(real.ActionModule):
     pass

@@ -62,7 +62,7 @@ class ActionModule(ActionBase):
         """Return each host's variables; none if no control plane node responds."""
         super().run(tmp, task_vars)
         variables, began = task_vars or {}, clock.now().timestamp()
-        host, answer = ControlPlanes(self, variables).run(MODULE, {})
+        host, answer = ControlPlanes(self, variables, may_be_empty=True).run(MODULE, {})
         return {**self.evaluate(host, answer, variables, quiet=bool(variables.get(QUIET))), "observed_at": began}
 
     def evaluate(

@@ -272,7 +272,7 @@ ansible_facts:
             - The kubelet's C(state) is V(running) (also in a crash loop), V(down), or V(held) by C(stop_cluster).
           type: dict
           returned: always
-          sample: {kubelet: {active: true, enabled: true, state: running}}
+          sample: {kubelet: {loaded: true, active: true, enabled: true, state: running}}
         installation:
           description:
             - The kubelet's systemd C(unit), the C(config) file that it reads, and the files of kubeadm that it does not

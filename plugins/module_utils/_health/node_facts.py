@@ -264,7 +264,7 @@ def _binary(runner: Runner, name: str, path: str) -> dict[str, str | None]:
 
 def _services(runner: Runner) -> dict[str, dict[str, Any]]:
     units = read_units(runner, SERVICES)
-    found = {name: {"active": unit.active, "enabled": unit.enabled} for name, unit in units.items()}
+    found = {name: {"loaded": one.loaded, "active": one.active, "enabled": one.enabled} for name, one in units.items()}
     return {**found, "kubelet": {**found["kubelet"], "state": hold.state(units["kubelet"])}}
 
 

@@ -17,6 +17,7 @@ from ansible.plugins.action import ActionBase
 
 from ...module_utils._core import clock
 from ...module_utils._core.errors import KubeopsError
+from ...module_utils._kube.api import API_SERVER_MANIFEST
 from .._ansible import actions, delegation, required
 from . import observed, several_lines
 from .host import LEAVING, named
@@ -30,19 +31,26 @@ NOT_READY = "control_plane_not_healthy"
 ANSWERED = (observed.LIVE, observed.NODES)
 # After these errors, another control plane may succeed.
 TRY_NEXT = (NOT_READY, "not_a_control_plane", "admin_conf_missing")
+# Only root can tell that the file is missing. No shell or sudo exits with this status by itself.
+EMPTY_STATUS = 42
+IS_EMPTY = f'if [ "$(id -u)" = 0 ] && [ ! -e {API_SERVER_MANIFEST} ]; then exit {EMPTY_STATUS}; fi'
 
 
 class ControlPlanes:
     """The control planes of the inventory, as seen from one task."""
 
-    def __init__(self, action: ActionBase, task_vars: Mapping[str, Any], *, without: str = "") -> None:
+    def __init__(
+        self, action: ActionBase, task_vars: Mapping[str, Any], *, without: str = "", may_be_empty: bool = False
+    ) -> None:
         """Take the group's hosts that stay, without one of them if asked.
 
         First comes one that has responded in this run, then those of the play.
+        may_be_empty: test for an API server's manifest first, which takes a tenth of the time of a module.
         """
         required.require()
         self._action = action
         self._vars = task_vars
+        self._may_be_empty = may_be_empty
         leaving = named(actions.template(action)(task_vars[LEAVING])) if LEAVING in task_vars else []
         hosts = [name for name in task_vars["groups"].get(GROUP, []) if name not in (without, *leaving)]
         reached = task_vars.get("ansible_play_hosts") or ()
@@ -76,7 +84,7 @@ class ControlPlanes:
         replies: list[str] = []
         soon = False
         for host in self._hosts:
-            result = self.run_on(host, module, arguments)
+            result = self.run_on(host, module, arguments, unless_empty=self._may_be_empty)
             rule = result.get("rule", "")
             try_another = result.get("no_answer") or rule in (*try_next, "unreachable")
             if not result.get("failed") or not try_another:
@@ -97,11 +105,15 @@ class ControlPlanes:
             )
         return f"No control plane could be queried. Seen: {seen.rstrip('.')}. Fix: {fix}."
 
-    def run_on(self, host: str, module: str, arguments: Mapping[str, Any]) -> dict[str, Any]:
+    def run_on(
+        self, host: str, module: str, arguments: Mapping[str, Any], *, unless_empty: bool = False
+    ) -> dict[str, Any]:
         """Run a module on one host; what is exchanged is kept out of every log."""
         variables = self._module_vars(self._vars["hostvars"][host])
         try:
             with delegation.connected(self._action, self._vars, host) as other:
+                if unless_empty and other.shell(IS_EMPTY)["rc"] == EMPTY_STATUS:
+                    return {"failed": True, "rule": "not_a_control_plane", "msg": f"{API_SERVER_MANIFEST} is missing"}
                 return other.module(module, arguments, variables)
         except AnsibleConnectionFailure as error:
             return {"failed": True, "rule": "unreachable", "msg": f"unreachable ({error.message})"}

@@ -97,7 +97,8 @@ def _validate(runner: Runner, file: File, command: tuple[str, ...]) -> None:
 
 
 def _systemctl(runner: Runner, action: str, *units: str) -> None:
-    result = runner.run(["systemctl", action, *units], check=False, timeout=60)
+    # Both have native units. Debian would also enable their init scripts, and reload systemd twice for each.
+    result = runner.run(["systemctl", action, *units], env={"SYSTEMCTL_SKIP_SYSV": "1"}, check=False, timeout=60)
     if result.rc == 0:
         return
     journal = runner.run(["journalctl", "--no-pager", "-o", "cat", "-n", "15", "-u", units[0]], check=False)

@@ -64,12 +64,13 @@ def nodes(host: Host, wanted: Sequence[str] | None = None) -> list[dict[str, Any
     ]
 
 
-def metadata(host: Host, *, verified_later: bool = False) -> dict[str, Any]:
-    """Labels and taints."""
+def metadata(host: Host, *, verified_later: bool = False) -> dict[str, Any] | None:
+    """Labels and taints; None for a new cluster without any."""
     wanted = {**node_metadata(in_run(host), host.hostvars), **windows_worker.metadata(host, in_run(host))}
     for name in new_nodes.unverified(host, in_run(host), verified_later):
         wanted[name]["unverified"] = True
-    return {"nodes": wanted}
+    unset = all(node == {"labels": {}, "taints": None} for node in wanted.values())
+    return None if unset and new_nodes.cluster_is_new(host) else {"nodes": wanted}
 
 
 def _approves(host: Host) -> bool:
@@ -174,8 +175,12 @@ def unneeded_windows(host: Host) -> dict[str, Any] | None:
     return {"content": only_for_windows(), "state": "absent"}
 
 
-def unreachable_pods(host: Host) -> dict[str, Any]:
-    """Pods with addresses outside of their node's range, where nodes have one."""
+def unreachable_pods(host: Host) -> dict[str, Any] | None:
+    """Pods with addresses outside of their node's range. A new cluster has none."""
+    return None if new_nodes.cluster_is_new(host) else _node_ranges(host)
+
+
+def _node_ranges(host: Host) -> dict[str, Any]:
     return {"node_ranges": True} if host["cni_plugin"] in BY_RANGE else {}
 
 
@@ -205,7 +210,7 @@ def verification(host: Host) -> dict[str, Any]:
         "whole": host.joining is None,
         "pod_network": host["cni_plugin"] != "none",
         "network": network(host),
-        **unreachable_pods(host),
+        **_node_ranges(host),
         **{name: host[f"cluster_verify_{name}"] for name in same},
     }
 
@@ -234,7 +239,7 @@ def node_name(host: Host) -> str:
 
 def recreated_pods(host: Host, *, unreachable: Result) -> dict[str, Any] | None:
     """This node's pods with an unreachable address; None where there are none."""
-    return {**unreachable_pods(host), "timeout": 180} if node_name(host) in unreachable["pods"] else None
+    return {**_node_ranges(host), "timeout": 180} if node_name(host) in unreachable["pods"] else None
 
 
 def test_pods(host: Host) -> dict[str, Any]:

@@ -9,11 +9,17 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....module_utils._kube import startup_taint
-from ....module_utils._kubeadm.state import COMPLETE
+from ....module_utils._kubeadm.state import ABSENT, COMPLETE
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host
 
 OWN_TAINTS = (startup_taint.FLAG, "registerWithTaints", "'taints'")
+
+
+def cluster_is_new(host: Host) -> bool:
+    """Whether every control plane node was empty when this run observed it."""
+    states = (host.node_of(name).get("kubernetes", {}).get("state") for name in host.group("control_plane"))
+    return bool(host.group("control_plane")) and all(state == ABSENT for state in states)
 
 
 def are_tainted(host: Host, verified_later: bool) -> bool:

@@ -78,8 +78,10 @@ def hosts_entries(host: Host) -> dict[str, Any] | None:
 
 
 def time_service(host: Host) -> dict[str, Any] | None:
-    """Enable whichever time service is installed; None if it is not managed."""
-    if host["node_prep_time_sync"] == "ignore":
+    """Enable whichever time service is installed; None if it is not managed, or there is nothing to enable."""
+    units = [(host.node.get("services") or {}).get(name, {}) for name in TIME_SERVICES]
+    due = any(unit.get("loaded", True) and not (unit.get("active") and unit.get("enabled")) for unit in units)
+    if host["node_prep_time_sync"] == "ignore" or not (due or host["node_prep_time_sync"] == "install"):
         return None
     return {"files": [], "services": [{"name": name, "enabled": True, "optional": True} for name in TIME_SERVICES]}
 
