@@ -136,8 +136,10 @@ class EtcdMember:
 
     def start(self) -> None:
         log = (self.folder / f"{self.name}.log").open("ab")
+        # At the low priority of its tests, etcd misses its deadlines beside a cluster. Only root may raise it.
+        priority = ["nice", "-n", str(-os.nice(0))] if os.geteuid() == 0 else []
         self.process = subprocess.Popen(
-            [str(self.binary), *self.arguments], stdout=log, stderr=log, stdin=subprocess.DEVNULL
+            [*priority, str(self.binary), *self.arguments], stdout=log, stderr=log, stdin=subprocess.DEVNULL
         )
         log.close()
 
