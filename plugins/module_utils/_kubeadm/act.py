@@ -169,7 +169,7 @@ def verify(runner: Runner, role: str) -> dict[str, Any]:
     kubeadm join ends when the kubelet has its certificate, moments before it registers its Node.
     """
     observed = clock.watch(
-        lambda: probe.probe_kubernetes(runner), lambda found: _is_complete(found, role), VERIFY_SECONDS
+        lambda: probe.probe_kubernetes(runner), lambda found: _is_complete(found, role), VERIFY_SECONDS, 0.3
     )
     if not _is_complete(observed, role):
         raise _incomplete(observed)

@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -96,9 +97,10 @@ def _require_complete(layout: expected_certificates.Layout) -> None:
 def renew(found: Sequence[Found], planned: Plan, valid_for: timedelta) -> None:
     """Issue and write what the plan names: same subject and names, new key, one file after the other."""
     due = {step.target for step in planned.steps if step.action == RENEW}
-    for each in found:
-        if each.entry.name in due:
-            _renew(each, valid_for, clock.now())
+    chosen = [each for each in found if each.entry.name in due]
+    with ThreadPoolExecutor() as pool:  # an RSA key takes up to a second
+        for each, pair in zip(chosen, pool.map(lambda one: _issue(one, valid_for, clock.now()), chosen)):
+            write(each.entry, *pair)
 
 
 def require_spare(steps: Sequence[Step], expired: Sequence[str] = (), fix: str = RECOVER) -> None:
@@ -184,11 +186,10 @@ def _pair(entry: expected_certificates.Entry) -> tuple[bytes | None, bytes | Non
     return pem, pem, defect
 
 
-def _renew(found: Found, valid_for: timedelta, now: datetime) -> None:
+def _issue(found: Found, valid_for: timedelta, now: datetime) -> tuple[bytes, bytes]:
     certificate = found.certificate or b""
     leaf, kind = issue.leaf_of(certificate), issue.key_type(certificate)
-    key, renewed = issue.issue(leaf, found.ca_cert or b"", found.ca_key or b"", now, valid_for, kind)
-    write(found.entry, key, renewed)
+    return issue.issue(leaf, found.ca_cert or b"", found.ca_key or b"", now, valid_for, kind)
 
 
 def write(entry: expected_certificates.Entry, key: bytes, certificate: bytes) -> None:
