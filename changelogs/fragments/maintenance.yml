@@ -17,7 +17,7 @@ minor_changes:
     pods keep a valid token. The plan names the legacy token Secrets that would stop working, and the old key stays
     while a pod uses one.
   - Speed - maintenance updates load balancers in parallel, and does not wait for the kubelet's back-off. ``rotate_ca``
-    restarts each etcd member twice instead of three times, and a node's controller manager and scheduler together.
+    restarts each etcd member twice instead of three times, and overlaps the restarts on a node.
   - Speed - upgrades no longer wait 10 to 15 seconds before each new static pod starts.
   - Speed - a new cluster's first etcd member no longer restarts. Reordered keys in the audit policy, API server files,
     etcd flags, Windows kubelet flags and Linux container runtime settings restart nothing.
