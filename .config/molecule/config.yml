@@ -22,7 +22,11 @@ provisioner:
   inventory:
     group_vars:
       all:
-        kubeops_version: 1.36.3
+        # The bundle's newest minor version. Scenarios that install no Kubernetes also run without a bundle.
+        kubeops_version: >-
+          {{ (lookup('file', kubeops_bundle ~ '/manifest.json') | from_json).files
+             | selectattr('name', 'eq', 'kubeadm') | map(attribute='version') | max | replace('v', '')
+             if kubeops_bundle is defined and (kubeops_bundle ~ '/manifest.json') is file else '1.36.3' }}
   env:
     ANSIBLE_COLLECTIONS_PATH: ${MOLECULE_PROJECT_DIRECTORY}/.build/collections
     ANSIBLE_ROLES_PATH: ${MOLECULE_PROJECT_DIRECTORY}/roles
