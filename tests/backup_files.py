@@ -16,14 +16,18 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd i
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 
-def backup(directory: Path, day: int, size: int = 100_000, cluster: str = "prod", **manifest: Any) -> Path:
-    """A sparse file of that day in January 2025, with its manifest. Every MiB is different."""
+def backup(
+    directory: Path, day: int, size: int = 100_000, cluster: str = "prod", content: bytes = b"", **manifest: Any
+) -> Path:
+    """A sparse file of that day in January 2025, with its manifest. Every MiB is different, unless content is given."""
     path = directory / f"etcd-{cluster}-202501{day:02}T010000Z-daily.db"
     with path.open("wb") as file:
         for offset in range(0, size, 2**20):
             os.pwrite(file.fileno(), os.urandom(16), offset)
         file.truncate(size)
-    stored = {"size": size, "sha256": files.sha256(str(path))}
+    if content:
+        path.write_bytes(content)
+    stored = {"size": path.stat().st_size, "sha256": files.sha256(str(path))}
     Path(f"{path}.json").write_text(json.dumps({"revision": day, "stored": stored, **manifest}))
     return path
 

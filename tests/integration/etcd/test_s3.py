@@ -12,7 +12,7 @@ import subprocess
 import sys
 import tracemalloc
 import uuid
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -136,15 +136,18 @@ def test_list_backups_needs_no_node_and_shows_no_secret(target: Target, tmp_path
 
 @pytest.mark.parametrize("source", ["target", "file"])
 @FULL_ONLY
-def test_a_restore_hands_the_snapshot_to_every_member(target: Target, tmp_path: Path, source: str) -> None:
+def test_a_restore_hands_the_snapshot_to_every_member(
+    make_cluster: Callable[..., EtcdCluster], target: Target, tmp_path: Path, source: str
+) -> None:
     """The members are stand-ins. A restore from a file does not need the targets' secrets."""
-    path = uploaded(backup(tmp_path, 1), target)
+    path = uploaded(backup(tmp_path, 1, content=b"".join(make_cluster().gateway().snapshot())), target)
     origin = {"cluster_name": "prod", "taken_at": "2025-01-01T01:00:00+00:00", "postdated": False}
     disk = {"data_dir": "/var/lib/etcd", "kubernetes_cas": [], "newest_snapshot": {}, "postdated_snapshots": []}
     answers: dict[str, Any] = {
         "etcd_data_facts": disk,
         "cert_check": {"certificates": []},
         "etcd_snapshot": {"origin": origin, "verification": {"revision": 1, "sha256": "ab"}, "manifest": {}},
+        "restored_cluster": {"before": {"nodes": [], "settings": {}}},
         "etcd_restore": {"failed": True},
     }
     groups, roles = {"control_plane": ["127.0.0.3", "127.0.0.4"]}, ("etcd_restore", "etcd_fetch")
