@@ -3,19 +3,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 
 
-@contextlib.contextmanager
-def in_background(loop: Callable[[threading.Event], None]) -> Iterator[None]:
+def in_background(loop: Callable[[threading.Event], None]) -> AbstractContextManager[None]:
     """Run loop(stop) in a thread until the block ends; loop returns soon after stop is set."""
-    stop = threading.Event()
-    thread = threading.Thread(target=loop, args=(stop,), daemon=True)
-    thread.start()
-    try:
-        yield
-    finally:
-        stop.set()
-        thread.join()
+    return clock.meanwhile(loop, None)

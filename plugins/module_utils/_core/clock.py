@@ -56,7 +56,7 @@ def watch(look: Callable[[], Seen], good: Callable[[Seen], bool], seconds: float
 
 
 @contextmanager
-def meanwhile(watcher: Callable[[threading.Event], None], grace_seconds: float) -> Iterator[None]:
+def meanwhile(watcher: Callable[[threading.Event], None], grace_seconds: float | None) -> Iterator[None]:
     """Run watcher in a thread during the block. Its event is set at the end, and it has grace_seconds to return."""
     stop = threading.Event()
     thread = threading.Thread(target=watcher, args=(stop,), daemon=True)
