@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from .cluster import FULL_ONLY, Cluster
-from .conftest import own_lab
+from .cluster import FULL_ONLY, KUBEADM_EXTRA, Cluster
+from .conftest import bundle_versions, own_lab
 
 pytestmark = FULL_ONLY
 
@@ -28,9 +28,9 @@ class OtherInventory(Cluster):
 
 
 @pytest.fixture(scope="module")
-def theirs(
-    make_cluster: Callable[[str, str, str], Cluster], version: str, tmp_path_factory: pytest.TempPathFactory
-) -> Cluster:
+def theirs(make_cluster: Callable[[str, str, str], Cluster], tmp_path_factory: pytest.TempPathFactory) -> Cluster:
+    """On the oldest version: a newer kubeadm may reject the bundle's etcd as an external one."""
+    version = bundle_versions()[0]
     made = make_cluster(own_lab("kubespray"), version, "cp1:control_plane,w1:workers")
     data = made.inventory_data()
     for host in data["all"]["hosts"].values():
@@ -41,6 +41,8 @@ def theirs(
         "etcd": {"children": {"kube_control_plane": {}}},
         "kube_node": {"hosts": {"cp1": {}, "w1": {}}},
     }
+    # The lab may pin the image of stacked etcd, which this cluster does not have.
+    data["all"]["vars"].pop(KUBEADM_EXTRA, None)
     path = tmp_path_factory.mktemp("inventory") / "hosts.json"
     path.write_text(json.dumps(data))
     return OtherInventory(made.lab_id, version, dict(made.extra_vars), other=path).created()

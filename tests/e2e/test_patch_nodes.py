@@ -33,13 +33,10 @@ STATE = f"cat /proc/sys/kernel/random/boot_id; dpkg-query --show {TOOL}; systemc
 def cluster(
     make_cluster: Callable[[str, str, str], Cluster], version: str, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Cluster]:
-    """w1 lacks a package, cp2 a reboot, and cp3 the newest containerd of the bundle. cp1 lacks nothing."""
+    """w1 lacks a package, cp2 a reboot, and cp3 the bundle's newest containerd, if it has one. cp1 lacks nothing."""
     made = make_cluster(
         own_lab("patch"), version, ",".join(f"{n}:{'workers' if n == 'w1' else 'control_plane'}" for n in NODES)
     )
-    runtime = made.bundled_runtime()
-    if not runtime:
-        pytest.skip("the bundle has no container runtime")
     made.created(container_runtime_source="preinstalled")
     directory, keys = tmp_path_factory.mktemp("distribution"), Keys(tmp_path_factory.mktemp("k"))
     keys.make("lab")
@@ -50,10 +47,10 @@ def cluster(
             made.sh(node, f"echo 'deb [trusted=yes] {url}/v1/deb/ /' > /etc/apt/sources.list.d/distribution.list")
             made.sh(node, f"apt-get update && apt-get install --yes {TOOL}={1 if node == 'w1' else 2}")
         made.sh("cp2", "echo linux-image-lab > /run/reboot-required.pkgs; touch /run/reboot-required")
-        wanted = runtime.pop("kubeops_container_runtime_version")
-        made.extra_vars.update(
-            runtime, kubeops_container_runtime_version=f"{{{{ '{wanted}' if inventory_hostname == 'cp3' else '' }}}}"
-        )
+        if runtime := made.bundled_runtime():
+            wanted = runtime["kubeops_container_runtime_version"]
+            on_cp3 = f"{{{{ '{wanted}' if inventory_hostname == 'cp3' else '' }}}}"
+            made.extra_vars.update(runtime, kubeops_container_runtime_version=on_cp3)
         yield made
 
 
@@ -69,8 +66,9 @@ def test_a_window_that_has_ended_starts_nobody(cluster: Cluster) -> None:
     run = cluster.run(playbook="patch_nodes", extra=window)
     assert run.rc == 0, run.tail()
     # The leader of etcd is the last control plane.
-    left = re.search(r"Left for the next run: (\S+), (\S+), w1\.", " ".join(run.output.split()))
-    assert left and {*left.groups()} == {"cp2", "cp3"}, run.tail()
+    left = re.search(r"Left for the next run: ([\w, ]+), w1\.", " ".join(run.output.split()))
+    due = ["cp2", "cp3"] if cluster.bundled_runtime() else ["cp2"]
+    assert left and sorted(left[1].split(", ")) == due, run.tail()
     assert state(cluster) == before
 
 
@@ -87,7 +85,7 @@ def test_each_node_gets_what_it_lacks(cluster: Cluster, tmp_path: Path) -> None:
     changed = {node: [a != b for a, b in zip(before[node], after[node])] for node in NODES}
     assert changed["cp1"] == [False, False, False]
     assert changed["cp2"][:2] == [True, False], "it was rebooted"
-    assert changed["cp3"] == [False, False, True], "it has another containerd"
+    assert changed["cp3"] == [False, False, bool(cluster.bundled_runtime())], "it has the bundle's containerd"
     assert changed["w1"] == [False, True, False], "it has the package"
     assert "The API during this run:" in run.output
 

@@ -18,7 +18,11 @@ from . import old_etcd
 from .cluster import FULL_ONLY, REPO, Cluster
 from .conftest import KEEP, bundle_versions, own_lab
 
-BEFORE, AFTER = "1.35.6", "1.36.3"
+# Some tests depend on the APIs and the etcd of these releases. The others take any two.
+RELEASES = ("1.35.6", "1.36.3")
+HAS_RELEASES = {*RELEASES} <= {*bundle_versions()}
+NEEDS_RELEASES = pytest.mark.skipif(not HAS_RELEASES, reason=f"the bundle lacks {' or '.join(RELEASES)}")
+BEFORE, AFTER = RELEASES if HAS_RELEASES or len(bundle_versions()) < 2 else bundle_versions()[-2:]
 COPY = "/var/lib/kubeops/control-plane-copy"
 # Its programs see nothing else.
 INSIDE = f"find /proc -maxdepth 2 -name root -lname '{COPY}/*' 2>/dev/null"
@@ -38,9 +42,7 @@ SWITCHED_ON = {
 REMOVED_FLAG = [{"op": "add", "path": "/spec/containers/0/command/-", "value": "--insecure-port=0"}]
 pytestmark = [
     FULL_ONLY,
-    pytest.mark.skipif(
-        not {BEFORE, AFTER} <= {*bundle_versions()}, reason=f"the bundle has not both {BEFORE} and {AFTER}"
-    ),
+    pytest.mark.skipif(len(bundle_versions()) < 2, reason="the bundle has only one version of Kubernetes"),
 ]
 
 
@@ -48,7 +50,7 @@ pytestmark = [
 def old(make_cluster: Callable[[str, str, str], Cluster]) -> Iterator[Cluster]:
     """A cluster of the release before, with a spare host that is in no group."""
     cluster = make_cluster(own_lab("rehearsal"), BEFORE, "cp1:control_plane,w1:workers,s1")
-    yield cluster.created(**SWITCHED_ON)
+    yield cluster.created(**(SWITCHED_ON if HAS_RELEASES else {}))
     if not KEEP:
         cluster.remove()
 
@@ -72,12 +74,14 @@ def rehearse(cluster: Cluster, **given: object) -> str:
     return f"exit code {run.rc}: " + " ".join(run.output.split())
 
 
+@NEEDS_RELEASES
 def test_an_upgrade_that_works(old: Cluster) -> None:
     said = rehearse(old)
     assert said.startswith("exit code 0"), said
     assert "The upgrade would work: Kubernetes v1.36.3" in said
 
 
+@NEEDS_RELEASES
 def test_an_object_that_the_next_version_cannot_read(old: Cluster) -> None:
     old.sh("cp1", f"echo '{json.dumps(WORKLOAD)}' | kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f -")
     said = rehearse(old)
@@ -118,6 +122,7 @@ def test_the_newest_backup_is_restored_on_a_spare_host(old: Cluster, tmp_path: P
     assert "which is in the group workers" in run.refusals
 
 
+@NEEDS_RELEASES
 def test_an_etcd_below_the_minimum(make_cluster: Callable[[str, str, str], Cluster], tmp_path: Path) -> None:
     """The cluster names an image of its own, which an upgrade would keep."""
     if not packaged():
