@@ -17,9 +17,9 @@ STARTS = "get pods -A -o jsonpath={range.items[*]}{.metadata.uid}{.status.contai
 
 @pytest.fixture(scope="module")
 def cluster(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
-    made = make_cluster(own_lab("runtime"), version, "cp1:control_plane,cp2:control_plane,cp3:control_plane,w1:workers")
-    if not made.bundled_runtime():
+    if not Cluster(own_lab("runtime"), version).bundled_runtime():
         pytest.skip("the bundle has no container runtime")
+    made = make_cluster(own_lab("runtime"), version, "cp1:control_plane,cp2:control_plane,cp3:control_plane,w1:workers")
     return made.created(container_runtime_source="preinstalled")
 
 

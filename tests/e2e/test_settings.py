@@ -149,7 +149,7 @@ def test_settings_come_and_go(made: Cluster) -> None:
     made.extra_vars.update({"kubeops_node_labels": {}, "kubeops_node_taints": []})
     run = made.run()
     assert run.rc == 0, run.tail()
-    assert {task.partition(" : ")[2] for task, _host in run.changed_tasks} == {"Labels and taints"}
+    assert {task.rpartition(" : ")[2] for task, _host in run.changed_tasks} == {"Labels and taints"}
     for name in NODES:
         assert "example.com/tier" not in node(made, name)["metadata"]["labels"]  # type: ignore[operator]
         assert TAINT not in node(made, name)["spec"].get("taints", [])  # type: ignore[operator]

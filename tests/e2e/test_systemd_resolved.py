@@ -23,14 +23,15 @@ systemctl enable --now --quiet systemd-resolved
 """
 
 
-def made(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
-    cluster = make_cluster(own_lab("resolved"), version, LAYOUT)
+@pytest.fixture(scope="module")
+def cluster(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
+    """At the minor version before `version`, if the bundle has it."""
+    older = [known for known in bundle_versions() if known.split(".")[1] == str(int(version.split(".")[1]) - 1)]
+    cluster = make_cluster(own_lab("resolved"), older[-1] if older else version, LAYOUT)
     for node in WITH:
         cluster.sh(node, START)
         assert cluster.sh(node, "systemctl is-active systemd-resolved").strip() == "active"
-    cluster.created()
-    assert_resolvers(cluster)
-    return cluster
+    return cluster.created()
 
 
 def assert_resolvers(cluster: Cluster) -> None:
@@ -39,31 +40,30 @@ def assert_resolvers(cluster: Cluster) -> None:
         assert (RESOLVER in cluster.sh(node, "cat /var/lib/kubelet/config.yaml")) is (node in WITH), node
 
 
-def test_a_changed_setting_reaches_every_node(make_cluster: Callable[[str, str, str], Cluster], version: str) -> None:
-    cluster = made(make_cluster, version)
+def test_each_kubelet_has_its_own_resolver(cluster: Cluster) -> None:
+    assert_resolvers(cluster)
     shared = cluster.kubectl("cp1", "-n kube-system get configmap kubelet-config -o yaml")
     assert RESOLVER not in shared
     again = cluster.run()
     assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks
 
-    inherited = cluster.inventory_vars()["kubeops_kubelet_config"]
-    cluster.created(kubeops_kubelet_config={**inherited, "maxPods": 77})
-    nodes = json.loads(cluster.kubectl("cp1", "get nodes -o json"))["items"]
-    assert [node["status"]["capacity"]["pods"] for node in nodes] == ["77"] * 3
+
+def test_an_upgrade_keeps_them(cluster: Cluster, version: str) -> None:
+    if cluster.version == version:
+        pytest.skip("the bundle has no version of the minor before")
+    cluster.version = version
+    run = cluster.run(playbook="upgrade_cluster")
+    assert run.rc == 0, run.tail()
     assert_resolvers(cluster)
     again = cluster.run()
     assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks
 
 
-def test_an_upgrade_keeps_them(make_cluster: Callable[[str, str, str], Cluster], version: str) -> None:
-    older = [known for known in bundle_versions() if known.split(".")[1] == str(int(version.split(".")[1]) - 1)]
-    if not older:
-        pytest.skip("the bundle has no version of the minor before")
-    cluster = made(make_cluster, older[-1])
-    cluster.version = version
-    run = cluster.run(playbook="upgrade_cluster")
-    assert run.rc == 0, run.tail()
+def test_a_changed_setting_reaches_every_node(cluster: Cluster) -> None:
+    inherited = cluster.inventory_vars()["kubeops_kubelet_config"]
+    cluster.created(kubeops_kubelet_config={**inherited, "maxPods": 77})
+    nodes = json.loads(cluster.kubectl("cp1", "get nodes -o json"))["items"]
+    assert [node["status"]["capacity"]["pods"] for node in nodes] == ["77"] * 3
     assert_resolvers(cluster)
-    cluster.created()  # the sandbox image of the new version
     again = cluster.run()
     assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks

@@ -252,7 +252,8 @@ class TestUfwAndNetworkManager(HolderOfTheVirtualAddress):
 
     def assert_node_works(self, cluster: Cluster) -> None:
         super().assert_node_works(cluster)
-        assert "unmanaged" in cluster.sh("v1", "nmcli -g GENERAL.STATE device show cni0")
+        bridge = "cni0" if pod_network() == "flannel" else "kubeops0"
+        assert "unmanaged" in cluster.sh("v1", f"nmcli -g GENERAL.STATE device show {bridge}")
 
 
 class TestExternalEtcd:
@@ -269,7 +270,7 @@ class TestExternalEtcd:
 
     def test_a_member_behind_firewalld_votes_and_serves_after_a_reboot(self, cluster: Cluster) -> None:
         succeeds(cluster, "create_cluster")
-        reboot_vm(cluster)
+        reboot(partial(cluster.sh, "v1", check=False))
         assert cluster.sh("v1", "firewall-cmd --state").strip() == "running"
         cluster.lab("stop", "--id", cluster.lab_id, "e1")
         cluster.sh("cp1", f"ip route add prohibit {cluster.address('e2')}")

@@ -9,7 +9,7 @@ from collections.abc import Callable
 import pytest
 
 from .cluster import FULL_ONLY, Cluster
-from .conftest import own_lab
+from .conftest import bundle_versions, own_lab
 from .test_other_inventories import OtherInventory
 
 pytestmark = FULL_ONLY
@@ -35,7 +35,8 @@ def mixed(
         "etcd": {"hosts": {"cp1": {}, "w1": {}}},
     }
     # The lab may pin the image of stacked etcd, which this cluster does not have.
-    data["all"]["vars"].pop("kubeops_kubeadm_extra", None)
+    if data["all"]["vars"].pop("kubeops_kubeadm_extra", None):
+        version = bundle_versions()[0]  # only this kubeadm accepts the package bundle's etcd as an external one
     path = tmp_path_factory.mktemp("inventory") / "hosts.json"
     path.write_text(json.dumps(data))
     return OtherInventory(made.lab_id, version, dict(made.extra_vars), other=path).created(kubeops_cluster_name="old")
