@@ -10,18 +10,23 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.filter.addon_images import addon_images
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create.addons import FILES, IMAGES
 
-from .cluster import BUNDLE, FULL_ONLY, Cluster
+from tests.published_charts import bundled
 
-pytestmark = FULL_ONLY
+from .cluster import FULL_ONLY, Cluster
+
+pytestmark = [
+    FULL_ONLY,
+    pytest.mark.skipif(
+        not all(bundled("image", name) for name in addon_images(list(IMAGES))),
+        reason="the bundle has no images of the add-ons (kubeops_extra_addons, docs/bundle.md)",
+    ),
+]
 WANTED = {"kubeops_extra_addons": list(IMAGES)}
 KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf --namespace kube-system"
 
 
 @pytest.fixture(scope="module")
 def installed(cluster: Cluster) -> Iterator[Cluster]:
-    bundled = {file["name"] for file in json.loads((BUNDLE / "manifest.json").read_text())["files"]}
-    if not bundled >= set(addon_images(list(IMAGES))):
-        pytest.skip("the bundle has no images of the add-ons (kubeops_extra_addons, docs/bundle.md)")
     predicted = cluster.run("--check", playbook="install_addons", extra=WANTED)
     run = cluster.run(playbook="install_addons", extra=WANTED)
     assert run.rc == 0, run.tail()

@@ -22,8 +22,9 @@ from .conftest import own_lab
 CONTROL_PLANES = ("cp1", "cp2", "cp3")
 NODES = (*CONTROL_PLANES, "w1")
 LAYOUT = "cp1:control_plane,cp2:control_plane,cp3:control_plane,w1:workers"
+# Of the certificates that the tests renew.
+LONGEST_LIFETIME = timedelta(minutes=40)
 # Long enough to create and check the cluster, short enough to wait for.
-LIFETIME = timedelta(minutes=30)
 SHORT = {
     "kubeops_kubeadm_extra": {"ClusterConfiguration": {"certificateValidityPeriod": "30m0s"}},
     "kubeops_cluster_signing_duration": "30m",
@@ -87,6 +88,7 @@ def test_everything_renewed_while_the_api_answers(cluster: Cluster, tmp_path: Pa
     assert not probe.failures, probe.failures
     assert cluster.sh("cp2", f"cat {copy}") != old
     assert "cp2" in cluster.sh("cp2", f"kubectl --kubeconfig {copy} get nodes -o name")
+    cluster.sh("cp2", f"rm {copy}")
     assert brought.read_text() in [cluster.sh(node, "cat /etc/kubernetes/admin.conf") for node in CONTROL_PLANES]
     after_run, after = check(cluster, tmp_path)
     assert after_run.rc == 0, after_run.tail()
@@ -341,6 +343,7 @@ def test_everything_expired_on_every_node(short: Cluster, tmp_path: Path) -> Non
     # What is only served, a component makes for itself at each start.
     kept = [row for row in rows if row["certificate"] and not row["certificate"]["is_ca"] and row["form"] != "served"]
     last = max(map(ends, kept))
+    assert last <= datetime.now(timezone.utc) + LONGEST_LIFETIME, f"too long to wait for: {max(kept, key=ends)}"
     short.lab("stop", "--id", short.lab_id, "--all")
     time.sleep(max(0.0, (last - datetime.now(timezone.utc)).total_seconds()) + 5)
     short.lab("start", "--id", short.lab_id, "--all")

@@ -6,28 +6,28 @@ Their images are not in a bundle of Kubernetes alone, so they are not run.
 
 from __future__ import annotations
 
-import json
-
 import pytest
 
-from .cluster import BUNDLE, FULL_ONLY, Cluster
+from tests.published_charts import bundled
+
+from .cluster import Cluster
+from .conftest import pod_network
 
 
-def in_bundle(plugin: str) -> bool:
-    files = json.loads((BUNDLE / "manifest.json").read_text())["files"]
-    return any(entry["kind"] == "manifest" and entry["name"] == plugin for entry in files)
+def skips(plugin: str) -> list[pytest.MarkDecorator]:
+    missing = f"the bundle has no manifest of {plugin} (kind manifest, docs/bundle.md)"
+    return [
+        pytest.mark.skipif(not bundled("manifest", plugin), reason=missing),
+        pytest.mark.skipif(pod_network() == plugin, reason=f"{plugin} runs in this cluster (test_flannel)"),
+    ]
 
 
 def namespaces(cluster: Cluster) -> set[str]:
     return set(cluster.kubectl("cp1", "get namespaces -o name").split())
 
 
-@pytest.mark.parametrize("plugin", ["flannel", *(pytest.param(name, marks=FULL_ONLY) for name in ("calico", "cilium"))])
+@pytest.mark.parametrize("plugin", [pytest.param(name, marks=skips(name)) for name in ("flannel", "calico", "cilium")])
 def test_api_server_accepts_the_manifest(cluster: Cluster, plugin: str) -> None:
-    if not in_bundle(plugin):
-        pytest.skip(f"the bundle has no manifest of {plugin} (kind manifest, docs/bundle.md)")
-    if cluster.extra_vars["kubeops_cni"] == plugin:
-        pytest.skip(f"{plugin} runs in this cluster (test_flannel)")
     there = namespaces(cluster)
     extra = {"kubeops_cni": plugin, "preflight_ignore": {"network.second": "a dry run"}}
     run = cluster.run("--check", "--diff", "--limit", "control_plane", extra=extra)

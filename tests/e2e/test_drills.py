@@ -47,10 +47,15 @@ def test_a_node_comes_back_after_a_killed_drill(cluster: Cluster) -> None:
     assert "blackhole" in cluster.sh("w1", "ip rule")
     # What systemd does by itself a little later.
     cluster.sh("w1", "systemctl start kubeops-drill-end.service")
+    assert "blackhole" not in cluster.sh("w1", "ip rule")
+    # The timer would start the kubelet again during a later test.
+    cluster.sh("w1", "systemctl stop kubeops-drill-end.timer", check=False)
     cluster.sh(
         "cp1", "kubectl --kubeconfig /etc/kubernetes/admin.conf wait --for=condition=Ready node/w1 --timeout=120s"
     )
     cluster.kubectl("cp1", "delete namespace kubeops-drill")
+    for workload in ("daemonset/kube-proxy", "deployment/coredns"):
+        cluster.kubectl("cp1", f"-n kube-system rollout status {workload} --timeout=120s")
 
 
 def test_production_refuses_drills(cluster: Cluster) -> None:

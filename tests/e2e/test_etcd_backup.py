@@ -5,9 +5,11 @@ from __future__ import annotations
 
 import json
 import os
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import unit
 
 from .cluster import FULL_ONLY, Cluster
 
@@ -24,6 +26,17 @@ TAKING = {
     "Create the directory on the controller",
     "Write the metric files",
 }
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _no_backups_afterwards(cluster: Cluster) -> Iterator[None]:
+    """Later tests of the shared cluster must find no timer and no encrypted snapshot."""
+    yield
+    timer = f"{unit.TIMER} {unit.SERVICE} {unit.SETTINGS} {unit.PROGRAM}"
+    for node in ("cp1", "cp2", "cp3"):
+        cluster.sh(node, "systemctl disable --now kubeops-etcd-backup.timer", check=False)
+        cluster.sh(node, f"rm -rf {timer} {HERE} {METRICS} {PASSPHRASE} {KEY} {KEY}.pub && systemctl daemon-reload")
+    cluster.sh("w1", "rm -rf ~vault/etcd ~vault/.ssh")
 
 
 def vault(cluster: Cluster) -> dict[str, object]:
@@ -59,6 +72,7 @@ def test_backup_is_tested_and_uploaded_and_the_nodes_take_their_own(cluster: Clu
         "etcd_backup_controller_directory": str(tmp_path),
         "etcd_backup_metric_directory": METRICS,
         "etcd_backup_timer": "present",
+        "etcd_backup_timer_delay": "30d",  # the test counts snapshots, so the timer must not fire by itself
         "etcd_backup_retention": {"daily": {"count": "7"}, "hourly": {"count": "6"}},
         "etcd_backup_canary": "/registry/namespaces/kube-system",
         "etcd_backup_encryption": "openssl",
@@ -98,8 +112,6 @@ def test_backup_is_tested_and_uploaded_and_the_nodes_take_their_own(cluster: Clu
     assert len(vaulted(cluster, took)) == 1, "the node's own, out of the reach of others' retention"
     (kept,) = vaulted(cluster)
     assert kept != shipped[0], "the older one went once the newer was there"
-    for node in ("cp1", "cp2", "cp3"):  # what runs by itself is not for the tests that follow
-        cluster.sh(node, "systemctl disable --now kubeops-etcd-backup.timer")
 
 
 @FULL_ONLY

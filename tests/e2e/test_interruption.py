@@ -49,8 +49,18 @@ def test_controller_killed_again_and_again(bare: Callable[..., Cluster]) -> None
     assert cluster.run().changed_hosts == {}
 
 
+def pattern(phase: str) -> str:
+    """For pgrep: the whole init or join, not the single phases that run before it."""
+    return f"'^[^ ]*kubeadm {phase} --config'"
+
+
+def until_kubeadm(phase: str, seconds: int = 300) -> str:
+    """A shell line that waits for it on the node, because a worker's join takes only a second."""
+    return f'timeout {seconds} bash -c "until pgrep -f {pattern(phase)} >/dev/null; do sleep 0.05; done"'
+
+
 def kubeadm_works(cluster: Cluster, node: str, phase: str) -> bool:
-    return bool(cluster.sh(node, f"pgrep -f '^[^ ]*kubeadm {phase}' || true").strip())
+    return bool(cluster.sh(node, f"{until_kubeadm(phase, 10)} && echo yes", check=False))
 
 
 # Ansible's own default: modules get a terminal, which dies with the controller.
@@ -81,11 +91,8 @@ def test_controller_killed_while_kubeadm_works(
 
 def kill_kubeadm(cluster: Cluster, node: str, phase: str) -> None:
     """SIGKILL `kubeadm <phase>` on a node a moment after it appeared."""
-    # A worker's join takes a second: what is killed must still be there, so the node itself waits for it.
     moment = 0.3 if node.startswith("w") else 1.0
-    wanted = f"'^[^ ]*kubeadm {phase} --config'"
-    waiting = f'timeout 300 bash -c "until pgrep -f {wanted} >/dev/null; do sleep 0.05; done"'
-    cluster.sh(node, f"{waiting} && sleep {moment:.2f} && pkill -KILL -f {wanted}")
+    cluster.sh(node, f"{until_kubeadm(phase)} && sleep {moment:.2f} && pkill -KILL -f {pattern(phase)}")
 
 
 @FULL_ONLY
@@ -121,9 +128,14 @@ def test_two_overlapping_joins_killed(bare: Callable[..., Cluster], way_out: str
     thread = threading.Thread(target=lambda: first.append(cluster.run().rc))
     thread.start()
     announced = "until test -e /etc/kubernetes/manifests/etcd.yaml; do sleep 0.05; done"
-    cluster.sh("cp3", f"timeout 300 bash -c '{announced}' && pkill -KILL -x kubeadm")
-    cluster.sh("cp2", "pkill -KILL -x kubeadm")
-    thread.join()
+    try:
+        # cp3 starts when cp2 has its vote. cp2 is paused then, or it could finish before cp3 is announced.
+        cluster.sh("cp3", until_kubeadm("join"))
+        cluster.sh("cp2", f"pkill -STOP -f {pattern('join')}")
+        cluster.sh("cp3", f"timeout 300 bash -c '{announced}' && pkill -KILL -x kubeadm")
+    finally:
+        cluster.sh("cp2", "pkill -KILL -x kubeadm", check=False)
+        thread.join()
     assert first and first[0] != 0
     assert converge(cluster, way_out) == 2
     cluster.assert_healthy(NAMES[:3])

@@ -42,12 +42,12 @@ def test_a_downgrade_and_a_manifest_changed_by_hand_are_refused_and_a_kubelet_is
     comment = "# changed by hand"
     changed = {"cp1": MANIFEST, "w1": "/var/lib/kubelet/config.yaml"}
     for node, file in changed.items():
-        cluster.sh(node, f"echo '{comment}' >> {file}")
+        cluster.sh(node, f"cp -p {file} /root/unchanged && echo '{comment}' >> {file}")
     try:
         plan = planned(cluster, tmp_path, kubeops_version="1.33.0")
     finally:
         for node, file in changed.items():
-            cluster.sh(node, f"sed -i '/^{comment}/d' {file}")
+            cluster.sh(node, f"mv /root/unchanged {file}")
     assert not plan["allowed"]
     assert {rule for rule, status in statuses(plan).items() if status == "error"} >= {"road", "gate.drift"}
     diffs = plan["diffs"]
@@ -57,11 +57,13 @@ def test_a_downgrade_and_a_manifest_changed_by_hand_are_refused_and_a_kubelet_is
 
 @FULL_ONLY
 def test_a_removed_flag_in_a_drop_in_of_the_kubelet_is_refused(cluster: Cluster, tmp_path: Path) -> None:
-    """Unknown since 1.35. The kubelet is not restarted, so it goes on as it is."""
+    """The flag is unknown since 1.35, so the target is at least that. The kubelet is not restarted."""
+    target = cluster.version if int(cluster.version.split(".")[1]) >= 35 else "1.35.0"
     text = "[Service]\\nEnvironment=KUBELET_EXTRA_ARGS=--pod-infra-container-image=x\\n"
     cluster.sh("w1", f"mkdir -p $(dirname {DROP_IN}); printf '{text}' > {DROP_IN} && systemctl daemon-reload")
     try:
-        plan = planned(cluster, tmp_path)
+        plan = planned(cluster, tmp_path, kubeops_version=target)
     finally:
         cluster.sh("w1", f"rm {DROP_IN}; systemctl daemon-reload")
     assert statuses(plan)["removed.flags"] == "error", plan["table"]
+    assert "--pod-infra-container-image" in str(plan["table"])

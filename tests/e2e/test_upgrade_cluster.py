@@ -31,6 +31,7 @@ LAB = own_lab("upgrade")
 # With a single etcd version, as in the package bundle, the lab pins it.
 SEVERAL_ETCDS = bool(bundle_versions()) and (BUNDLE / "manifest.json").read_text().count("/etcd:") > 1
 NEEDS_KUBEADMS_ETCD = pytest.mark.skipif(not SEVERAL_ETCDS, reason="the bundle lacks the etcd versions of kubeadm")
+NEEDS_THREE_VERSIONS = pytest.mark.skipif(len(bundle_versions()) < 3, reason="the bundle allows only one upgrade step")
 
 # As operators type them: name=value makes each a string.
 STRINGS = (
@@ -91,10 +92,10 @@ def holders(cluster: Cluster, state: str) -> list[str]:
     return re.findall(r"^(\w+) \| SUCCESS", done.stdout, re.MULTILINE)
 
 
-@pytest.mark.parametrize("races", [1, pytest.param(3, marks=FULL_ONLY)])
-def test_of_runs_that_come_at_the_same_time_one_gets_the_cluster(cluster: Cluster, races: int) -> None:
+@FULL_ONLY
+def test_of_runs_that_come_at_the_same_time_one_gets_the_cluster(cluster: Cluster) -> None:
     lease = "-n kube-system get lease kubeops-api-probe --ignore-not-found -o jsonpath={.spec.holderIdentity}"
-    for __ in range(races):
+    for __ in range(3):
         first = holders(cluster, "held")
         assert len(first) == 1 and cluster.kubectl("cp1", lease) == first[0], first
         assert holders(cluster, "held") == first, "it is taken"
@@ -223,20 +224,19 @@ def test_all_blockers_are_reported_at_once(old: Cluster) -> None:
 
 @FULL_ONLY
 @pytest.mark.parametrize(
-    ("wanted", "available"), [("1.33.0", []), (target(), [target()])], ids=["downgrade", "skipped minor"]
+    ("wanted", "available"),
+    [("1.33.0", []), pytest.param(target(), [target()], marks=NEEDS_THREE_VERSIONS)],
+    ids=["downgrade", "skipped minor"],
 )
 def test_no_upgrade_path(old: Cluster, wanted: str, available: list[str]) -> None:
-    if available and len(bundle_versions()) < 3:
-        pytest.skip("the bundle has no minor version to skip")
     run = upgrade(old, kubeops_version=wanted, plan_upgrade_available=available)
     assert "error road" in told(run), run.tail()
 
 
 @FULL_ONLY
+@NEEDS_THREE_VERSIONS
 def test_a_node_left_out_blocks_the_upgrade_path(old: Cluster) -> None:
     """With more than one upgrade step, --limit is refused before the first change."""
-    if len(bundle_versions()) < 3:
-        pytest.skip("the road of this bundle has one hop only")
     run = upgrade(old, "--limit", "!w2")
     told(run)
     assert "w2 would be left out" in run.output and "upgrade_cluster_hops=1" in run.output, run.tail()

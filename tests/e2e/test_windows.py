@@ -12,10 +12,15 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.verify imp
 from tests.windows import server
 
 from .cluster import FULL_ONLY, Cluster
-from .conftest import add_windows
+from .conftest import add_windows, pod_network
 from .test_windows_workers import OURS, assert_clean, only_for_windows
 
-pytestmark = FULL_ONLY
+pytestmark = [
+    FULL_ONLY,
+    pytest.mark.skipif(
+        pod_network() != "flannel", reason="the bundle has no images of flannel (bundle_cni, docs/bundle.md)"
+    ),
+]
 
 SECONDS = 60
 LINUX = ("--limit", "control_plane:workers")
@@ -37,8 +42,6 @@ def wait_for(cluster: Cluster, expected: dict[str, int]) -> None:
 
 
 def test_a_live_cluster_and_its_first_windows_worker(cluster: Cluster, windows: server.Server) -> None:
-    if cluster.extra_vars.get("kubeops_cni") != "flannel":
-        pytest.skip("the bundle has no images of flannel (bundle_cni, docs/bundle.md)")
     before, nodes = desired(cluster), list(cluster.nodes())
     add_windows(cluster, windows)
     try:
