@@ -13,7 +13,7 @@ from tests.benchmarks import scale
 
 from .cluster import FULL_ONLY, Cluster, PlaybookRun
 from .conftest import KEEP, own_lab, pod_network
-from .test_outage import endpoint, etcd_members, wait_until_answered, wait_until_ready
+from .test_outage import ROUTES, endpoint, etcd_members, wait_until_answered, wait_until_ready
 
 pytestmark = FULL_ONLY
 
@@ -41,6 +41,31 @@ def tasks(run: PlaybookRun) -> int:
     return run.output.count("\nTASK [")
 
 
+def test_five_hundred_nodes_more_are_no_task_more(tmp_path: Path) -> None:
+    """With hosts that answer what those of such a cluster would."""
+    few, many = (scale.create(tmp_path, size, new=True) for size in (4, 504))
+    assert few.tasks == many.tasks
+
+
+def test_a_node_that_fails_its_verification_stays_tainted(
+    make_cluster: Callable[[str, str, str], Cluster], version: str
+) -> None:
+    cluster = make_cluster(own_lab("tainted"), version, "cp1:control_plane").created()
+    cluster.up("cp1:control_plane,w1:workers")
+    taints = "get node w1 -o jsonpath={.spec.taints[*].key}"
+    broken = {"cluster_verify_image": "localhost/missing:1", "cluster_verify_timeout": 60}
+    failed = cluster.run(playbook="add_nodes", extra=broken)
+    assert "the test pod on this node is not ready" in failed.refusals, failed.tail()
+    assert cluster.kubectl("cp1", taints).split() == ["kubeops.io/unverified"]
+    assert "register-with-taints" not in cluster.sh("w1", "cat /var/lib/kubelet/kubeadm-flags.env")
+    assert "--register-with-taints=kubeops.io/unverified" in cluster.sh("w1", "pgrep -ax kubelet")
+    again = cluster.run(playbook="add_nodes")
+    assert again.rc == 0, again.tail()
+    assert cluster.kubectl("cp1", taints).split() == []
+    if not KEEP:
+        cluster.remove()
+
+
 def test_control_planes_join_the_only_one(small: Cluster) -> None:
     """With a client that asks ten times a second."""
     with endpoint(small).running() as probe:
@@ -52,6 +77,11 @@ def test_control_planes_join_the_only_one(small: Cluster) -> None:
     assert "--initial-cluster-state=existing" in small.sh("cp1", "cat /etc/kubernetes/manifests/etcd.yaml")
     assert "w1" not in run.recap
     assert probe.failures == []
+    if pod_network() == "bridge":  # the other nodes get their routes to the new ones from create_cluster
+        routed = small.run()
+        assert routed.rc == 0, routed.tail()
+        changed = {(task.partition(" : ")[2], host) for task, host in routed.changed_tasks}
+        assert changed == {(ROUTES, "cp1"), (ROUTES, "w1")}
     again = small.run()
     assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks
 
@@ -94,26 +124,3 @@ def test_workers_join_while_others_are_off(small: Cluster, tmp_path: Path) -> No
     assert again.rc == 0, again.tail()
     assert tasks(again) == tasks(run)
     small.assert_healthy([*CONTROL_PLANES, "w1", "w2", "w3"])
-
-
-def test_five_hundred_nodes_more_are_no_task_more(tmp_path: Path) -> None:
-    """With hosts that answer what those of such a cluster would."""
-    few, many = (scale.create(tmp_path, size, new=True) for size in (4, 504))
-    assert few.tasks == many.tasks
-
-
-def test_a_node_that_fails_its_verification_stays_tainted(
-    make_cluster: Callable[[str, str, str], Cluster], version: str
-) -> None:
-    cluster = make_cluster(own_lab("tainted"), version, "cp1:control_plane").created()
-    cluster.up("cp1:control_plane,w1:workers")
-    taints = "get node w1 -o jsonpath={.spec.taints[*].key}"
-    broken = {"cluster_verify_image": "localhost/missing:1", "cluster_verify_timeout": 60}
-    failed = cluster.run(playbook="add_nodes", extra=broken)
-    assert "the test pod on this node is not ready" in failed.refusals, failed.tail()
-    assert cluster.kubectl("cp1", taints).split() == ["kubeops.io/unverified"]
-    assert "register-with-taints" not in cluster.sh("w1", "cat /var/lib/kubelet/kubeadm-flags.env")
-    assert "--register-with-taints=kubeops.io/unverified" in cluster.sh("w1", "pgrep -ax kubelet")
-    again = cluster.run(playbook="add_nodes")
-    assert again.rc == 0, again.tail()
-    assert cluster.kubectl("cp1", taints).split() == []

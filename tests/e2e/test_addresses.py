@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from .cluster import FULL_ONLY, Cluster, PlaybookRun, Probe
-from .conftest import own_lab
+from .conftest import KEEP, own_lab
 from .replicas import deployment
 
 pytestmark = FULL_ONLY
@@ -85,6 +85,8 @@ def test_the_api_moves_from_a_control_plane_to_a_virtual_address(
     assert one.containers("w1", "web") == workload
 
     only_control_plane_changes_its_address(one, vip)
+    if not KEEP:
+        one.remove()
 
 
 def only_control_plane_changes_its_address(one: Cluster, vip: str) -> None:

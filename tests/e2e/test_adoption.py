@@ -13,11 +13,14 @@ from typing import Any
 
 import pytest
 import yaml
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.releases import floors
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion, numbers
 
 from .cluster import BUNDLE, FULL_ONLY, REPO, Cluster, PlaybookRun, Probe
 from .conftest import bundle_versions, own_lab
 from .foreign_cluster import PORT, ForeignCluster
 from .plain_kubeadm import ON_NODE, PlainCluster
+from .test_etcd_external import bundled_etcd
 
 pytestmark = FULL_ONLY
 NODES = "cp1:control_plane,cp2:control_plane,w1:workers,w2:workers"
@@ -151,9 +154,16 @@ def test_a_node_is_added(foreign: ForeignCluster) -> None:
     foreign.assert_healthy(["cp1", "cp2", "w1", "w2"])
 
 
-def test_an_upgrade_by_one_minor(foreign: ForeignCluster, version: str) -> None:
+def test_an_upgrade_needs_a_package_source(foreign: ForeignCluster, version: str) -> None:
     refused = foreign.run(playbook="upgrade_cluster", extra={"kubeops_version": version})
     assert "kubeops_package_source is preinstalled" in refused.refusals, refused.tail()
+
+
+def test_an_upgrade_by_one_minor(request: pytest.FixtureRequest, version: str) -> None:
+    installed = bundled_etcd(version_before(version))
+    if numbers(installed) < floors(KubeVersion.parse(version).line).etcd:
+        pytest.skip(f"the bundle's etcd {installed} is too old as an external etcd for Kubernetes {version}")
+    foreign: ForeignCluster = request.getfixturevalue("foreign")
     source = {"kubeops_package_source": "bundle", "kubeops_bundle": str(BUNDLE), "kubeops_bundle_on_node": ON_NODE}
     etcd = foreign.sh("cp1", "pgrep -x etcd")
     with no_outage(foreign):

@@ -19,7 +19,11 @@ from .cluster import FULL_ONLY, Cluster, PlaybookRun
 from .conftest import KEEP, own_lab
 from .disaster import destroy, identity, install_age, recipient
 
-pytestmark = [FULL_ONLY, pytest.mark.skipif(not shutil.which("age"), reason="age is not installed")]
+pytestmark = [
+    FULL_ONLY,
+    pytest.mark.skipif(not shutil.which("age"), reason="age is not installed"),
+    pytest.mark.skipif(not shutil.which("weed"), reason="SeaweedFS is not installed: python3 -m tools.prerequisites"),
+]
 
 NODE = "cp1:control_plane"
 # The blank answer must not hide the credential.

@@ -37,6 +37,7 @@ def test_everything_works_with_a_password_for_sudo(
     again = made.run(*become)
     assert (again.rc, again.changed_hosts) == (0, {}), again.tail()
 
+    made.kubectl("cp1", "create secret generic precious --from-literal=word=swordfish")
     copies = {"etcd_backup_controller_directory": str(tmp_path / "copies")}
     run = made.run("-vvv", *become, playbook="backup_etcd", extra=copies)
     assert run.rc == 0, run.tail()

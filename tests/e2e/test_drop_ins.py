@@ -21,10 +21,13 @@ runtime_type = "io.containerd.runc.v2"
 
 @pytest.mark.parametrize("major", [1, 2])
 def test_the_cri_settings_survive(make_cluster: Callable[[str, str, str], Cluster], version: str, major: int) -> None:
-    cluster = make_cluster(own_lab(f"drop-in{major}"), version, "cp1:control_plane")
-    runtime = cluster.bundled_runtime() if major == 2 else {"container_runtime_source": "preinstalled"}
-    if not runtime or not cluster.sh("cp1", "containerd --version | grep -E ' v?1[.]'", check=False):
-        pytest.skip("needs containerd 1.x on the nodes, and 2.x in the bundle")
+    lab_id = own_lab(f"drop-in{major}")
+    runtime = Cluster(lab_id, version).bundled_runtime() if major == 2 else {"container_runtime_source": "preinstalled"}
+    if not runtime:
+        pytest.skip("the bundle has no container runtime")
+    cluster = make_cluster(lab_id, version, "cp1:control_plane")
+    if not cluster.sh("cp1", "containerd --version | grep -E ' v?1[.]'", check=False):
+        pytest.skip("needs containerd 1.x on the nodes")
     cluster.sh("cp1", f"mkdir -p /etc/containerd/conf.d; cat > {FILE} <<'EOF'\n{HANDLER}EOF")
     cluster.extra_vars.update(runtime)
     run = cluster.run()
