@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue
 
+from . import repairs
 from .cluster import FULL_ONLY, Cluster
 
 pytestmark = FULL_ONLY
@@ -96,6 +97,9 @@ def kept_elsewhere(cluster: Cluster, *nodes: str) -> Iterator[Authorities]:
     finally:
         for node, path in keys:
             cluster.sh(node, f"mv {path}.away {path}.key")
+        for node in nodes:  # a leader exits without the CA key, and may be in a long back-off
+            cluster.remove_pods(node, "kube-controller-manager")
+    repairs.require_healthy(cluster)
 
 
 def test_certificates_of_an_external_ca(cluster: Cluster, tmp_path: Path) -> None:
@@ -135,8 +139,8 @@ def test_all_certificates_of_an_external_ca_have_expired(cluster: Cluster, tmp_p
     with kept_elsewhere(cluster, *CONTROL_PLANES) as authorities:
         for node in CONTROL_PLANES:
             for file, authority in files.items():
-                shorten(cluster, node, file, authorities[authority], seconds=60)
-        time.sleep(60)
+                shorten(cluster, node, file, authorities[authority], seconds=10)
+        time.sleep(10)
         for node in CONTROL_PLANES:
             cluster.sh(node, "pkill -KILL -x etcd; pkill -KILL -x kube-apiserver; true")
         wanted = {"external_ca_directory": str(tmp_path), "external_ca_api_required": False}

@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import json
 import time
+from collections.abc import Iterator
+from dataclasses import replace
 from datetime import datetime, timezone
 from pathlib import Path
 
@@ -76,10 +78,13 @@ def reached(cluster: Cluster, stage: str) -> bool:
 
 
 @pytest.fixture
-def web(cluster: Cluster) -> Cluster:
+def web(cluster: Cluster) -> Iterator[Cluster]:
+    """With its own variables, so that the confirmation does not reach later tests."""
     cluster.sh("cp1", f"echo '{json.dumps(WEB)}' | kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f -")
     cluster.kubectl("cp1", "rollout status deployment/web --timeout=120s")
-    return cluster
+    yield replace(cluster, extra_vars=dict(cluster.extra_vars))
+    cluster.sh("cp2", f"rm -f {OWNED}")
+    cluster.kubectl("cp1", "delete deployment web")
 
 
 def test_rotated_through_kills_in_every_stage(web: Cluster, tmp_path: Path) -> None:

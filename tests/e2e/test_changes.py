@@ -6,6 +6,7 @@ from __future__ import annotations
 import re
 import ssl
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -15,6 +16,21 @@ from .cluster import FULL_ONLY, Cluster, Probe
 
 CONTROL_PLANES = ("cp1", "cp2", "cp3")
 NODES = (*CONTROL_PLANES, "w1", "w2")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def settings_taken_back(cluster: Cluster) -> Iterator[None]:
+    """A variable that is left out keeps the cluster's value, so the last run names the defaults."""
+    before = dict(cluster.extra_vars)
+    yield
+    cluster.extra_vars = before
+    defaults: dict[str, object] = {
+        "kubeops_api_server_extra_sans": [],
+        "kubeops_api_server_extra_args": {},
+        "kubeops_registry_mirrors": {},
+    }
+    run = cluster.run(extra={**defaults, **before})
+    assert run.rc == 0, run.tail()
 
 
 def endpoint(cluster: Cluster) -> Probe:
@@ -146,7 +162,7 @@ def test_a_setting_that_does_not_work_stops_at_the_first_node_and_is_taken_back(
     assert Probe(cluster.address("cp1"), 6443, of=cluster).once() is None
     assert {node: what_runs(cluster, node) for node in NODES} == before
     stored = cluster.kubectl("cp1", f"-n kube-system get configmap {config_map} -o yaml")
-    assert not [name for name in bad if f"{name}: {bad[name]}" in stored or f"value: {bad[name]}" in stored], stored
+    assert "value: soon" not in stored and "gpu:" not in stored, stored
 
     again = cluster.run()
     assert (again.rc, again.changed_hosts) == (0, {}), again.tail()

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from .cluster import FULL_ONLY, Cluster, PlaybookRun
+from .test_outage import endpoint, wait_until_answered
 
 MARK = "/root/before-the-check"
 # How busy and how full this host is says nothing of the check.
@@ -55,6 +56,7 @@ def test_a_stopped_load_balancer_shows(cluster: Cluster, tmp_path: Path) -> None
     finally:
         for node in balancers:
             cluster.sh(node, "systemctl start haproxy")
+        wait_until_answered(endpoint(cluster))
     assert run.rc != 0 and statuses(found)["network"] == "error", json.dumps(found, indent=2)
     assert "drift.load_balancer" in run.output
     assert "drift.control_plane" not in run.output and "drift.cni" not in run.output, run.tail()

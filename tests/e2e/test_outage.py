@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import time
+from collections.abc import Iterator
 
 import pytest
 
@@ -58,9 +59,19 @@ def wait_until_ready(cluster: Cluster, node: str, via: str) -> None:
         time.sleep(2)
 
 
-@FULL_ONLY
-def test_a_new_worker_joins_while_the_first_control_plane_is_down(cluster: Cluster) -> None:
+@pytest.fixture
+def new_worker(cluster: Cluster) -> Iterator[None]:
+    """The machine w3, which leaves the lab and the cluster after the test."""
     cluster.up(f"{FIVE_NODES},w3:workers")
+    yield
+    cluster.lab("rm", "--id", cluster.lab_id, "w3")
+    cluster.kubectl("cp2", "delete node w3 --ignore-not-found")
+    cluster.kubectl("cp2", "delete pods -A --field-selector spec.nodeName=w3 --force")
+
+
+@FULL_ONLY
+@pytest.mark.usefixtures("new_worker")
+def test_a_new_worker_joins_while_the_first_control_plane_is_down(cluster: Cluster) -> None:
     cluster.lab("stop", "--id", cluster.lab_id, "cp1")
     try:
         wait_until_answered(endpoint(cluster))
@@ -81,6 +92,11 @@ def etcd_members(cluster: Cluster) -> dict[str, str]:
     return {entry["name"]: entry["ID"] for entry in members}
 
 
+def pod_range(cluster: Cluster, node: str) -> str:
+    """A Node that registers again gets its old range or another, depending on what the leader has allocated."""
+    return cluster.kubectl("cp1", f"get node {node} -o jsonpath={{.spec.podCIDR}}")
+
+
 def refused(cluster: Cluster, on_partial: str) -> PlaybookRun:
     """A run for cp3 that is refused, and leaves its kubelet unchanged."""
     run = cluster.run("--limit", "cp3", extra={"kubeops_on_partial": on_partial, "preflight_reachability": False})
@@ -92,7 +108,7 @@ def refused(cluster: Cluster, on_partial: str) -> PlaybookRun:
 @FULL_ONLY
 def test_a_control_plane_taken_out_by_hand_joins_its_own_cluster_again(cluster: Cluster) -> None:
     """It never bootstraps a new cluster, whatever --limit hides. A step that must wait blocks nothing else."""
-    names = list(cluster.nodes())
+    names, old_range = list(cluster.nodes()), pod_range(cluster, "cp3")
     cluster.kubectl("cp1", "delete node cp3")
     member = json.dumps({"ID": etcd_members(cluster)["cp3"]})
     ask(cluster, "cp1", STACKED, "/v3/cluster/member/remove", member)
@@ -106,7 +122,9 @@ def test_a_control_plane_taken_out_by_hand_joins_its_own_cluster_again(cluster: 
     assert run.rc == 0, run.tail()
     assert sorted(etcd_members(cluster)) == list(CONTROL_PLANES)
     cluster.assert_healthy(names)
-    # The Node came back with another pod subnet, and --limit left the others without a route to it.
+    # If the Node came back with another pod subnet, --limit left the others without a static route to it.
+    unrouted = cluster.variables()["kubeops_cni"] == "bridge" and pod_range(cluster, "cp3") != old_range
     others = cluster.run()
-    assert {task.partition(" : ")[2] for task, _host in others.changed_tasks} == {ROUTES}
+    assert others.rc == 0, others.tail()
+    assert {task.partition(" : ")[2] for task, _host in others.changed_tasks} == ({ROUTES} if unrouted else set())
     assert cluster.run().changed_hosts == {}

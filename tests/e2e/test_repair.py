@@ -13,7 +13,7 @@ import pytest
 from .cluster import FULL_ONLY, Cluster, KeptConnection, Probe
 from .conftest import own_lab
 from .etcd_gateway import STACKED, ask, assert_same_content
-from .test_outage import endpoint
+from .test_outage import ROUTES, endpoint, pod_range
 
 pytestmark = FULL_ONLY
 
@@ -113,13 +113,14 @@ def test_an_api_server_of_another_cluster_gets_no_clients(whole: Cluster) -> Non
 
 
 def test_what_was_deleted_is_regenerated_and_nothing_is_reset(whole: Cluster) -> None:
-    before = etcd_members(whole)
+    before, old_range = etcd_members(whole), pod_range(whole, "cp3")
     whole.kubectl("cp1", "delete node cp3")
     whole.sh("cp1", "rm /etc/kubernetes/admin.conf")
     run = whole.run(extra={"kubeops_on_partial": "reset"})
     assert run.rc == 0, run.tail()
     assert {task.partition(" : ")[2] for task, host in run.changed_tasks if host == "cp1"} == {
-        "Recreate missing files and objects of a working control plane"
+        "Recreate missing files and objects of a working control plane",
+        *([ROUTES] if pod_range(whole, "cp3") != old_range else []),
     }
     assert etcd_members(whole) == before, "a member left and joined anew"
     whole.assert_healthy(ALL)
