@@ -2,8 +2,8 @@
 """Run all tests, including the long ones, and record what passed on which commit (``make long``).
 
 The tests are divided into parts: a test file, a Molecule scenario, the linters, or the unit tests under one
-ansible-core. A file is the smallest part, because its tests build on each other. Each part has its own process and
-clusters, so that one failure causes no others. Stop with Ctrl-C; the same command continues.
+ansible-core. A file is the smallest part, because its tests build on each other. Each part has its own process, and
+no cluster outlives a failure. Stop with Ctrl-C; the same command continues.
 """
 
 from __future__ import annotations
@@ -11,12 +11,15 @@ from __future__ import annotations
 import argparse
 import fcntl
 import os
+import subprocess
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, nullcontext
 from dataclasses import replace
 from datetime import datetime, timezone
 from functools import partial
+from itertools import groupby
 from pathlib import Path
 
 from tools import long_record, paths, processes, run_tests
@@ -26,6 +29,15 @@ from tools.run_tests import Suite
 RECORD = paths.BUILD / "long-tests.json"
 FOLDERS = ("integration", "integration_lab", "e2e")
 PART_LIMIT = 4 * 3600  # seconds; it only ends a part that hangs
+KEEP = "KUBEOPS_E2E_KEEP"
+# These use only the shared cluster of tests/e2e/conftest.py, and leave it healthy for the next of them.
+SHARING = tuple(
+    f"tests/e2e/test_{name}.py"
+    for name in (
+        "etcd_backup", "plan_upgrade", "drain", "drills", "charts", "access", "ca_rotation", "key_rotation", "changes",
+        "check_cluster", "job_templates", "outage", "outages",
+    )
+)  # fmt: skip
 
 
 def parts() -> list[Suite]:
@@ -38,7 +50,7 @@ def parts() -> list[Suite]:
         for file in sorted((paths.ROOT / "tests" / folder).rglob("test_*.py")):
             name = str(file.relative_to(paths.ROOT))
             found.append(Suite(name, run_tests.run_pytest, (name,), limit=PART_LIMIT, uses_lab=True))
-    return found
+    return sorted(found, key=lambda part: SHARING.index(part.name) if part.name in SHARING else -1)
 
 
 def select(known: Sequence[Suite], words: Sequence[str]) -> list[Suite]:
@@ -56,12 +68,34 @@ def pending(chosen: Sequence[Suite], entries: dict[str, Entry], since: str | Non
 def run_parts(due: Sequence[Suite], record: Path, minutes: float) -> None:
     """Record each part as it ends. After so many minutes, no further part starts."""
     deadline = time.monotonic() + 60 * minutes
-    for part in due:
-        if time.monotonic() >= deadline:
-            return
-        revision = long_record.revision()
-        result = run_tests.run(part, float("inf"))
-        long_record.add(record, part.name, Entry(revision, datetime.now(timezone.utc).isoformat(), result))
+    for shares, group in groupby(due, lambda part: part.name in SHARING):
+        with shared_cluster() if shares else nullcontext():
+            for part in group:
+                if time.monotonic() >= deadline:
+                    return
+                revision = long_record.revision()
+                result = run_tests.run(part, float("inf"))
+                long_record.add(record, part.name, Entry(revision, datetime.now(timezone.utc).isoformat(), result))
+                if shares and result.failed:
+                    remove_shared_cluster()
+
+
+@contextmanager
+def shared_cluster() -> Iterator[None]:
+    """The first part in the block creates the cluster, and the others use it."""
+    remove_shared_cluster()  # of a killed run
+    before, os.environ[KEEP] = os.environ.get(KEEP, ""), "1"
+    try:
+        yield
+    finally:
+        os.environ[KEEP] = before
+        remove_shared_cluster()
+
+
+def remove_shared_cluster() -> None:
+    lab = os.environ.get("KUBEOPS_E2E_LAB", "e2e")
+    # It fails on a machine without a lab, where the tests are skipped.
+    subprocess.run([sys.executable, "-m", "tests.lab", "down", "--id", lab], cwd=paths.ROOT, check=False)
 
 
 def run_alone(due: Sequence[Suite], record: Path, minutes: float) -> None:

@@ -113,3 +113,16 @@ def test_a_second_run_is_refused(checkout):
 def test_every_test_file_is_in_a_part():
     covered = {paths.ROOT / folder for part in long_tests.parts() for folder in part.folders}
     assert [file for file in paths.ROOT.glob("tests/**/test_*.py") if covered.isdisjoint((file, *file.parents))] == []
+
+
+def test_the_shared_cluster_is_removed_only_after_a_failure_and_around_its_parts(checkout, monkeypatch):
+    checkout.outcomes.update(b=Result(failed=["test_x"]), d=Result(passed=1))
+    monkeypatch.setenv(long_tests.KEEP, "")
+    monkeypatch.setattr(long_tests, "SHARING", ("a", "b", "c"))
+    monkeypatch.setattr(long_tests, "remove_shared_cluster", lambda: checkout.ran.append("-"))
+    assert checkout.run() == (1, "-ab-c-d")
+    assert not os.environ[long_tests.KEEP]
+
+
+def test_the_parts_that_share_a_cluster_run_last_in_their_order():
+    assert tuple(part.name for part in long_tests.parts())[-len(long_tests.SHARING) :] == long_tests.SHARING
