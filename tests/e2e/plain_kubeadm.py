@@ -156,6 +156,7 @@ class PlainCluster(Cluster):
                 "apiVersion": "kubeadm.k8s.io/v1beta4", "kind": "ClusterConfiguration", "clusterName": "legacy",
                 "kubernetesVersion": f"v{self.version}", "networking": {"podSubnet": POD_SUBNET},
                 "apiServer": {"extraArgs": [{"name": "max-requests-inflight", "value": "500"}]},
+                **lab.get("kubeops_kubeadm_extra", {}).get("ClusterConfiguration", {}),
             },
             {
                 "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "maxPods": 99,
