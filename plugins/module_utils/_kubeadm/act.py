@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import shutil
+import tempfile
 import threading
 from collections.abc import Sequence
 from contextlib import suppress
@@ -130,9 +131,10 @@ def dry_run_init(runner: Runner, documents: Sequence[config.Document]) -> None:
 
     Preflight is skipped: it needs kernel settings and services that check mode has not set up.
     """
-    with command.config_file(config.dump(documents)) as path:
+    with command.config_file(config.dump(documents)) as path, tempfile.TemporaryDirectory(dir=paths.RUN) as scratch:
         command.validate(runner, path)
-        command.run(runner, ["init", "--config", path, "--dry-run", "--skip-phases", "preflight"], TIMEOUT_SECONDS)
+        argv = ["init", "--config", path, "--dry-run", "--skip-phases", "preflight"]
+        command.run(runner, argv, TIMEOUT_SECONDS, {"KUBEADM_INIT_DRYRUN_DIR": scratch})
 
 
 def _kubeadm(runner: Runner, operation: str, role: str, documents: Sequence[config.Document]) -> list[output.Phase]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import itertools
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -23,7 +23,9 @@ JOURNAL_LINES = "60"
 LOG_LINES = 20
 
 
-def run(runner: Runner, argv: Sequence[str], timeout: float) -> list[output.Phase]:
+def run(
+    runner: Runner, argv: Sequence[str], timeout: float, env: Mapping[str, str] | None = None
+) -> list[output.Phase]:
     """Run kubeadm, which inherits the node's lock, and return its phases.
 
     Raises KubeopsError with cause and evidence.
@@ -32,6 +34,7 @@ def run(runner: Runner, argv: Sequence[str], timeout: float) -> list[output.Phas
     lines: list[tuple[float, str]] = []
     result = runner.run(
         ["kubeadm", *argv],
+        env=env,
         timeout=timeout,
         check=False,
         on_line=lambda line: lines.append((clock.monotonic() - start, line)),

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import re
+import shutil
 import tempfile
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -46,6 +47,11 @@ _VERSION = re.compile(r"^(kubernetesVersion:\s*)\S+", re.MULTILINE)
 # Where systemd-resolved runs, kubeadm gives this file to the kubelet of that machine. kubeadm init then uploads it for
 # every node, kubeadm init phase upload-config does not (mutateResolverConfig in componentconfigs/kubelet_unix.go).
 _FOUND_RESOLVER = re.compile(r"^resolvConf: /run/systemd/resolve/resolv\.conf\n", re.MULTILINE)
+_SOCKET = re.compile(r"^containerRuntimeEndpoint: unix://.*", re.MULTILINE)
+_OWN_SOCKET = re.compile(r"(?:containerRuntimeEndpoint: |--container-runtime-endpoint=)[\"']?([^\s\"']+)")
+# kubeadm 1.34 upgrade ignores KUBEADM_UPGRADE_DRYRUN_DIR, and leaves these directories behind (WriteKubeletConfigFiles
+# in cmd/kubeadm/app/phases/upgrade/postupgrade.go).
+_LEFT_BEHIND = re.compile(r"/etc/kubernetes/(tmp/kubeadm-(?:upgrade-dryrun|kubelet-config)\d+)")
 
 
 @dataclass(frozen=True)
@@ -161,11 +167,23 @@ def worker(runner: Runner, patches: str) -> Generated:
             files.copy(own, scratch)
         argv = ["upgrade", "node", "phase", "kubelet-config", "--dry-run", *(["--patches", patches] if patches else [])]
         text = _dry_run(runner, argv, {"KUBEADM_UPGRADE_DRYRUN_DIR": scratch})
-    return Generated(kubelet={"config.yaml": output.dry_run_file(text, paths.KUBELET_CONFIG)})
+    generated = output.dry_run_file(text, paths.KUBELET_CONFIG)
+    if output.dry_run_file(text, f"{paths.KUBELET}/{INSTANCE_FILES[0]}"):  # it has made one up
+        own_files = [files.read_text(f"{paths.KUBELET}/{name}") or "" for name in INSTANCE_FILES]
+        generated = with_own_socket(generated, own_files)
+    return Generated(kubelet={"config.yaml": generated})
+
+
+def with_own_socket(generated: str, own_files: Sequence[str]) -> str:
+    """The dry run of kubeadm 1.34 reads none of the node's INSTANCE_FILES, and assumes containerd's socket (pure)."""
+    own = _OWN_SOCKET.search("\n".join(own_files))
+    return _SOCKET.sub(lambda line: f"containerRuntimeEndpoint: {own[1]}" if own else line[0], generated)
 
 
 def _dry_run(runner: Runner, argv: Sequence[str], environment: Mapping[str, str]) -> str:
     result = runner.run(["kubeadm", *argv], env=environment, timeout=TIMEOUT_SECONDS, check=False)
+    for directory in set(_LEFT_BEHIND.findall(f"{result.stdout}\n{result.stderr}")):
+        shutil.rmtree(Path(paths.KUBERNETES, directory), ignore_errors=True)  # kubeadm may have removed it
     if result.rc != 0:
         what = "kubeadm cannot generate this node's configuration"
         fix = "if kubeadm's error names a setting, correct the variable that sets it; otherwise run again"

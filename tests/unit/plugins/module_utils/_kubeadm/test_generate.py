@@ -70,3 +70,16 @@ def test_shared_kubelet_configuration(setting: dict[str, str], generated: str, e
     other = {"kubeadm-config": {"ClusterConfiguration": "resolvConf: x\n"}}
     shared = generate.shared({"kubelet-config": {"kubelet": generated}, **other}, documents)
     assert shared == {"kubelet-config": {"kubelet": expected}, **other}
+
+
+@pytest.mark.parametrize(
+    ("instance", "flags", "socket"),
+    [
+        ('containerRuntimeEndpoint: "unix:///crio.sock"\n', "--container-runtime-endpoint=unix:///old", "crio.sock"),
+        ("", 'KUBELET_KUBEADM_ARGS="--container-runtime-endpoint=unix:///cri-dockerd.sock"\n', "cri-dockerd.sock"),
+        ("", "", "containerd.sock"),
+    ],
+)
+def test_a_worker_keeps_its_runtime_socket(instance, flags, socket):
+    text = "containerRuntimeEndpoint: unix:///{}\nmaxPods: 9\n"
+    assert generate.with_own_socket(text.format("containerd.sock"), [instance, flags]) == text.format(socket)
