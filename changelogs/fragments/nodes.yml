@@ -13,6 +13,13 @@ minor_changes:
   - Nodes - ``kubeops_firewall_ports`` opens more ports between nodes, as MetalLB and Hubble need. A warning names a ufw
     deny rule that comes before the cluster's rules.
 bugfixes:
+  - >-
+    On Kubernetes 1.34, a worker whose container runtime socket is not containerd's default no longer counts as drift.
+    ``create_cluster`` would have written that default into its kubelet configuration.
+  - >-
+    Checks no longer leave directories of kubeadm's dry runs in ``/etc/kubernetes/tmp``. You can delete the existing
+    ``kubeadm-*-dryrun*``.
+  - A comment or reordered flags in a static pod manifest no longer block an upgrade.
   - Nodes - ``node_prep_hosts_entries`` survive a boot with cloud-init's ``manage_etc_hosts``. With SELinux, an external
     etcd leaves the domain ``init_t`` at its next start.
   - create_cluster, upgrade_cluster - without a bundle, pull the etcd and CoreDNS images that ``kubeops_kubeadm_extra``

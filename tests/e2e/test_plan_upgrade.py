@@ -29,7 +29,11 @@ def statuses(plan: dict[str, object]) -> dict[str, str]:
 
 @FULL_ONLY
 def test_the_running_version_needs_no_step_and_is_not_refused(cluster: Cluster, tmp_path: Path) -> None:
-    plan = planned(cluster, tmp_path)
+    cluster.sh("cp1", f"cp -p {MANIFEST} /root/unchanged && echo '# a comment is no drift' >> {MANIFEST}")
+    try:
+        plan = planned(cluster, tmp_path)
+    finally:
+        cluster.sh("cp1", f"mv /root/unchanged {MANIFEST}")
     assert plan["road"] == {"target": cluster.version, "hops": []}
     assert plan["allowed"], plan["table"]
     assert statuses(plan)["gate.drift"] == "ok"
@@ -39,10 +43,10 @@ def test_the_running_version_needs_no_step_and_is_not_refused(cluster: Cluster, 
 def test_a_downgrade_and_a_manifest_changed_by_hand_are_refused_and_a_kubelet_is_named(
     cluster: Cluster, tmp_path: Path
 ) -> None:
-    comment = "# changed by hand"
+    line = "changedByHand: true"  # the kubelet ignores an unknown field, so nothing restarts
     changed = {"cp1": MANIFEST, "w1": "/var/lib/kubelet/config.yaml"}
     for node, file in changed.items():
-        cluster.sh(node, f"cp -p {file} /root/unchanged && echo '{comment}' >> {file}")
+        cluster.sh(node, f"cp -p {file} /root/unchanged && echo '{line}' >> {file}")
     try:
         plan = planned(cluster, tmp_path, kubeops_version="1.33.0")
     finally:
@@ -52,7 +56,7 @@ def test_a_downgrade_and_a_manifest_changed_by_hand_are_refused_and_a_kubelet_is
     assert {rule for rule, status in statuses(plan).items() if status == "error"} >= {"road", "gate.drift"}
     diffs = plan["diffs"]
     assert isinstance(diffs, dict) and diffs.keys() == changed.keys(), "what our own settings wrote is no drift"
-    assert all(comment in str(diff) for diff in diffs.values())
+    assert all(line in str(diff) for diff in diffs.values())
 
 
 @FULL_ONLY
@@ -67,3 +71,14 @@ def test_a_removed_flag_in_a_drop_in_of_the_kubelet_is_refused(cluster: Cluster,
         cluster.sh("w1", f"rm {DROP_IN}; systemctl daemon-reload")
     assert statuses(plan)["removed.flags"] == "error", plan["table"]
     assert "--pod-infra-container-image" in str(plan["table"])
+
+
+@FULL_ONLY
+def test_another_runtime_socket_of_a_worker_is_no_drift(cluster: Cluster, tmp_path: Path) -> None:
+    """Both paths lead to the same socket."""
+    edit = "sed -i 's,unix://{}/containerd,unix://{}/containerd,' /var/lib/kubelet/*config.yaml"
+    cluster.sh("w1", edit.format("/var/run", "/run"))
+    try:
+        assert not planned(cluster, tmp_path)["diffs"]
+    finally:
+        cluster.sh("w1", edit.format("/run", "/var/run"))

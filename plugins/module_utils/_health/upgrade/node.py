@@ -19,7 +19,7 @@ from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._host import duplicate_manifests
 from ..._kube import kubeconfig, static_pod
-from ..._kubeadm import drift, generate, kubelet_drain, kubelet_settings, state, upgrade_trial
+from ..._kubeadm import by_hand, drift, generate, kubelet_drain, kubelet_settings, state, upgrade_trial
 from ..._kubeadm.installation import environment_files
 from ..._pki import check, load
 from ..._version.version import numbers
@@ -304,7 +304,7 @@ def manifest_diffs(live: Mapping[str, str], generated: Sequence[Mapping[str, str
         wanted = [
             drift.with_initial_flags(one[name], text) if name == ETCD else one[name] for one in generated if name in one
         ]
-        if text and text not in wanted:
+        if text and not any(by_hand.same(text, one, by_hand.Settings()) for one in wanted):
             found[name] = _diff(name, text, wanted[0])
     return found
 
