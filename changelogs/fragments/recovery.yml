@@ -24,6 +24,9 @@ security_fixes:
   - restore_etcd, drill_restore - hosts no longer get the backup's key if the snapshot is not encrypted, if the backup
     holds the cluster's keys, or if the controller can decrypt it with age.
 bugfixes:
+  - >-
+    rescue_etcd - with etcd up to 3.5.19, a member of a cluster of three or more no longer gives up its data for a member
+    that has bootstrapped an empty cluster.
   - Backups - S3 uploads no longer ignore ``kubeops_https_proxy``, and connect directly if it fails. Requests are
     repeated after a server error, throttling or a broken connection.
   - Backups - a folder in an S3 target's ``bucket`` is used as a prefix. A bucket in its ``endpoint`` is refused before

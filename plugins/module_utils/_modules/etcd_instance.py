@@ -156,7 +156,7 @@ def _wanted(params: dict[str, Any]) -> plan.Wanted:
 def _cluster(params: dict[str, Any]) -> probe.Cluster:
     urls = list(dict.fromkeys([*params["endpoints"], url(params["address"], params["client_port"])]))
     # The data to be discarded may be the cluster's last copy, if the responding member bootstrapped a new cluster.
-    on_disk = ondisk.observe(params["data_dir"], identify=False).voters if params["replace"] else 0
+    on_disk = ondisk.observe(params["data_dir"], identify=False).likely_voters if params["replace"] else 0
     return probe.Cluster(Gateway("", params["ca_file"], params["cert_file"], params["key_file"]), urls, on_disk)
 
 
