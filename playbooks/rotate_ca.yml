@@ -27,39 +27,50 @@
   gather_facts: false
   serial: [1, "100%"]  # the others copy them from the first
   any_errors_fatal: true
-  roles:
-    - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: made}
+  tasks:
+    - name: Stage made
+      # The previous play has validated the arguments, which would otherwise be repeated for each batch.
+      ansible.builtin.import_role: &stage {name: kubeops.cluster.rotate_ca, rolespec_validate: false}
+      vars: {rotate_ca_stage: made}
 
 - name: CAs - let every node trust both
   hosts: control_plane:workers
   gather_facts: false
   serial: &one_control_plane "{{ [1] * groups['control_plane'] | default([]) | length + ['25%'] }}"
   any_errors_fatal: true
-  roles:
-    - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: trusted}
+  tasks:
+    - name: Stage trusted
+      ansible.builtin.import_role: *stage
+      vars: {rotate_ca_stage: trusted}
 
 - name: CAs - sign service account tokens with the new key
   hosts: control_plane
   gather_facts: false
   serial: 1
   any_errors_fatal: true
-  roles:
-    - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: switched}
+  tasks:
+    - name: Stage switched
+      ansible.builtin.import_role: *stage
+      vars: {rotate_ca_stage: switched}
 
 - name: CAs - publish both for pods and joining nodes
   hosts: control_plane
   gather_facts: false
   any_errors_fatal: true
-  roles:
-    - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: published}
+  tasks:
+    - name: Stage published
+      ansible.builtin.import_role: *stage
+      vars: {rotate_ca_stage: published}
 
 - name: CAs - sign with the new ones
   hosts: control_plane
   gather_facts: false
   serial: 1
   any_errors_fatal: true
-  roles:
-    - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: signed}
+  tasks:
+    - name: Stage signed
+      ansible.builtin.import_role: *stage
+      vars: {rotate_ca_stage: signed}
 
 - name: CAs - check whether the cluster signs the kubelets' serving certificates
   hosts: control_plane:workers
@@ -74,31 +85,42 @@
   gather_facts: false
   serial: *one_control_plane
   any_errors_fatal: true
-  roles:
-    - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: moved}
-    - {role: kubeops.cluster.kubelet_serving, when: __rotate_ca_now.going}
+  tasks:
+    - name: Stage moved
+      ansible.builtin.import_role: *stage
+      vars: {rotate_ca_stage: moved}
+
+    - name: Approve serving certificates
+      ansible.builtin.import_role: {name: kubeops.cluster.kubelet_serving}
+      when: __rotate_ca_now.going
 
 - name: CAs - remove the old ones from every node
   hosts: control_plane:workers
   gather_facts: false
   serial: *one_control_plane
   any_errors_fatal: true
-  roles:
-    - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: dropped}
+  tasks:
+    - name: Stage dropped
+      ansible.builtin.import_role: *stage
+      vars: {rotate_ca_stage: dropped}
 
 - name: CAs - publish only the new ones
   hosts: control_plane
   gather_facts: false
   any_errors_fatal: true
-  roles:
-    - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: withdrawn}
+  tasks:
+    - name: Stage withdrawn
+      ansible.builtin.import_role: *stage
+      vars: {rotate_ca_stage: withdrawn}
 
 - name: CAs - remove temporary files
   hosts: control_plane
   gather_facts: false
   any_errors_fatal: true
-  roles:
-    - {role: kubeops.cluster.rotate_ca, rotate_ca_stage: finished}
+  tasks:
+    - name: Stage finished
+      ansible.builtin.import_role: *stage
+      vars: {rotate_ca_stage: finished}
 
 - name: Unlock
   ansible.builtin.import_playbook: common/unlock.yml

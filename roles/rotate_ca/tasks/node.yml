@@ -4,4 +4,4 @@
 - name: "Stage {{ rotate_ca_stage }}"
   kubeops.cluster.node_step:
     function: certificates/rotate_ca.py:node_stage
-    inputs: {started: "{{ __rotate_ca_started }}"}
+    inputs: {started: "{{ __rotate_ca_started }}", seen: "{{ __rotate_ca_seen }}"}

@@ -8,11 +8,12 @@ from __future__ import annotations
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
+from ....module_utils._kube.static_pod import KUBERNETES
 from ....module_utils._operations.ca_rotation import model, report
 from ....module_utils._operations.ca_rotation.report import ORDER, PUBLISHED, WITHDRAWN
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
-from ..._run.maintenance import Disruption, DryRun, of_plan
+from ..._run.maintenance import WHOLE_NODE, Disruption, DryRun, of_plan
 from ..._run.step import Steps, on_demand
 from ..upgrade.upgrade import availability
 from ..windows.linux_only import refuse_windows
@@ -20,6 +21,8 @@ from ..windows.linux_only import refuse_windows
 # The controller's admin.conf must trust both CAs before the new one signs, and be reissued before the old one is
 # removed. Afterwards it trusts only the new CA.
 COPIED = (PUBLISHED, model.SIGNED, WITHDRAWN)
+# By stage, if one run replaces the CAs of the cluster and of etcd. Any other rotation needs a dry run to find out.
+RESTARTED = {model.TRUSTED: WHOLE_NODE, model.SIGNED: KUBERNETES, model.DROPPED: WHOLE_NODE}
 
 
 def start(host: Host, *, found: PerHost) -> dict[str, Any]:
@@ -77,10 +80,15 @@ def node_stage(host: Host, *, started: Result) -> dict[str, Any]:
     return {**chosen, **{name: host[f"rotate_ca_{name}"] for name in same}}
 
 
-def disruption(host: Host, dry_run: DryRun) -> Disruption | None:
-    """Stages that restart etcd or the API server."""
-    restarts = host["rotate_ca_stage"] in (model.TRUSTED, model.SWITCHED, model.SIGNED, model.DROPPED)
-    return of_plan(dry_run()) if restarts and host.name in host.group("control_plane") else None
+def disruption(host: Host, dry_run: DryRun, *, seen: Result) -> Disruption | None:
+    """Stages that restart etcd or the API server. seen: the node before the first stage of this run."""
+    name = host["rotate_ca_stage"]
+    if name not in (*RESTARTED, model.SWITCHED) or host.name not in host.group("control_plane"):
+        return None
+    untouched = {one["name"] for one in seen.get("authorities", ()) if one["reached"] == model.NOTHING}
+    if name in RESTARTED and untouched >= {model.CLUSTER, model.ETCD}:
+        return Disruption(RESTARTED[name])
+    return of_plan(dry_run())
 
 
 def clients(host: Host, *, probe: Result) -> dict[str, str]:

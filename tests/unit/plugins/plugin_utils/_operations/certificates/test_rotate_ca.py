@@ -5,6 +5,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.ca_rotation import model
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.ca_rotation.report import ORDER
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates import rotate_ca
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
@@ -45,3 +47,20 @@ def test_tokens_are_checked_once_before_the_old_key_is_dropped() -> None:
     assert stages("tokens", "cp1", ("sa",)) == ["dropped"]
     assert stages("tokens", "cp2", ("sa",)) == stages("tokens", "cp1") == []
     assert stages("tokens", "cp1", ("sa",), rotate_ca_until="moved") == []
+
+
+@pytest.mark.parametrize(
+    ("stage", "reached", "first"),
+    [
+        ("trusted", {model.CLUSTER: model.NOTHING, model.ETCD: model.NOTHING}, "etcd"),
+        ("signed", {model.CLUSTER: model.NOTHING, model.ETCD: model.NOTHING}, "kube-apiserver"),
+        ("switched", {model.CLUSTER: model.NOTHING, model.ETCD: model.NOTHING}, None),
+        ("trusted", {model.CLUSTER: model.TRUSTED, model.ETCD: model.NOTHING}, None),
+        ("dropped", {model.CLUSTER: model.NOTHING}, None),
+    ],
+)
+def test_only_a_new_rotation_of_both_cas_needs_no_dry_run(stage, reached, first):
+    host = Host({"inventory_hostname": "cp1", "groups": {"control_plane": ["cp1"]}, "rotate_ca_stage": stage})
+    seen = {"authorities": [{"name": name, "reached": level} for name, level in reached.items()]}
+    found = rotate_ca.disruption(host, lambda: {"plan": []}, seen=seen)
+    assert (found and found.components[0]) == first
