@@ -155,6 +155,7 @@ class Case:
         for component in NEEDS:
             if own := [one for one in self.differences if one.component == component]:
                 symptoms = [one for one in self.symptoms(component) if not one.rule.startswith("unhealthy.")]
+                symptoms = [*self._missing_image(component), *symptoms]
                 lines = [self.node.quote(one.path, _describe(one)) for one in own]
                 lines += [line for one in symptoms[:1] for line in one.evidence[:2]]
                 if working := component in self.node.survey["failing"] and peers.healthy(
@@ -168,6 +169,11 @@ class Case:
                 yield Cause(
                     rule, (self.node.host,), what, tuple(lines), self._fix(own), certainty, f"files.{component}"
                 )
+
+    def _missing_image(self, component: str) -> list[Cause]:
+        """The findings that this component's static pod waits for its image."""
+        pod = f"{component}-"
+        return [one for one in self.findings if one.kind == "start.image" and pod in "".join(one.evidence)]
 
     def _fix(self, own: Sequence[Difference]) -> Fix:
         if own[0] not in self.repairable:
