@@ -208,16 +208,18 @@ from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._host.hardening.probe import recorded
 from ..module_utils._host.hardening.profiles import CIS
+from ..module_utils._kube.api import admin, object_path
 from ..module_utils._kubeadm import (
     act,
     argspec,
+    command,
     config,
     encryption,
     first_member,
+    generate,
     journal,
     plan,
     probe,
-    reconfigure,
     safety,
 )
 from ..module_utils._kubeadm.confirmation import require_confirmation
@@ -283,8 +285,18 @@ def _act(
         remaining, done, warnings = first_member.prepare(runner, documents)
         phases += done
     phases += act.init(runner, remaining)
-    reconfigure.share_kubelet_config(runner, documents)
+    _share_kubelet_config(runner, documents)
     return {"phases": act.describe(phases), "kubernetes": act.verify(runner, "control_plane"), "warnings": warnings}
+
+
+def _share_kubelet_config(runner: Runner, documents: first_member.Documents) -> None:
+    """Remove this host's resolvConf from the kubelet configuration for joining nodes."""
+    with admin() as api:
+        stored = api.get(object_path("configmaps", "kubelet-config", "kube-system")) or {}
+    live = {"kubelet-config": stored.get("data", {})}
+    if generate.shared(live, documents) != live:
+        with command.config_file(config.dump(documents)) as path:
+            command.run(runner, ["init", "phase", "upload-config", "kubelet", "--config", path], act.TIMEOUT_SECONDS)
 
 
 if __name__ == "__main__":

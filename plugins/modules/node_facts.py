@@ -43,6 +43,7 @@ options:
       - automation
       - proxy
       - selinux
+      - has_backups
       - swap
       - kernel_modules
       - missing_kernel_modules
@@ -180,6 +181,10 @@ ansible_facts:
           returned: always
         selinux:
           description: Whether SELinux is enabled, in any mode.
+          type: bool
+          returned: always
+        has_backups:
+          description: Whether the collection has ever kept a copy of a file that it replaced on this host.
           type: bool
           returned: always
         python:

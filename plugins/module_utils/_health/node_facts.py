@@ -318,6 +318,7 @@ SECTIONS: Mapping[str, Section] = {
     "automation": _automation,
     "proxy": _proxy,
     "selinux": lambda runner: selinux.enforcing() is not None,
+    "has_backups": lambda _runner: Path(paths.BACKUPS).exists(),
     "swap": _swap,
     "kernel_modules": _kernel_modules,
     "missing_kernel_modules": lambda runner: kernel.unavailable(MODULES),

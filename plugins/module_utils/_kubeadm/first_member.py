@@ -12,6 +12,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from .._core import files, paths, workdir
@@ -23,7 +24,7 @@ from . import act, command, config, generate, journal, output, plan, probe, stat
 from .act import WORK_PREFIX
 
 MANIFEST = f"{paths.MANIFESTS}/etcd.yaml"
-PHASES = ("preflight", "etcd")
+PHASES = ("preflight", "etcd", "certs")
 # What a new member stores, or derives its IDs from.
 IDENTITY = ("name", "initial-cluster", "initial-cluster-token", "initial-advertise-peer-urls", "advertise-client-urls")
 # With these, the flags do not say where the data is, who owns it, or how the cluster is formed.
@@ -43,13 +44,19 @@ def prepare(runner: Runner, documents: Documents) -> tuple[Documents, list[outpu
         # It also pulls the image, and requires an empty data directory.
         phases = command.run(runner, ["init", "phase", "preflight", "--config", path], act.TIMEOUT_SECONDS)
         phases += command.run(runner, ["init", "phase", "etcd", "local", "--config", path], act.TIMEOUT_SECONDS)
-    warnings = []
+        with ThreadPoolExecutor(max_workers=1) as pool:
+            warnings = pool.submit(_settle_or_warn, runner)  # it needs no certificate
+            phases += command.run(runner, ["init", "phase", "certs", "all", "--config", path], act.TIMEOUT_SECONDS)
+    return _without(documents, PHASES), phases, warnings.result()
+
+
+def _settle_or_warn(runner: Runner) -> list[str]:
     try:
         _settle(runner, files.read_text(MANIFEST) or "")
     except (KubeopsError, OSError) as error:
         reason = error.what if isinstance(error, KubeopsError) else error
-        warnings.append(f"etcd's data could not be created in advance, so this member restarts once later: {reason}")
-    return _without(documents, PHASES), phases, warnings
+        return [f"etcd's data could not be created in advance, so this member restarts once later: {reason}"]
+    return []
 
 
 def resume(runner: Runner, documents: Documents) -> Documents:

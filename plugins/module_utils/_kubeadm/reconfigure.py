@@ -216,15 +216,6 @@ def revive(runner: Runner, planned: Plan) -> None:
     component.StaticPod(runner, API_SERVER).require_healthy()
 
 
-def share_kubelet_config(runner: Runner, documents: Sequence[config.Document]) -> None:
-    """After kubeadm init: remove this host's resolvConf from the kubelet configuration for joining nodes."""
-    with admin() as api:
-        live = {"kubelet-config": _config_map(api, "kubelet-config")}
-    if generate.shared(live, documents) != live:
-        with command.config_file(config.dump(documents)) as path:
-            command.run(runner, ["init", "phase", "upload-config", "kubelet", "--config", path], PHASE_TIMEOUT)
-
-
 def _config_maps(runner: Runner, steps: Sequence[Step], documents: Sequence[config.Document]) -> None:
     by_name = {step.data["name"]: step for step in steps}
     if by_name.keys() & {"kubeadm-config", "kubelet-config"}:

@@ -55,6 +55,7 @@
   vars:
     __control_plane_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
   when: inventory_hostname == __control_plane.init_host
+  register: __control_plane_init
   any_errors_fatal: true
 
 - name: Start the DNS cache before kubelets use it

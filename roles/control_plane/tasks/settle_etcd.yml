@@ -8,4 +8,5 @@
   any_errors_fatal: true
   when:
     - inventory_hostname == __control_plane_turn
+    - not __control_plane_init.kubernetes.etcd_settled | default(false)
     - ansible_facts.kubeops_node.kubernetes.state == 'complete' or not ansible_check_mode

@@ -7,4 +7,6 @@
     data_dirs: "{{ __old_copies_options.data_dirs }}"
   vars:
     __old_copies_options: "{{ lookup('kubeops.cluster.module_options', 'create/old_copies.py:copies') }}"
-  when: inventory_hostname not in groups['windows_workers'] | default([])
+  when:
+    - inventory_hostname not in groups['windows_workers'] | default([])
+    - __old_copies_options | length > 0

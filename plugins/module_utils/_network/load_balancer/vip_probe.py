@@ -17,7 +17,7 @@ from .. import neighbors
 
 VRRP_PROTOCOL = 112
 VRRP_HEADER_BYTES = 8
-LISTEN_SECONDS = 0.5
+LISTEN_SECONDS = 0.2
 
 
 @dataclass(frozen=True)
@@ -45,19 +45,23 @@ def observe(runner: Runner, address: str, election_seconds: float = 0.0) -> Seen
     try:
         if not election_seconds:
             return _probe(runner, address)
-        return clock.watch(lambda: _election(runner, address), lambda seen: seen.elected, election_seconds, 0.0)
+        family = socket.AF_INET6 if ":" in address else socket.AF_INET
+        # Open all the time, because an advertisement comes only once in each interval.
+        with socket.socket(family, socket.SOCK_RAW, VRRP_PROTOCOL) as raw:
+            return clock.watch(
+                lambda: _election(runner, address, raw), lambda seen: seen.elected, election_seconds, 0.0
+            )
     except OSError as error:
         return Seen(detail=str(error))
 
 
-def _election(runner: Runner, address: str) -> Seen:
-    """Listen during the probe, too: an advertisement comes only once in each interval."""
-    packed = ip_address(address).packed
-    with socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, socket.SOCK_RAW, VRRP_PROTOCOL) as raw:
-        seen = _probe(runner, address)
-        packets = () if seen.elected else neighbors.received([raw], LISTEN_SECONDS)
-        senders = (str(sender[0]) for packet, sender in packets if advertises(packet, packed))
-        return replace(seen, advertised_by=next(senders, ""))
+def _election(runner: Runner, address: str, raw: socket.socket) -> Seen:
+    """The probe is slow, so it starts only when there is a holder."""
+    packets, packed = neighbors.received([raw], LISTEN_SECONDS), ip_address(address).packed
+    senders = [str(sender[0]) for packet, sender in packets if advertises(packet, packed)]
+    if not senders and not _holds(_interfaces(runner), address):
+        return Seen()
+    return replace(_probe(runner, address), advertised_by=senders[-1] if senders else "")
 
 
 def advertises(packet: bytes, address: bytes) -> bool:
