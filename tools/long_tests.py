@@ -34,8 +34,8 @@ KEEP = "KUBEOPS_E2E_KEEP"
 SHARING = tuple(
     f"tests/e2e/test_{name}.py"
     for name in (
-        "etcd_backup", "plan_upgrade", "drain", "drills", "charts", "access", "ca_rotation", "key_rotation", "changes",
-        "check_cluster", "job_templates", "outage", "outages",
+        "etcd_backup", "plan_upgrade", "drain", "certificate_renewal", "drills", "charts", "access", "ca_rotation",
+        "key_rotation", "changes", "check_cluster", "job_templates", "outage", "outages",
     )
 )  # fmt: skip
 

@@ -40,8 +40,7 @@ ORDER = (
     "test_plan_upgrade",
     "test_drain",
     "test_cni_manifests",
-    "test_certificates",
-    "test_upgrade_cluster",
+    "test_certificate_renewal",
     "test_drills",
     "test_addons",
     "test_charts",
@@ -56,7 +55,6 @@ ORDER = (
     "test_diagnose",
     "test_outage",
     "test_outages",
-    "test_restore_and_removal",
 )
 
 

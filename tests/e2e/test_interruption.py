@@ -14,6 +14,12 @@ from .kills import killed_and_completed
 
 NAMES = ("cp1", "cp2", "cp3", "w1", "w2")
 THREE_CONTROL_PLANES = "cp1:control_plane,cp2:control_plane,cp3:control_plane"
+# The interrupted node -> its cluster. cp2 must not bootstrap a cluster in place of cp1, and cp3 waits for cp2.
+LAYOUTS = {
+    "cp1": "cp1:control_plane,cp2:control_plane,w1:workers",
+    "cp2": THREE_CONTROL_PLANES,
+    "w1": "cp1:control_plane,w1:workers",
+}
 
 
 @pytest.fixture
@@ -21,6 +27,10 @@ def bare(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iter
     yield lambda nodes=FIVE_NODES: make_cluster(own_lab("killed"), version, nodes)
     if not KEEP:
         Cluster(own_lab("killed"), version).remove()
+
+
+def names_in(layout: str) -> list[str]:
+    return [node.partition(":")[0] for node in layout.split(",")]
 
 
 def converge(cluster: Cluster, way_out: str = "reset") -> int:
@@ -80,12 +90,12 @@ def test_controller_killed_while_kubeadm_works(
     bare: Callable[..., Cluster], node: str, phase: str, environment: dict[str, str]
 ) -> None:
     """kubeadm continues without its controller. The next run waits for it, and needs no extra variable."""
-    cluster = bare()
+    cluster = bare(LAYOUTS[node])
     cluster.extra_environment.update(environment)
     assert cluster.run_killed_when(lambda: kubeadm_works(cluster, node, phase)) is None
     run = cluster.run()
     assert run.rc == 0, run.tail()
-    cluster.assert_healthy(NAMES)
+    cluster.assert_healthy(names_in(LAYOUTS[node]))
     assert cluster.run().changed_hosts == {}
 
 
@@ -96,26 +106,18 @@ def kill_kubeadm(cluster: Cluster, node: str, phase: str) -> None:
 
 
 @FULL_ONLY
-@pytest.mark.parametrize(
-    ("node", "phase", "way_out"),
-    [
-        ("cp1", "init", "reset"),
-        ("cp1", "init", "resume"),
-        ("cp2", "join", "reset"),
-        ("cp2", "join", "resume"),
-        ("w1", "join", "reset"),
-    ],
-)
-def test_kubeadm_killed(bare: Callable[..., Cluster], node: str, phase: str, way_out: str) -> None:
-    cluster = bare()
+@pytest.mark.parametrize(("node", "phase"), [("cp1", "init"), ("cp2", "join"), ("w1", "join")])
+def test_kubeadm_killed(bare: Callable[..., Cluster], node: str, phase: str) -> None:
+    """The kill comes early, so the next run usually needs no kubeops_on_partial. The next test covers its values."""
+    cluster = bare(LAYOUTS[node])
     first: list[int] = []
     thread = threading.Thread(target=lambda: first.append(cluster.run().rc))
     thread.start()
     kill_kubeadm(cluster, node, phase)
     thread.join()
     assert first and first[0] != 0, "a run whose kubeadm was killed must not report success"
-    converge(cluster, way_out)
-    cluster.assert_healthy(NAMES)
+    converge(cluster)
+    cluster.assert_healthy(names_in(LAYOUTS[node]))
     assert cluster.run().changed_hosts == {}
 
 

@@ -38,6 +38,7 @@ from .background import in_background
 from .cluster import BUNDLE, FULL_ONLY, Cluster, PlaybookRun, Probe
 from .conftest import bundle_versions, own_lab, pod_network, wanted_versions
 from .storage_operator import StorageOperator
+from .test_remove_node import assert_control_planes
 
 pytestmark = FULL_ONLY
 
@@ -413,6 +414,13 @@ class TestOperatorDrainsOnTheSecondVersion(TestOperatorDrains):
     """The same tests."""
 
 
-def test_removal_of_a_control_plane(cluster: Cluster, served: Served) -> None:
-    served("remove_node", **CONFIRMED, node="cp3")
-    assert set(cluster.nodes()) == {"cp1", "cp2", "w1"}
+def test_removal_of_a_control_plane_and_a_worker(cluster: Cluster, served: Served) -> None:
+    """w2 joins for this test, because w1 runs the clients."""
+    cluster.up(f"{NODES},w2:workers")
+    joined = cluster.run(playbook="add_nodes", extra={"node": "w2"})
+    assert joined.rc == 0 and "w2" in cluster.nodes(), joined.tail()
+    run = served("remove_node", **CONFIRMED, node="cp3,w2")
+    assert "requests of pods may fail" not in run.output
+    assert_control_planes(cluster, "cp1", "cp2", gone="cp3")
+    for node in ("cp3", "w2"):
+        assert cluster.sh(node, "pgrep -x 'kubelet|etcd'; ls /etc/kubernetes/*.conf", check=False) == "", node

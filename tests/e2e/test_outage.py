@@ -33,6 +33,21 @@ def wait_until_answered(probe: Probe, seconds: float = 60) -> float:
 
 
 @FULL_ONLY
+def test_an_api_server_ends_within_seconds(cluster: Cluster) -> None:
+    """Clients that watch would keep it until it is killed after 30 s; those of the endpoint miss nothing."""
+    old = cluster.sh("cp2", "pgrep -x kube-apiserver").strip()
+    with endpoint(cluster).running() as probe:
+        started = time.monotonic()
+        cluster.sh("cp2", f"kill -TERM {old}; while kill -0 {old} 2>/dev/null; do sleep 0.1; done")
+        took = time.monotonic() - started
+        wait_until_ready(cluster, "cp2", via="cp1")
+    print(f"the API server ended after {took:.1f} s; {len(probe.failures)} of {probe.requests} requests failed")
+    assert took < 15
+    # One of two in a row is an answer that asks to try again, which clients of Kubernetes do by themselves.
+    assert probe.failed_in_a_row < 3, probe.failures
+
+
+@FULL_ONLY
 @pytest.mark.parametrize("victim", CONTROL_PLANES)
 def test_one_control_plane_down(cluster: Cluster, victim: str) -> None:
     alive = next(name for name in CONTROL_PLANES if name != victim)

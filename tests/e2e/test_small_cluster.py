@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One control plane and one worker: created by a run that was killed, upgraded, repaired and restored.
 
-The long tests of interruptions and upgrades have five nodes: test_interruption.py, test_upgrade_*.py.
+The long tests of interruptions and upgrades have up to five nodes: test_interruption.py, test_upgrade_*.py.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from .secrets_watch import SecretsWatch, leaks
 from .test_approval import assert_refused, signed
 from .test_changes import assert_immutable_settings_are_refused
 from .test_create_cluster import SECRET_FILES, assert_no_join_credentials, assert_no_key_is_exposed, check_bare_nodes
-from .test_restore_and_removal import back_up_and_restore
+from .test_remove_node import CONFIRMED
 
 NAMES = ("cp1", "w1")
 # It runs on the control plane while the only worker is drained.
@@ -115,7 +115,17 @@ def test_the_printed_command_repairs_a_full_etcd(small: Cluster, tmp_path: Path)
 
 
 def test_a_restore_brings_back_the_state_of_the_snapshot(small: Cluster, tmp_path: Path) -> None:
-    back_up_and_restore(small, tmp_path, NAMES)
+    small.kubectl("cp1", "create configmap before-the-snapshot")
+    run = small.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path)})
+    assert run.rc == 0, run.tail()
+    small.kubectl("cp1", "delete configmap before-the-snapshot")
+    small.kubectl("cp1", "create configmap after-the-snapshot")
+    (snapshot,) = tmp_path.glob("*.db")
+    run = small.run(playbook="restore_etcd", extra={"etcd_restore_snapshot": str(snapshot), **CONFIRMED})
+    assert run.rc == 0, run.tail()
+    found = small.kubectl("cp1", "get configmaps -o name").split()
+    assert "configmap/before-the-snapshot" in found and "configmap/after-the-snapshot" not in found
+    small.assert_healthy(NAMES)
 
 
 @FULL_ONLY

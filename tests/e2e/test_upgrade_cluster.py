@@ -13,7 +13,6 @@ import os
 import re
 import subprocess
 import sys
-import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -24,7 +23,7 @@ from .cluster import BUNDLE, FIVE_NODES, FULL_ONLY, REPO, Cluster, PlaybookRun, 
 from .conftest import bundle_versions, own_lab
 from .pods_view import import_image
 from .replicas import Replicas, deployment
-from .test_outage import CONTROL_PLANES, endpoint, wait_until_ready
+from .test_outage import CONTROL_PLANES
 
 NAMES = ("cp1", "cp2", "cp3", "w1", "w2")
 LAB = own_lab("upgrade")
@@ -60,27 +59,12 @@ WORKLOADS = f"{WORKLOAD}{BUDGET}---{WORKLOAD.replace('web', 'unguarded')}"
 
 
 @FULL_ONLY
-def test_nothing_to_do(cluster: Cluster) -> None:
+def test_nothing_to_do(old: Cluster) -> None:
     """On a cluster that has the version: a plan, and not one change."""
-    run = cluster.run(playbook="upgrade_cluster")
+    run = old.run(playbook="upgrade_cluster")
     assert run.rc == 0, run.tail()
     assert run.changed_hosts == {}, run.changed_tasks
     assert "Nothing to do." in run.output
-
-
-@FULL_ONLY
-def test_an_api_server_ends_within_seconds(cluster: Cluster) -> None:
-    """Clients that watch would keep it until it is killed after 30 s; those of the endpoint miss nothing."""
-    old = cluster.sh("cp2", "pgrep -x kube-apiserver").strip()
-    with endpoint(cluster).running() as probe:
-        started = time.monotonic()
-        cluster.sh("cp2", f"kill -TERM {old}; while kill -0 {old} 2>/dev/null; do sleep 0.1; done")
-        took = time.monotonic() - started
-        wait_until_ready(cluster, "cp2", via="cp1")
-    print(f"the API server ended after {took:.1f} s; {len(probe.failures)} of {probe.requests} requests failed")
-    assert took < 15
-    # One of two in a row is an answer that asks to try again, which clients of Kubernetes do by themselves.
-    assert probe.failed_in_a_row < 3, probe.failures
 
 
 def holders(cluster: Cluster, state: str) -> list[str]:
@@ -93,14 +77,14 @@ def holders(cluster: Cluster, state: str) -> list[str]:
 
 
 @FULL_ONLY
-def test_of_runs_that_come_at_the_same_time_one_gets_the_cluster(cluster: Cluster) -> None:
+def test_of_runs_that_come_at_the_same_time_one_gets_the_cluster(old: Cluster) -> None:
     lease = "-n kube-system get lease kubeops-api-probe --ignore-not-found -o jsonpath={.spec.holderIdentity}"
     for __ in range(3):
-        first = holders(cluster, "held")
-        assert len(first) == 1 and cluster.kubectl("cp1", lease) == first[0], first
-        assert holders(cluster, "held") == first, "it is taken"
-        holders(cluster, "stopped")
-        assert cluster.kubectl("cp1", lease) == ""
+        first = holders(old, "held")
+        assert len(first) == 1 and old.kubectl("cp1", lease) == first[0], first
+        assert holders(old, "held") == first, "it is taken"
+        holders(old, "stopped")
+        assert old.kubectl("cp1", lease) == ""
 
 
 def start_version() -> str:
