@@ -50,11 +50,6 @@ class OnDisk:
     damage: str = ""
     has_leader: bool | None = None
 
-    @property
-    def likely_voters(self) -> int:
-        """Up to 3.5.19, etcd does not persist a learner's promotion. By default, it allows only one learner."""
-        return max(self.voters, len(self.members) - 1)
-
     def as_dict(self) -> dict[str, Any]:
         """Return plain data for results."""
         return asdict(self)

@@ -34,6 +34,14 @@ def outnumbered(members: Sequence[Member], known: int) -> bool:
     return len(_voters(members)) < quorum(known)
 
 
+def likely_voters(voters: int, members: int) -> int:
+    """Return the voters of a cluster by the counts in a database.
+
+    Up to 3.5.19, etcd does not persist a learner's promotion. At most one member is a learner (--max-learners).
+    """
+    return max(voters, members - 1)
+
+
 def voter_count(members: Sequence[Member]) -> int:
     """Return how many members have a vote."""
     return len(_voters(members))

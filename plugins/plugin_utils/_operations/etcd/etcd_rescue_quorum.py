@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Mapping
 from typing import Any
 
-from ....module_utils._etcd.quorum import quorum
+from ....module_utils._etcd.quorum import likely_voters, quorum
 
 
 def etcd_rescue_quorum(hosts: Iterable[Mapping[str, Any]]) -> dict[str, Any]:
@@ -16,7 +16,7 @@ def etcd_rescue_quorum(hosts: Iterable[Mapping[str, Any]]) -> dict[str, Any]:
     looked_at = list(hosts)
     views = {host["host"]: host["asked"] for host in looked_at if "quorum_lost" in (host.get("asked") or {})}
     disks = [host.get("disk") or {} for host in looked_at]
-    known = max((int(seen.get("voters", 0)) for seen in [*views.values(), *disks]), default=0)
+    known = max([0, *(int(view.get("voters", 0)) for view in views.values()), *map(_voters, disks)])
     led = [host for host, view in views.items() if not view["quorum_lost"] and int(view["voters"]) >= quorum(known)]
     unasked = {
         host["host"]: str((host.get("asked") or {}).get("msg", "it was not queried"))
@@ -29,10 +29,13 @@ def etcd_rescue_quorum(hosts: Iterable[Mapping[str, Any]]) -> dict[str, Any]:
 
 
 def _elsewhere(seen: Mapping[str, Any], here: Container[str]) -> list[str]:
-    """Return the members on other hosts, if they could form a quorum. At most one is a learner (--max-learners)."""
-    listed = seen.get("members", [])
-    others = [name for name in listed if name not in here]
-    return others if len(others) >= quorum(max(int(seen.get("voters", 0)), len(listed) - 1)) else []
+    """Return the members on other hosts, if they could form a quorum."""
+    others = [name for name in seen.get("members", []) if name not in here]
+    return others if len(others) >= quorum(_voters(seen)) else []
+
+
+def _voters(seen: Mapping[str, Any]) -> int:
+    return likely_voters(int(seen.get("voters", 0)), len(seen.get("members", [])))
 
 
 def _may_be_led(disk: Mapping[str, Any]) -> bool:

@@ -29,6 +29,10 @@ def host(name: str, voters: int = 3, *, lost: bool | None = None, disk: int = 0)
         pytest.param([host("a", 2, lost=False), host("b", 2, lost=False), host("c", disk=3)], "ab", "ab",
                      id="c was removed"),
         pytest.param([host("a", 1, lost=False), {"host": "b"}], "a", "a", id="the only one so far"),
+        pytest.param([host("a", 1, lost=False), {"host": "b", "disk": {"voters": 1, "members": [*"abc"]}}], "a", "",
+                     id="a began anew, and b did not persist promotions"),
+        pytest.param([host("a", 1, lost=False), {"host": "b", "disk": {"voters": 1, "members": [*"ab"]}}], "a", "a",
+                     id="b is a learner"),
         pytest.param([{"host": "a"}], "", "", id="nothing is known"),
     ],
 )  # fmt: skip

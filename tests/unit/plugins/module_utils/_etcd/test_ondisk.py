@@ -95,8 +95,3 @@ def test_a_future_dated_snapshot_is_not_the_newest(
     assert [described["path"].split("-")[-2][:8] for described in ([found] if found else [])] == [newest] * bool(newest)
     assert [described["path"].split("-")[-2][:8] for described in late] == postdated
     assert all(described["postdated"] for described in late)
-
-
-@pytest.mark.parametrize(("voters", "members", "likely"), [(0, "", 0), (3, "abc", 3), (1, "ab", 1), (1, "abc", 2)])
-def test_promotions_that_old_etcd_did_not_persist_are_counted(voters, members, likely):
-    assert ondisk.OnDisk(True, voters=voters, members=tuple(members)).likely_voters == likely
