@@ -19,7 +19,7 @@ bugfixes:
   - >-
     Checks no longer leave directories of kubeadm's dry runs in ``/etc/kubernetes/tmp``. You can delete the existing
     ``kubeadm-*-dryrun*``.
-  - A comment or reordered flags in a static pod manifest no longer block an upgrade.
+  - Comment lines in a static pod manifest no longer block an upgrade.
   - Nodes - ``node_prep_hosts_entries`` survive a boot with cloud-init's ``manage_etc_hosts``. With SELinux, an external
     etcd leaves the domain ``init_t`` at its next start.
   - create_cluster, upgrade_cluster - without a bundle, pull the etcd and CoreDNS images that ``kubeops_kubeadm_extra``

@@ -19,7 +19,7 @@ from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._host import duplicate_manifests
 from ..._kube import kubeconfig, static_pod
-from ..._kubeadm import by_hand, drift, generate, kubelet_drain, kubelet_settings, state, upgrade_trial
+from ..._kubeadm import drift, generate, kubelet_drain, kubelet_settings, state, upgrade_trial
 from ..._kubeadm.installation import environment_files
 from ..._pki import check, load
 from ..._version.version import numbers
@@ -298,15 +298,19 @@ def _as_linked(generated: str, live: str) -> str:
 
 
 def manifest_diffs(live: Mapping[str, str], generated: Sequence[Mapping[str, str]]) -> dict[str, str]:
-    """Return the diffs by component (pure)."""
+    """Return the diffs by component, without comment lines (pure). Other formatting counts: a trial edits the text."""
     found = {}
-    for name, text in live.items():
-        wanted = [
-            drift.with_initial_flags(one[name], text) if name == ETCD else one[name] for one in generated if name in one
-        ]
-        if text and not any(by_hand.same(text, one, by_hand.Settings()) for one in wanted):
+    for name, whole in live.items():
+        text = _without_comments(whole)
+        texts = [_without_comments(one[name]) for one in generated if name in one]
+        wanted = [drift.with_initial_flags(one, text) if name == ETCD else one for one in texts]
+        if text and text not in wanted:
             found[name] = _diff(name, text, wanted[0])
     return found
+
+
+def _without_comments(text: str) -> str:
+    return "".join(line for line in text.splitlines(keepends=True) if not line.lstrip().startswith("#"))
 
 
 def _diff(name: str, live: str, wanted: str) -> str:

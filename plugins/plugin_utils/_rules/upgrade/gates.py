@@ -353,7 +353,10 @@ def _drift(seen: Seen) -> Iterator[Finding]:
             message = (
                 f"{component}.yaml differs from what kubeadm generates; the upgrade would overwrite it (see the diff)"
             )
-            fix = "move the change into the inventory, as a setting or a kubeadm patch, and run create_cluster.yml"
+            fix = (
+                "move the change into the inventory, as a setting or a kubeadm patch, and run create_cluster.yml. If "
+                "only the formatting or the order differs, undo that in the file"
+            )
             yield Finding("gate.drift", ERROR, message, fix, (name,))
         for reason in facts.get("kubelet_resets", ()):
             message = f"the kubelet would not start after the upgrade, because {reason}"

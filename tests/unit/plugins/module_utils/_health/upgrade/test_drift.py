@@ -51,7 +51,8 @@ def manifests(etcd: str, apiserver: str) -> dict[str, str]:
         (manifests("3.6.6", OLD), []),
         (manifests("3.6.6", NEW), []),
         (manifests("3.6.7", OLD), ["etcd"]),
-        (manifests("3.6.5", f"{OLD}\n# by hand"), ["kube-apiserver"]),
+        (manifests("3.6.5", f"{OLD}\nby: hand"), ["kube-apiserver"]),
+        (manifests("3.6.5\n  # by hand", f"{OLD}\n# by hand"), []),
         ({**manifests("3.6.5", OLD), "etcd": ""}, []),
     ],
 )
