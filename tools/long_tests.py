@@ -50,7 +50,7 @@ def parts() -> list[Suite]:
         for file in sorted((paths.ROOT / "tests" / folder).rglob("test_*.py")):
             name = str(file.relative_to(paths.ROOT))
             found.append(Suite(name, run_tests.run_pytest, (name,), limit=PART_LIMIT, uses_lab=True))
-    return sorted(found, key=lambda part: SHARING.index(part.name) if part.name in SHARING else -1)
+    return found
 
 
 def select(known: Sequence[Suite], words: Sequence[str]) -> list[Suite]:
@@ -68,7 +68,9 @@ def pending(chosen: Sequence[Suite], entries: dict[str, Entry], since: str | Non
 def run_parts(due: Sequence[Suite], record: Path, minutes: float) -> None:
     """Record each part as it ends. After so many minutes, no further part starts."""
     deadline = time.monotonic() + 60 * minutes
-    for shares, group in groupby(due, lambda part: part.name in SHARING):
+    sharing = () if os.environ.get(KEEP) else SHARING  # whoever keeps the labs also removes them
+    ordered = sorted(due, key=lambda part: sharing.index(part.name) if part.name in sharing else -1)
+    for shares, group in groupby(ordered, lambda part: part.name in sharing):
         with shared_cluster() if shares else nullcontext():
             for part in group:
                 if time.monotonic() >= deadline:
@@ -84,11 +86,11 @@ def run_parts(due: Sequence[Suite], record: Path, minutes: float) -> None:
 def shared_cluster() -> Iterator[None]:
     """The first part in the block creates the cluster, and the others use it."""
     remove_shared_cluster()  # of a killed run
-    before, os.environ[KEEP] = os.environ.get(KEEP, ""), "1"
+    os.environ[KEEP] = "1"
     try:
         yield
     finally:
-        os.environ[KEEP] = before
+        os.environ[KEEP] = ""
         remove_shared_cluster()
 
 
