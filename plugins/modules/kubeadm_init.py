@@ -25,6 +25,7 @@ options:
       - Start stacked etcd with flags that prevent it from bootstrapping a new cluster after a disk loss. Use it if more
         control plane nodes will join.
       - Needs C(ctr), C(docker) or C(podman) to read the etcd image. RV(kubernetes.etcd_settled) says whether it worked.
+      - Has no effect if any part of the phases C(preflight), C(certs) or C(etcd) is skipped.
     type: bool
     default: false
     version_added: 1.2.0

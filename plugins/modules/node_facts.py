@@ -184,7 +184,7 @@ ansible_facts:
           type: bool
           returned: always
         has_backups:
-          description: Whether the collection has ever kept a copy of a file that it replaced on this host.
+          description: Whether C(/var/lib/kubeops/backups) exists, where copies of replaced files are kept.
           type: bool
           returned: always
         python:

@@ -48,9 +48,10 @@ def observe(runner: Runner, address: str, election_seconds: float = 0.0) -> Seen
         family = socket.AF_INET6 if ":" in address else socket.AF_INET
         # Open all the time, because an advertisement comes only once in each interval.
         with socket.socket(family, socket.SOCK_RAW, VRRP_PROTOCOL) as raw:
-            return clock.watch(
+            found = clock.watch(
                 lambda: _election(runner, address, raw), lambda seen: seen.elected, election_seconds, 0.0
             )
+        return _probe(runner, address) if found == Seen() else found
     except OSError as error:
         return Seen(detail=str(error))
 

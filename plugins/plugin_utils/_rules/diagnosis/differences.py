@@ -172,7 +172,7 @@ class Case:
 
     def _missing_image(self, component: str) -> list[Cause]:
         """The findings that this component's static pod waits for its image."""
-        pod = f"{component}-"
+        pod = f"{component}-{self.node.name}"
         return [one for one in self.findings if one.kind == "start.image" and pod in "".join(one.evidence)]
 
     def _fix(self, own: Sequence[Difference]) -> Fix:
