@@ -237,11 +237,22 @@ class KubesprayCluster(ForeignCluster):
         self._edit("kube-proxy", "s#server:.*#server: https://127.0.0.1:6443#")
         self.kubectl("cp1", "-n kube-system delete pods -l k8s-app=kube-proxy")
         self._own_dns()
+        self._proxy_pod()
         for node in ("cp1", "cp2"):
             for kind, text in RENEWAL.items():
                 self._write(node, f"/etc/systemd/system/k8s-certs-renew.{kind}", text)
             self.sh(node, "systemctl daemon-reload; systemctl enable -q --now k8s-certs-renew.timer")
         self.kubectl("cp1", "-n kube-system rollout status daemonset kube-proxy --timeout=120s")
+
+    def _proxy_pod(self) -> None:
+        """Adoption recognizes Kubespray's proxy by its static pod. This one is idle, because haproxy does the work."""
+        image = self.sh("w1", "grep -o '[^\"]*/pause:[^\"]*' /etc/containerd/config.toml").strip()
+        metadata = {"name": "nginx-proxy", "namespace": "kube-system", "labels": {"k8s-app": "kube-nginx"}}
+        spec = {"hostNetwork": True, "containers": [{"name": "nginx-proxy", "image": image}]}
+        pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
+        self._write("w1", "/etc/kubernetes/manifests/nginx-proxy.yml", yaml.safe_dump(pod))
+        for state in ("create", "condition=Ready"):
+            self.kubectl("cp1", f"-n kube-system wait --for={state} pod/nginx-proxy-w1 --timeout=120s")
 
     def _own_dns(self) -> None:
         """CoreDNS is not kubeadm's, and its Service has another name and address."""

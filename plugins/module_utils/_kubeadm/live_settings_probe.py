@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -115,7 +116,19 @@ def _manual(
         ]
     except KubeopsError:
         return {}  # where kubeadm cannot read the cluster's configuration, kubeadm_reconfigure says why
-    return manual_settings(pods, generated, apiserver.version)
+    return manual_settings(_with_own_manifests(pods), generated, apiserver.version)
+
+
+def _with_own_manifests(pods: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
+    """Mirror pods lag behind an edit, so this node's are replaced with its files."""
+    found, node = {pod["metadata"]["name"]: pod for pod in pods}, own_node_name()
+    for name in generate.MANIFESTS:
+        with suppress(simple_yaml.NotRead, LookupError, TypeError):  # then the mirror pod is all there is
+            manifest: Any = simple_yaml.parse(files.read_text(f"{paths.MANIFESTS}/{name}.yaml") or "")
+            if manifest["spec"]["containers"][0]["image"] and by_hand.settings(manifest):
+                spec = {**manifest["spec"], "nodeName": node}
+                found[f"{name}-{node}"] = {"metadata": {"labels": {"component": name}}, "spec": spec}
+    return list(found.values())
 
 
 def manual_settings(
