@@ -13,6 +13,7 @@ import pytest
 from tests.e2e.cluster import FULL_ONLY
 from tests.windows import acl, machine, server, services
 from tests.windows.kubernetes import KUBELET_CERTIFICATE, certificate
+from tests.windows.machine import TEMPORARY
 from tests.windows.runs import ANSWERING, ANSWERS, Run, create, join_tokens
 
 UNFINISHED = {"nodes": {"cp1": "10.8.0.3", "win1": "192.0.2.31"}, "unfinished": ["win1"]}
@@ -72,6 +73,8 @@ def test_a_second_run_changes_nothing(node: server.Server) -> None:
 
 @FULL_ONLY
 def test_check_mode_shows_the_plan_and_changes_nothing(bare: server.Server) -> None:
+    with bare.opened() as seen:
+        seen.make_directory(TEMPORARY)  # where modules keep their own files
     with bare.opened() as seen:
         before = seen
     run = create(bare, "--check")
