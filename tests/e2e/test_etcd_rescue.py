@@ -259,7 +259,8 @@ def test_a_member_that_bootstrapped_a_new_cluster_is_no_quorum(stacked: Cluster,
     wait_for_voters(stacked, "cp1", 1)
     confirmed = {"kubeops_confirm": "kubernetes"}
     one = stacked.run(playbook="rescue_etcd", extra={**confirmed, "member": "cp2"})
-    assert one.rc != 0 and "it lists 1 of the 3 voters" in one.refusals, one.tail()
+    # On the disk of an etcd that does not persist promotions, only two members are known to vote.
+    assert one.rc != 0 and any(f"it lists 1 of the {count} voters" in one.refusals for count in (2, 3)), one.tail()
     assert not one.changed_hosts, one.changed_tasks
     run = stacked.run(playbook="rescue_etcd", extra={**confirmed, "etcd_rescue_directory": str(tmp_path)})
     assert run.rc == 0, run.tail()

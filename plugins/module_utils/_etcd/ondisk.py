@@ -14,7 +14,7 @@ from .._core import files
 from .._core.errors import KubeopsError
 from .._host import static_pods
 from .._kube import static_pod
-from . import identity, leader, restore_mark, snapshot, snapshot_store
+from . import identity, leader, quorum, restore_mark, snapshot, snapshot_store
 
 # Environment file of the unit that the etcd role installs.
 ENVIRONMENT = "/etc/etcd/etcd.env"
@@ -33,7 +33,8 @@ class OnDisk:
             etcd has not started since.
         restored_revision: after such a restore, the snapshot's revision, for comparison with other members; otherwise
             0.
-        voters: the number of voting members, according to the database. members: all member names.
+        voters: the number of voting members, according to the database.
+        members: their names, and those of learners. Up to 3.5.19, members that joined later may have none.
         has_leader: whether the running member has a leader; None if it is not running, not queried, or does not say.
     """
 
@@ -106,7 +107,7 @@ def observe(data_dir: str, *, identify: bool = True, metrics_url: str = "") -> O
         raft_index=contents.raft_index,
         served_revision=int(restored.get("above_revision", contents.revision)),
         restored_revision=int(restored.get("snapshot", {}).get("revision", 0)),
-        voters=contents.voters,
+        voters=quorum.likely_voters(contents.voters, len(contents.members)),
         members=tuple(filter(None, contents.members.values())),
     )
 

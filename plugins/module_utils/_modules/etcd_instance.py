@@ -13,7 +13,7 @@ from .._core.errors import KubeopsError
 from .._core.module_call import Call
 from .._core.plan import Plan
 from .._core.runner import Runner
-from .._etcd import ondisk, quorum, raft_snapshot
+from .._etcd import ondisk, raft_snapshot
 from .._etcd.access import CLIENT_PORT, PEER_PORT, url
 from .._etcd.argspec import CONNECTION
 from .._etcd.content import AGREES
@@ -156,8 +156,7 @@ def _wanted(params: dict[str, Any]) -> plan.Wanted:
 def _cluster(params: dict[str, Any]) -> probe.Cluster:
     urls = list(dict.fromkeys([*params["endpoints"], url(params["address"], params["client_port"])]))
     # The data to be discarded may be the cluster's last copy, if the responding member bootstrapped a new cluster.
-    disk = ondisk.observe(params["data_dir"], identify=False) if params["replace"] else None
-    on_disk = quorum.likely_voters(disk.voters, len(disk.members)) if disk else 0
+    on_disk = ondisk.observe(params["data_dir"], identify=False).voters if params["replace"] else 0
     return probe.Cluster(Gateway("", params["ca_file"], params["cert_file"], params["key_file"]), urls, on_disk)
 
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 from datetime import datetime, timezone
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import ondisk, snapshot_store
@@ -95,3 +96,13 @@ def test_a_future_dated_snapshot_is_not_the_newest(
     assert [described["path"].split("-")[-2][:8] for described in ([found] if found else [])] == [newest] * bool(newest)
     assert [described["path"].split("-")[-2][:8] for described in late] == postdated
     assert all(described["postdated"] for described in late)
+
+
+@pytest.mark.parametrize(("names", "voters"), [(["cp1"], 1), (["cp1", ""], 1), (["cp1", "", ""], 2)])
+def test_members_that_old_etcd_stores_as_unnamed_learners_are_counted(tmp_path, monkeypatch, names, voters):
+    """The last case is the disk of a kubeadm cluster of three members with etcd 3.5.16."""
+    (tmp_path / "member" / "snap").mkdir(parents=True)
+    (tmp_path / "member" / "snap" / "db").touch()
+    contents = SimpleNamespace(revision=9, raft_index=9, voters=1, members=dict(enumerate(names)))
+    monkeypatch.setattr(ondisk.snapshot, "pages", lambda _path, deep: contents)
+    assert ondisk.observe(str(tmp_path), identify=False).voters == voters
