@@ -20,6 +20,7 @@ bugfixes:
     Checks no longer leave directories of kubeadm's dry runs in ``/etc/kubernetes/tmp``. You can delete the existing
     ``kubeadm-*-dryrun*``.
   - create_cluster - refuses to drop manual edits of static pod manifests before it changes any node.
+  - create_cluster - ``kubeops_on_partial`` also works if ``kubeadm init`` died before it authorized ``admin.conf``.
   - Comment lines in a static pod manifest no longer block an upgrade.
   - Nodes - ``node_prep_hosts_entries`` survive a boot with cloud-init's ``manage_etc_hosts``. With SELinux, an external
     etcd leaves the domain ``init_t`` at its next start.

@@ -158,3 +158,18 @@ def test_five_control_planes_of_which_one_cannot_join(bare: Callable[..., Cluste
     cluster.sh("cp3", "rm /var/lib/etcd/in-the-way")
     assert converge(cluster) == 1
     cluster.assert_healthy(names)
+
+
+@FULL_ONLY
+@pytest.mark.parametrize("way_out", ["resume", "reset"])
+def test_init_killed_before_the_administrator_has_permissions(bare: Callable[..., Cluster], way_out: str) -> None:
+    """The kubelet starts the API server all the same, and that rejects admin.conf."""
+    cluster = bare("cp1:control_plane")
+    started = "timeout 10 bash -c 'until pgrep -x etcd; do sleep 0.05; done'"
+    kill = f"{started} && pkill -KILL -f {pattern('init')}"
+    cluster.run_killed_when(lambda: bool(cluster.sh("cp1", kill, check=False)))
+    request = "kubectl --kubeconfig /etc/kubernetes/admin.conf get"
+    cluster.sh("cp1", f"timeout 120 bash -c 'until {request} --raw /readyz; do sleep 1; done'")
+    assert "Forbidden" in cluster.sh("cp1", f"{request} nodes 2>&1", check=False)
+    follow_the_way_out(cluster, cluster.run(), way_out)
+    cluster.assert_healthy(["cp1"])

@@ -41,6 +41,8 @@ def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
     """
     with admin() as api:
         api.require_healthy()
+        if journal.unfinished():  # admin.conf may have no permissions yet
+            return {}
         texts = {name: _config_map(api, name) for name in ("kubeadm-config", "kubelet-config", "kube-proxy", "coredns")}
         items = api.items(object_path("nodes", ""))
         daemon_sets = api.items(DAEMON_SETS)
@@ -48,7 +50,7 @@ def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
         windows = windows_manifest.windows_nodes(items, api.items(windows_manifest.FLANNEL_PODS))
         flannel = _config_map(api, "kube-flannel-cfg", "kube-flannel")
         coredns = api.get(object_path("deployments", "coredns", NAMESPACE, "apps/v1"))
-    if journal.unfinished() or not texts["kubeadm-config"]:
+    if not texts["kubeadm-config"]:
         return {}
     nodes = [node_summary(item) for item in items]
     unknown: dict[str, Any] = {"ready": False, "runtime_version": ""}
