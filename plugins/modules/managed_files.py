@@ -19,6 +19,7 @@ description:
     fails with the end of the unit's journal.
   - A unit that is older than one of its files is restarted too. This completes a run that was interrupted between
     writing and restarting.
+  - A changed file in C(logind.conf.d) reloads logind.
 options:
   files:
     description: The files.

@@ -42,16 +42,6 @@
   vars:
     __node_prep_options: "{{ lookup('kubeops.cluster.module_options', 'create/service_policy.py:of_node') }}"
   when: __node_prep_options | length > 0
-  register: __node_prep_policy
-
-# Not a handler: the kubelet reads logind's limit only once, when it starts.
-- name: Reload logind  # noqa: no-handler
-  ansible.builtin.command:
-    argv: [systemctl, kill, --signal=HUP, systemd-logind]
-  changed_when: false
-  # logind may be missing, or not started yet.
-  failed_when: false
-  when: __node_prep_policy is changed
 
 - name: Install distribution packages
   kubeops.cluster.packages:

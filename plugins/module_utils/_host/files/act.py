@@ -63,6 +63,12 @@ def put_back(steps: Sequence[Step], observed: Mapping[str, FileState]) -> None:
             write_atomic(step.target, seen.content, seen.mode, owner=seen.uid, group=seen.gid)
 
 
+def reload_logind(runner: Runner, steps: Sequence[Step]) -> None:
+    """Make logind read a changed drop-in. Debian 12's unit has no ExecReload. It may be missing or stopped."""
+    if any(Path(step.target).parent.name == "logind.conf.d" for step in steps):
+        runner.run(["systemctl", "kill", "--signal=HUP", "systemd-logind"], check=False)
+
+
 def apply_units(runner: Runner, steps: Sequence[Step]) -> None:
     """Apply the unit steps, then check that the started and restarted units stay active."""
     # systemctl enable and disable already reload systemd, and each reload takes half a second.

@@ -92,6 +92,7 @@ class Transaction:
         try:
             requests = {request.path: request for request in self.files}
             self.backups = act.write_files(file_steps, requests, self.directory_mode)
+            act.reload_logind(self.runner, file_steps)
             act.apply_units(self.runner, unit_steps)
         except (KubeopsError, OSError) as error:
             raise self._taken_back(error, file_steps, unit_steps) from error

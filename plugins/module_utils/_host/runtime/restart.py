@@ -42,7 +42,8 @@ def restart(runner: Runner, target: Target) -> dict[str, float]:
     """Restart and wait; returns seconds until the sockets and the URL answered."""
     had_answered = bool(target.url) and url_answers(target.url)
     started = monotonic()
-    runner.run(["systemctl", "daemon-reload"])
+    if any(unit.need_daemon_reload or not unit.loaded for unit in read_units(runner, target.units).values()):
+        runner.run(["systemctl", "daemon-reload"])
     for unit in target.units:
         _restart_unit(runner, unit, target.timeout)
     for path in target.sockets:
