@@ -8,6 +8,7 @@
 #
 # Stages: 1 check and plan, 2 lock and validate, 3 prepare the hosts, 4 control plane, 5 workers, 6 cluster-wide
 # settings, 7 verify, 8 finish. The filter hosts_due leaves out the hosts for which the plan has nothing to do.
+# The plan also validates the arguments of the roles, so their imports need not.
 ---
 # Stage 1: check and plan. Nothing is changed.
 
@@ -97,10 +98,20 @@
 - name: Nodes - kernel, container runtime, Kubernetes packages
   hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('if_host_setup_changes') }}"
   gather_facts: false
-  roles:
-    - kubeops.cluster.node_prep
-    - kubeops.cluster.container_runtime
-    - kubeops.cluster.kubernetes_packages
+  tasks:
+    - name: Prepare the node
+      ansible.builtin.import_role: {name: kubeops.cluster.node_prep, rolespec_validate: false}
+
+    - name: Container runtime
+      ansible.builtin.import_role: {name: kubeops.cluster.container_runtime, rolespec_validate: false}
+
+    # keepalived then elects the holder of the virtual address while the packages are installed.
+    - name: Start the load balancers of a new cluster
+      ansible.builtin.include_role: {name: kubeops.cluster.load_balancer, tasks_from: configure}
+      when: inventory_hostname in __cluster_plan.new_balancers
+
+    - name: Kubernetes packages
+      ansible.builtin.import_role: {name: kubeops.cluster.kubernetes_packages, rolespec_validate: false}
 
 - name: External etcd - set up the members
   hosts: "{{ ['etcd'] | kubeops.cluster.hosts_due('always') }}"
@@ -128,6 +139,8 @@
        | kubeops.cluster.hosts_due('if_host_setup_changes')
        + ['control_plane', 'workers'] | kubeops.cluster.hosts_due('with_local_load_balancer') }}
   gather_facts: false
+  vars:
+    __load_balancer_configured: "{{ __cluster_plan.new_balancers }}"
   roles:
     - kubeops.cluster.load_balancer
 
@@ -153,8 +166,9 @@
   hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false
   vars: {__cluster_verify_follows: true}
-  roles:
-    - kubeops.cluster.control_plane
+  tasks:
+    - name: Control plane
+      ansible.builtin.import_role: {name: kubeops.cluster.control_plane, rolespec_validate: false}
 
 - name: Control plane - reconfigure etcd on the formerly single node
   hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('formerly_single_node') }}"
@@ -172,9 +186,10 @@
   hosts: "{{ ['workers'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false
   vars: {__cluster_verify_follows: true}
-  roles:
-    - kubeops.cluster.worker
   tasks:
+    - name: Worker
+      ansible.builtin.import_role: {name: kubeops.cluster.worker, rolespec_validate: false}
+
     - name: Use the local load balancer
       ansible.builtin.import_role: {name: kubeops.cluster.load_balancer, tasks_from: kubelet, rolespec_validate: false}
 
@@ -200,23 +215,26 @@
 - name: Kubelets - approve serving certificates
   hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
   gather_facts: false
-  roles:
-    - kubeops.cluster.kubelet_serving
+  tasks:
+    - name: Serving certificates
+      ansible.builtin.import_role: {name: kubeops.cluster.kubelet_serving, rolespec_validate: false}
 
 - name: Pod network
   hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
   gather_facts: false
-  roles:
-    - kubeops.cluster.cni
+  tasks:
+    - name: Pod network
+      ansible.builtin.import_role: {name: kubeops.cluster.cni, rolespec_validate: false}
 
 # Stage 7: verify.
 
 - name: Verify - check that the cluster matches the inventory
   hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
   gather_facts: false
-  roles:
-    - kubeops.cluster.cluster_verify
   tasks:
+    - name: Verify
+      ansible.builtin.import_role: {name: kubeops.cluster.cluster_verify, rolespec_validate: false}
+
     - name: Spread CoreDNS replicas onto the verified nodes
       kubeops.cluster.node_step: {function: "create/cluster.py:dns"}
       run_once: true
@@ -241,8 +259,9 @@
 - name: Old copies - remove expired copies of replaced files, keys and etcd data
   hosts: "{{ ['control_plane', 'workers', 'etcd'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false
-  roles:
-    - kubeops.cluster.old_copies
+  tasks:
+    - name: Old copies
+      ansible.builtin.import_role: {name: kubeops.cluster.old_copies, rolespec_validate: false}
 
 - name: Unlock
   ansible.builtin.import_playbook: common/unlock.yml

@@ -5,17 +5,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from ansible.plugins.action import ActionBase
 
 from ..plugin_utils._operations import cluster_parts
 from ..plugin_utils._operations.charts import cilium, cilium_rollout
+from ..plugin_utils._operations.create import load_balancer, virtual_address
 from ..plugin_utils._operations.nodes import add_nodes
 from ..plugin_utils._operations.registry import STEPS
 from ..plugin_utils._plan import decide
-from ..plugin_utils._run import host, observed
+from ..plugin_utils._run import host, observed, role_arguments
 from ..plugin_utils._run.control_plane import ControlPlanes
 
 COMPARE = "kubeops.cluster.node_compare"
@@ -45,6 +46,7 @@ class ActionModule(ActionBase):
             cluster = {**cluster, **cilium_rollout.compared(ControlPlanes(self, task_vars or {}), here)}
         beside = add_nodes.beside(here)
         plan = decide.decide(nodes, cluster, ROLES, add_nodes.changes(here, beside), add_nodes.drift(here))
+        invalid = role_arguments.refusals(hosts_of_roles(here, plan), self._templar, task_vars or {})
         return {
             **result,
             "changed": False,
@@ -52,7 +54,8 @@ class ActionModule(ActionBase):
             "due": list(plan.due),
             "setup": list(plan.setup),
             "whole": plan.whole,
-            "refusals": decide.refusals(nodes),
+            "refusals": [*invalid, *decide.refusals(nodes)],
+            "new_balancers": virtual_address.new_balancers(here),
             **beside,
         }
 
@@ -63,6 +66,26 @@ class ActionModule(ActionBase):
             return None
         __, answer = ControlPlanes(self, variables).run(COMPARE, {"parts": parts})
         return None if answer.get("failed") else answer["parts"]
+
+
+def hosts_of_roles(here: host.Host, plan: decide.Plan) -> dict[str, list[str]]:
+    """Where create_cluster will run each role. Ansible would validate its arguments after earlier roles' changes."""
+    if not plan.whole:
+        return {}
+
+    def among(names: Iterable[str], *groups: str) -> list[str]:
+        members = {name for group in groups for name in here.group(group)}
+        return [name for name in names if name in members]
+
+    linux = ("control_plane", "workers")
+    nodes = among(here["ansible_play_hosts"], *linux, host.WINDOWS)
+    return {
+        **dict.fromkeys(("node_prep", "container_runtime", "kubernetes_packages"), among(plan.setup, *linux)),
+        "load_balancer": [name for name in load_balancer.hosts(here) if name in plan.setup],
+        **{role: among(plan.due, group) for group, role in ROLE_OF.items()},
+        **dict.fromkeys(("kubelet_serving", "cni", "cluster_verify"), nodes),
+        "old_copies": among(plan.due, *linux, "etcd"),
+    }
 
 
 def nodes_of(here: host.Host, compared: str) -> Iterator[decide.Node]:

@@ -60,7 +60,9 @@ whole:
   returned: success
   type: bool
 refusals:
-  description: Settings that a node's kubelet or etcd rejects, or that need a drain which is not allowed.
+  description:
+    - Invalid arguments of the roles that will run.
+    - Settings that a node's kubelet or etcd rejects, or that need a drain which is not allowed.
   returned: success
   type: list
   elements: str
@@ -70,6 +72,12 @@ balancers:
   returned: success
   type: list
   elements: str
+new_balancers:
+  description: The control plane nodes of a new cluster, if they hold its virtual address.
+  returned: success
+  type: list
+  elements: str
+  version_added: 1.2.0
 alone:
   description: The formerly single control plane node, if it is outside the run and another one joins.
   returned: success

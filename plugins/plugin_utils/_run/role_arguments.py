@@ -8,37 +8,50 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-import yaml
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible.parsing.dataloader import DataLoader
 
 from ...module_utils._core.finding import some
+from .._inventory.extra_vars import role_options
 from . import observed
 from .host import ROLES
+
+FAILED = "Validation of arguments failed:"
 
 
 def validate(role: str, templar: Any, variables: Mapping[str, Any]) -> dict[str, Any]:
     """Return the task's result. variables: the task's, which include the role's defaults and the play's."""
-    specs = yaml.safe_load((ROLES / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))
-    spec = specs["argument_specs"]["main"]["options"]
+    wrong = _wrong(role, variables["ansible_play_batch"], templar, variables)
+    if not wrong:
+        return {"changed": False}
+    lines = [f"{error} ({some(hosts)})" for error, hosts in wrong.items()]
+    return {"failed": True, "msg": "\n".join([FAILED, *lines]), "argument_errors": [*wrong]}
+
+
+def refusals(hosts_of: Mapping[str, Iterable[str]], templar: Any, variables: Mapping[str, Any]) -> list[str]:
+    """What is wrong with the arguments of roles that run later, each on its hosts."""
+    found = (_wrong(role, hosts, templar, variables) for role, hosts in hosts_of.items())
+    return [f"{FAILED} {error} ({some(hosts)})." for wrong in found for error, hosts in wrong.items()]
+
+
+def _wrong(role: str, hosts: Iterable[str], templar: Any, variables: Mapping[str, Any]) -> dict[str, list[str]]:
+    """The hosts of each error in a value that the user has set. Preflight checks what the defaults refer to."""
+    spec = role_options(ROLES / role)
     wrong: dict[str, list[str]] = {}
     of_play = _outranking(role, spec, variables)
-    for host in variables["ansible_play_batch"]:
-        own = variables if host == variables["inventory_hostname"] else observed.raw(variables["hostvars"], host)
-        own = {**own, **of_play}
+    for host in hosts:
+        own = {**observed.raw(variables["hostvars"], host), **of_play}
         given = {name: own[name] for name in spec if name in own}
         if given:
             for error in errors(spec, given, templar.copy_with_new_env(available_variables={**variables, **own})):
                 wrong.setdefault(error, []).append(host)
-    if not wrong:
-        return {"changed": False}
-    lines = [f"{error} ({some(hosts)})" for error, hosts in wrong.items()]
-    return {"failed": True, "msg": "\n".join(["Validation of arguments failed:", *lines]), "argument_errors": [*wrong]}
+    return wrong
 
 
 def _outranking(role: str, names: Iterable[str], variables: Mapping[str, Any]) -> dict[str, Any]:
     """Values that come from neither the host nor the role's defaults. The play sets them, so every host has them."""
-    defaults = yaml.safe_load((ROLES / role / "defaults" / "main.yml").read_text(encoding="utf-8"))
+    defaults = DataLoader().load_from_file(str(ROLES / role / "defaults" / "main.yml"))
     below = {**defaults, **observed.raw(variables["hostvars"], variables["inventory_hostname"])}
     return {name: variables[name] for name in names if name in variables and variables[name] != below.get(name)}
 
@@ -49,4 +62,5 @@ def errors(spec: Mapping[str, Any], given: Mapping[str, Any], templar: Any) -> l
         values = templar.template(given)
     except AnsibleError as error:
         return [str(error)]
-    return list(ArgumentSpecValidator(spec).validate(values, validate_role_argument_spec=True).error_messages)
+    validator = ArgumentSpecValidator({name: spec[name] for name in given})
+    return list(validator.validate(values, validate_role_argument_spec=True).error_messages)

@@ -15,7 +15,7 @@ from ..._rules.preflight import rules_vip
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.step import Steps, on_demand
-from . import load_balancer
+from . import load_balancer, new_nodes
 
 # keepalived needs two successful health checks, and then three missed advertisements, before it takes the address.
 STARTUP_SECONDS = 20.0
@@ -33,6 +33,12 @@ def vip(host: Host) -> str:
 
 def _balancers(host: Host) -> dict[str, Mapping[str, Any]]:
     return {name: host.node_of(name) for name in load_balancer.hosts(host)}
+
+
+def new_balancers(host: Host) -> list[str]:
+    """Control plane nodes that can start keepalived before they have Kubernetes, because no client uses the address."""
+    on_nodes = host.get("load_balancer_vip") and vip(host) and not host.group("load_balancers")
+    return load_balancer.hosts(host) if on_nodes and new_nodes.cluster_is_new(host) else []
 
 
 def probe_unused(host: Host, *, preflight: Result) -> dict[str, Any] | None:
