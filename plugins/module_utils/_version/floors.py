@@ -17,6 +17,7 @@ from .releases import (
     CONTAINERD_2_WANTED_SINCE,
     KNOWN,
     Catalogue,
+    oldest_external_etcd,
 )
 from .removals import FLAGS_SOURCE, GATES_SOURCE, Removals
 from .verdict import Verdict, verdict
@@ -59,7 +60,7 @@ def verdicts(
             "floor.etcd",
             "etcd can be upgraded, and is new enough",
             ETCD_UPGRADE,
-            _etcd(observed, line, catalogue, etcd_brought or {}, etcd_stays or observed.etcd_pinned, etcd_patches),
+            _etcd(observed, target, catalogue, etcd_brought or {}, etcd_stays or observed.etcd_pinned, etcd_patches),
         ),
         verdict(
             "floor.container_runtime",
@@ -104,17 +105,17 @@ def _about(rule: str, level: str, message: str, fix: str) -> Finding:
 
 def _etcd(
     observed: Observation,
-    line: Minor,
+    target: KubeVersion,
     catalogue: Catalogue,
     brings: Brings,
     stays: bool,
     patches: Collection[etcd.Version],
 ) -> Iterator[Finding]:
     """kubeadm's minimum for an external etcd, and etcd's own requirements for each upgrade step."""
-    least = catalogue.floors(line).etcd
+    least = oldest_external_etcd(target, catalogue)
     for place, version in observed.external_etcd.items():
         yield from _member(place, version, lambda running: too_old(running, least))
-    hops = [] if stays else _etcd_versions_on_path(observed, line, catalogue, brings)
+    hops = [] if stays else _etcd_versions_on_path(observed, target.line, catalogue, brings)
     for node, version in observed.running(ETCD):
         yield from _member(node.name, version, lambda running: stops(running, hops, patches))
 

@@ -147,10 +147,11 @@ def floors(minor: Minor) -> Release:
     return KNOWN.floors(minor)
 
 
-def oldest_external_etcd(version: KubeVersion) -> tuple[int, ...]:
-    """The oldest external etcd that kubeadm init of this patch release accepts."""
+def oldest_external_etcd(version: KubeVersion, catalogue: Catalogue = KNOWN) -> tuple[int, ...]:
+    """The oldest external etcd that kubeadm init of this patch release accepts, unless the catalogue overrides it."""
+    least = catalogue.floors(version.line).etcd
     raised_in, before = ETCD_RAISED.get(version.line, (0, ()))
-    return before if version.patch < raised_in else floors(version.line).etcd
+    return before if version.patch < raised_in and least == floors(version.line).etcd else least
 
 
 def supported(today: date) -> tuple[Minor, ...]:

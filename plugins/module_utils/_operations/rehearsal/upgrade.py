@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 
 from ..._core.finding import ERROR, Finding
 from ..._version import etcd, floors
-from ..._version.releases import KNOWN
+from ..._version.releases import oldest_external_etcd
 from ..._version.version import KubeVersion, numbers
 
 RULE = "rehearsal"
@@ -20,7 +20,7 @@ def etcd_findings(members: Mapping[str, str], brought: str, version: str, *, ext
 
     members: versions by name. brought: the new etcd image tag.
     """
-    least, target = KNOWN.floors(KubeVersion.parse(version).line).etcd, numbers(brought.partition("-")[0])
+    least, target = oldest_external_etcd(KubeVersion.parse(version)), numbers(brought.partition("-")[0])
     for name, text in sorted(members.items()):
         running = numbers(text)
         if external:

@@ -104,6 +104,26 @@ def test_the_etcd_of_a_bundle_counts_before_that_of_the_release_data() -> None:
 
 
 @pytest.mark.parametrize(
+    ("target", "etcd", "releases", "status"),
+    [
+        ("1.33.5", "3.5.11", {}, "ok"),
+        ("1.33.6", "3.5.11", {}, "error"),
+        ("1.34.1", "3.5.20", {}, "error"),
+        ("1.34.1", "3.5.21", {}, "ok"),
+        ("1.34.2", "3.5.21", {}, "error"),
+        ("1.34.1", "3.5.20", {"1.34": {"etcd": "3.5.20"}}, "ok"),
+        ("1.34.1", "3.5.24", {"1.34": {"etcd": "3.5.30"}}, "error"),
+    ],
+)
+def test_external_etcd_minimum_by_patch_release(target: str, etcd: str, releases: dict[str, Any], status: str) -> None:
+    nodes = [{"name": "cp1", "control_plane": True, "components": {"kube-apiserver": "1.33.4"}}]
+    observed = observation_from_mapping({"nodes": nodes, "external_etcd": {"https://192.0.2.1:2379": etcd}})
+    catalogue = KNOWN.with_overrides({"releases": releases})
+    found = judge.judge(observed, TODAY, UpgradeRequest(KubeVersion.parse(target)), catalogue)
+    assert {entry.rule: entry.status for entry in found.verdicts}["floor.etcd"] == status
+
+
+@pytest.mark.parametrize(
     ("etcd", "status"),
     [("3.6.8", "ok"), ("3.5.24", "ok"), ("3.5.23", "error"), ("3.5.1", "error"), ("3.4.30", "error")],
 )

@@ -28,6 +28,11 @@ def test_versions_below_the_minimum(running: str, brought: str, external: bool, 
     assert [said in one.message for one in found] == [True] * bool(said)
 
 
+@pytest.mark.parametrize(("version", "refused"), [("v1.34.1", False), ("v1.34.2", True)])
+def test_the_external_minimum_depends_on_the_patch_release(version: str, refused: bool) -> None:
+    assert bool(list(upgrade.etcd_findings({"etcd1": "3.5.21"}, "3.6.5-0", version, external=True))) is refused
+
+
 def test_members_that_were_removed() -> None:
     stored = {"ff": "cp1", "1f": "old", "2f": ""}
     found = list(upgrade.returning({"255": "cp1"}, stored))
