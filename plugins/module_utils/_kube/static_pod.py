@@ -15,6 +15,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 _ARGUMENT = re.compile(r"^\s*-\s+(['\"]?)--(?P<name>[A-Za-z0-9-]+)(?:=(?P<value>.*))?\1\s*$")
+# A list item and its trailing comment. Quotes protect a # only if they enclose the whole item.
+_COMMENTED = re.compile(r"""^(\s*-\s+(?:'(?:[^']|'')*'|"(?:[^"\\]|\\.)*"|--.*?))[ \t]+#.*""")
 _IMAGE = re.compile(r"^\s+image:\s*[\"']?(?P<image>[^\s\"']+)", re.MULTILINE)
 # kubeadm keeps these default ports. Both serve /healthz without authentication.
 LOCAL_PORTS = {"kube-controller-manager": "10257", "kube-scheduler": "10259"}
@@ -51,7 +53,7 @@ def parse(manifest: str) -> StaticPod:
     """Read one manifest."""
     arguments: dict[str, list[str]] = {}
     for line in manifest.splitlines():
-        match = _ARGUMENT.match(line)
+        match = _ARGUMENT.match(_COMMENTED.sub(r"\1", line))
         if match:
             arguments.setdefault(match["name"], []).append(match["value"] or "")
     image = _IMAGE.search(manifest)

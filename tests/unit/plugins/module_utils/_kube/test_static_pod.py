@@ -23,6 +23,26 @@ OTHERS = [
 ]
 
 
+@pytest.mark.parametrize(
+    ("item", "value"),
+    [
+        ("--data-dir=/x  # note", "/x"),
+        ("--data-dir=/x\t# one # two", "/x"),
+        ("--data-dir # note", ""),
+        ("--data-dir=/x#y", "/x#y"),
+        ("'--data-dir=/x # y'", "/x # y"),
+        ("'--data-dir=/x' # was '/y'", "/x"),
+        ('"--data-dir=/x # y" # note', "/x # y"),
+        # An escaped quote does not end the item, and is returned as written.
+        ("'--data-dir=/x'' # y'", "/x'' # y"),
+        (r'"--data-dir=/x\" # y"', r"/x\" # y"),
+    ],
+)
+def test_trailing_comments_are_ignored(item, value):
+    pod = static_pod.parse(f"    - {item}\n    image: a:1 # old\n")
+    assert pod == static_pod.StaticPod("a:1", {"data-dir": [value]})
+
+
 def test_where_to_ask():
     assert static_pod.etcd_urls(ETCD, ["192.0.2.11", "2001:db8::12"]) == [
         "https://192.0.2.13:2379",
