@@ -48,6 +48,7 @@ _VERSION = re.compile(r"^(kubernetesVersion:\s*)\S+", re.MULTILINE)
 # every node, kubeadm init phase upload-config does not (mutateResolverConfig in componentconfigs/kubelet_unix.go).
 _FOUND_RESOLVER = re.compile(r"^resolvConf: /run/systemd/resolve/resolv\.conf\n", re.MULTILINE)
 _SOCKET = re.compile(r"^containerRuntimeEndpoint: unix://.*", re.MULTILINE)
+# kubeadm copies the endpoint as written, with or without unix://. parse.runtime_endpoint returns only its path.
 _OWN_SOCKET = re.compile(r"(?:containerRuntimeEndpoint: |--container-runtime-endpoint=)[\"']?([^\s\"']+)")
 # kubeadm 1.34 upgrade ignores KUBEADM_UPGRADE_DRYRUN_DIR, and leaves these directories behind (WriteKubeletConfigFiles
 # in cmd/kubeadm/app/phases/upgrade/postupgrade.go).

@@ -83,3 +83,9 @@ def test_shared_kubelet_configuration(setting: dict[str, str], generated: str, e
 def test_a_worker_keeps_its_runtime_socket(instance, flags, socket):
     text = "containerRuntimeEndpoint: unix:///{}\nmaxPods: 9\n"
     assert generate.with_own_socket(text.format("containerd.sock"), [instance, flags]) == text.format(socket)
+
+
+@pytest.mark.parametrize("own", ["containerRuntimeEndpoint: /crio.sock\n", "--container-runtime-endpoint=/crio.sock"])
+def test_a_socket_without_a_scheme_stays_as_written(own):
+    text = "containerRuntimeEndpoint: {}\n"
+    assert generate.with_own_socket(text.format("unix:///containerd.sock"), [own]) == text.format("/crio.sock")
