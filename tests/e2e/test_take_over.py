@@ -132,7 +132,7 @@ def test_the_read_only_playbooks_work_with_kubesprays_inventory(theirs: PlainClu
         passed(theirs, "backup_etcd", etcd_backup_controller_directory=str(tmp_path), etcd_backup_prove=True)
         passed(theirs, "check_cluster", check_cluster_dest=str(report), check_cluster_fail_on="never")
         plan = theirs.run(playbook="plan_upgrade", extra={"kubeops_version": theirs.version, **source})
-    # Kubespray's etcd may be older than the minimum of the newest patch release.
+    # Kubespray's etcd may be older than kubeadm's minimum.
     assert {*re.findall(r"^ERROR +(\S+)", plan.output, re.MULTILINE)} <= {"floor.etcd"}, plan.tail()
     assert re.search(r"^ok +gate.observed", plan.output, re.MULTILINE), plan.tail()
     status = {one["name"]: one["status"] for one in json.loads(report.read_text())["checks"]}

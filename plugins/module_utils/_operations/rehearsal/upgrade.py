@@ -23,9 +23,9 @@ def etcd_findings(members: Mapping[str, str], brought: str, version: str, *, ext
     least, target = oldest_external_etcd(KubeVersion.parse(version)), numbers(brought.partition("-")[0])
     for name, text in sorted(members.items()):
         running = numbers(text)
-        if external:
-            why, fix = floors.too_old(running, least)
-        else:
+        # A cluster that pins its etcd image keeps that version. kubeadm does not check it, so the rehearsal does.
+        why, fix = floors.too_old(running if external else max(running, target), least)
+        if not external and not why:
             why, fix = floors.stops(running, [target], etcd.OLDEST_BEFORE.values())
         if etcd.is_corrupting(running):
             why, fix = f"etcd {text} can corrupt its data", "upgrade etcd within 3.5 first (docs/upgrades.md)"

@@ -16,7 +16,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehear
         ("3.5.20", "3.6.8-0", False, ""),
         ("3.4.30", "3.6.8-0", False, "more than one minor"),
         ("3.5.1", "3.6.8-0", False, "corrupt"),
-        ("3.5.21", "3.5.21-0", False, ""),
+        ("3.5.21", "3.5.21-0", False, "older than 3.5.24"),
         ("3.5.1", "3.5.1-0", False, "corrupt"),
         ("3.5.26", "3.5.26-0", False, ""),
         ("3.5.24", "3.6.8-0", True, ""),
