@@ -107,7 +107,10 @@
 
     # keepalived then elects the holder of the virtual address while the packages are installed.
     - name: Start the load balancers of a new cluster
-      ansible.builtin.include_role: {name: kubeops.cluster.load_balancer, tasks_from: configure}
+      ansible.builtin.include_role:
+        name: kubeops.cluster.load_balancer
+        tasks_from: configure
+        apply: {any_errors_fatal: true}
       when: inventory_hostname in __cluster_plan.new_balancers
 
     - name: Kubernetes packages
@@ -140,7 +143,7 @@
        + ['control_plane', 'workers'] | kubeops.cluster.hosts_due('with_local_load_balancer') }}
   gather_facts: false
   vars:
-    __load_balancer_configured: "{{ __cluster_plan.new_balancers }}"
+    __cluster_plan_configured: "{{ __cluster_plan.new_balancers }}"
   roles:
     - kubeops.cluster.load_balancer
 

@@ -13,6 +13,8 @@ minor_changes:
   - Nodes - ``kubeops_firewall_ports`` opens more ports between nodes, as MetalLB and Hubble need. A warning names a ufw
     deny rule that comes before the cluster's rules.
 bugfixes:
+  - A trailing comment in a static pod manifest is no longer read as part of a flag's value.
+  - An upgrade no longer refuses an external etcd that kubeadm of the target patch release accepts.
   - >-
     On Kubernetes 1.34, a worker whose container runtime socket is not containerd's default no longer counts as drift.
     ``create_cluster`` would have written that default into its kubelet configuration.

@@ -173,3 +173,22 @@ def test_init_killed_before_the_administrator_has_permissions(bare: Callable[...
     assert "Forbidden" in cluster.sh("cp1", f"{request} nodes 2>&1", check=False)
     follow_the_way_out(cluster, cluster.run(), way_out)
     cluster.assert_healthy(["cp1"])
+
+
+@FULL_ONLY
+def test_load_balancers_that_cannot_start_end_the_run(bare: Callable[..., Cluster]) -> None:
+    """Otherwise the worker would go on, and blame the network for the missing virtual address."""
+    balancers, drop_in = ["cp1", "cp2", "cp3"], "/etc/systemd/system/haproxy.service.d"
+    cluster = bare(",".join(f"{name}:control_plane" for name in balancers) + ",w1:workers")
+    for name in balancers:
+        cluster.sh(name, f"mkdir -p {drop_in}; printf '[Service]\\nExecStartPre=/bin/false\\n' > {drop_in}/fail.conf")
+    failed = cluster.run()
+    assert failed.rc != 0
+    assert "haproxy" in failed.refusals, failed.tail()
+    assert "Binaries, CNI plugins and images" not in failed.output
+    for name in balancers:
+        cluster.sh(name, f"rm {drop_in}/fail.conf; systemctl daemon-reload")
+    assert converge(cluster) == 1
+    cluster.assert_healthy([*balancers, "w1"])
+    # The kubelet writes this file if logind has not read ours.
+    assert "99-kubelet.conf" not in cluster.sh("w1", "ls /etc/systemd/logind.conf.d")

@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
+from itertools import chain
 from typing import Any
 
 from ansible.errors import AnsibleError
@@ -36,24 +38,29 @@ def refusals(hosts_of: Mapping[str, Iterable[str]], templar: Any, variables: Map
 
 
 def _wrong(role: str, hosts: Iterable[str], templar: Any, variables: Mapping[str, Any]) -> dict[str, list[str]]:
-    """The hosts of each error in a value that the user has set. Preflight checks what the defaults refer to."""
+    """The hosts of each error in a value that the user has set.
+
+    Preflight checks the variables that the defaults refer to, but reads a null as unset. Jinja's default() does not.
+    """
     spec = role_options(ROLES / role)
     wrong: dict[str, list[str]] = {}
-    of_play = _outranking(role, spec, variables)
+    defaults = DataLoader().load_from_file(str(ROLES / role / "defaults" / "main.yml"))
+    sources = {name: re.findall(r"\bkubeops_\w+", str(defaults.get(name))) for name in spec}
+    of_play = _outranking(defaults, chain(spec, *sources.values()), variables)
     for host in hosts:
         own = {**observed.raw(variables["hostvars"], host), **of_play}
-        given = {name: own[name] for name in spec if name in own}
+        null = (name for name in spec if any(own.get(one, "") is None for one in sources[name]))
+        given = {**{name: variables[name] for name in null}, **{name: own[name] for name in spec if name in own}}
         if given:
             for error in errors(spec, given, templar.copy_with_new_env(available_variables={**variables, **own})):
                 wrong.setdefault(error, []).append(host)
     return wrong
 
 
-def _outranking(role: str, names: Iterable[str], variables: Mapping[str, Any]) -> dict[str, Any]:
+def _outranking(defaults: Mapping[str, Any], names: Iterable[str], variables: Mapping[str, Any]) -> dict[str, Any]:
     """Values that come from neither the host nor the role's defaults. The play sets them, so every host has them."""
-    defaults = DataLoader().load_from_file(str(ROLES / role / "defaults" / "main.yml"))
     below = {**defaults, **observed.raw(variables["hostvars"], variables["inventory_hostname"])}
-    return {name: variables[name] for name in names if name in variables and variables[name] != below.get(name)}
+    return {name: variables[name] for name in names if name in variables and variables[name] != below.get(name, ...)}
 
 
 def errors(spec: Mapping[str, Any], given: Mapping[str, Any], templar: Any) -> list[str]:

@@ -2,7 +2,7 @@
 ---
 - name: Install and configure the load balancer
   ansible.builtin.include_tasks: configure.yml
-  when: inventory_hostname not in __load_balancer_configured | default([])
+  when: inventory_hostname not in __cluster_plan_configured | default([])
 
 - name: Wait for keepalived to elect the holder of the virtual address
   kubeops.cluster.reachability:

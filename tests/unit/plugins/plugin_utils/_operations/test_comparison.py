@@ -62,8 +62,9 @@ def test_create_cluster_does_what_the_cluster_as_a_whole_lacks() -> None:
     """Also where no host has anything else to do."""
     plays = yaml.safe_load((paths.ROOT / "playbooks/create_cluster.yml").read_text())
     whole = [play for play in plays if "'if_anything_changes'" in str(play.get("hosts"))]
-    done = {role for play in whole for role in play.get("roles", ())}
     tasks = [task for play in whole for task in play.get("tasks", ())]
+    imports = [one for task in tasks if (one := task.get("ansible.builtin.import_role"))]
+    done = {one["name"] for one in imports if "tasks_from" not in one}
     done |= {registry.step_of(one["function"]) for task in tasks if (one := task.get("kubeops.cluster.node_step"))}
     compared = {name: step for name, step in comparison.CLUSTER_STEPS.items() if step.compared}
     assert not [name for name, step in compared.items() if not {step, COLLECTION + step.role} & done]
