@@ -5,9 +5,7 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Mapping
-from itertools import chain
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 from ansible.errors import AnsibleError
@@ -16,6 +14,7 @@ from ansible.parsing.dataloader import DataLoader
 
 from ...module_utils._core.finding import some
 from .._inventory.extra_vars import role_options
+from .._inventory.schema import BY_NAME
 from . import observed
 from .host import ROLES
 
@@ -33,28 +32,49 @@ def validate(role: str, templar: Any, variables: Mapping[str, Any]) -> dict[str,
 
 def refusals(hosts_of: Mapping[str, Iterable[str]], templar: Any, variables: Mapping[str, Any]) -> list[str]:
     """What is wrong with the arguments of roles that run later, each on its hosts."""
-    found = (_wrong(role, hosts, templar, variables) for role, hosts in hosts_of.items())
-    return [f"{FAILED} {error} ({some(hosts)})." for wrong in found for error, hosts in wrong.items()]
+    wrong: dict[str, set[str]] = {}
+    for role, hosts in hosts_of.items():
+        for error, affected in _wrong(role, hosts, templar, variables).items():
+            wrong.setdefault(error, set()).update(affected)
+    return [f"{FAILED} {error} ({some(sorted(hosts))})." for error, hosts in wrong.items()]
 
 
 def _wrong(role: str, hosts: Iterable[str], templar: Any, variables: Mapping[str, Any]) -> dict[str, list[str]]:
-    """The hosts of each error in a value that the user has set.
-
-    Preflight checks the variables that the defaults refer to, but reads a null as unset. Jinja's default() does not.
-    """
+    """The hosts of each error in a value that the user has set. Preflight checks what the defaults refer to."""
     spec = role_options(ROLES / role)
     wrong: dict[str, list[str]] = {}
+    of_null: dict[tuple[str, ...], list[str]] = {}
     defaults = DataLoader().load_from_file(str(ROLES / role / "defaults" / "main.yml"))
-    sources = {name: re.findall(r"\bkubeops_\w+", str(defaults.get(name))) for name in spec}
-    of_play = _outranking(defaults, chain(spec, *sources.values()), variables)
+    of_play = _outranking(defaults, (*spec, *BY_NAME), variables)
     for host in hosts:
         own = {**observed.raw(variables["hostvars"], host), **of_play}
-        null = (name for name in spec if any(own.get(one, "") is None for one in sources[name]))
-        given = {**{name: variables[name] for name in null}, **{name: own[name] for name in spec if name in own}}
-        if given:
-            for error in errors(spec, given, templar.copy_with_new_env(available_variables={**variables, **own})):
-                wrong.setdefault(error, []).append(host)
+        given = {name: own[name] for name in spec if name in own}
+        null = tuple(name for name in BY_NAME if own.get(name, "") is None)
+        case = (*null, *given)
+        if null and case not in of_null:
+            of_null[case] = list(_null_errors(null, spec, templar, {**variables, **own}))
+        found = (
+            errors(spec, given, templar.copy_with_new_env(available_variables={**variables, **own})) if given else []
+        )
+        for error in (*found, *of_null.get(case, ())):
+            wrong.setdefault(error, []).append(host)
     return wrong
+
+
+def _null_errors(
+    null: Collection[str], spec: Mapping[str, Any], templar: Any, variables: Mapping[str, Any]
+) -> Iterator[str]:
+    """Preflight reads a null as unset, but Jinja's default() passes it on. Refuse it where that breaks an argument."""
+
+    def invalid(available: Mapping[str, Any]) -> set[str]:
+        own = templar.copy_with_new_env(available_variables=available)
+        return {name for name in spec if name in available and errors(spec, {name: available[name]}, own)}
+
+    unset = {name: value for name, value in variables.items() if name not in null}
+    anyway = invalid(unset)
+    for name in null:
+        if invalid({**unset, name: None}) - anyway:
+            yield f"{name} has no value; give it one, or remove its line to get the default"
 
 
 def _outranking(defaults: Mapping[str, Any], names: Iterable[str], variables: Mapping[str, Any]) -> dict[str, Any]:
