@@ -19,8 +19,9 @@ _START = 19
 
 
 def running(name: str) -> list[int]:
-    """Return a program's process IDs, except those in other network namespaces, which belong to workload pods."""
-    return [int(entry.name) for entry in Path("/proc").glob("[0-9]*") if _is(entry, name)]
+    """Return a program's process IDs, oldest first. Those in other network namespaces belong to workload pods."""
+    found = sorted((_start_ticks(entry), int(entry.name)) for entry in Path("/proc").glob("[0-9]*") if _is(entry, name))
+    return [pid for ticks, pid in found if ticks]
 
 
 def writing_to(path: str) -> list[int]:

@@ -386,7 +386,8 @@ def kubelet_name() -> str:
 def _kubelet_flags() -> str:
     """The kubelet's command line, or the files that its unit reads if it is not running."""
     running = [" ".join(processes.arguments(pid)) for pid in processes.running(expected_certificates.KUBELET)]
-    return "\n".join(running or [read(path).data.decode("utf-8", "replace") for path in KUBELET_FLAGS])
+    # A newer process only validates settings or prints its version.
+    return "\n".join(running[:1] or [read(path).data.decode("utf-8", "replace") for path in KUBELET_FLAGS])
 
 
 def kubelet_flag(text: str, name: str) -> str:

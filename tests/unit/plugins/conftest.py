@@ -3,12 +3,15 @@
 
 from __future__ import annotations
 
+import os
 import shutil
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta
+from pathlib import Path
 from typing import Any, cast
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import processes
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue
 from cryptography import x509
@@ -23,6 +26,19 @@ class Module:
 
     def get_bin_path(self, name: str, opt_dirs: list[str]) -> str | None:
         return shutil.which(name)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _only_child_processes() -> Iterator[None]:
+    """Hide the kubelet and etcd processes of integration tests that run at the same time."""
+    runs = processes._is
+
+    def child_runs(entry: Path, name: str) -> bool:
+        return runs(entry, name) and f"PPid:\t{os.getpid()}\n" in processes._read(entry / "status")
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(processes, "_is", child_runs)
+        yield
 
 
 @pytest.fixture

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import processes
+from ansible_collections.kubeops.cluster.plugins.module_utils._pki import observe
 
 MANAGER = "kube-controller-manager"
 
@@ -22,6 +23,7 @@ def start(tmp_path: Path) -> Iterator[Callable[[str], int]]:
 
     def run(name: str) -> int:
         program = tmp_path / name
+        program.unlink(missing_ok=True)
         shutil.copy(shutil.which("sleep") or "", program)
         process = subprocess.Popen([str(program), "60"])
         started.append(process)
@@ -62,3 +64,11 @@ def test_a_program_in_a_network_of_its_own_is_none_of_the_node(
     own = f"/proc/{pid}"
     monkeypatch.setattr(processes, "_network", lambda entry: network if str(entry) == own else "net:[1]")
     assert (pid in processes.running("etcd")) is found
+
+
+def test_a_second_kubelet_does_not_hide_the_flags_of_the_service(
+    start: Callable[[str], int], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    names = {start("kubelet"): "service", start("kubelet"): "validation"}
+    monkeypatch.setattr(processes, "arguments", lambda pid: [f"--hostname-override={names[pid]}"])
+    assert observe.kubelet_name() == "service"
