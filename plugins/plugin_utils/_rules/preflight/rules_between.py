@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules that compare nodes, and rules about connectivity (pure)."""
+"""Rules that concern all nodes together, and rules about connectivity (pure)."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
+from ..._inventory.suggestions import write
 from .. import runtime_upstream
 from . import targets
 from .model import Facts, Observed, Thresholds, section
@@ -275,8 +276,33 @@ def unread(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             )
 
 
+def blank_settings(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Other rules read a null as the default, but the nodes would get no pause image or no pod CIDR."""
+    if observed.cluster_exists:
+        return
+    inventory = observed.inventory
+    names = ["kubeops_image_repository"]
+    if inventory.value("kubeops_cni") != "none":
+        names.append("kubeops_pod_subnet")
+    for name in names:
+        if any(inventory.variables.get(host, {}).get(name, "") is None for host in inventory.control_planes):
+            yield Finding("variables.blank", ERROR, "has no value", write(name, inventory.value(name)), variable=name)
+
+
 def _one_line(reason: Any) -> str:
     return " ".join(str(reason).split())[:160]
 
 
-RULES = (unreachable, root, identities, time_offsets, one_cluster, paths, names, vip_name, sources, unread)
+RULES = (
+    unreachable,
+    root,
+    identities,
+    time_offsets,
+    one_cluster,
+    paths,
+    names,
+    vip_name,
+    sources,
+    unread,
+    blank_settings,
+)

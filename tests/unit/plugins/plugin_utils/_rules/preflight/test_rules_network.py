@@ -126,3 +126,19 @@ def test_only_a_new_cluster_needs_kube_proxy(variables: dict[str, str], cluster:
     if cluster == "live":
         complete(given)
     assert of("network.kube_proxy", given) == ({("error", "")} if refused else set())
+
+
+@pytest.mark.parametrize(
+    ("name", "plugin", "live", "refused"),
+    [
+        ("kubeops_pod_subnet", "flannel", False, True),
+        ("kubeops_pod_subnet", "none", False, False),
+        ("kubeops_pod_subnet", "flannel", True, False),
+        ("kubeops_image_repository", "none", False, True),
+    ],
+)
+def test_a_blank_setting_that_a_new_cluster_needs(name: str, plugin: str, live: bool, refused: bool) -> None:
+    given = play(kubeops_cni=plugin, **{name: None})
+    if live:
+        complete(given)
+    assert of("variables.blank", given) == ({("error", "")} if refused else set())
