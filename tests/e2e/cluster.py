@@ -271,7 +271,7 @@ class Cluster:
     def run_killed_when(
         self, moment: Callable[[], bool], playbook: str = "create_cluster", extra: Mapping[str, object] | None = None
     ) -> PlaybookRun | None:
-        """Start the playbook and SIGKILL its whole process group as soon as moment() is true.
+        """Start the playbook and kill it and its workers as soon as moment() is true.
 
         Returns None if the run was killed, and the run if it ended first.
         """
@@ -281,7 +281,7 @@ class Cluster:
             with contextlib.suppress(subprocess.TimeoutExpired):
                 output = process.communicate(timeout=POLL_SECONDS)[0]
                 return PlaybookRun(process.returncode, output, time.monotonic() - started)
-        os.killpg(process.pid, signal.SIGKILL)
+        kill_controller(process.pid)
         process.communicate()
         return None
 
@@ -330,9 +330,22 @@ class Cluster:
         with contextlib.suppress(subprocess.TimeoutExpired):
             output = process.communicate(timeout=after)[0]
             return PlaybookRun(process.returncode, "".join(lines) + output, time.monotonic() - started)
-        os.killpg(process.pid, signal.SIGKILL)
+        kill_controller(process.pid)
         process.communicate()
         return None
+
+
+def kill_controller(pid: int) -> None:
+    """Kill ansible-playbook and its workers.
+
+    Newer workers lead their own process groups (_detach in Ansible's executor/process/worker.py), and would finish
+    their tasks.
+    """
+    os.killpg(pid, signal.SIGSTOP)
+    workers = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True, check=False).stdout.split()
+    for group in (*map(int, workers), pid):
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(group, signal.SIGKILL)
 
 
 def merged(below: object, above: object) -> object:

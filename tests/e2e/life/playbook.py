@@ -3,16 +3,14 @@
 
 from __future__ import annotations
 
-import os
 import re
 import shlex
-import signal
 import subprocess
 import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from tests.e2e.cluster import POLL_SECONDS, REPO, PlaybookRun
+from tests.e2e.cluster import POLL_SECONDS, REPO, PlaybookRun, kill_controller
 from tests.e2e.fault_generator.access import ClusterError
 
 from .sequence import KILL, Step
@@ -54,7 +52,7 @@ def run(site: Site, command: Sequence[str], log: Path, fault: Step | None = None
             time.sleep(POLL_SECONDS)
     finally:
         if process.poll() is None:
-            os.killpg(process.pid, signal.SIGKILL)
+            kill_controller(process.pid)
     return PlaybookRun(process.wait(), log.read_text(errors="replace"), time.monotonic() - started), hit
 
 
