@@ -23,7 +23,7 @@ security_fixes:
     that they wrote from one with encrypted values. Preflight hides such values in its findings.
 bugfixes:
   - Inputs - ``create_cluster`` and ``add_nodes`` refuse an invalid role variable before the first change.
-  - Inputs - a blank ``kubeops_pod_subnet`` or ``kubeops_image_repository`` is refused before it breaks a new cluster.
+  - Inputs - a blank pod subnet, DNS domain or image repository is refused before it breaks a new cluster.
   - Inputs - an extra variable that Ansible has cut at a space is refused, and so is an ambiguous time such as
     ``2026-11-21T10-15``. Both could select the wrong snapshot.
   - Inputs - a variable whose template fails is reported with the reason, and no longer as not set.

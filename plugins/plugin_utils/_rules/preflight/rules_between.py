@@ -277,11 +277,11 @@ def unread(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 
 
 def blank_settings(observed: Observed, __: Thresholds) -> Iterator[Finding]:
-    """Other rules read a null as the default, but the nodes would get no pause image or no pod CIDR."""
+    """Other rules read a null as the default, but the roles would pass it on and leave a broken cluster."""
     if observed.cluster_exists:
         return
     inventory = observed.inventory
-    names = ["kubeops_image_repository"]
+    names = ["kubeops_image_repository", "kubeops_dns_domain"]
     if inventory.value("kubeops_cni") != "none":
         names.append("kubeops_pod_subnet")
     for name in names:

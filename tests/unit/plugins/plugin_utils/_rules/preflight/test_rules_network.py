@@ -135,6 +135,7 @@ def test_only_a_new_cluster_needs_kube_proxy(variables: dict[str, str], cluster:
         ("kubeops_pod_subnet", "none", False, False),
         ("kubeops_pod_subnet", "flannel", True, False),
         ("kubeops_image_repository", "none", False, True),
+        ("kubeops_dns_domain", "flannel", False, True),
     ],
 )
 def test_a_blank_setting_that_a_new_cluster_needs(name: str, plugin: str, live: bool, refused: bool) -> None:
