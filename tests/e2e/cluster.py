@@ -342,7 +342,7 @@ def kill_controller(pid: int) -> None:
     their tasks.
     """
     os.killpg(pid, signal.SIGSTOP)
-    workers = subprocess.run(["pgrep", "-P", str(pid)], capture_output=True, text=True, check=False).stdout.split()
+    workers = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
     for group in (*map(int, workers), pid):
         with contextlib.suppress(ProcessLookupError):
             os.killpg(group, signal.SIGKILL)
