@@ -131,7 +131,7 @@ def test_patch_is_in_the_static_pod(made: Cluster, host: str) -> None:
 
 @FULL_ONLY
 def test_settings_come_and_go(made: Cluster) -> None:
-    """A quiet second run; then labels and taints are taken back, which changes them and nothing else."""
+    """A quiet second run; then labels and taints are taken back."""
     again = made.run()
     assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks
     for name in NODES:
@@ -149,7 +149,9 @@ def test_settings_come_and_go(made: Cluster) -> None:
     made.extra_vars.update({"kubeops_node_labels": {}, "kubeops_node_taints": []})
     run = made.run()
     assert run.rc == 0, run.tail()
-    assert {task.rpartition(" : ")[2] for task, _host in run.changed_tasks} == {"Labels and taints"}
+    # The taint may have kept all CoreDNS replicas on one node.
+    changed = {task.rpartition(" : ")[2] for task, _host in run.changed_tasks}
+    assert changed - {"Spread CoreDNS replicas across nodes"} == {"Labels and taints"}
     for name in NODES:
         assert "example.com/tier" not in node(made, name)["metadata"]["labels"]  # type: ignore[operator]
         assert TAINT not in node(made, name)["spec"].get("taints", [])  # type: ignore[operator]
