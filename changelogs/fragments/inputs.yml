@@ -23,7 +23,8 @@ security_fixes:
     that they wrote from one with encrypted values. Preflight hides such values in its findings.
 bugfixes:
   - Inputs - ``create_cluster`` and ``add_nodes`` refuse an invalid role variable before the first change.
-  - Inputs - a blank pod subnet, DNS domain or image repository is refused before it breaks a new cluster.
+  - Inputs - a blank pod subnet is refused for a new cluster, and a blank DNS domain means ``cluster.local``.
+  - Inputs - a blank image or package repository is refused. The container runtime got an invalid sandbox image.
   - Inputs - an extra variable that Ansible has cut at a space is refused, and so is an ambiguous time such as
     ``2026-11-21T10-15``. Both could select the wrong snapshot.
   - Inputs - a variable whose template fails is reported with the reason, and no longer as not set.

@@ -288,7 +288,7 @@ def view_from_node(host: Host, *, verified: PerHost, started: PerHost) -> dict[s
         "pod_to_pod": _routed(host, [*host.group("control_plane"), *host.group("workers")]),
         "egress": _egress(host),
         "dns_address": verified[host.name]["dns_address"] if host.yes("cluster_verify_dns") else "",
-        "dns_name": f"kubernetes.default.svc.{host['cluster_verify_dns_domain']}",
+        "dns_name": f"kubernetes.default.svc.{host['cluster_verify_dns_domain'] or host.setting('kubeops_dns_domain')}",
     }
 
 

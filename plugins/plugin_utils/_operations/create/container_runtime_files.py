@@ -17,6 +17,11 @@ from ....module_utils._host.runtime.model import RUNTIMES, Settings, parse_versi
 def container_runtime_files(variables: Mapping[str, Any]) -> dict[str, Any]:
     values = dict(variables)
     repository, kubernetes = values.pop("image_repository"), values.pop("kubernetes_version")
+    if not (repository or values["sandbox_image"]):
+        raise AnsibleFilterError(
+            "container_runtime: the image repository has no value, so no pod could start. Set "
+            "kubeops_image_repository or container_runtime_image_repository to your mirror, or remove its line."
+        )
     values["sandbox_image"] = values["sandbox_image"] or sandbox_image(repository, kubernetes)
     values["version"] = parse_version(values["version"])
     given = _subjects(values.pop("given", None))

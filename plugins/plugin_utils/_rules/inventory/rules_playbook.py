@@ -15,7 +15,7 @@ from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._version.releases import NEWEST
 from ..._inventory.groups import EVERYONE, Joining
 from ..._inventory.model import Inventory, Surroundings
-from . import rules_controller, rules_environment
+from . import rules_controller, rules_environment, rules_sources
 from .rules_groups import groups_given, hosts_without_role
 from .rules_variables import types_and_choices
 
@@ -73,6 +73,8 @@ def check(inventory: Inventory, run: Run, broken: Sequence[Finding] = ()) -> lis
         return [_nothing_tagged(run)] if run.direct else []
     around = Surroundings(date.min)  # these rules do not use it
     types = (replace(finding, level=WARNING) for finding in types_and_choices(inventory, around))
+    # A playbook that needs a version installs it. Backups and repairs must still run.
+    of_sources = ERROR if "kubeops_version" in run.variables else WARNING
     return [
         *rules_controller.check(run.ansible_core),
         *_no_hosts(inventory, around, run),
@@ -83,6 +85,7 @@ def check(inventory: Inventory, run: Run, broken: Sequence[Finding] = ()) -> lis
         *rules_environment.check(run.environments, drill=run.drill),
         *groups_given(inventory, around),
         *types,
+        *(replace(finding, level=of_sources) for finding in rules_sources.blank(inventory, around)),
     ]
 
 

@@ -15,6 +15,7 @@ from ....module_utils._host.runtime import mirrors
 from ..._inventory.model import Inventory, Surroundings, each_value, hosts_to_name
 from ..._inventory.suggestions import as_yaml, write
 
+IMAGES, PACKAGES = "kubeops_image_repository", "kubeops_repository_url"
 # The registry part of an image reference.
 REGISTRY = re.compile(r"([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?")
 
@@ -146,4 +147,19 @@ def image_repository(inventory: Inventory, __: Surroundings) -> Iterator[Finding
         )
 
 
-RULES = (registry_mirrors, registry_auth, proxies, proxy_password, repository, image_repository)
+def blank(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
+    """The roles would build image names and URLs from nothing. The public default must not replace a mirror."""
+    images = [host for host, own in inventory.variables.items() if own.get(IMAGES, ...) in (None, "")]
+    packages = [
+        host
+        for host, own in inventory.variables.items()
+        if own.get(PACKAGES, ...) is None and _from_repository(inventory, [host])
+    ]
+    for name, hosts in ((IMAGES, images), (PACKAGES, packages)):
+        if hosts:
+            named = () if len(hosts) == len(inventory.variables) else tuple(sorted(hosts))
+            fix = "set it to your mirror, or remove its line"
+            yield Finding("variables.blank", ERROR, "has no value", fix, hosts=named, variable=name)
+
+
+RULES = (registry_mirrors, registry_auth, proxies, proxy_password, repository, image_repository, blank)

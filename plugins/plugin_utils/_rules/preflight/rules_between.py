@@ -276,17 +276,12 @@ def unread(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             )
 
 
-def blank_settings(observed: Observed, __: Thresholds) -> Iterator[Finding]:
-    """Other rules read a null as the default, but the roles would pass it on and leave a broken cluster."""
-    if observed.cluster_exists:
-        return
-    inventory = observed.inventory
-    names = ["kubeops_image_repository", "kubeops_dns_domain"]
-    if inventory.value("kubeops_cni") != "none":
-        names.append("kubeops_pod_subnet")
-    for name in names:
-        if any(inventory.variables.get(host, {}).get(name, "") is None for host in inventory.control_planes):
-            yield Finding("variables.blank", ERROR, "has no value", write(name, inventory.value(name)), variable=name)
+def blank_pod_subnet(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Other rules read a null as the default, but kubeadm would assign no pod CIDRs. made_with guards live clusters."""
+    inventory, name = observed.inventory, "kubeops_pod_subnet"
+    blank = any(inventory.variables.get(host, {}).get(name, "") is None for host in inventory.control_planes)
+    if blank and not observed.cluster_exists and inventory.value("kubeops_cni") != "none":
+        yield Finding("variables.blank", ERROR, "has no value", write(name, inventory.value(name)), variable=name)
 
 
 def _one_line(reason: Any) -> str:
@@ -304,5 +299,5 @@ RULES = (
     vip_name,
     sources,
     unread,
-    blank_settings,
+    blank_pod_subnet,
 )

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible.errors import AnsibleFilterError
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create.container_runtime_files import (
     container_runtime_files,
 )
@@ -36,3 +37,11 @@ def test_what_goes_away(runtime: str, given: list[str] | None, pruned: bool, rem
     found = container_runtime_files({**values, **({} if given is None else {"given": given})})
     assert bool(found["prune"]) == pruned
     assert {file["path"].rpartition("/")[2] for file in found["files"] if file.get("state") == "absent"} == removed
+
+
+@pytest.mark.parametrize("blank", [None, ""])
+def test_a_sandbox_image_needs_a_repository(blank: str | None) -> None:
+    values = {"name": "containerd", "version": "", "image_repository": blank, "kubernetes_version": "1.36.3"}
+    with pytest.raises(AnsibleFilterError, match="kubeops_image_repository"):
+        container_runtime_files({**values, "sandbox_image": ""})
+    assert "mirror/pause:3" in str(container_runtime_files({**values, "sandbox_image": "mirror/pause:3"}))

@@ -75,3 +75,17 @@ def test_every_playbook_begins_with_it() -> None:
     without = [path.name for path in playbooks if "import_playbook: common/inventory.yml" not in path.read_text()]
     assert len(playbooks) > 10
     assert without == []
+
+
+@pytest.mark.parametrize(
+    ("given", "needed", "levels"),
+    [
+        ({"kubeops_image_repository": None}, ["kubeops_version"], ["error"]),
+        ({"kubeops_image_repository": None}, [], ["warning"]),
+        ({"kubeops_repository_url": None}, ["kubeops_version"], ["error"]),
+        ({"kubeops_repository_url": None, "kubeops_package_source": "bundle"}, ["kubeops_version"], []),
+    ],
+)
+def test_a_blank_source_stops_only_upgrades(given: dict[str, Any], needed: list[str], levels: list[str]) -> None:
+    findings = check(Inventory(GROUPS, {"w1": given}), Run(["control_plane"], GROUPS["all"], variables=needed))
+    assert [one.level for one in findings if one.rule == "variables.blank"] == levels

@@ -129,17 +129,10 @@ def test_only_a_new_cluster_needs_kube_proxy(variables: dict[str, str], cluster:
 
 
 @pytest.mark.parametrize(
-    ("name", "plugin", "live", "refused"),
-    [
-        ("kubeops_pod_subnet", "flannel", False, True),
-        ("kubeops_pod_subnet", "none", False, False),
-        ("kubeops_pod_subnet", "flannel", True, False),
-        ("kubeops_image_repository", "none", False, True),
-        ("kubeops_dns_domain", "flannel", False, True),
-    ],
+    ("plugin", "live", "refused"), [("flannel", False, True), ("none", False, False), ("flannel", True, False)]
 )
-def test_a_blank_setting_that_a_new_cluster_needs(name: str, plugin: str, live: bool, refused: bool) -> None:
-    given = play(kubeops_cni=plugin, **{name: None})
+def test_a_blank_pod_subnet(plugin: str, live: bool, refused: bool) -> None:
+    given = play(kubeops_cni=plugin, kubeops_pod_subnet=None)
     if live:
         complete(given)
     assert of("variables.blank", given) == ({("error", "")} if refused else set())
