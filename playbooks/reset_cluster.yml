@@ -33,7 +33,7 @@
 
     - name: Show which cluster this is
       kubeops.cluster.cluster_identity:
-        name: "{{ kubeops_cluster_name | default('kubernetes') }}"
+        name: "{{ kubeops_cluster_name | default('kubernetes', true) }}"
       register: __reset_identity
       run_once: true
 

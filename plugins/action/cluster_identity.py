@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._kubeadm.identity import Identity
@@ -16,6 +17,11 @@ from ..plugin_utils._run.control_plane import TRY_NEXT, ControlPlanes
 MODULE = "kubeops.cluster.cluster_identity"
 # Includes errors without a rule: an API server whose etcd was bootstrapped empty is ready, but denies admin.conf.
 ANY_ERROR = (*TRY_NEXT, "")
+# An unset kubeops_confirm would be equal to it.
+NO_NAME = (
+    "The cluster's name has no value, so the run cannot be confirmed. Fix: set kubeops_cluster_name, and remove a "
+    "blank role variable that overrides it."
+)
 
 
 class ActionModule(ActionBase):
@@ -25,6 +31,8 @@ class ActionModule(ActionBase):
         """Return the module's result and which control plane gave it. It is printed: users read it to confirm."""
         super().run(tmp, task_vars)
         control_planes, arguments = ControlPlanes(self, task_vars or {}), self._task.args
+        if not arguments.get("name"):
+            raise AnsibleActionFail(NO_NAME)
         for offline in (False, True):
             host, result = control_planes.run(MODULE, {**arguments, "offline": offline}, ANY_ERROR)
             if not result.get("failed"):

@@ -128,7 +128,7 @@ def refuse_unconfirmed(
 
     cluster: which one that is, as an operator recognises it.
     """
-    if not state.was_member(observed["markers"]) or confirm == cluster_name:
+    if not state.was_member(observed["markers"]) or (confirm and confirm == cluster_name):
         return ()
     return (
         Refused(

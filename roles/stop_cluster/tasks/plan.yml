@@ -31,7 +31,7 @@
 
 - name: Show which cluster this is
   kubeops.cluster.cluster_identity:
-    name: "{{ kubeops_cluster_name | default('kubernetes') }}"
+    name: "{{ kubeops_cluster_name | default('kubernetes', true) }}"
   register: __stop_cluster_identity
   run_once: true
 

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible.errors import AnsibleActionFail
 from ansible_collections.kubeops.cluster.plugins.action import cluster_identity
 
 NOBODY = {"failed": True, "msg": "nobody answers", "rule": "no_healthy_control_plane"}
@@ -36,3 +37,13 @@ def test_whom_it_asks(monkeypatch: pytest.MonkeyPatch, answers: list[dict[str, A
     result = action.run()
     assert asked == [False, True][: len(answers)]
     assert (result["text"], result["control_plane"], result.get("failed", False)) == (text, host, False)
+
+
+@pytest.mark.parametrize("name", ["", None])
+def test_a_blank_name_cannot_be_confirmed(monkeypatch: pytest.MonkeyPatch, name: str | None) -> None:
+    monkeypatch.setattr(cluster_identity, "ControlPlanes", lambda *_: None)
+    monkeypatch.setattr(cluster_identity.ActionBase, "run", lambda *_: {})
+    action = object.__new__(cluster_identity.ActionModule)
+    action._task = SimpleNamespace(args={"name": name})
+    with pytest.raises(AnsibleActionFail, match="set kubeops_cluster_name"):
+        action.run()
