@@ -23,6 +23,7 @@ from ..module_utils._kubeadm.identity import Identity
 from ..plugin_utils._inventory import etcd_pin, extra_vars, live_settings
 from ..plugin_utils._inventory.secret_text import HIDDEN
 from ..plugin_utils._operations.adopt import live_cluster
+from ..plugin_utils._run import observed
 from ..plugin_utils._run.control_plane import GROUP, ControlPlanes
 from ..plugin_utils._run.host import ROLES, of_task
 from ..plugin_utils._run.vault import Vault
@@ -151,11 +152,10 @@ class Found:
 def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:
     """Compare the running cluster's settings with each host's variables."""
     groups, hostvars = variables["groups"], variables["hostvars"]
-    hosts = {host: given(hostvars[host]) for host in variables["ansible_play_hosts_all"]}
+    hosts = {host: given(hostvars[host], observed.raw(hostvars, host)) for host in variables["ansible_play_hosts_all"]}
     known = {name for values in hosts.values() for name in values}
-    play = given(
-        {name: value for name, value in variables.items() if name not in known and not _is_default(name, value)}
-    )
+    of_play = {name: value for name, value in variables.items() if name not in known and not _is_default(name, value)}
+    play = given(of_play, of_play)
     live = live_cluster.read(answer, groups, {*known, *play})
     policies = {str({**play, **hosts[host]}.get(MANUAL, REFUSE)) for host in groups.get(GROUP, []) if host in hosts}
     if policies == {"keep"}:
@@ -198,11 +198,14 @@ def role_defaults() -> Mapping[str, Any]:
     return dict(yaml.safe_load(text))
 
 
-def given(variables: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the variables that are set. For most, only their presence matters, so their values are not read."""
+def given(variables: Mapping[str, Any], untemplated: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the variables that are set. For most, only their presence matters, so their values are not read.
+
+    A null counts as unset, or a line without a value would revert the cluster's setting. A null mapping is empty.
+    """
     names = [name for name in variables if name.startswith(PREFIXES)]
     looked_into = {name: _value(variables, name) for name in names if name == MANUAL or live_settings.is_mapping(name)}
-    return {**dict.fromkeys(names, True), **looked_into}
+    return {**{name: True for name in names if untemplated.get(name, ...) is not None}, **looked_into}
 
 
 def _value(variables: Mapping[str, Any], name: str) -> Any:

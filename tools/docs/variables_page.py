@@ -95,7 +95,7 @@ first row is only a warning and the last row is not checked. To skip these check
 - A blank survey answer (`""` or null) counts as not given, so the inventory applies. The same holds for survey
   variables in a file passed with `-e @file`. To set an empty value on purpose, pass `-e name=` on the command line, or
   set `name: "{{ '' }}"` in the variables of an AWX job template.
-- On an existing cluster, an unset variable keeps the cluster's current value. To revert a setting, set its variable to
+- On an existing cluster, an unset variable or a null string keeps the cluster's value. To revert a setting, set it to
   the default. A mapping such as `kubeops_kubelet_config` replaces the cluster's settings: entries that it lacks are
   removed, with a warning. Flags that the collection sets itself stay, such as the API server's two `shutdown-*` flags.
 - Keep secrets such as `kubeops_registry_auth` in

@@ -166,3 +166,10 @@ def test_defaults_of_a_role_in_the_same_play_are_not_given() -> None:
     name = "control_plane_scheduler_extra_volumes"
     found = live_settings.compare({**ANSWER, "cluster": cluster}, variables({"cp1": {}}, {name: []}))
     assert found.kept["cp1"][name] == volumes
+
+
+@pytest.mark.parametrize(("value", "kept"), [(None, "10.10.0.0/16"), ("", None)])
+def test_a_null_is_unset_and_an_empty_string_is_not(value: str | None, kept: str | None) -> None:
+    given = {"kubeops_pod_subnet": value}
+    for found in (variables({"cp1": given}), variables({"cp1": {}}, given)):
+        assert live_settings.compare(ANSWER, found).kept["cp1"].get("kubeops_pod_subnet") == kept
