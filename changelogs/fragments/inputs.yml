@@ -25,6 +25,9 @@ bugfixes:
   - Inputs - ``create_cluster`` and ``add_nodes`` refuse an invalid role variable before the first change.
   - Inputs - a blank pod subnet is refused for a new cluster, and a blank DNS domain means ``cluster.local``.
   - Inputs - a blank image or package repository is refused. The container runtime got an invalid sandbox image.
+  - Inputs - an empty cluster name no longer confirms a removal, restore, rescue, drill or CA rotation.
+  - Inputs - a null string, such as the cluster name or the audit policy, keeps the setting of a live cluster.
+  - Inputs - a blank directory no longer puts snapshots into the working directory, or binaries into ``/``.
   - Inputs - an extra variable that Ansible has cut at a space is refused, and so is an ambiguous time such as
     ``2026-11-21T10-15``. Both could select the wrong snapshot.
   - Inputs - a variable whose template fails is reported with the reason, and no longer as not set.

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.schema import VARIABLES
@@ -13,6 +14,7 @@ from .cluster import FULL_ONLY, Cluster
 from .conftest import own_lab
 
 pytestmark = FULL_ONLY
+NOT_DEFAULT = {"kubeops_cluster_name": "single", "kubeops_audit_policy": "default", "kubeops_dns_domain": "one.test"}
 
 
 @pytest.fixture(scope="module")
@@ -21,7 +23,7 @@ def made(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Clus
 
 
 def test_first_without_a_pod_network_then_with_one(made: Cluster) -> None:
-    made.extra_vars |= {"kubeops_cni": "none", "kubeops_node_taints": []}
+    made.extra_vars |= {"kubeops_cni": "none", "kubeops_node_taints": [], **NOT_DEFAULT}
     run = made.run()
     assert run.rc == 0, run.tail()
     assert made.nodes()["cp1"]["ready"] == "False"
@@ -42,8 +44,27 @@ def test_a_blank_image_repository_is_refused(made: Cluster, playbook: str) -> No
     assert "variables.blank" in run.refusals
 
 
-def test_other_blank_strings_change_nothing(made: Cluster) -> None:
+@pytest.mark.parametrize(
+    ("playbook", "given", "refusal"),
+    [
+        ("restore_etcd", {"kubeops_cluster_name": "", "kubeops_snapshot": "newest"}, "name has no value"),
+        ("remove_node", {"kubeops_cluster_name": "", "node": "cp1"}, "name has no value"),
+        ("backup_etcd", {"etcd_backup_directory": ""}, "snapshots has no value"),
+        ("install_addons", {"addons_image_repository": "", "kubeops_extra_addons": ["metrics-server"]}, "has no value"),
+    ],
+)
+def test_an_empty_string_is_refused(made: Cluster, playbook: str, given: dict[str, object], refusal: str) -> None:
+    run = made.run(playbook=playbook, extra=given)
+    assert (run.rc, run.changed_hosts) == (2, {}), run.tail()
+    assert refusal in run.refusals
+
+
+def test_other_null_strings_keep_the_settings(made: Cluster, tmp_path: Path) -> None:
+    for name in NOT_DEFAULT:
+        del made.extra_vars[name]
     texts = {variable.name for variable in VARIABLES if variable.type == "str" and not variable.choices}
     needed = {*made.variables(None), *made.inventory_vars(), "kubeops_image_repository", "kubeops_pod_subnet"}
-    run = made.run("--diff", extra={**dict.fromkeys(texts - needed), "cluster_verify_depth": "full"})
+    blank = dict.fromkeys([*(texts - needed), *NOT_DEFAULT, "kubernetes_packages_bin_dir"])
+    (tmp_path / "blank.yml").write_text(json.dumps({"all": {"vars": blank}}))
+    run = made.run("--diff", f"--inventory={tmp_path}/blank.yml", extra={"cluster_verify_depth": "full"})
     assert (run.rc, run.changed_hosts) == (0, {}), run.changed_tasks or run.tail()

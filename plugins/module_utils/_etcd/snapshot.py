@@ -79,6 +79,9 @@ def exclusive(directory: str, wait: float = 0.0) -> Iterator[None]:
 
     wait: seconds to wait for another run's lock before raising Refusal.
     """
+    if not directory:  # Path would read it as the working directory
+        fix = "set the variable that names it, such as etcd_backup_directory, or remove its line"
+        raise Refusal("the directory for snapshots has no value", fix=fix, rule="variables.blank")
     Path(directory).mkdir(mode=0o700, parents=True, exist_ok=True)
     with Path(directory, LOCK).open("w", encoding="ascii") as lock:
         deadline = clock.monotonic() + wait

@@ -7,7 +7,7 @@
     - name: Install the binaries from the bundle
       ansible.builtin.copy:
         src: "{{ __upgrade_cluster_release }}/{{ item }}"
-        dest: "{{ upgrade_cluster_bin_dir }}/{{ item }}"
+        dest: "{{ upgrade_cluster_bin_dir or '/usr/bin' }}/{{ item }}"
         remote_src: true
         mode: "0755"
       loop: "{{ __upgrade_cluster_programs }}"
@@ -20,7 +20,7 @@
         bundle_on_node: "{{ upgrade_cluster_bundle_on_node }}"
         kubernetes_version: "{{ upgrade_cluster_hop.to }}"
         kinds: [tool, cni_plugins]
-        bin_dir: "{{ upgrade_cluster_bin_dir }}"
+        bin_dir: "{{ upgrade_cluster_bin_dir or '/usr/bin' }}"
         tools: "{{ __upgrade_cluster_options.tools | default(omit) }}"
         cni_bin_dir: "{{ __upgrade_cluster_options.cni_bin_dir | default(omit) }}"
       vars:

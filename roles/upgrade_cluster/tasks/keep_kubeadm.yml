@@ -9,7 +9,7 @@
 
 - name: Copy the current kubeadm
   ansible.builtin.copy:
-    src: "{{ upgrade_cluster_bin_dir }}/kubeadm"
+    src: "{{ upgrade_cluster_bin_dir or '/usr/bin' }}/kubeadm"
     dest: "{{ __upgrade_cluster_releases }}/v{{ ansible_facts.kubeops_upgrade.binaries.kubeadm }}/kubeadm"
     remote_src: true
     force: false

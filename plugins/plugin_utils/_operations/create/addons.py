@@ -263,6 +263,9 @@ def pinned(host: Host, found: Iterable[dict[str, Any]]) -> Iterator[dict[str, An
 def image(host: Host, name: str) -> str:
     """The full image reference."""
     path, digest = IMAGES[name]
+    if not host["addons_image_repository"]:
+        fix = "set kubeops_image_repository or addons_image_repository to your mirror, or remove its line"
+        raise Refusal(f"The image repository of {name} has no value", fix=fix, rule="addons")
     reference = f"{host['addons_image_repository']}/{path}"
     return f"{reference}@{digest}" if host.yes("addons_image_digests") else reference
 

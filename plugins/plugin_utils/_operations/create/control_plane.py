@@ -213,7 +213,7 @@ def cluster(host: Host) -> dict[str, Any]:
         "pod_subnet": host["control_plane_pod_subnet"],
         "service_subnet": host["control_plane_service_subnet"],
         "dns_domain": host["control_plane_dns_domain"],
-        "image_repository": host["control_plane_image_repository"],
+        "image_repository": host["control_plane_image_repository"] or host.setting("kubeops_image_repository"),
         "extra_sans": with_hosts(host["control_plane_api_server_extra_sans"], endpoint.old(host)),
         "api_server": api_server_files.added_to(host, api_server(host)),
         "controller_manager": controller_manager(host),

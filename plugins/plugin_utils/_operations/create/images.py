@@ -42,7 +42,7 @@ def of_new_node(host: Host) -> dict[str, str]:
     """For a control plane node that initializes or joins."""
     text = configuration(
         host["control_plane_version"],
-        host["control_plane_image_repository"],
+        host["control_plane_image_repository"] or host.setting("kubeops_image_repository"),
         control_plane.CRI_SOCKETS[host["control_plane_container_runtime"]],
         host["control_plane_kubeadm_extra"] or {},
     )

@@ -12,6 +12,7 @@ from ....module_utils._host.runtime.model import RUNTIMES
 from ....module_utils._host.systemd.hold import DOWN
 from ....module_utils._kubeadm.state import COMPLETE
 from ....module_utils._version.version import minor_of
+from ..._rules.installation import PACKAGES_BIN_DIR
 from ..._run.host import Host
 from ..._run.step import RoleStep, Steps
 from . import hardening
@@ -91,7 +92,7 @@ def bundle(host: Host) -> dict[str, Any] | None:
         "tools": host["kubernetes_packages_tools"],
         "runtime": runtime,
         "socket": RUNTIMES[runtime].socket,
-        "bin_dir": host["kubernetes_packages_bin_dir"],
+        "bin_dir": host["kubernetes_packages_bin_dir"] or PACKAGES_BIN_DIR,
         "cni_bin_dir": host["kubernetes_packages_cni_bin_dir"],
         "allow_version_change": host["kubernetes_packages_allow_version_change"],
     }
@@ -113,7 +114,7 @@ def kubelet_unit(host: Host) -> dict[str, Any] | None:
     if host["kubernetes_packages_source"] == "preinstalled":
         return None
     own = host["kubernetes_packages_source"] == "bundle"
-    texts = unit.files(host["kubernetes_packages_bin_dir"]) if own else {}
+    texts = unit.files(host["kubernetes_packages_bin_dir"] or PACKAGES_BIN_DIR) if own else {}
     mode = "0644" if hardening.name(host) == NONE else "0600"
     return {
         "files": [{"path": path, "content": text, "mode": mode} for path, text in texts.items()],

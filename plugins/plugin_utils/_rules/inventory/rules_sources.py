@@ -153,7 +153,7 @@ def blank(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     packages = [
         host
         for host, own in inventory.variables.items()
-        if own.get(PACKAGES, ...) is None and _from_repository(inventory, [host])
+        if own.get(PACKAGES, ...) in (None, "") and _from_repository(inventory, [host])
     ]
     for name, hosts in ((IMAGES, images), (PACKAGES, packages)):
         if hosts:

@@ -128,3 +128,12 @@ def test_a_copy_survives_a_power_cut(tmp_path: Path, monkeypatch: pytest.MonkeyP
         (tmp_path / name).touch()
     snapshot.settle(str(tmp_path / NAME))
     assert synced == [*(str(tmp_path / name) for name in names), str(tmp_path)]
+
+
+def test_a_blank_directory_is_not_the_working_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    download = tmp_path / f"download{snapshot.PARTIAL_SUFFIX}"
+    download.touch()
+    with pytest.raises(Refusal, match="has no value"), snapshot.exclusive(""):
+        pass
+    assert list(tmp_path.iterdir()) == [download]
