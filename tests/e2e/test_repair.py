@@ -108,7 +108,10 @@ def test_an_api_server_of_another_cluster_gets_no_clients(whole: Cluster) -> Non
     run = whole.run(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes", "member": "cp1"})
     assert run.rc == 0, run.tail()
     assert Probe(whole.address("cp1"), 6443, of=whole).once() is None
-    whole.created().assert_healthy(ALL)
+    run = whole.run(extra={"kubeops_manual_settings": "drop"})  # the rescue has kept the token
+    assert run.rc == 0, run.tail()
+    assert "initial-cluster-token" not in whole.sh("cp1", f"cat {manifests}/etcd.yaml")
+    whole.assert_healthy(ALL)
     assert probe.failures == []
 
 
