@@ -72,14 +72,15 @@ def test_an_invalid_argument_of_any_host_is_refused(tmp_path: Path) -> None:
 
 def test_an_invalid_argument_of_a_later_role_is_refused_before_the_first_change(tmp_path: Path) -> None:
     inventory = scale.inventory(5, new=True)
-    inventory["all"]["vars"].update(kubeops_cni=None, kubeops_node_name=None)
+    inventory["all"]["vars"].update(kubeops_on_partial=None, kubeops_cni=None, kubeops_node_name=None)
     # Only control plane nodes read the second one.
     workers(inventory)["w4"].update(cluster_verify_depth="deep", control_plane_api_port="{{ undefined_here }}")
     code, said = run(tmp_path, inventory, [{**CREATE, "vars": {"kubelet_serving_timeout": "soon"}}])
     assert code != 0
     assert re.search(r"value of cluster_verify_depth must be one of: [^:]*, got: deep \(w4\)", said), said
     assert "kubelet_serving_timeout" in said
-    assert "kubeops_cni has no value" in said
+    assert "kubeops_on_partial has no value" in said
+    assert "kubeops_cni has no value" not in said, "the cluster's pod network is kept"
     assert "kubeops_node_name" not in said
     assert "undefined_here" not in said
     assert "Take the cluster lock" not in said

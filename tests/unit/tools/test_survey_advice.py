@@ -26,7 +26,7 @@ from tools.docs import surveys
 UNSAFE = (
     "kubeops_approvers", "kubeops_approval_scope", "kubeops_run_by", "kubeops_environment", "configure_awx_url",
     "configure_awx_approvers", "*_hooks", "*_kubectl", "*_bin_dir", "*_data_dir", "*_kubeconfigs", "*_urls",
-    "*_recipients", "*_targets", "*_retention", "issue_kubeconfig_allow_system",
+    "*_recipients", "*_targets", "*_retention", "*_image_repository", "issue_kubeconfig_allow_system",
 )  # fmt: skip
 # The playbook that each section of the disaster recovery guide describes.
 SECTIONS = {
