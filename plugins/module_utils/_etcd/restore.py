@@ -18,6 +18,7 @@ import fcntl
 import hashlib
 import json
 import os
+import shlex
 import shutil
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -126,6 +127,7 @@ def run(request: Request, source: Source, packer: Packer, *, act: bool, stopped:
     """
     started, layout = clock.monotonic(), Layout(request.data_dir)
     _refuse_unknown_name(request)
+    _refuse_occupied(layout)
     duplicate_manifests.refuse("etcd")
     if stopped:
         _refuse_running(layout)
@@ -251,7 +253,8 @@ class _Restore:
 
     def _clean(self) -> None:
         for left in self.layout.leftovers():
-            shutil.rmtree(left)
+            # Renamed first: half deleted, it might lack the marker that shows whose it is.
+            shutil.rmtree(left.rename(self.layout.partial) if left == self.layout.ready else left)
 
     def _rename(self, source: Path, target: Path) -> None:
         source.rename(target)
@@ -282,6 +285,17 @@ def _refuse_unknown_name(request: Request) -> None:
             seen=f"initial_cluster has {', '.join(sorted(request.initial_cluster)) or 'no member'}",
             fix="add this member and its peer URL to initial_cluster",
             rule="unknown_member",
+        )
+
+
+def _refuse_occupied(layout: Layout) -> None:
+    """A restore deletes this directory. Its own has the marker or is empty; another may be from a manual restore."""
+    if layout.ready.is_file() or (any(layout.ready.glob("*")) and not (layout.ready / MARK).exists()):
+        raise Refusal(
+            f"the restore needs the path {layout.ready}, which has other data",
+            seen=f"it has no {MARK}",
+            fix=f"rename it ({shlex.join(['mv', str(layout.ready), f'{layout.ready}-manually'])}), then run again",
+            rule="restore_occupied",
         )
 
 
