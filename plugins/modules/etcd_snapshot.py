@@ -245,6 +245,10 @@ manifest:
         sha256:
           description: Hash of the whole file.
           type: str
+    kubernetes_uid:
+      description: UID of the kube-system namespace, which identifies the cluster; empty if it is unknown.
+      returned: if it was taken with version 1.2.0 or later
+      type: str
     encryption_keys:
       description: The keys that an API server needs to read the snapshot's Secrets.
       returned: with encryption at rest

@@ -25,7 +25,8 @@ def _field(key: bytes) -> bytes:
     return b"\x0a" + bytes([len(key)]) + key + b"\x10"
 
 
-_NAMESPACE = _field(b"/registry/namespaces/kube-system")
+NAMESPACE_KEY = b"/registry/namespaces/kube-system"
+_NAMESPACE = _field(NAMESPACE_KEY)
 _ROOT_CA = _field(b"/registry/configmaps/kube-system/kube-root-ca.crt")
 
 
@@ -47,7 +48,7 @@ class Search:
         if self.uid and self.cas:
             return
         window = self._tail + piece
-        self.uid = self.uid or _uid(window)
+        self.uid = self.uid or uid_of(_behind(window, _NAMESPACE))
         self.cas = self.cas or fingerprints(_behind(window, _ROOT_CA))
         self._tail = window[-WINDOW:]
 
@@ -64,8 +65,9 @@ def is_same(expected_uid: str, expected_cas: tuple[str, ...], uid: str, cas: tup
     return bool(expected_uid and uid == expected_uid) or bool(set(expected_cas) & set(cas))
 
 
-def _uid(window: bytes) -> str:
-    match = _UUID.search(_behind(window, _NAMESPACE)[:2048])
+def uid_of(stored: bytes) -> str:
+    """The UID of an object as etcd stores it; empty if it is encrypted."""
+    match = _UUID.search(stored[:2048])
     return match[0].decode("ascii") if match else ""
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Any
 
@@ -31,18 +31,38 @@ def rules(options: Mapping[str, Mapping[str, Any] | None]) -> dict[str, Rule]:
 
 @dataclass(frozen=True)
 class Entry:
-    """A snapshot in a directory. unproven: its test restore could not run, which does not mean that it is bad."""
+    """A snapshot in a directory.
+
+    unproven: its test restore could not run, which does not mean that it is bad.
+    uid: of kube-system, which survives a restore, unlike etcd's cluster ID; empty if it is unknown.
+    """
 
     path: str
     schedule: str
     taken_at: datetime
     cluster_name: str
     unproven: bool = False
+    uid: str = ""
+
+    def with_manifest(self, manifest: Mapping[str, Any]) -> Entry:
+        """Add what the file name does not tell."""
+        return replace(self, unproven=is_unproven(manifest), uid=str(manifest.get("kubernetes_uid") or ""))
 
 
 def is_unproven(manifest: Mapping[str, Any]) -> bool:
     """Whether a test restore was requested for this snapshot, but could not run."""
     return manifest.get("proof", {}) is None
+
+
+def without_namesakes(entries: Sequence[Entry], uid: str = "") -> list[Entry]:
+    """Leave out the snapshots of other clusters with the same name. entries: oldest first.
+
+    uid: of the cluster; by default the newest that is known. A snapshot without a UID counts as this cluster's only if
+    it is newer than all those of other clusters.
+    """
+    uid = uid or next((entry.uid for entry in reversed(entries) if entry.uid), "")
+    last_other = max((at for at, entry in enumerate(entries) if entry.uid not in ("", uid)), default=-1)
+    return [entry for at, entry in enumerate(entries) if entry.uid == uid or at > last_other]
 
 
 def of_cluster(entries: Sequence[Entry], cluster_name: str) -> list[Entry]:

@@ -9,6 +9,7 @@ import hashlib
 import json
 import mmap
 import os
+import re
 import time
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
@@ -26,6 +27,11 @@ from .packing import COMPRESSIONS, ENCRYPTIONS
 SUFFIX = ".db"
 MANIFEST_SUFFIX = ".json"
 PARTIAL_SUFFIX = ".partial"
+NAME = re.compile(
+    r"etcd-(?P<cluster>[A-Za-z0-9._-]+)-(?P<stamp>\d{8}T\d{6}Z)-(?P<schedule>[a-z]+)\.db(\.gz|\.zst)?(\.age|\.enc)?"
+)
+# The download, the stages of packing, and the stored file.
+_PARTIAL_NAME = re.compile(NAME.pattern + r"(\.plain|\.partial\.\d)?\.partial")
 LOCK = ".lock"
 TRAILER = hashlib.sha256().digest_size
 # etcd sends whole pages, whose size is a multiple of this, followed by the hash.
@@ -83,7 +89,7 @@ def exclusive(directory: str, wait: float = 0.0) -> Iterator[None]:
         fix = "set the variable that names it, such as etcd_backup_directory, or remove its line"
         raise Refusal("the directory for snapshots has no value", fix=fix, rule="variables.blank")
     Path(directory).mkdir(mode=0o700, parents=True, exist_ok=True)
-    with Path(directory, LOCK).open("w", encoding="ascii") as lock:
+    with Path(directory, LOCK).open("a", encoding="ascii") as lock:
         deadline = clock.monotonic() + wait
         while not locks.acquire(lock.fileno()):
             if clock.monotonic() >= deadline:
@@ -94,10 +100,16 @@ def exclusive(directory: str, wait: float = 0.0) -> Iterator[None]:
                     rule="snapshots_locked",
                 )
             time.sleep(POLL_SECONDS)
-        for left in Path(directory).glob(f"*{PARTIAL_SUFFIX}"):
-            left.unlink()
+        sweep_partial(directory)
         sweep_manifests(directory)
         yield
+
+
+def sweep_partial(directory: str) -> None:
+    """Remove unfinished snapshots; the caller holds the lock. Other programs, such as rclone, use the same suffix."""
+    for path in Path(directory).glob(f"*{PARTIAL_SUFFIX}"):
+        if _PARTIAL_NAME.fullmatch(path.name):
+            path.unlink()
 
 
 def sweep_manifests(directory: str) -> None:
@@ -108,7 +120,7 @@ def sweep_manifests(directory: str) -> None:
     for path in Path(directory).glob(f"etcd-*{SUFFIX}*{MANIFEST_SUFFIX}"):
         with suppress(FileNotFoundError):
             age = clock.now().timestamp() - path.lstat().st_mtime
-            if age > LONE_SECONDS and not path.with_name(path.name[: -len(MANIFEST_SUFFIX)]).exists():
+            if age > LONE_SECONDS and NAME.fullmatch(path.stem) and not path.with_name(path.stem).exists():
                 path.unlink()
 
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import re
 import shutil
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -17,7 +16,7 @@ from typing import Any, Callable
 from .._core import clock, files, paths
 from .._core.errors import KubeopsError, Refusal
 from .._kube import static_pod
-from . import backup_age, choice, envelope, retention, sealed, snapshot, stored_snapshot, temporary_etcd
+from . import backup_age, choice, envelope, identity, retention, sealed, snapshot, stored_snapshot, temporary_etcd
 from .bolt import Contents
 from .etcdctl import Etcdctl
 from .gateway import Gateway, first_answer
@@ -29,9 +28,6 @@ from .temporary_etcd import NotProvenError
 # The longest test restore, plus ten minutes to download, read and pack.
 TURN_SECONDS = temporary_etcd.RESTORE_SECONDS + temporary_etcd.START_SECONDS + 600.0
 _STAMP = "%Y%m%dT%H%M%SZ"
-_NAME = re.compile(
-    r"etcd-(?P<cluster>[A-Za-z0-9._-]+)-(?P<stamp>\d{8}T\d{6}Z)-(?P<schedule>[a-z]+)\.db(\.gz|\.zst)?(\.age|\.enc)?"
-)
 # Returns the fields that make a backup complete, from the source member and the manifest so far.
 Completion = Callable[[Gateway, Mapping[str, Any]], Mapping[str, Any]]
 
@@ -147,6 +143,7 @@ def take(
         manifest = {
             **_source_fields(chosen, contents, saved),
             **({"encryption_keys": list(contents.encryption_keys)} if encrypted else {}),
+            "kubernetes_uid": _live_uid(gateway),
             "kubernetes_version": kubernetes_version() or request.kubernetes_version,
             "cluster_name": request.cluster_name,
             "schedule": request.schedule,
@@ -169,8 +166,7 @@ def take(
             fix="free up space there, or use another directory; earlier snapshots are unchanged",
         ) from error
     finally:
-        for left in Path(request.directory).glob(f"*{snapshot.PARTIAL_SUFFIX}"):
-            left.unlink()
+        snapshot.sweep_partial(request.directory)
     if unproven:
         raise UnprovenError(
             f"the snapshot was saved as {path}, but its test restore could not run: {unproven.what}",
@@ -188,6 +184,14 @@ def _has_encrypted_secrets(gateway: Gateway) -> bool:
     except KubeopsError:
         return False  # the snapshot is complete, and must be kept even if the member has stopped responding
     return first is not None and envelope.key_of(first[1]) != envelope.IDENTITY
+
+
+def _live_uid(gateway: Gateway) -> str:
+    """The UID of kube-system; empty if it is unknown. Asking is quicker than searching the snapshot."""
+    try:
+        return identity.uid_of(gateway.get(identity.NAMESPACE_KEY))
+    except KubeopsError:
+        return ""  # the snapshot is complete, and must be kept even if the member has stopped responding
 
 
 def _expect_room(request: Request, size: int) -> None:
@@ -263,7 +267,7 @@ def named(paths: Iterable[str]) -> list[retention.Entry]:
     """Return the paths, local or remote, that follow this collection's naming scheme, oldest first."""
     found = []
     for path in paths:
-        match = _NAME.fullmatch(Path(path).name)
+        match = snapshot.NAME.fullmatch(Path(path).name)
         if match:
             taken_at = datetime.strptime(match["stamp"], _STAMP).replace(tzinfo=timezone.utc)
             found.append(retention.Entry(path, match["schedule"], taken_at, match["cluster"]))
@@ -279,7 +283,7 @@ def abandoned(names: Iterable[str], arriving: str) -> list[str]:
 
 def _cluster_of(name: str) -> str:
     """The cluster of a snapshot or of a manifest."""
-    match = _NAME.fullmatch(name[: -len(snapshot.MANIFEST_SUFFIX)] if name.endswith(snapshot.MANIFEST_SUFFIX) else name)
+    match = snapshot.NAME.fullmatch(name.removesuffix(snapshot.MANIFEST_SUFFIX))
     return match["cluster"] if match else ""
 
 
@@ -336,6 +340,12 @@ def dated(directory: str, cluster_name: str = "") -> tuple[list[retention.Entry]
     return [entry for entry in of_cluster if entry not in late], late
 
 
+def own(directory: str, cluster_name: str, uid: str = "") -> list[retention.Entry]:
+    """Return one cluster's snapshots, oldest first, except future-dated ones. uid: see retention.without_namesakes."""
+    present = [entry.with_manifest(_manifest(entry.path)) for entry in dated(directory, cluster_name)[0]]
+    return retention.without_namesakes(present, uid)
+
+
 def warning(path: str) -> str:
     """Return the warning for a future-dated snapshot (pure)."""
     return (
@@ -354,7 +364,7 @@ def surplus(
     newest verified one is untested, it supersedes only untested ones, and the newest tested one supersedes the rest.
     Future-dated snapshots are ignored: each would count as the newest, although later snapshots have more data.
     """
-    present = [replace(entry, unproven=_is_unproven(entry.path)) for entry in dated(directory, cluster_name)[0]]
+    present = own(directory, cluster_name)
     newest, gone = _behind(present, present, rules)
     if newest and newest.unproven:
         gone += _behind([entry for entry in present if not entry.unproven], present, rules)[1]
@@ -381,11 +391,12 @@ def _behind(
     return None, []
 
 
-def _is_unproven(path: str) -> bool:
+def _manifest(path: str) -> dict[str, Any]:
+    """Empty if it is missing or unreadable."""
     try:
-        return retention.is_unproven(snapshot.read_manifest(path) or {})
+        return snapshot.read_manifest(path) or {}
     except KubeopsError:
-        return False
+        return {}
 
 
 def lost_before(present: Iterable[retention.Entry], newest: retention.Entry) -> datetime:
@@ -400,10 +411,7 @@ def lost_before(present: Iterable[retention.Entry], newest: retention.Entry) -> 
 
 
 def _revision(path: str) -> int:
-    try:
-        return int((snapshot.read_manifest(path) or {}).get("revision", 0))
-    except KubeopsError:
-        return 0
+    return int(_manifest(path).get("revision", 0))
 
 
 def prune(directory: str, cluster_name: str, rules: Mapping[str, retention.Rule]) -> list[tuple[retention.Entry, str]]:

@@ -236,12 +236,13 @@ def test_a_run_that_was_killed_leaves_nothing_for_the_next(single: EtcdCluster, 
         "import os, sys; from pathlib import Path;"
         "from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import snapshot\n"
         "def pieces():\n    yield b'half'\n    os.kill(os.getpid(), 9)\n"
-        "with snapshot.exclusive(sys.argv[1]):\n    snapshot.save(pieces(), sys.argv[1] + '/a.db.partial')\n"
+        "with snapshot.exclusive(sys.argv[1]):\n    snapshot.save(pieces(), sys.argv[2])\n"
     )
     environment = {**os.environ, "PYTHONPATH": os.environ["ANSIBLE_COLLECTIONS_PATH"]}
-    killed = subprocess.run([sys.executable, "-c", code, str(tmp_path)], env=environment, check=False)
+    partial = tmp_path / "etcd-prod-20261121T010000Z-daily.db.plain.partial"
+    killed = subprocess.run([sys.executable, "-c", code, tmp_path, partial], env=environment, check=False)
     assert killed.returncode == -9
-    assert finals(tmp_path) == ["a.db.partial"]
+    assert finals(tmp_path) == [partial.name]
     path, __ = take(single, tmp_path)
     assert finals(tmp_path) == [Path(path).name, f"{Path(path).name}.json"]
 

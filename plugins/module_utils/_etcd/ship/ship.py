@@ -127,7 +127,6 @@ def _ship_to(path: str, place: Place) -> dict[str, Any]:
         target.put(file, Path(file).name)
     present = snapshot_store.named(target.names())
     surplus = _surplus(target, present, path, place.rules)
-    _expect_successor(target, present, path, [entry for entry, __ in surplus])
     for entry, __ in surplus:
         target.remove(entry.path)
         target.remove(entry.path + snapshot.MANIFEST_SUFFIX)
@@ -187,7 +186,7 @@ def _surplus(
     """Return the snapshots to prune for the uploaded snapshot's cluster; none if its file name has another format.
 
     The local snapshots show whether it succeeds the others, see snapshot_store.lost_before. Manifests are read only if
-    something could be pruned.
+    something could be pruned. Raises KubeopsError if etcd seems to have started empty.
     """
     newest = next((entry for entry in present if entry.path == Path(path).name), None)
     if newest is None:
@@ -195,19 +194,20 @@ def _surplus(
     there = retention.of_cluster(present, newest.cluster_name)
     if not retention.surplus(there, rules, clock.now(), newest):
         return []
-    there = [replace(entry, unproven=_is_unproven(target, entry, Path(path).parent)) for entry in there]
+    there = [entry.with_manifest(_manifest(target, entry, Path(path).parent)) for entry in there]
     newest = next(entry for entry in there if entry.path == newest.path)
     beside = retention.of_cluster(snapshot_store.entries(str(Path(path).parent)), newest.cluster_name)
     limit = snapshot_store.lost_before(beside, replace(newest, path=path))
-    found = retention.surplus(there, rules, clock.now(), newest)
+    displaced = [entry for entry, __ in retention.surplus(there, rules, clock.now(), newest) if entry.taken_at > limit]
+    _expect_successor(target, there, path, displaced)
+    found = retention.surplus(retention.without_namesakes(there, newest.uid), rules, clock.now(), newest)
     return [(entry, reason) for entry, reason in found if entry.taken_at > limit]
 
 
-def _is_unproven(target: Target, entry: retention.Entry, beside: Path) -> bool:
-    """Whether the manifest records a skipped test restore. Prefers the local copy, which needs no connection."""
+def _manifest(target: Target, entry: retention.Entry, beside: Path) -> dict[str, Any]:
+    """Empty if it is unreadable. Prefers the local copy, which needs no connection."""
     name = entry.path + snapshot.MANIFEST_SUFFIX
     try:
-        content = files.read_bytes(str(beside / name)) or target.read(name)
-        return retention.is_unproven(snapshot.parse_manifest(entry.path, content))
+        return snapshot.parse_manifest(entry.path, files.read_bytes(str(beside / name)) or target.read(name))
     except KubeopsError:
-        return False
+        return {}

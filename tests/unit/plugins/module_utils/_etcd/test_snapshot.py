@@ -137,3 +137,12 @@ def test_a_blank_directory_is_not_the_working_directory(tmp_path: Path, monkeypa
     with pytest.raises(Refusal, match="has no value"), snapshot.exclusive(""):
         pass
     assert list(tmp_path.iterdir()) == [download]
+
+
+def test_files_of_other_programs_stay(tmp_path: Path) -> None:
+    others = ["000000010000000000000003.partial", f"{NAME}.1a2b3c4d.partial", "etcd-2025.db.status.json", ".lock"]
+    for name in (*others, f"{NAME}.plain.partial", f"{NAME}.age.partial.1.partial"):
+        (tmp_path / name).write_text("data")
+        os.utime(tmp_path / name, (1, 1))
+    with snapshot.exclusive(str(tmp_path)):
+        assert {path.name: path.read_text() for path in tmp_path.iterdir()} == dict.fromkeys(others, "data")

@@ -123,6 +123,9 @@ class Source:
     def snapshot(self) -> list[bytes]:
         return []
 
+    def get(self, _key: bytes) -> bytes:
+        raise KubeopsError("it has stopped responding")
+
     def first_from(self, _key: bytes) -> None:
         return None
 
@@ -318,3 +321,30 @@ def test_what_another_run_removes_meanwhile_is_not_listed(tmp_path: Path, monkey
     monkeypatch.setattr(snapshot_store, "entries", lambda _directory: found)
     going.unlink()
     assert [described["path"] for described in snapshot_store.listed(str(tmp_path))] == [str(staying)]
+
+
+@pytest.mark.parametrize(
+    ("uids", "revisions", "pruned"),
+    [
+        ("aaa", [1, 2, 3], [0, 1]),
+        ("abab", [1, 8, 2, 9], [1]),
+        ("abab", [8, 1, 9, 2], [1]),
+        ("aab", [1, 2, 3], []),
+        ("-aa", [1, 2, 3], [0, 1]),
+        ("aab-", [1, 2, 3, 4], [2]),
+        ("-ab", [100, 9000, 500], []),
+        ("aa-", [8, 9, 1], []),
+    ],
+)
+def test_clusters_with_one_name_prune_only_their_own(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, uids: str, revisions: list[int], pruned: list[int]
+) -> None:
+    """A hyphen is a manifest without a UID, as earlier releases write it."""
+    monkeypatch.setattr(snapshot_store.stored_snapshot, "check", lambda _path: None)
+    names = [f"{tmp_path}/etcd-prod-2024112{day}T010000Z-daily.db" for day in range(len(uids))]
+    for name, uid, revision in zip(names, uids, revisions, strict=True):
+        Path(name).touch()
+        manifest = {"revision": revision, **({} if uid == "-" else {"kubernetes_uid": uid})}
+        Path(f"{name}.json").write_text(json.dumps(manifest))
+    found = snapshot_store.surplus(str(tmp_path), "prod", {"daily": retention.Rule(count=1)})
+    assert [names.index(entry.path) for entry, __ in found] == pruned
