@@ -28,6 +28,7 @@ bugfixes:
   - Inputs - an empty cluster name no longer confirms a removal, restore, rescue, drill or CA rotation.
   - Inputs - a null string, such as the cluster name or the audit policy, keeps the setting of a live cluster.
   - Inputs - a blank directory no longer puts snapshots into the working directory, or binaries into ``/``.
+    A blank CNI directory means the default, and ``etcd_data_dir`` must be absolute.
   - Inputs - an extra variable that Ansible has cut at a space is refused, and so is an ambiguous time such as
     ``2026-11-21T10-15``. Both could select the wrong snapshot.
   - Inputs - a variable whose template fails is reported with the reason, and no longer as not set.

@@ -7,9 +7,11 @@
     - name: Install the binaries from the bundle
       ansible.builtin.copy:
         src: "{{ __upgrade_cluster_release }}/{{ item }}"
-        dest: "{{ upgrade_cluster_bin_dir or '/usr/bin' }}/{{ item }}"
+        dest: "{{ __upgrade_cluster_options.bin_dir }}/{{ item }}"
         remote_src: true
         mode: "0755"
+      vars:
+        __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:tools') }}"
       loop: "{{ __upgrade_cluster_programs }}"
       when: not ansible_check_mode
 
@@ -20,7 +22,7 @@
         bundle_on_node: "{{ upgrade_cluster_bundle_on_node }}"
         kubernetes_version: "{{ upgrade_cluster_hop.to }}"
         kinds: [tool, cni_plugins]
-        bin_dir: "{{ upgrade_cluster_bin_dir or '/usr/bin' }}"
+        bin_dir: "{{ __upgrade_cluster_options.bin_dir }}"
         tools: "{{ __upgrade_cluster_options.tools | default(omit) }}"
         cni_bin_dir: "{{ __upgrade_cluster_options.cni_bin_dir | default(omit) }}"
       vars:

@@ -15,7 +15,8 @@ from ....module_utils._host.runtime.model import RUNTIMES, Settings, parse_versi
 
 
 def container_runtime_files(variables: Mapping[str, Any]) -> dict[str, Any]:
-    values = dict(variables)
+    # A blank directory means the default.
+    values = {name: value for name, value in variables.items() if value or not name.endswith("_dir")}
     repository, kubernetes = values.pop("image_repository"), values.pop("kubernetes_version")
     if not (repository or values["sandbox_image"]):
         raise AnsibleFilterError(

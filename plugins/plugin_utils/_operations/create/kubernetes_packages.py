@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from ....module_utils._host.hardening.profiles import NONE
-from ....module_utils._host.runtime.model import RUNTIMES
+from ....module_utils._host.runtime.model import RUNTIMES, Settings
 from ....module_utils._host.systemd.hold import DOWN
 from ....module_utils._kubeadm.state import COMPLETE
 from ....module_utils._version.version import minor_of
@@ -93,7 +93,7 @@ def bundle(host: Host) -> dict[str, Any] | None:
         "runtime": runtime,
         "socket": RUNTIMES[runtime].socket,
         "bin_dir": host["kubernetes_packages_bin_dir"] or PACKAGES_BIN_DIR,
-        "cni_bin_dir": host["kubernetes_packages_cni_bin_dir"],
+        "cni_bin_dir": host["kubernetes_packages_cni_bin_dir"] or Settings.cni_bin_dir,
         "allow_version_change": host["kubernetes_packages_allow_version_change"],
     }
 

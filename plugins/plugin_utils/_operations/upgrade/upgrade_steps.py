@@ -62,7 +62,7 @@ def _target(host: Host, *, plan_only: bool) -> dict[str, str]:
         return {}
     return {
         "source": str(host.get("upgrade_cluster_package_source") or host["plan_upgrade_package_source"]),
-        "bin_dir": str(host.get("upgrade_cluster_bin_dir") or PACKAGES_BIN_DIR),
+        "bin_dir": tools(host)["bin_dir"],
     }
 
 
@@ -208,8 +208,12 @@ def worker_images(_host: Host, *, listed: Result) -> dict[str, Any]:
 
 
 def tools(host: Host) -> dict[str, Any]:
-    """The settings of the role kubernetes_packages; None where the inventory has none."""
-    return {name: host.get(f"kubernetes_packages_{name}") for name in ("tools", "cni_bin_dir")}
+    """Which of a bundle's tools to install, and where its binaries go; None for the module's default."""
+    return {
+        "tools": host.get("kubernetes_packages_tools"),
+        "bin_dir": str(host.get("upgrade_cluster_bin_dir") or PACKAGES_BIN_DIR),
+        "cni_bin_dir": host.get("kubernetes_packages_cni_bin_dir") or None,
+    }
 
 
 def etcd_hosts(host: Host) -> list[str]:

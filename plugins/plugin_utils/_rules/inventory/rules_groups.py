@@ -168,6 +168,22 @@ def etcd_beside_kubeadm(inventory: Inventory, __: Surroundings) -> Iterator[Find
         )
 
 
+def etcd_data_dir(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
+    """etcd and the modules that restore it have different working directories."""
+    for host in inventory.group("etcd"):
+        path = str(inventory.variables.get(host, {}).get("etcd_data_dir", ETCD_DATA) or "")
+        if not path.startswith("/"):
+            yield Finding(
+                "variables.file_relative",
+                ERROR,
+                "must be an absolute path",
+                "start it with /, or remove its line",
+                hosts=(host,),
+                variable="etcd_data_dir",
+                value=path,
+            )
+
+
 def even_etcd(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """https://etcd.io/docs/latest/faq/#why-an-odd-number-of-cluster-members"""
     hosts = inventory.group("etcd")
@@ -265,6 +281,7 @@ RULES = (
     even_control_planes,
     even_etcd,
     etcd_beside_kubeadm,
+    etcd_data_dir,
     idle_groups,
     node_addresses,
     node_names,

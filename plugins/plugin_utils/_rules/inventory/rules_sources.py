@@ -114,7 +114,7 @@ def _from_repository(inventory: Inventory, hosts: Sequence[str]) -> bool:
 def repository(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """The repository must be a URL. Plain http is allowed, because packages are signed."""
     for hosts, value in each_value(inventory, "kubeops_repository_url"):
-        if _from_repository(inventory, hosts) and not is_url(value):
+        if _from_repository(inventory, hosts) and value != "" and not is_url(value):
             yield Finding(
                 "variables.repository_url",
                 ERROR,

@@ -62,9 +62,9 @@ def test_all_of_a_bundle_comes_with_an_upgrade() -> None:
     kinds = {kind for task in tasks for kind in task.get("kubeops.cluster.bundle_install", {}).get("kinds", ())}
     assert kinds == set(yaml.safe_load(bundle_install.DOCUMENTATION)["options"]["kinds"]["default"])
     assert steps.runtime_socket(host(upgrade_cluster_container_runtime="crio")) == {"socket": "/run/crio/crio.sock"}
-    assert steps.tools(host()) == {"tools": None, "cni_bin_dir": None}
+    assert steps.tools(host()) == {"tools": None, "bin_dir": "/usr/bin", "cni_bin_dir": None}
     told = {"kubernetes_packages_tools": ["crictl", "ctr"], "kubernetes_packages_cni_bin_dir": "/usr/lib/cni"}
-    assert list(steps.tools(host(**told)).values()) == list(told.values())
+    assert list(steps.tools(host(**told)).values()) == [["crictl", "ctr"], "/usr/bin", "/usr/lib/cni"]
 
 
 @pytest.mark.parametrize(
@@ -126,3 +126,9 @@ def test_what_the_plan_gets(tmp_path: Path) -> None:
 def test_an_upgrade_has_to_know_where_programs_come_from() -> None:
     with pytest.raises(Refusal, match="kubeops_package_source=bundle"):
         steps.refuse_request(host(plan_upgrade_package_source="preinstalled"))
+
+
+@pytest.mark.parametrize("blank", [None, ""])
+def test_a_blank_directory_means_the_default(blank: str | None) -> None:
+    found = steps.tools(host(upgrade_cluster_bin_dir=blank, kubernetes_packages_cni_bin_dir=blank))
+    assert (found["bin_dir"], found["cni_bin_dir"]) == ("/usr/bin", None)

@@ -122,6 +122,7 @@ WRONG: list[tuple[Inventory, str, str]] = [
     (inventory(3, 1, kubeops_image_repository="https://registry.k8s.io"), "variables.image_repository", "error"),
     (inventory(3, 1, kubeops_image_repository=None), "variables.blank", "error"),
     (inventory(3, 1, kubeops_image_repository=""), "variables.blank", "error"),
+    (inventory(3, 1, kubeops_repository_url=""), "variables.blank", "error"),
     (inventory(3, 1, kubeops_repository_url=None), "variables.blank", "error"),
     (inventory(3, 1, kubeops_ignore_preflight=["all"]), "variables.ignore_all", "warning"),
     (inventory(3, 1, kubeops_service_subnet="10.0.0.0/8"), "network.subnet_size", "error"),
@@ -279,6 +280,13 @@ def test_etcd_of_its_own_beside_kubeadm(directory: str | None, refused: bool) ->
     given = inventory(1, 1, **own)
     rules = found(Inventory({**given.groups, "etcd": ["cp1"]}, given.variables))
     assert (("groups.etcd_beside_kubeadm", "error") in rules) is refused
+
+
+@pytest.mark.parametrize("directory", [None, "", "data/etcd", "~/etcd"])
+def test_only_external_etcd_needs_an_absolute_data_directory(directory: str | None) -> None:
+    given, refusal = inventory(1, 1, etcd_data_dir=directory), ("variables.file_relative", "error")
+    assert refusal in found(Inventory({**given.groups, "etcd": ["cp1"]}, given.variables))
+    assert refusal not in found(given)
 
 
 def test_a_load_balancer_of_its_own_may_share_the_api_servers_port() -> None:
