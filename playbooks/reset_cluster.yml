@@ -78,10 +78,16 @@
           ansible.builtin.set_fact:
             __reset_unsaved: {msg: "{{ ansible_failed_result.msg | default(ansible_failed_task.name) }}"}
 
+        - name: Identify the data, to find the snapshot of an interrupted run
+          kubeops.cluster.etcd_data_facts:
+            data_dir: "{{ etcd_data_dir | default(omit, true) }}"
+            static_pod: true
+          register: __reset_disk
+
     - name: Refuse to continue without a snapshot
       kubeops.cluster.role_plan:
         function: nodes/reset.py:refuse_unsaved
-        per_host: {failures: __reset_unsaved}
+        per_host: {failures: __reset_unsaved, disks: __reset_disk}
       register: __reset_saved
       run_once: true
       when: __reset_snapshot.needed and not ansible_check_mode

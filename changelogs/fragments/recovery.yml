@@ -24,6 +24,14 @@ security_fixes:
   - restore_etcd, drill_restore - hosts no longer get the backup's key if the snapshot is not encrypted, if the backup
     holds the cluster's keys, or if the controller can decrypt it with age.
 bugfixes:
+  - Backups - a backup or download no longer deletes other programs' ``*.partial`` files in its directory.
+  - Backups - manifests record the UID of kube-system, so that clusters with the same name no longer prune each other's
+    snapshots. Install the timer again to update it.
+  - Reset - keeps other programs' files with similar names in etcd's data directory and the kubelet's ``--root-dir``.
+    An empty ``etcd_data_dir`` made it delete ``/restored*`` and ``/member``.
+  - reset_cluster - if the final snapshot fails, that of another cluster with the same name no longer counts instead.
+  - etcd_restore - refuses to delete a directory ``restored`` in the data directory that it did not create.
+  - old_copies - keeps copies of etcd's data that were named by hand, such as ``etcd.before-upgrade-TIMESTAMP``.
   - >-
     rescue_etcd - with etcd up to 3.5.19, a member of a cluster of three or more no longer gives up its data for a member
     that has bootstrapped an empty cluster.

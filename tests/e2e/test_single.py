@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable
 from pathlib import Path
 
@@ -15,6 +16,13 @@ from .conftest import own_lab
 
 pytestmark = FULL_ONLY
 NOT_DEFAULT = {"kubeops_cluster_name": "single", "kubeops_audit_policy": "default", "kubeops_dns_domain": "one.test"}
+OF_ROLES = (
+    "container_runtime_cni_bin_dir",
+    "container_runtime_cni_conf_dir",
+    "control_plane_image_repository",
+    "kubernetes_packages_bin_dir",
+    "kubernetes_packages_cni_bin_dir",
+)
 
 
 @pytest.fixture(scope="module")
@@ -64,7 +72,53 @@ def test_other_null_strings_keep_the_settings(made: Cluster, tmp_path: Path) -> 
         del made.extra_vars[name]
     texts = {variable.name for variable in VARIABLES if variable.type == "str" and not variable.choices}
     needed = {*made.variables(None), *made.inventory_vars(), "kubeops_image_repository", "kubeops_pod_subnet"}
-    blank = dict.fromkeys([*(texts - needed), *NOT_DEFAULT, "kubernetes_packages_bin_dir"])
+    blank = dict.fromkeys([*(texts - needed), *NOT_DEFAULT, *OF_ROLES])
     (tmp_path / "blank.yml").write_text(json.dumps({"all": {"vars": blank}}))
-    run = made.run("--diff", f"--inventory={tmp_path}/blank.yml", extra={"cluster_verify_depth": "full"})
-    assert (run.rc, run.changed_hosts) == (0, {}), run.changed_tasks or run.tail()
+    for mode in ("--check", "--diff"):
+        run = made.run(mode, f"--inventory={tmp_path}/blank.yml", extra={"cluster_verify_depth": "full"})
+        assert (run.rc, run.changed_hosts) == (0, {}), run.changed_tasks or run.tail()
+
+
+def test_backup_restore_and_reset_delete_only_their_own_files(made: Cluster, tmp_path: Path) -> None:
+    def back_up() -> str:
+        given = {"etcd_backup_directory": "/srv/shared", "etcd_backup_retention": {"manual": {"count": 1}}}
+        run = made.run(
+            playbook="backup_etcd", extra={**given, "etcd_backup_controller_directory": f"{tmp_path}/copies"}
+        )
+        assert run.rc == 0, run.tail()
+        newest = made.sh("cp1", "ls /srv/shared/*.db").split()[-1]
+        uid = made.kubectl("cp1", "get namespace kube-system -o jsonpath={.metadata.uid}")
+        assert json.loads(made.sh("cp1", f"cat {newest}.json"))["kubernetes_uid"] == uid.strip()
+        return newest
+
+    made.extra_vars["kubeops_cluster_name"] = "single"
+    others = ["/restored-mail", "/srv/shared/wal.partial", "/var/lib/etcd/restored-manually"]
+    made.sh("cp1", f"mkdir -p /srv/shared /var/lib/etcd/restored/member && touch {' '.join(others[:2])}")
+    restore = {"kubeops_confirm": "single", "kubeops_snapshot": f"{tmp_path}/copies/{Path(back_up()).name}"}
+    run = made.run(playbook="restore_etcd", extra=restore)
+    fix = re.search(r"rename it \((.+?)\)", run.refusals)
+    assert fix, run.tail()
+    made.assert_healthy(["cp1"])
+    made.sh("cp1", fix[1])
+    run = made.run(playbook="restore_etcd", extra=restore)
+    assert run.rc == 0, run.tail()
+    of_first = back_up()
+
+    given = {"kubeops_confirm": "single", "reset_cluster_snapshot_directory": str(tmp_path), "etcd_data_dir": ""}
+    run = made.run(playbook="reset_cluster", extra=given)
+    assert run.rc == 0, run.tail()
+    assert made.sh("cp1", "ls -d /restored* /srv/shared/*.partial /var/lib/etcd/*").split() == others
+    assert f"so they stay: {others[-1]}." in " ".join(run.output.split())
+
+    # As when the second cluster has run for longer: a higher revision no longer protects the first one's snapshot.
+    made.sh("cp1", f"""mv {others[-1]} /srv && sed -i 's/"revision": [0-9]*/"revision": 1/' {of_first}.json""")
+    made.created()
+    back_up()
+    of_second = back_up()
+    assert made.sh("cp1", "ls /srv/shared/*.db").split() == [of_first, of_second]
+
+    run = made.run(playbook="reset_cluster", extra={**given, "etcd_backup_directory": "/proc/unwritable"})
+    assert "The final etcd snapshot could not be saved" in run.refusals, run.tail()
+    made.assert_healthy(["cp1"])
+    run = made.run(playbook="reset_cluster", extra=given)
+    assert run.rc == 0, run.tail()

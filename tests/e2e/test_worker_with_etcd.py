@@ -83,11 +83,13 @@ def test_its_member_is_not_moved_to_an_empty_directory(mixed: Cluster) -> None:
 def test_a_reset_unmounts_the_volumes_below_root_dir(mixed: Cluster) -> None:
     mixed.sh(
         "w1",
-        f"mkdir -p /data && mount -t tmpfs tmpfs /data && mkdir {ROOT_DIR} && touch {ROOT_DIR}/notes && "
+        f"mkdir -p /data && mount -t tmpfs tmpfs /data && mkdir -p {ROOT_DIR}/pods {ROOT_DIR}/checkpoints && "
+        f"touch {ROOT_DIR}/notes {ROOT_DIR}/pods/web.yaml {ROOT_DIR}/checkpoints/model.pt && "
         f"echo KUBELET_EXTRA_ARGS=--root-dir={ROOT_DIR} > /etc/default/kubelet && systemctl restart kubelet && "
         f"timeout 60 sh -c 'until grep -q {ROOT_DIR}/pods /proc/mounts; do sleep 1; done'",
     )
     run = mixed.run(playbook="reset_cluster", extra={"kubeops_confirm": "old", "reset_cluster_snapshot": False})
     assert run.rc == 0, run.tail()
     assert ROOT_DIR not in mixed.sh("w1", "cat /proc/mounts")
-    assert mixed.sh("w1", f"ls {ROOT_DIR}").split() == ["notes"]
+    left = mixed.sh("w1", f"cd {ROOT_DIR} && find *").split()
+    assert left == ["checkpoints", "checkpoints/model.pt", "notes", "pods", "pods/web.yaml"]

@@ -25,7 +25,7 @@ foreach ($file in $files) {
     Move-Item -LiteralPath "$target.new" -Destination $target
 }
 # Those that are still running are deleted by a later installation.
-foreach ($file in @(Get-ChildItem -LiteralPath $Directory -File | Where-Object { $_.Name -like '*.exe*.old' })) {
+foreach ($file in @(Get-ChildItem -LiteralPath $Directory -File | Where-Object { $_.Name -like '*.exe.*-*-*-*-*.old' })) {
     Remove-Item -LiteralPath $file.FullName -ErrorAction SilentlyContinue
 }
 Remove-Item -LiteralPath $Archive

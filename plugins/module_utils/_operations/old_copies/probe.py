@@ -54,6 +54,6 @@ def _etcd(data_dir: str) -> Iterator[Copy]:
     directory = Path(data_dir)
     for path in (*directory.glob("member.*"), *directory.parent.glob(f"{directory.name}.*")):
         copy = named(str(path))
-        if copy and path.is_dir():
+        if copy and path.is_dir() and Path(copy.original) in (directory, directory / "member"):
             # Both naming schemes are copies of the same data.
             yield Copy(copy.path, str(directory / "member"), copy.taken_at)

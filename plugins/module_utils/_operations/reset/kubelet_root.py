@@ -32,6 +32,13 @@ ENTRIES = (
     "image_manager", "cpu_manager_state", "memory_manager_state", "dra_manager_state", "allocated_pods_state",
     "actuated_pods_state", "graceful_node_shutdown_state",
 )  # fmt: skip
+# Other programs may use these names too. The kubelet has pod UIDs in them (hashes, for static pods), the directories of
+# volume plugins and CSI drivers, which are domain names, and the archives of CheckpointContainer (kubelet.go).
+OWN_CONTENTS = {
+    "pods": re.compile(r"[0-9a-f-]{32,36}"),
+    "plugins": re.compile(r"[a-z0-9.-]+\.(io|com|org|net|cloud)|.*\.csi\..*|csi\..*"),
+    "checkpoints": re.compile(r"checkpoint-.+_.+-.+\.tar"),
+}
 _FLAG = re.compile(r"""^[^#\n]*--root[-_]dir[= \t]+\\?["']?(/[^\s"'\\]*)""", re.MULTILINE)
 _ENVIRONMENT_FILE = re.compile(r"^[ \t]*EnvironmentFile[ \t]*=[ \t]*-?(/\S+)", re.MULTILINE)
 _VOLUME = re.compile(r"(.+)/(?:pods/[^/]+/volumes/kubernetes\.io~|plugins/kubernetes\.io/)")
@@ -44,7 +51,22 @@ def state() -> tuple[str, ...]:
     texts += [files.read_text(path) or "" for text in texts for path in _ENVIRONMENT_FILE.findall(text)]
     roots = {Path(root).resolve() for text in texts for root in _FLAG.findall(text)}
     others = sorted(root for root in roots if not root.is_relative_to(Path(paths.KUBELET).resolve()))
-    return tuple(str(root / name) for root in others for name in ENTRIES if (root / name).exists())
+    return tuple(str(path) for root in others for name in ENTRIES for path in _own(root / name))
+
+
+def _own(entry: Path) -> list[Path]:
+    """The whole entry, or only the kubelet's part if it has other files too."""
+    pattern = OWN_CONTENTS.get(entry.name)
+    if not pattern:
+        return [entry] if entry.exists() else []
+    contents = sorted(entry.glob("*"))
+    own = [path for path in contents if pattern.fullmatch(path.name)]
+    return [entry] if entry.is_dir() and own == contents else own
+
+
+def root_of(path: str) -> str:
+    """The root directory of a path that state() has returned (pure)."""
+    return str(Path(path).parents[0 if Path(path).name in ENTRIES else 1])
 
 
 def with_volumes(mounts: Iterable[str]) -> list[str]:

@@ -53,6 +53,7 @@ class Observed:
     Attributes:
         files: what of ownership.PLACES is there, in that order, after the data of kubeadm's etcd and of our unit.
         etcd_data: what looks like data of etcd elsewhere.
+        beside_etcd: other files in kubeadm's data directory for etcd.
         etcd_runs: an etcd that is not a pod uses some of that data.
         kubelet_state: the kubelet's files and directories below its --root-dir, if it has one.
         cni: CNI configurations by path. cni_state: files that CNI plugins keep.
@@ -76,6 +77,7 @@ class Observed:
     sets: tuple[str, ...] = ()
     files: tuple[str, ...] = ()
     etcd_data: tuple[str, ...] = ()
+    beside_etcd: tuple[str, ...] = ()
     etcd_runs: bool = False
     kubelet_state: tuple[str, ...] = ()
     cni: Mapping[str, str] = field(default_factory=dict)
@@ -255,7 +257,7 @@ def _warnings(seen: Observed) -> Iterator[str]:
     freed = {place for parent in _mounted_for_pods(seen) for place in mounts.below(seen.mounts, parent)}
     for root in kubelet_root.with_volumes(place for place in seen.mounts if place not in freed):
         yield f"pod volumes stay mounted below {root}, which is not this kubelet's --root-dir: unmount them yourself"
-    for root in sorted({path.rpartition("/")[0] for path in seen.kubelet_state}):
+    for root in sorted({kubelet_root.root_of(path) for path in seen.kubelet_state}):
         yield f"the kubelet's --root-dir is {root}: its pod volumes and state are removed, other files there stay"
     if any(name.startswith("cilium_") for name in seen.interfaces):
         yield _RESTART.format("Cilium", "routing rules and some eBPF programs")
@@ -267,6 +269,11 @@ def _warnings(seen: Observed) -> Iterator[str]:
         yield (
             f"another tool installed {ownership.LOCAL_KUBELET_UNIT}. It is renamed to kubelet.service.<time>, and its "
             "settings are deleted with /etc/kubernetes. That tool's binaries and container runtime stay"
+        )
+    if seen.beside_etcd and not _unmanaged_etcd(seen):
+        yield (
+            f"these are not etcd's current data, so they stay: {', '.join(seen.beside_etcd)}. Move them out of that "
+            "directory before the machine becomes a control plane node again"
         )
     if _unmanaged_etcd(seen) and seen.etcd_data:
         yield f"etcd is externally managed, so it is kept with its data: {', '.join(seen.etcd_data)}"

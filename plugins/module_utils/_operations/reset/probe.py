@@ -27,8 +27,14 @@ from . import kubelet_root, mounts, ownership
 from .plan import Observed, Pod
 
 TIMEOUT = 30.0
+STAMP = f"{'[0-9]' * 8}T{'[0-9]' * 6}Z"
 # What etcd, and a restore or a rescue of ours, have in a data directory; and the data that a reset set aside.
-ETCD_DATA = ("/member", "/member.2*", "/restored*", ".2*Z")
+ETCD_DATA = (
+    "/member", f"/member.{STAMP}", "/restored", "/restored.json", "/restored.[0-9]*.partial", "/.salvage-*",
+    "/.first-member-*", f".{STAMP}",
+)  # fmt: skip
+# These names are ordinary words, and the directory may be shared. They count if empty, or with one of these entries.
+ETCD_CONTENTS = {"member": ("snap", "wal", "wal.tmp"), "restored": ("restored.json",)}
 METRICS = ("kubeops_etcd_backup*.prom", "kubeops_certificates.prom")
 FAMILIES = ("-4", "-6")
 
@@ -56,6 +62,7 @@ def observe(runner: Runner, request: Request) -> Observed:
         sets=netlink.sets() if Path("/sys/module/ip_set").exists() else (),
         files=(*certain, *_metrics(request.metric_dirs), *_places(ownership.PLACES)),
         etcd_data=guessed,
+        beside_etcd=tuple(sorted({*map(str, contents(paths.ETCD_DATA))} - {*certain, *guessed})),
         etcd_runs=any(service_data.is_in_use(path.removesuffix("/member")) for path in guessed),
         kubelet_state=kubelet_root.state(),
         cni={str(path): files.read_text(str(path)) or "" for path in configurations()},
@@ -150,14 +157,18 @@ def _etcd_data(given: Iterable[str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     ]
     named = [flags.argument("data-dir") for flags in flag_sets if flags.argument("data-dir")]
     logs = [f"{flags.argument('wal-dir')}/*.wal" for flags in flag_sets if flags.argument("wal-dir")]
-    certain = tuple(_found([*_data_patterns(named), *logs]))
-    guessed = _found(_data_patterns([paths.ETCD_DATA, *given]))
+    certain = (*etcd_files(named), *_found(logs))
+    guessed = etcd_files([paths.ETCD_DATA, *given])
     return certain, tuple(path for path in guessed if path not in certain)
 
 
-def _data_patterns(directories: Iterable[str]) -> list[str]:
-    unique = dict.fromkeys(directory.rstrip("/") for directory in directories)
-    return [f"{glob.escape(directory)}{pattern}" for directory in unique for pattern in ETCD_DATA]
+def etcd_files(directories: Iterable[str]) -> Iterator[str]:
+    """What belongs to etcd in and beside these data directories. A blank variable names no directory."""
+    unique = dict.fromkeys(directory.rstrip("/") for directory in directories if directory)
+    for path in _found(f"{glob.escape(directory)}{pattern}" for directory in unique for pattern in ETCD_DATA):
+        expected, names = ETCD_CONTENTS.get(Path(path).name), {entry.name for entry in contents(path)}
+        if not expected or names.intersection(expected) or not (names or Path(path).is_file()):
+            yield path
 
 
 def _metrics(directories: Iterable[str]) -> Iterator[str]:

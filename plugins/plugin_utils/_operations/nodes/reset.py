@@ -135,10 +135,14 @@ def last_snapshot(host: Host, *, resets: PerHost) -> dict[str, Any]:
     }
 
 
-def refuse_unsaved(host: Host, *, failures: PerHost) -> dict[str, Any]:
-    """Require a snapshot on the controller, from this run or from a recent interrupted one."""
+def refuse_unsaved(host: Host, *, failures: PerHost, disks: PerHost) -> dict[str, Any]:
+    """Require a snapshot on the controller, from this run or from a recent interrupted one.
+
+    disks: the results of etcd_data_facts where this run's snapshot failed. Another cluster may have the same name.
+    """
     directory, name = snapshot_directory(host), cluster_name(host)
-    present, __ = snapshot_store.dated(str(Path(directory).expanduser()), name)
+    uids = ((disks[one].get("data") or {}).get("kubernetes_uid") for one in host["ansible_play_hosts_all"])
+    present = snapshot_store.own(str(Path(directory).expanduser()), name, next(filter(None, uids), ""))
     newest = present[-1] if present else None
     if newest and clock.now() - newest.taken_at < STILL_THE_LAST:
         return {"line": f"The last snapshot of {name} is {newest.path} on the controller"}

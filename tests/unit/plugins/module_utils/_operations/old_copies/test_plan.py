@@ -67,7 +67,8 @@ def test_copies_of_a_node_are_found(node: Path) -> None:
         (node / path).parent.mkdir(parents=True, exist_ok=True)
         (node / path).write_text("x")
     (node / f"etcd.{NEW}").mkdir()
-    (node / "etcd/member.old").mkdir()
+    for by_hand in ("etcd/member.old", f"etcd/member.{OLD}.KEEP", f"etcd.before-upgrade-{OLD}"):
+        (node / by_hand).mkdir()
     found = {Path(copy.path).relative_to(node).as_posix() for copy in probe.find([str(node / "etcd")])}
     assert found == {f"backups/etc/ca.key.{OLD}", f"etcd/member.{OLD}", f"etcd.{NEW}", "tmp/kubeadm-backup-etcd-1"}
 

@@ -56,3 +56,25 @@ def test_the_flag_may_be_in_any_environment_file(tmp_path: Path, monkeypatch: py
     (tmp_path / "own.env").write_text(f"KUBELET_EXTRA_ARGS=--root-dir={tmp_path}\n")
     monkeypatch.setattr(kubelet_root, "FLAG_FILES", [str(tmp_path / "unit")])
     assert kubelet_root.state() == (str(tmp_path / "pods"),)
+
+
+@pytest.mark.parametrize(
+    ("own", "other"),
+    [
+        ("pods/8f14e45f-ceea-467f-a0e6-1c2d3e4f5a6b", "pods/web.yaml"),
+        ("plugins/rbd.csi.ceph.com", "plugins/grafana-clock-panel"),
+        ("plugins/driver.longhorn.io", "plugins/csi-driver-nfs"),
+        ("checkpoints/checkpoint-web_shop-nginx-2026-11-21T01:00:00Z.tar", "checkpoints/checkpoint-500.tar"),
+    ],
+)
+def test_other_programs_may_use_the_same_names(
+    own: str, other: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "flags").write_text(f"--root-dir={tmp_path}")
+    monkeypatch.setattr(kubelet_root, "FLAG_FILES", [str(tmp_path / "flags")])
+    (tmp_path / own).mkdir(parents=True)
+    assert kubelet_root.state() == (str((tmp_path / own).parent),)
+    (tmp_path / other).touch()
+    assert kubelet_root.state() == (str(tmp_path / own),)
+    (warning,) = plan.make(plan.Observed(kubelet_state=kubelet_root.state())).warnings
+    assert f"--root-dir is {tmp_path}:" in warning

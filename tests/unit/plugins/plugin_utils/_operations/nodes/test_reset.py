@@ -127,10 +127,20 @@ def test_nothing_is_deleted_without_a_last_snapshot(tmp_path: Path, hours: int, 
     (tmp_path / f"etcd-{cluster}-{taken_at:%Y%m%dT%H%M%SZ}-manual.db").touch()
     hosts = {"cp1": {"failures": {"msg": "no member answers"}}, "cp2": {}}
     given = {"etcd_backup_controller_directory": str(tmp_path), "kubeops_cluster_name": "prod"}
+    here = seen_by("reset_node", hosts, ansible_play_hosts_all=[*hosts], **given)
     with refused(message):
-        with_results(
-            reset.refuse_unsaved, seen_by("reset_node", hosts, ansible_play_hosts_all=[*hosts], **given), "failures"
-        )
+        with_results(reset.refuse_unsaved, here, "failures", "disks")
+
+
+@pytest.mark.parametrize(("uid", "message"), [("a", ""), ("b", "could not be saved")])
+def test_the_snapshot_of_a_namesake_is_not_the_last_one(tmp_path: Path, uid: str, message: str) -> None:
+    path = tmp_path / f"etcd-kubernetes-{clock.now():%Y%m%dT%H%M%SZ}-manual.db"
+    path.touch()
+    Path(f"{path}.json").write_text('{"kubernetes_uid": "a"}')
+    hosts = {"cp1": {}, "cp2": {"disks": {"data": {"kubernetes_uid": uid}}}}
+    here = seen_by("reset_node", hosts, ansible_play_hosts_all=[*hosts], etcd_backup_controller_directory=str(tmp_path))
+    with refused(message):
+        with_results(reset.refuse_unsaved, here, "failures", "disks")
 
 
 def test_machines_that_did_not_answer_are_named() -> None:
