@@ -58,6 +58,7 @@ def test_nothing_changes_until_the_plan_is_signed(tmp_path: Path, name: str) -> 
     assert "CHANGED THE" in said, said[-2000:]
 
 
+@FULL_ONLY
 def test_approvers_alone_leave_a_rescue_free_and_the_scope_alone_is_refused(tmp_path: Path) -> None:
     assert "CHANGED THE" in run(tmp_path / "standard", "rescue_etcd", approvers(tmp_path))
     assert "approval.scope" in run(tmp_path / "nobody", "rescue_etcd", {"kubeops_approval_scope": "all"})

@@ -56,6 +56,7 @@ def test_only_a_host_with_values_to_keep_gets_a_third_task(tmp_path: Path) -> No
     assert recap == [("w3", "2", "0"), ("w4", "3", "0")]
 
 
+@FULL_ONLY
 def test_an_invalid_argument_of_any_host_is_refused(tmp_path: Path) -> None:
     inventory = scale.inventory(5, new=False)
     workers(inventory)["cp0"] = {"preflight_worker_cpus": "many"}

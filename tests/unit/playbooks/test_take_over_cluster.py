@@ -107,6 +107,7 @@ def test_a_limit_is_refused_before_anything_is_written(tmp_path: Path, variables
     assert yaml.safe_load(variables.read_text()) == VARIABLES
 
 
+@FULL_ONLY
 def test_a_member_that_was_interrupted_comes_first_and_its_failure_stops_the_run(
     tmp_path: Path, variables: Path
 ) -> None:
