@@ -7,11 +7,12 @@
     - name: Install the binaries from the bundle
       ansible.builtin.copy:
         src: "{{ __upgrade_cluster_release }}/{{ item }}"
-        dest: "{{ __upgrade_cluster_options.bin_dir }}/{{ item }}"
+        dest: "{{ __upgrade_cluster_options.dest }}"
         remote_src: true
         mode: "0755"
       vars:
-        __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:tools') }}"
+        __upgrade_cluster_options: >-
+          {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:binary', name=item) }}
       loop: "{{ __upgrade_cluster_programs }}"
       when: not ansible_check_mode
 

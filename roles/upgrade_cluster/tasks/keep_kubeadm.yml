@@ -9,11 +9,11 @@
 
 - name: Copy the current kubeadm
   ansible.builtin.copy:
-    src: "{{ __upgrade_cluster_options.bin_dir }}/kubeadm"
+    src: "{{ __upgrade_cluster_options.src }}"
     dest: "{{ __upgrade_cluster_releases }}/v{{ ansible_facts.kubeops_upgrade.binaries.kubeadm }}/kubeadm"
     remote_src: true
     force: false
     mode: "0755"
   vars:
-    __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:tools') }}"
+    __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:current_kubeadm') }}"
   when: not ansible_check_mode

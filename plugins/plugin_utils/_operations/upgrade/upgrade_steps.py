@@ -62,7 +62,7 @@ def _target(host: Host, *, plan_only: bool) -> dict[str, str]:
         return {}
     return {
         "source": str(host.get("upgrade_cluster_package_source") or host["plan_upgrade_package_source"]),
-        "bin_dir": tools(host)["bin_dir"],
+        "bin_dir": _bin_dir(host),
     }
 
 
@@ -207,11 +207,25 @@ def worker_images(_host: Host, *, listed: Result) -> dict[str, Any]:
     return {"images": [image for image in images if image.rpartition("/")[2].partition(":")[0] in ON_WORKERS]}
 
 
+def _bin_dir(host: Host) -> str:
+    return str(host.get("upgrade_cluster_bin_dir") or PACKAGES_BIN_DIR)
+
+
+def current_kubeadm(host: Host) -> dict[str, Any]:
+    """The kubeadm to keep."""
+    return {"src": f"{_bin_dir(host)}/kubeadm"}
+
+
+def binary(host: Host, *, name: str) -> dict[str, Any]:
+    """Where a binary from the bundle goes."""
+    return {"dest": f"{_bin_dir(host)}/{name}"}
+
+
 def tools(host: Host) -> dict[str, Any]:
     """Which of a bundle's tools to install, and where its binaries go; None for the module's default."""
     return {
         "tools": host.get("kubernetes_packages_tools"),
-        "bin_dir": str(host.get("upgrade_cluster_bin_dir") or PACKAGES_BIN_DIR),
+        "bin_dir": _bin_dir(host),
         "cni_bin_dir": host.get("kubernetes_packages_cni_bin_dir") or None,
     }
 
