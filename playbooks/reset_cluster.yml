@@ -77,7 +77,7 @@
         - name: Record why the snapshot failed
           ansible.builtin.set_fact:
             __reset_unsaved: {msg: "{{ ansible_failed_result.msg | default(ansible_failed_task.name) }}"}
-
+      always:
         - name: Identify the data, to find the snapshot of an interrupted run
           kubeops.cluster.etcd_data_facts:
             data_dir: "{{ etcd_data_dir | default(omit, true) }}"

@@ -39,8 +39,13 @@ def uploaded(path: Path, target: dict[str, Any], host: str = "") -> Path:
 
 def fetched(directory: Path, targets: list[dict[str, Any]], snapshot: str = "newest", **other: str) -> Path:
     """What the role etcd_fetch downloads. other: its variables, without their prefix."""
+    return Path(etcd_fetch.fetch(controller(directory, targets, snapshot, **other))["path"])
+
+
+def controller(directory: Path, targets: list[dict[str, Any]], snapshot: str = "newest", **other: str) -> Host:
+    """With the variables of the role etcd_fetch."""
     given = {
         "snapshot": snapshot, "cluster_name": "prod", "targets": targets, "directory": directory / "downloads",
         "key_file": "", "ca_file": "", **other,
     }  # fmt: skip
-    return Path(etcd_fetch.fetch(Host({f"etcd_fetch_{name}": value for name, value in given.items()}))["path"])
+    return Host({f"etcd_fetch_{name}": value for name, value in given.items()})

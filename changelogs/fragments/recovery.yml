@@ -26,7 +26,7 @@ security_fixes:
 bugfixes:
   - Backups - a backup or download no longer deletes other programs' ``*.partial`` files in its directory.
   - Backups - manifests record the UID of kube-system, so that clusters with the same name no longer prune each other's
-    snapshots. Install the timer again to update it.
+    snapshots. Install the timer again to update it. ``list_backups``, ``newest`` and ``before:`` warn about them.
   - Reset - keeps other programs' files with similar names in etcd's data directory and the kubelet's ``--root-dir``.
     An empty ``etcd_data_dir`` made it delete ``/restored*`` and ``/member``.
   - reset_cluster - if the final snapshot fails, that of another cluster with the same name no longer counts instead.

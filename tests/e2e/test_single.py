@@ -92,11 +92,11 @@ def test_backup_restore_and_reset_delete_only_their_own_files(made: Cluster, tmp
         return newest
 
     made.extra_vars["kubeops_cluster_name"] = "single"
-    others = ["/restored-mail", "/srv/shared/wal.partial", "/var/lib/etcd/restored-manually"]
-    made.sh("cp1", f"mkdir -p /srv/shared /var/lib/etcd/restored/member && touch {' '.join(others[:2])}")
+    others = ["/restored-mail", "/srv/shared/wal.partial", "/var/lib/etcd/notes"]
+    made.sh("cp1", f"mkdir -p /srv/shared /var/lib/etcd/restored/member && touch {' '.join(others)}")
     restore = {"kubeops_confirm": "single", "kubeops_snapshot": f"{tmp_path}/copies/{Path(back_up()).name}"}
     run = made.run(playbook="restore_etcd", extra=restore)
-    fix = re.search(r"rename it \((.+?)\)", run.refusals)
+    fix = re.search(r"move it \((.+?)\)", run.refusals)
     assert fix, run.tail()
     made.assert_healthy(["cp1"])
     made.sh("cp1", fix[1])
@@ -108,6 +108,7 @@ def test_backup_restore_and_reset_delete_only_their_own_files(made: Cluster, tmp
     run = made.run(playbook="reset_cluster", extra=given)
     assert run.rc == 0, run.tail()
     assert made.sh("cp1", "ls -d /restored* /srv/shared/*.partial /var/lib/etcd/*").split() == others
+    assert made.sh("cp1", "ls /var/lib/etcd-restored-manually").split() == ["member"]
     assert f"so they stay: {others[-1]}." in " ".join(run.output.split())
 
     # As when the second cluster has run for longer: a higher revision no longer protects the first one's snapshot.

@@ -80,6 +80,12 @@ def test_its_member_is_not_moved_to_an_empty_directory(mixed: Cluster) -> None:
     assert mixed.sh("w1", ETCD_PROCESS) == before
 
 
+def test_a_relative_data_directory_is_refused(mixed: Cluster) -> None:
+    run = mixed.run(extra={"etcd_data_dir": "var/lib/etcd"})
+    assert "start it with /" in run.refusals, run.tail()
+    assert (run.rc, run.changed_hosts) == (2, {})
+
+
 def test_a_reset_unmounts_the_volumes_below_root_dir(mixed: Cluster) -> None:
     mixed.sh(
         "w1",

@@ -19,6 +19,8 @@ ETCD_CA = f"{PKI}/etcd/ca.crt"
 ETCD_CLIENT_CERT = f"{PKI}/apiserver-etcd-client.crt"
 ETCD_CLIENT_KEY = f"{PKI}/apiserver-etcd-client.key"
 ETCD_DATA = "/var/lib/etcd"
+# Work directories in etcd's data directory.
+SALVAGE_PREFIX, FIRST_MEMBER_PREFIX = ".salvage-", ".first-member-"
 # Certificates of an external etcd that the etcd role manages.
 ETCD_ROLE_PKI = "/etc/etcd/pki"
 

@@ -291,10 +291,11 @@ def _refuse_unknown_name(request: Request) -> None:
 def _refuse_occupied(layout: Layout) -> None:
     """A restore deletes this directory. Its own has the marker or is empty; another may be from a manual restore."""
     if layout.ready.is_file() or (any(layout.ready.glob("*")) and not (layout.ready / MARK).exists()):
+        aside = f"{layout.ready.parent}-restored-manually"  # kubeadm join needs an empty data directory
         raise Refusal(
             f"the restore needs the path {layout.ready}, which has other data",
             seen=f"it has no {MARK}",
-            fix=f"rename it ({shlex.join(['mv', str(layout.ready), f'{layout.ready}-manually'])}), then run again",
+            fix=f"move it ({shlex.join(['mv', str(layout.ready), aside])}), then run again",
             rule="restore_occupied",
         )
 

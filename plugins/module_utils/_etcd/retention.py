@@ -54,15 +54,14 @@ def is_unproven(manifest: Mapping[str, Any]) -> bool:
     return manifest.get("proof", {}) is None
 
 
-def without_namesakes(entries: Sequence[Entry], uid: str = "") -> list[Entry]:
+def without_namesakes(entries: Sequence[Entry], uid: str) -> list[Entry]:
     """Leave out the snapshots of other clusters with the same name. entries: oldest first.
 
-    uid: of the cluster; by default the newest that is known. A snapshot without a UID counts as this cluster's only if
-    it is newer than all those of other clusters.
+    uid: of the cluster; empty if it is unknown. A snapshot without a UID counts as this cluster's only if it is newer
+    than all those of other clusters.
     """
-    uid = uid or next((entry.uid for entry in reversed(entries) if entry.uid), "")
     last_other = max((at for at, entry in enumerate(entries) if entry.uid not in ("", uid)), default=-1)
-    return [entry for at, entry in enumerate(entries) if entry.uid == uid or at > last_other]
+    return [entry for at, entry in enumerate(entries) if (uid and entry.uid == uid) or at > last_other]
 
 
 def of_cluster(entries: Sequence[Entry], cluster_name: str) -> list[Entry]:

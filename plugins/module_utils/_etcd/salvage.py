@@ -17,7 +17,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from .._core import workdir
+from .._core import paths, workdir
 from .._core.errors import Refusal
 from . import snapshot_store, temporary_etcd
 from .choice import Choice, status_from_json
@@ -25,7 +25,6 @@ from .gateway import Gateway
 from .ondisk import is_open
 from .programs import Source
 
-PREFIX = ".salvage-"
 # The cluster is down during a rescue, so report a held lock quickly.
 TURN_SECONDS = 60.0
 
@@ -42,12 +41,12 @@ def _take(data_dir: str, name: str, source: Source, request: snapshot_store.Requ
     places = (data_dir, workdir.room())
     for place in places:
         with suppress(OSError):  # the disk may have become read-only
-            workdir.sweep(place, PREFIX, temporary_etcd.end_processes)
+            workdir.sweep(place, paths.SALVAGE_PREFIX, temporary_etcd.end_processes)
     room = _room(database, places)
     more = (f"--name={name}", "--force-new-cluster")
     with (
         source.located(["etcd"]) as programs,
-        workdir.work_directory(room, PREFIX, temporary_etcd.end_processes) as work,
+        workdir.work_directory(room, paths.SALVAGE_PREFIX, temporary_etcd.end_processes) as work,
     ):
         shutil.copytree(database.parents[1], Path(work, "data", "member"))
         with temporary_etcd.started(source.runner, programs["etcd"], work, database.stat().st_size, more) as gateway:
@@ -98,7 +97,7 @@ def _room(database: Path, places: Sequence[str]) -> str:
 def _obstacle(place: str) -> str:
     """Return why a directory is not writable; empty if it is. A read-only disk may still report free space."""
     try:
-        with tempfile.TemporaryDirectory(prefix=PREFIX, dir=place):
+        with tempfile.TemporaryDirectory(prefix=paths.SALVAGE_PREFIX, dir=place):
             return ""
     except OSError as error:
         return error.strerror or str(error)

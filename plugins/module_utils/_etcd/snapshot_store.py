@@ -340,10 +340,9 @@ def dated(directory: str, cluster_name: str = "") -> tuple[list[retention.Entry]
     return [entry for entry in of_cluster if entry not in late], late
 
 
-def own(directory: str, cluster_name: str, uid: str = "") -> list[retention.Entry]:
-    """Return one cluster's snapshots, oldest first, except future-dated ones. uid: see retention.without_namesakes."""
-    present = [entry.with_manifest(_manifest(entry.path)) for entry in dated(directory, cluster_name)[0]]
-    return retention.without_namesakes(present, uid)
+def with_manifests(directory: str, cluster_name: str) -> list[retention.Entry]:
+    """Return the snapshots with this cluster name, oldest first, except future-dated ones."""
+    return [entry.with_manifest(_manifest(entry.path)) for entry in dated(directory, cluster_name)[0]]
 
 
 def warning(path: str) -> str:
@@ -364,7 +363,8 @@ def surplus(
     newest verified one is untested, it supersedes only untested ones, and the newest tested one supersedes the rest.
     Future-dated snapshots are ignored: each would count as the newest, although later snapshots have more data.
     """
-    present = own(directory, cluster_name)
+    present = with_manifests(directory, cluster_name)
+    present = retention.without_namesakes(present, present[-1].uid) if present else []
     newest, gone = _behind(present, present, rules)
     if newest and newest.unproven:
         gone += _behind([entry for entry in present if not entry.unproven], present, rules)[1]

@@ -43,8 +43,6 @@ LEFTOVERS = (
     "Port-2379",
     "Port-2380",
 )
-# Of the directories in which first_member.py creates etcd's data.
-WORK_PREFIX = ".first-member-"
 
 
 def tolerant(node: config.Node) -> config.Node:
@@ -116,7 +114,7 @@ def reset(runner: Runner, node: config.Node, role: str) -> list[output.Phase]:
     phases = command.run(runner, [*argv, *socket], TIMEOUT_SECONDS)
     if not of_service:
         set_aside(data)
-        workdir.sweep(data, WORK_PREFIX)
+        workdir.sweep(data, paths.FIRST_MEMBER_PREFIX)
     journal.end()
     return phases
 

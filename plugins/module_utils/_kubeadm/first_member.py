@@ -21,7 +21,6 @@ from .._core.runner import Runner
 from .._etcd import initial_flags, programs, temporary_etcd
 from .._kube import static_pod
 from . import act, command, config, generate, journal, output, plan, probe, state
-from .act import WORK_PREFIX
 
 MANIFEST = f"{paths.MANIFESTS}/etcd.yaml"
 PHASES = ("preflight", "etcd", "certs")
@@ -62,7 +61,7 @@ def _settle_or_warn(runner: Runner) -> list[str]:
 def resume(runner: Runner, documents: Documents) -> Documents:
     """After an unfinished init. Unused data may have outdated settings; a member that has started keeps its flags."""
     live, data = files.read_text(MANIFEST) or "", act.etcd_data()
-    workdir.sweep(data, WORK_PREFIX)
+    workdir.sweep(data, paths.FIRST_MEMBER_PREFIX)
     if probe.has_unused_data(data):
         act.set_aside(data)
     if initial_flags.begins_a_cluster(static_pod.parse(live)) or not Path(data, "member", "wal").is_dir():
@@ -86,7 +85,7 @@ def create_data(runner: Runner, etcd: str, pod: static_pod.StaticPod, work: str)
     data = pod.argument("data-dir")
     flags = [f"--{name}={pod.argument(name)}" for name in IDENTITY if pod.argument(name)]
     flags += ["--unsafe-no-fsync=false", "--heartbeat-interval=10", "--election-timeout=100"]
-    with workdir.work_directory(data, WORK_PREFIX) as aside:
+    with workdir.work_directory(data, paths.FIRST_MEMBER_PREFIX) as aside:
         with temporary_etcd.started(runner, etcd, work, 0, [*flags, f"--data-dir={aside}"]) as gateway:
             gateway.members()
         os.utime(Path(aside, probe.DATABASE), (probe.UNUSED, probe.UNUSED))
@@ -99,7 +98,7 @@ def _settle(runner: Runner, manifest: str) -> None:
     exportable = any(runner.which(words[0]) for words in programs.EXPORTERS)
     if not exportable or not is_plain(manifest) or Path(pod.argument("data-dir"), "member").exists():
         return
-    with workdir.work_directory(workdir.room(), WORK_PREFIX, temporary_etcd.end_processes) as work:
+    with workdir.work_directory(workdir.room(), paths.FIRST_MEMBER_PREFIX, temporary_etcd.end_processes) as work:
         # An etcd on the host may have another version.
         programs.Source(runner).from_image(pod.image, ["etcd"], work)
         create_data(runner, f"{work}/etcd", pod, work)

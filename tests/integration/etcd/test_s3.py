@@ -6,6 +6,7 @@ from __future__ import annotations
 import filecmp
 import json
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -24,9 +25,10 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import stored_snapshot
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import argspec, s3, s3_client, unattended
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.check import offsite
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_fetch
 
 from tests import ansible_module, s3_server
-from tests.backup_files import backup, fetched, uploaded
+from tests.backup_files import backup, controller, fetched, uploaded
 from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster, free_port
 from tests.integration.etcd.test_unattended import settings
@@ -111,6 +113,18 @@ def test_a_damaged_snapshot_gives_way_to_another_copy_but_never_to_an_older_one(
     assert not list((tmp_path / "downloads").glob("etcd-*"))
     uploaded(newest, target, "cp1")
     assert fetched(tmp_path, [target]).read_bytes() == newest.read_bytes()
+
+
+def test_clusters_with_one_name_keep_their_snapshots_and_cause_a_warning(target: Target, tmp_path: Path) -> None:
+    target["retention"] = {"daily": {"count": 1}}
+    made = [uploaded(backup(tmp_path, day, kubernetes_uid=uid), target) for day, uid in enumerate([*"aabb", ""], 1)]
+    listed = etcd_fetch.listing(controller(tmp_path, [target]))["shown"]
+    assert [path.name in "".join(listed) for path in made] == [False, True, False, True, True]
+    for shown in (listed, etcd_fetch.fetch(controller(tmp_path, [target]))["shown"]):
+        assert re.findall(r"kubeops_snapshot=(\S+)", " ".join(shown)) == [made[1].name, made[3].name]
+    for wanted in (made[1].name, "before:2025-01-03"):
+        (line,) = etcd_fetch.fetch(controller(tmp_path, [target], wanted))["shown"]
+        assert line.startswith(f"Using {made[1].name}")
 
 
 def test_list_backups_needs_no_node_and_shows_no_secret(target: Target, tmp_path: Path) -> None:

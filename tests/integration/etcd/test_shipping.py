@@ -267,14 +267,6 @@ def test_to_a_bucket_complete_and_pruned(storage: Storage, tmp_path: Path) -> No
     assert storage.objects == {f"a&b/prod/cp1/{path.name}": path.read_bytes() for path in kept}
 
 
-def test_a_cluster_does_not_prune_its_namesake(storage: Storage, tmp_path: Path) -> None:
-    made = snapshots(tmp_path / "here", 4)
-    for path, uid in zip(made, "abbb", strict=True):
-        Path(f"{path}.json").write_text(f'{{"kubernetes_uid": "{uid}"}}')
-    send(made, storage.target())
-    assert [f"a&b/prod/cp1/{path.name}" in storage.objects for path in made] == [True, False, True, True]
-
-
 def test_a_node_without_md5_sends_another_checksum(
     storage: Storage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -199,6 +199,10 @@ def delete(path: Path) -> None:
             fix=f"unmount it (umount {mounted[0]}), then run the playbook again",
         )
     if path.is_dir() and not path.is_symlink():
+        # Directories first: after an interruption, a marker file must still show whose they are.
+        for child in path.iterdir():
+            if child.is_dir() and not child.is_symlink():
+                shutil.rmtree(child)
         shutil.rmtree(path)
     else:
         path.unlink(missing_ok=True)

@@ -61,6 +61,8 @@ def _own(entry: Path) -> list[Path]:
         return [entry] if entry.exists() else []
     contents = sorted(entry.glob("*"))
     own = [path for path in contents if pattern.fullmatch(path.name)]
+    if own and entry.is_symlink():
+        return [entry]  # a reset follows no links
     return [entry] if entry.is_dir() and own == contents else own
 
 

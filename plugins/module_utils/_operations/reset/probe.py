@@ -30,8 +30,8 @@ TIMEOUT = 30.0
 STAMP = f"{'[0-9]' * 8}T{'[0-9]' * 6}Z"
 # What etcd, and a restore or a rescue of ours, have in a data directory; and the data that a reset set aside.
 ETCD_DATA = (
-    "/member", f"/member.{STAMP}", "/restored", "/restored.json", "/restored.[0-9]*.partial", "/.salvage-*",
-    "/.first-member-*", f".{STAMP}",
+    "/member", f"/member.{STAMP}", "/restored", "/restored.json", "/restored.[0-9]*.partial",
+    f"/{paths.SALVAGE_PREFIX}*", f"/{paths.FIRST_MEMBER_PREFIX}*", f".{STAMP}",
 )  # fmt: skip
 # These names are ordinary words, and the directory may be shared. They count if empty, or with one of these entries.
 ETCD_CONTENTS = {"member": ("snap", "wal", "wal.tmp"), "restored": ("restored.json",)}

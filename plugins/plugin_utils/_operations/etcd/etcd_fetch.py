@@ -35,6 +35,8 @@ FORMS = (
 HEADINGS = ("SNAPSHOT", "SIZE", "REVISION", "TESTED", "KEYS", "LOCATION")
 # By default, sshd drops connections if ten are logging in.
 THREADS = 4
+# Before a restore, this many snapshots are checked for a second cluster: each manifest costs a request.
+COMPARED = 8
 
 
 @dataclass(frozen=True)
@@ -95,23 +97,43 @@ def fetch(host: Host) -> dict[str, Any]:
         source = found.download(entry, str(directory))
     except OSError as error:
         raise KubeopsError(f"{directory} cannot be written", str(error), "set etcd_fetch_directory") from error
+    using = f"Using {entry.path} from {source.label}. Delete its copy in {directory} when you are done."
+    compared = [] if wanted.name else [one for one in found.entries if wanted.matches(one)][-COMPARED:]
     return {
         "path": str(directory / entry.path),
         "newer": [one.path for one in found.entries if one.taken_at > entry.taken_at],
-        SHOWN: [f"Using {entry.path} from {source.label}. Delete its copy in {directory} when you are done."],
+        SHOWN: [using, *namesakes(_manifests(found, compared))],
     }
 
 
 def listing(host: Host) -> dict[str, Any]:
     """The snapshots as a table, oldest first. unreadable: the errors of targets."""
     found = read_catalog(host)
-    manifests = side_by_side.read({one.path: partial(found.manifest, one) for one in found.entries}, THREADS)[0]
+    manifests = _manifests(found, found.entries)
     rows = [
-        (one.path, *_cells(manifests[one.path] or {}), ", ".join(folder.label for folder in found.copies[one]))
+        (one.path, *_cells(manifests[one.path]), ", ".join(folder.label for folder in found.copies[one]))
         for one in found.entries
     ]
     table = columns.aligned([HEADINGS, *rows]) if rows else []
-    return {SHOWN: [*table, f"{host['etcd_fetch_cluster_name']}: {_summary(found)}"], "unreadable": found.failed}
+    summary = f"{host['etcd_fetch_cluster_name']}: {_summary(found)}"
+    return {SHOWN: [*table, summary, *namesakes(manifests)], "unreadable": found.failed}
+
+
+def _manifests(found: catalog.Catalog, entries: list[Entry]) -> dict[str, Mapping[str, Any]]:
+    read = side_by_side.read({one.path: partial(found.manifest, one) for one in entries}, THREADS)[0]
+    return {one.path: read[one.path] or {} for one in entries}
+
+
+def namesakes(manifests: Mapping[str, Mapping[str, Any]]) -> list[str]:
+    """A warning if these snapshots, oldest first, are from several clusters (pure)."""
+    newest = {one["kubernetes_uid"]: name for name, one in manifests.items() if one.get("kubernetes_uid")}
+    if len(newest) <= 1:
+        return []
+    return [
+        f"WARNING: the snapshots are from {len(newest)} clusters with this name. A cluster that was created again, or "
+        "whose etcd started empty, counts as another one. To select the newest snapshot of one of them:",
+        *(f"  -e kubeops_snapshot={name} (kube-system has UID {uid})" for uid, name in newest.items()),
+    ]
 
 
 def _cells(manifest: Mapping[str, Any]) -> tuple[str, ...]:

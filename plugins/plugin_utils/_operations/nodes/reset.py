@@ -138,19 +138,23 @@ def last_snapshot(host: Host, *, resets: PerHost) -> dict[str, Any]:
 def refuse_unsaved(host: Host, *, failures: PerHost, disks: PerHost) -> dict[str, Any]:
     """Require a snapshot on the controller, from this run or from a recent interrupted one.
 
-    disks: the results of etcd_data_facts where this run's snapshot failed. Another cluster may have the same name.
+    disks: the results of etcd_data_facts. Another cluster may have the same name, so an earlier snapshot must have the
+    same UID. With encrypted namespaces, both have none.
     """
-    directory, name = snapshot_directory(host), cluster_name(host)
-    uids = ((disks[one].get("data") or {}).get("kubernetes_uid") for one in host["ansible_play_hosts_all"])
-    present = snapshot_store.own(str(Path(directory).expanduser()), name, next(filter(None, uids), ""))
-    newest = present[-1] if present else None
-    if newest and clock.now() - newest.taken_at < STILL_THE_LAST:
-        return {"line": f"The last snapshot of {name} is {newest.path} on the controller"}
-    reasons = {one: failures[one].get("msg") for one in host["ansible_play_hosts_all"]}
+    directory, name, members = snapshot_directory(host), cluster_name(host), host["ansible_play_hosts_all"]
+    reasons = [f"{one}: {failures[one]['msg']}" for one in members if failures[one]]
+    reasons += [f"{one} is unreachable or has failed" for one in members if one not in host["ansible_play_hosts"]]
+    uids = {disks[one].get("data", {}).get("kubernetes_uid", "") for one in members} - {""} or {""}
+    present = snapshot_store.with_manifests(str(Path(directory).expanduser()), name)
+    recent = [entry for entry in present if clock.now() - entry.taken_at < STILL_THE_LAST]
+    own = [entry for entry in recent if entry.uid in uids] if reasons else recent
+    if own:
+        return {"line": f"The last snapshot of {name} is {own[-1].path} on the controller"}
+    if recent:
+        reasons.append(f"{recent[-1].path} may be from another cluster with this name")
     raise Refusal(
         "The final etcd snapshot could not be saved, so nothing was deleted",
-        "; ".join(f"{one}: {why}" for one, why in reasons.items() if why)
-        or f"{directory} has no snapshot from the last 24 hours",
+        "; ".join(reasons) or f"{directory} has no snapshot from the last 24 hours",
         "fix that error; to delete the cluster without a snapshot, add -e reset_cluster_snapshot=false",
         rule="reset.snapshot",
     )

@@ -11,6 +11,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import salvage
 
@@ -63,7 +64,7 @@ def test_a_disk_that_became_read_only_is_passed_over(
     places = [str(tmp_path / name) for name in ("beside", "elsewhere")]
     if chosen:
         assert salvage._room(database, places) == str(tmp_path / chosen)
-        assert list(tmp_path.rglob(f"{salvage.PREFIX}*")) == []
+        assert list(tmp_path.rglob(f"{paths.SALVAGE_PREFIX}*")) == []
         return
     with pytest.raises(Refusal) as error:
         salvage._room(database, places)
@@ -74,7 +75,7 @@ def test_a_disk_that_became_read_only_is_passed_over(
 def test_what_a_killed_run_left_goes_before_room_is_looked_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     database = tmp_path / "member" / "snap" / "db"
     elsewhere = tmp_path / "elsewhere"
-    left = [tmp_path / f"{salvage.PREFIX}1", elsewhere / f"{salvage.PREFIX}2"]
+    left = [tmp_path / f"{paths.SALVAGE_PREFIX}1", elsewhere / f"{paths.SALVAGE_PREFIX}2"]
     for directory in (database.parent, *left):
         directory.mkdir(parents=True)
     database.touch()

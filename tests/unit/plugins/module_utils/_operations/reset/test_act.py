@@ -106,3 +106,18 @@ def test_a_unit_that_is_set_aside_keeps_its_content(tmp_path: Path) -> None:
     runner: Any = Runner()
     act.carry_out(runner, [Step(plan.SET_ASIDE, str(unit), "")])
     assert [(path.suffix == ".service", path.read_text()) for path in tmp_path.iterdir()] == [(False, "theirs")]
+
+
+def test_half_deleted_etcd_data_is_found_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def interrupted(directory: Path) -> None:
+        """The worst order: the files are gone, and the directories are left."""
+        for file in filter(Path.is_file, directory.iterdir()):
+            file.unlink()
+        raise InterruptedError
+
+    (tmp_path / "restored/member/snap").mkdir(parents=True)
+    (tmp_path / "restored/restored.json").touch()
+    monkeypatch.setattr(act.shutil, "rmtree", interrupted)
+    with pytest.raises(InterruptedError):
+        act.delete(tmp_path / "restored")
+    assert list(probe.etcd_files([str(tmp_path)])) == [str(tmp_path / "restored")]

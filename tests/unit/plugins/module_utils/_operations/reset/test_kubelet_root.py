@@ -78,3 +78,12 @@ def test_other_programs_may_use_the_same_names(
     assert kubelet_root.state() == (str(tmp_path / own),)
     (warning,) = plan.make(plan.Observed(kubelet_state=kubelet_root.state())).warnings
     assert f"--root-dir is {tmp_path}:" in warning
+
+
+def test_a_link_to_another_disk_is_not_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "flags").write_text(f"--root-dir={tmp_path}")
+    monkeypatch.setattr(kubelet_root, "FLAG_FILES", [str(tmp_path / "flags")])
+    for name in ("8f14e45f-ceea-467f-a0e6-1c2d3e4f5a6b", "lost+found"):
+        (tmp_path / "disk" / name).mkdir(parents=True)
+    (tmp_path / "pods").symlink_to("disk")
+    assert kubelet_root.state() == (str(tmp_path / "pods"),)

@@ -50,7 +50,7 @@ STARTS = {
 }
 
 
-@pytest.mark.parametrize(("start", "kept", "pick"), itertools.product(STARTS, (None, (), (KEY1,)), (0, -1)))
+@pytest.mark.parametrize(("start", "kept", "pick"), [*itertools.product(STARTS, (None, (), (KEY1,)), (0, -1))])
 def test_every_secret_stays_readable(start: str, kept: Sequence[str] | None, pick: int) -> None:
     """Each step is planned from scratch, as after a kill. pick: the order of hosts does not matter."""
     now = STARTS[start]

@@ -132,14 +132,19 @@ def test_nothing_is_deleted_without_a_last_snapshot(tmp_path: Path, hours: int, 
         with_results(reset.refuse_unsaved, here, "failures", "disks")
 
 
-@pytest.mark.parametrize(("uid", "message"), [("a", ""), ("b", "could not be saved")])
-def test_the_snapshot_of_a_namesake_is_not_the_last_one(tmp_path: Path, uid: str, message: str) -> None:
+@pytest.mark.parametrize("outcome", ["failed", "unreachable", "saved"])
+@pytest.mark.parametrize(("stored", "on_disk"), [("a", "a"), ("a", "b"), ("a", ""), ("", "b"), ("", "")])
+def test_the_snapshot_of_a_namesake_is_not_the_last_one(
+    tmp_path: Path, stored: str, on_disk: str, outcome: str
+) -> None:
     path = tmp_path / f"etcd-kubernetes-{clock.now():%Y%m%dT%H%M%SZ}-manual.db"
     path.touch()
-    Path(f"{path}.json").write_text('{"kubernetes_uid": "a"}')
-    hosts = {"cp1": {}, "cp2": {"disks": {"data": {"kubernetes_uid": uid}}}}
-    here = seen_by("reset_node", hosts, ansible_play_hosts_all=[*hosts], etcd_backup_controller_directory=str(tmp_path))
-    with refused(message):
+    Path(f"{path}.json").write_text(f'{{"kubernetes_uid": "{stored}"}}')
+    first = {"failures": {"msg": "disk full"}} if outcome == "failed" else {}
+    hosts = {"cp1": first, "cp2": {"disks": {"data": {"kubernetes_uid": on_disk}}}}
+    play = {"ansible_play_hosts_all": [*hosts], "ansible_play_hosts": ["cp2"] if outcome == "unreachable" else [*hosts]}
+    here = seen_by("reset_node", hosts, etcd_backup_controller_directory=str(tmp_path), **play)
+    with refused("" if stored == on_disk or outcome == "saved" else "cp1.*may be from another cluster"):
         with_results(reset.refuse_unsaved, here, "failures", "disks")
 
 
