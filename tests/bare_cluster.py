@@ -69,7 +69,6 @@ class BareCluster:
             "PATH": f"{self.directory / 'bin'}{os.pathsep}{os.environ['PATH']}",
             "KUBECACHEDIR": str(self.directory / "cache"),
             "ANSIBLE_NOCOLOR": "1",
-            "ANSIBLE_INTERNAL_POLL_INTERVAL": "0.05",  # the default keeps the controller busy while helm runs
         }
         started = time.monotonic()
         done = subprocess.run(

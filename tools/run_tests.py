@@ -39,7 +39,7 @@ REPORTS = paths.BUILD / "reports"
 MINUTES = 80  # for everything: a net under a slow machine, not the time it should take
 INTERRUPT_GRACE = 60  # seconds that a suite gets to remove its machines after its time is over
 FULL = "KUBEOPS_E2E_FULL"  # set for what takes too long for every run
-QUICK_SCENARIOS = ("node_prep",)  # the Molecule scenarios of every run
+QUICK_SCENARIOS = ("default",)  # the Molecule scenarios of every run
 LONG_CHECKS = ("sanity-oldest", "artifact-oldest")
 # Tests of ansible-test. Every run has quicker ones instead: ruff, yamllint, artifact-newest, test_oldest_python.py.
 LONG_SANITY_TESTS = ("pylint", "pep8", "yamllint", "ansible-doc", "import")

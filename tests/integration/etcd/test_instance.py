@@ -25,6 +25,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._modules import et
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.etcd_instance import probe
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.etcd_instance.daemon import EtcdExitedError
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import START_SECONDS, Authority, binaries, free_port, minor, packaged
 
 NAMES = ("e1", "e2", "e3")
@@ -211,6 +212,7 @@ def test_the_life_of_a_cluster(hosts: Hosts) -> None:
         assert [steps(result) for result in pool.map(hosts.run, NAMES[:2])] == [["write", "restart"], ["start"]]
 
 
+@FULL_ONLY
 def test_a_member_that_fails_during_the_raft_snapshot_prevents_the_restart(
     hosts: Hosts, monkeypatch: pytest.MonkeyPatch
 ) -> None:

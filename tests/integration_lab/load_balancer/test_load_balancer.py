@@ -158,9 +158,8 @@ def test_the_address_is_given_up_without_haproxy_and_stays_without_any_api_serve
         time.sleep(0.2)
 
 
-@pytest.mark.parametrize(
-    ("empty", "asked"), [(["cp1"], {"cp2"}), pytest.param(["cp1", "cp2"], {"cp1", "cp2"}, marks=FULL_ONLY)]
-)
+@FULL_ONLY
+@pytest.mark.parametrize(("empty", "asked"), [(["cp1"], {"cp2"}), (["cp1", "cp2"], {"cp1", "cp2"})])
 def test_a_server_without_data_gets_no_clients_while_another_has_it(
     balanced: Balanced, empty: list[str], asked: set[str]
 ) -> None:
@@ -177,6 +176,7 @@ def test_a_server_without_data_gets_no_clients_while_another_has_it(
     assert (client.failures, set(client.answered_by)) == ([], asked)
 
 
+@FULL_ONLY
 def test_a_changed_set_of_control_planes_drops_no_connection(balanced: Balanced) -> None:
     with ExitStack() as open_clients:
         kept = [open_clients.enter_context(KeptConnection(balanced.vip, ENDPOINT_PORT)) for __ in range(4)]

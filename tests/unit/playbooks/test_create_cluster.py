@@ -103,9 +103,8 @@ def test_node_facts_names_an_undefined_variable_for_its_network_test(tmp_path: P
     assert "reachability names the variable mistyped, which is not defined" in said
 
 
-@pytest.mark.parametrize(
-    ("play", "wanted"), [(CREATE, True), pytest.param(ROLE, False, marks=FULL_ONLY)], ids=["refused", "turned off"]
-)
+@FULL_ONLY
+@pytest.mark.parametrize(("play", "wanted"), [(CREATE, True), (ROLE, False)], ids=["refused", "turned off"])
 def test_the_network_of_a_new_host_is_tested(tmp_path: Path, play: dict[str, Any], wanted: bool) -> None:
     inventory = scale.inventory(4, new=True)
     inventory["all"]["vars"]["answers"]["reachability"] = {"peers": [BLOCKED], "names": [], "sources": []}

@@ -44,7 +44,8 @@ def test_node_and_report_count_only_if_the_run_was_given_them(tmp_path: Path) ->
     assert [call.asked["report"] for call in scene.calls if call.module == "fleet_check"] == ["", "fleet.html"]
 
 
-@pytest.mark.parametrize("name", ["node", pytest.param("old", marks=FULL_ONLY)])
+@FULL_ONLY
+@pytest.mark.parametrize("name", ["node", "old"])
 def test_a_replacement_removes_one_host_and_adds_the_other(tmp_path: Path, name: str) -> None:
     scene = stage(tmp_path)
     scene.decisions, scene.watched = ("preflight", "role_plan"), ("kubeops_leaving", "remove_node_returning")

@@ -81,6 +81,7 @@ def variables(tmp_path: Path) -> Path:
     return path
 
 
+@FULL_ONLY
 def test_a_dry_run_shows_the_plan_and_writes_nothing(tmp_path: Path, variables: Path) -> None:
     code, said = run(tmp_path, "--check", "--diff")
     assert code == 0, said

@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
+
 from .test_upgrade_cluster_run import patching
 
 PATCH = [{"include_role": {"name": "kubeops.cluster.patch_nodes"}}]
@@ -21,6 +23,7 @@ def test_a_url_that_fails_already_stops_the_run_after_the_clean_up(tmp_path: Pat
     assert [call.asked["capacity"] for call in stage.calls if call.module == "upgrade_cluster_facts"] == [False]
 
 
+@FULL_ONLY
 def test_the_budget_is_checked_before_and_after_each_batch(tmp_path: Path) -> None:
     stage = patching(tmp_path)
     groups = [{"hosts": []}, {"hosts": ["w1"], "at_once": "auto"}]

@@ -317,7 +317,8 @@ def test_the_course_of_patches(tmp_path: Path) -> None:
     assert kubelet == "1.35.6"
 
 
-@pytest.mark.parametrize(("fails", "code"), [(False, 0), pytest.param(True, 2, marks=FULL_ONLY)])
+@FULL_ONLY
+@pytest.mark.parametrize(("fails", "code"), [(False, 0), (True, 2)])
 def test_the_end_of_the_maintenance_window(tmp_path: Path, fails: bool, code: int) -> None:
     """The first node's hook moves the window. That node is finished, and no other node is started."""
     moment = {"set_fact": {"upgrade_cluster_not_before": "{{ '%H:%M' | strftime(now().timestamp() + 7200) }}"}}

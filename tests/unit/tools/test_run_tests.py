@@ -58,8 +58,8 @@ def test_a_default_run_has_only_the_quick_scenarios(monkeypatch: pytest.MonkeyPa
     monkeypatch.delenv("KUBEOPS_E2E_FULL", raising=False)
     monkeypatch.setattr(run_tests.os, "geteuid", lambda: 0)
     monkeypatch.setattr(run_tests.shutil, "which", lambda name: name)
-    result, ran = molecule_suite(monkeypatch, {"etcd": 0, "node_prep": 0, "cluster": 0})
-    assert ran == ["node_prep"]
+    result, ran = molecule_suite(monkeypatch, {"etcd": 0, "default": 0, "cluster": 0})
+    assert ran == ["default"]
     assert list(result.skipped.values()) == [2]
     assert "KUBEOPS_E2E_FULL=1" in next(iter(result.skipped))
 
