@@ -167,7 +167,7 @@ def _kubelet_elsewhere(runner: Runner, seen: upgrade.Observed) -> AbstractContex
 
 def _upgrade(runner: Runner, settings: upgrade.Settings, step: Step, name: str, *, last: bool) -> list[dict[str, Any]]:
     born, started, addons_moved = upgrade_act.etcd_with_initial_flags(), time.time(), False
-    kubelet = upgrade_act.kubelet_files()
+    kubelet, socket = upgrade_act.kubelet_files(), upgrade_act.socket_annotation(name)
     try:
         with upgrade_act.keeping_initial_flags(runner, step.target, settings, born) as patched:
             phases = upgrade_act.act(runner, step.target, step.action, patched)
@@ -177,22 +177,25 @@ def _upgrade(runner: Runner, settings: upgrade.Settings, step: Step, name: str, 
     except KubeopsError as error:
         # A killed kubeadm does not report how far it got.
         addons_moved = addons_moved or upgrade_act.kube_proxy_is(step.target)
-        outcome = _roll_back(runner, started, kubelet, settings.manifests_timeout, addons_moved=addons_moved)
+        outcome = _why_no_rollback(addons_moved=addons_moved)
+        if not outcome:
+            upgrade_act.restore_kubelet_files({path: text for path, text in kubelet.items() if text is not None})
+            outcome = upgrade_act.roll_back(runner, started, settings.manifests_timeout)
+            # A new file may be the only record of the socket, so it is removed last.
+            if upgrade_act.restore_socket_annotation(name, socket):
+                upgrade_act.restore_kubelet_files(kubelet)
         raise _explained(error, step.target, name, outcome) from error
     upgrade_act.remove_older_etcd_copies()
     return command.describe(phases)
 
 
-def _roll_back(
-    runner: Runner, started: float, kubelet: dict[str, str | None], seconds: float, *, addons_moved: bool
-) -> str:
-    """Roll back if that helps, and describe the outcome. kubeadm rolls back only while it waits for static pods."""
+def _why_no_rollback(*, addons_moved: bool) -> str:
+    """Empty if a rollback helps. kubeadm itself rolls back only while it waits for static pods."""
     if not upgrade_act.static_pods():
         return "the kubelet was not changed"
     if addons_moved:
         return "it was not rolled back: kubeadm has upgraded kube-proxy, which must not be newer than an API server"
-    upgrade_act.restore_kubelet_files(kubelet)
-    return upgrade_act.roll_back(runner, started, seconds)
+    return ""
 
 
 def _explained(error: KubeopsError, target: str, name: str, outcome: str) -> KubeopsError:

@@ -82,12 +82,14 @@ class TestControlPlanes:
         patch = [{"op": "add", "path": "/spec/containers/0/command/-", "value": "--no-such-flag"}]
         (tmp_path / "kube-scheduler+json.json").write_text(json.dumps(patch))
         skip = {"gate.drift": "the patch is new"}
+        sockets = five.kubectl("cp1", "describe nodes").count("cri-socket")
         run = upgrade(
             five, upgrade_cluster_patches=str(tmp_path), plan_upgrade_skip=skip, upgrade_cluster_manifests_timeout=120
         )
         assert "kube-scheduler has exited" in run.refusals and "flag: --no-such-flag" in run.refusals, run.tail()
         assert f"it was rolled back to v{five.version} and is ready" in run.refusals, run.tail()
         assert run.rc != 0 and new_api_servers(five) == []
+        assert five.kubectl("cp1", "describe nodes").count("cri-socket") == sockets
         again = five.run(playbook="create_cluster", extra={"kubeops_version": five.version})
         assert again.rc == 0, again.tail()
         assert all(five.version in five.sh(name, "kubeadm version -o short") for name in CONTROL_PLANES)

@@ -61,6 +61,7 @@ ETCD_MANIFEST = f"{paths.MANIFESTS}/etcd.yaml"
 ETCD_BACKUPS = "kubeadm-backup-etcd-*"
 # kubeadm applies patches in the order of their names, so this one has the last word on etcd's command.
 INITIAL_FLAGS_PATCH = "etcd~birth+strategic.yaml"
+SOCKET_ANNOTATION = "kubeadm.alpha.kubernetes.io/cri-socket"
 
 
 def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: str) -> upgrade.Observed:
@@ -281,6 +282,29 @@ def restore_kubelet_files(before: Mapping[str, str | None]) -> None:
             files.remove(path, backup=True)
         elif text != files.read_text(path):
             files.write_atomic(path, text, mode=0o600, backup=True)
+
+
+def socket_annotation(node: str) -> str:
+    """The runtime's socket as kubeadm up to 1.33 records it; empty if there is none, and on a worker."""
+    if not static_pods():
+        return ""
+    with admin() as api:
+        metadata = (api.get(object_path("nodes", node)) or {}).get("metadata", {})
+    return str(metadata.get("annotations", {}).get(SOCKET_ANNOTATION, ""))
+
+
+def restore_socket_annotation(node: str, socket: str) -> bool:
+    """Returns whether the Node has it again.
+
+    kubeadm 1.34 replaces it with instance-config.yaml (RemoveCRISocketAnnotation). kubeadm 1.33 needs the annotation,
+    and 1.34 one of the two (GetNodeRegistration in cmd/kubeadm/app/util/config/cluster.go).
+    """
+    try:
+        with admin() as api:
+            body = {"metadata": {"annotations": {SOCKET_ANNOTATION: socket}}}
+            return bool(socket and api.patch(object_path("nodes", node), body))
+    except KubeopsError:
+        return False
 
 
 def roll_back(runner: Runner, since: float, seconds: float = VERIFY_SECONDS) -> str:

@@ -29,23 +29,34 @@ def fail(*_arguments: object, **_options: object) -> None:
         ("act", False, False, False, "kubelet was not changed"),
     ],
 )
+@pytest.mark.parametrize("annotated", [True, False])
 def test_the_way_back(
-    monkeypatch: pytest.MonkeyPatch, fails_in: str, last: bool, moved: bool, static_pods: bool, outcome: str
+    monkeypatch: pytest.MonkeyPatch,
+    *,
+    fails_in: str,
+    last: bool,
+    moved: bool,
+    static_pods: bool,
+    outcome: str,
+    annotated: bool,
 ) -> None:
     act = kubeadm_upgrade.upgrade_act
+    monkeypatch.setattr(act, "socket_annotation", lambda _node: "unix:///run/crio/crio.sock")
+    monkeypatch.setattr(act, "restore_socket_annotation", lambda *_: annotated)
     for name, answer in {"etcd_with_initial_flags": "", "act": [], "keep_initial_flags": None, "verify": None}.items():
         monkeypatch.setattr(act, name, fail if name == fails_in else lambda *_, answer=answer: answer)
     monkeypatch.setattr(act, "static_pods", lambda: {"kube-apiserver": "v1.35.6"} if static_pods else {})
     monkeypatch.setattr(act, "kube_proxy_is", lambda version: moved and version == "v1.36.3")
     monkeypatch.setattr(act, "roll_back", lambda *_: "it was rolled back to v1.35.6 and is ready")
-    restored: list[object] = []
-    monkeypatch.setattr(act, "kubelet_files", lambda: {"config.yaml": "old"})
-    monkeypatch.setattr(act, "restore_kubelet_files", restored.append)
+    restored: dict[str, str | None] = {}
+    monkeypatch.setattr(act, "kubelet_files", lambda: {"config.yaml": "old", "instance-config.yaml": None})
+    monkeypatch.setattr(act, "restore_kubelet_files", restored.update)
     step = Step(upgrade.APPLY, "v1.36.3", "")
     with pytest.raises(KubeopsError, match=r"the upgrade of cp1 to v1\.36\.3 failed: it is not ready") as told:
         kubeadm_upgrade._upgrade(Runner(Programs()), upgrade.Settings(), step, "cp1", last=last)
     assert outcome in told.value.seen
-    assert restored == ([{"config.yaml": "old"}] if outcome == "was rolled back" else [])
+    removed = {"instance-config.yaml": None} if annotated else {}
+    assert restored == ({"config.yaml": "old", **removed} if outcome == "was rolled back" else {})
     assert outcome in told.value.details["rolled_back"]
 
 
