@@ -94,8 +94,14 @@ def test_a_reset_unmounts_the_volumes_below_root_dir(mixed: Cluster) -> None:
         f"echo KUBELET_EXTRA_ARGS=--root-dir={ROOT_DIR} > /etc/default/kubelet && systemctl restart kubelet && "
         f"timeout 60 sh -c 'until grep -q {ROOT_DIR}/pods /proc/mounts; do sleep 1; done'",
     )
+    volume, other = "/data/disk/csi.example.com/globalmount", "/data/disk/archive/2026"
+    mixed.sh(
+        "w1",
+        f"mkdir -p {volume} {other} && mount -t tmpfs tmpfs {volume} && mount -t tmpfs tmpfs {other} && "
+        f"rm -r {ROOT_DIR}/plugins && ln -s /data/disk {ROOT_DIR}/plugins",
+    )
     run = mixed.run(playbook="reset_cluster", extra={"kubeops_confirm": "old", "reset_cluster_snapshot": False})
     assert run.rc == 0, run.tail()
-    assert ROOT_DIR not in mixed.sh("w1", "cat /proc/mounts")
+    assert [path in mixed.sh("w1", "cat /proc/mounts") for path in (ROOT_DIR, volume, other)] == [False, False, True]
     left = mixed.sh("w1", f"cd {ROOT_DIR} && find *").split()
     assert left == ["checkpoints", "checkpoints/model.pt", "notes", "pods", "pods/web.yaml"]

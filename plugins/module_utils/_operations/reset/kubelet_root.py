@@ -62,8 +62,16 @@ def _own(entry: Path) -> list[Path]:
     contents = sorted(entry.glob("*"))
     own = [path for path in contents if pattern.fullmatch(path.name)]
     if own and entry.is_symlink():
-        return [entry]  # a reset follows no links
+        return [entry]  # a reset deletes nothing through a link
     return [entry] if entry.is_dir() and own == contents else own
+
+
+def behind_links(found: Iterable[str]) -> tuple[str, ...]:
+    """The real paths of the kubelet's directories behind links in its state. Their volumes must be unmounted too."""
+    links = (path for path in map(Path, found) if path.is_symlink() and path.name in OWN_CONTENTS)
+    return tuple(
+        str(path) for link in links for path in link.resolve().glob("*") if OWN_CONTENTS[link.name].fullmatch(path.name)
+    )
 
 
 def root_of(path: str) -> str:

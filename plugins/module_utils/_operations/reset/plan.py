@@ -80,6 +80,7 @@ class Observed:
     beside_etcd: tuple[str, ...] = ()
     etcd_runs: bool = False
     kubelet_state: tuple[str, ...] = ()
+    linked_state: tuple[str, ...] = ()  # see kubelet_root.behind_links
     cni: Mapping[str, str] = field(default_factory=dict)
     cni_state: tuple[str, ...] = ()
     hosts: str = ""
@@ -141,7 +142,7 @@ def _turn(pod: Pod) -> int:
 
 
 def _mounted_for_pods(seen: Observed) -> tuple[str, ...]:
-    return (*ownership.MOUNTED_FOR_PODS, *seen.kubelet_state)
+    return (*ownership.MOUNTED_FOR_PODS, *seen.kubelet_state, *seen.linked_state)
 
 
 def _mounts(seen: Observed) -> Iterator[Step]:

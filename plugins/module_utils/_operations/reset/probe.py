@@ -50,6 +50,7 @@ class Request:
 def observe(runner: Runner, request: Request) -> Observed:
     """Probe the machine once."""
     certain, guessed = _etcd_data(request.etcd_data_dirs)
+    kubelet_state = kubelet_root.state()
     return Observed(
         units=read_units(runner, tuple(ownership.UNITS)),
         pods=tuple(pods(runner)),
@@ -64,7 +65,8 @@ def observe(runner: Runner, request: Request) -> Observed:
         etcd_data=guessed,
         beside_etcd=tuple(sorted({*map(str, contents(paths.ETCD_DATA))} - {*certain, *guessed})),
         etcd_runs=any(service_data.is_in_use(path.removesuffix("/member")) for path in guessed),
-        kubelet_state=kubelet_root.state(),
+        kubelet_state=kubelet_state,
+        linked_state=kubelet_root.behind_links(kubelet_state),
         cni={str(path): files.read_text(str(path)) or "" for path in configurations()},
         cni_state=tuple(_found(f"{ownership.CNI_STATE}/{part}/*" for part in ("networks", "results"))),
         hosts=files.read_text(ownership.HOSTS) or "",
