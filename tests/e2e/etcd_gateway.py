@@ -24,15 +24,15 @@ print(urllib.request.urlopen(url, data=body.encode(), context=context, timeout=1
 """
 
 # In the file itself, which etcd has mapped into its memory: a page of another content, as a disk may give it back.
+# A commit can copy the page between the search and the write, so the search is repeated.
 _DIVERGE = """
+import mmap, time
 path, agreed, other = "/var/lib/etcd/member/snap/db", b"as-all-have-it", b"as-one-has-it-"
-content = open(path, "rb").read()
-with open(path, "r+b") as file:
-    at = content.index(agreed)
-    while at >= 0:
-        file.seek(at)
-        file.write(other)
-        at = content.find(agreed, at + 1)
+for _ in range(5):
+    with open(path, "r+b") as file, mmap.mmap(file.fileno(), 0) as content:
+        while (at := content.find(agreed)) >= 0:
+            content[at : at + len(other)] = other
+    time.sleep(0.05)
 """
 
 
