@@ -121,14 +121,15 @@ def test_clusters_with_one_name_keep_their_snapshots_and_cause_a_warning(target:
     listed = etcd_fetch.listing(controller(tmp_path, [target]))["shown"]
     assert [path.name in "".join(listed) for path in made] == [False, True, False, True, True]
     for shown in (listed, etcd_fetch.fetch(controller(tmp_path, [target]))["shown"]):
-        assert re.findall(r"kubeops_snapshot=(\S+)", " ".join(shown)) == [made[1].name, made[3].name]
+        assert re.findall(r"(\S+) \(kube-system", " ".join(shown)) == [made[1].name, made[3].name]
     for wanted in (made[1].name, "before:2025-01-03"):
         (line,) = etcd_fetch.fetch(controller(tmp_path, [target], wanted))["shown"]
         assert line.startswith(f"Using {made[1].name}")
 
 
 def test_list_backups_needs_no_node_and_shows_no_secret(target: Target, tmp_path: Path) -> None:
-    path = uploaded(backup(tmp_path, 7, rebuild={"missing": []}), target, "cp1")
+    path = uploaded(backup(tmp_path, 7, rebuild={"missing": []}, kubernetes_uid="a"), target, "cp1")
+    uploaded(backup(tmp_path, 8, kubernetes_uid="b"), target, "cp1")
     variables = {
         "kubeops_cluster_name": "prod",
         "etcd_backup_targets": [target, {**target, "secret_key": f"not-{SECRET_KEY}"}],
@@ -144,6 +145,7 @@ def test_list_backups_needs_no_node_and_shows_no_secret(target: Target, tmp_path
     done = subprocess.run(argv, cwd=ansible_module.REPOSITORY, capture_output=True, text=True, check=False)
     said = " ".join((done.stdout + done.stderr).split())
     assert f"{path.name} 0.1 MiB 7 no yes s3://{BUCKET}/{target['prefix']}/cp1" in said, said[-3000:]
+    assert f"{path.name} (kube-system has UID a)" in said
     assert done.returncode != 0 and "SignatureDoesNotMatch" in said and SECRET_KEY not in said
     assert (tmp_path / "downloads" / path.name).exists()
 

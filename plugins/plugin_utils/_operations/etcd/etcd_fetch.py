@@ -131,8 +131,9 @@ def namesakes(manifests: Mapping[str, Mapping[str, Any]]) -> list[str]:
         return []
     return [
         f"WARNING: the snapshots are from {len(newest)} clusters with this name. A cluster that was created again, or "
-        "whose etcd started empty, counts as another one. To select the newest snapshot of one of them:",
-        *(f"  -e kubeops_snapshot={name} (kube-system has UID {uid})" for uid, name in newest.items()),
+        "whose etcd started empty, counts as another one. In a restore, set kubeops_snapshot to a file name. The "
+        "newest of each cluster:",
+        *(f"  {name} (kube-system has UID {uid})" for uid, name in newest.items()),
     ]
 
 
