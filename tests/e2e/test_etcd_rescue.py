@@ -226,9 +226,10 @@ def test_a_member_that_is_cut_off_is_neither_backed_up_nor_made_a_second_cluster
 
 
 def test_an_inventory_with_other_addresses_than_the_members_is_refused(stacked: Cluster) -> None:
-    asked = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": "/any.db", "kubeops_node_ip": "192.0.2.99"}
+    other = stacked.address("w1")
+    asked = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": "/any.db", "kubeops_node_ip": other}
     run = stacked.run(playbook="restore_etcd", extra=asked)
-    assert run.rc != 0 and "the inventory has cp1 at https://192.0.2.99:2380" in run.refusals, run.tail()
+    assert run.rc != 0 and f"the inventory has cp1 at https://{other}:2380" in run.refusals, run.tail()
     assert "set the variable kubeops_node_ip" in run.refusals and not run.changed_hosts, run.tail()
     stacked.assert_healthy([*CONTROL_PLANES, "w1"])
 
