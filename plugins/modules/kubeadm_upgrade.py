@@ -95,7 +95,6 @@ rolled_back:
   type: str
 """
 
-import time
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from typing import Any
@@ -107,7 +106,16 @@ from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan, Step, refuse
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import api
-from ..module_utils._kubeadm import command, journal, kubelet_server, own_etcd, probe, upgrade, upgrade_act
+from ..module_utils._kubeadm import (
+    command,
+    journal,
+    kubelet_server,
+    own_etcd,
+    probe,
+    upgrade,
+    upgrade_act,
+    upgrade_rollback,
+)
 
 
 def main() -> None:
@@ -166,26 +174,21 @@ def _kubelet_elsewhere(runner: Runner, seen: upgrade.Observed) -> AbstractContex
 
 
 def _upgrade(runner: Runner, settings: upgrade.Settings, step: Step, name: str, *, last: bool) -> list[dict[str, Any]]:
-    born, started, addons_moved = upgrade_act.etcd_with_initial_flags(), time.time(), False
-    kubelet, socket = upgrade_act.kubelet_files(), upgrade_act.socket_annotation(name)
+    manifest, before, addons_moved = upgrade_act.etcd_with_initial_flags(), upgrade_rollback.observe(name), False
     try:
-        with upgrade_act.keeping_initial_flags(runner, step.target, settings, born) as patched:
+        with upgrade_act.keeping_initial_flags(runner, step.target, settings, manifest) as patched:
             phases = upgrade_act.act(runner, step.target, step.action, patched)
         addons_moved = last
-        upgrade_act.keep_initial_flags(runner, born)
-        upgrade_act.verify(runner, step.target, settings.manifests_timeout)
+        upgrade_act.keep_initial_flags(runner, manifest)
+        upgrade_act.verify(step.target, settings.manifests_timeout)
     except KubeopsError as error:
         # A killed kubeadm does not report how far it got.
         addons_moved = addons_moved or upgrade_act.kube_proxy_is(step.target)
         outcome = _why_no_rollback(addons_moved=addons_moved)
         if not outcome:
-            upgrade_act.restore_kubelet_files({path: text for path, text in kubelet.items() if text is not None})
-            outcome = upgrade_act.roll_back(runner, started, settings.manifests_timeout)
-            # A new file may be the only record of the socket, so it is removed last.
-            if upgrade_act.restore_socket_annotation(name, socket):
-                upgrade_act.restore_kubelet_files(kubelet)
+            outcome = upgrade_rollback.roll_back(before, settings.manifests_timeout)
         raise _explained(error, step.target, name, outcome) from error
-    upgrade_act.remove_older_etcd_copies()
+    upgrade_rollback.remove_older_etcd_copies()
     return command.describe(phases)
 
 

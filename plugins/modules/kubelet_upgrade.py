@@ -174,7 +174,7 @@ def _verify(runner: Runner, target: str, timeout: float, before: Mapping[str, cr
             details={VERBOSE: list(attempt.log)},
         )
     kubelet.wait_for_replacement(runner, before)
-    upgrade_act.verify(runner, target)
+    upgrade_act.verify(target)
 
 
 STATES = {"prepared": prepared, "pulled": pulled, "rebooted": rebooted, "running": running}

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import operator
-import shutil
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -54,14 +53,9 @@ VERIFY_SECONDS = 180.0
 READY_SECONDS = 60.0
 LEADERS = ("kube-controller-manager", "kube-scheduler")
 LEADER_SECONDS = 60.0
-# kubeadm keeps the manifests that it replaced here, and copies of etcd's data, one directory for each run.
-BACKUPS = f"{paths.KUBERNETES}/tmp"
-MANIFEST_BACKUPS = "kubeadm-backup-manifests-*"
 ETCD_MANIFEST = f"{paths.MANIFESTS}/etcd.yaml"
-ETCD_BACKUPS = "kubeadm-backup-etcd-*"
 # kubeadm applies patches in the order of their names, so this one has the last word on etcd's command.
 INITIAL_FLAGS_PATCH = "etcd~birth+strategic.yaml"
-SOCKET_ANNOTATION = "kubeadm.alpha.kubernetes.io/cri-socket"
 
 
 def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: str) -> upgrade.Observed:
@@ -189,10 +183,10 @@ def etcd_with_initial_flags() -> str:
 
 @contextmanager
 def keeping_initial_flags(
-    runner: Runner, target: str, settings: upgrade.Settings, born: str
+    runner: Runner, target: str, settings: upgrade.Settings, before: str
 ) -> Iterator[upgrade.Settings]:
     """Settings with a patch that keeps etcd's initial flags; restoring them later would cost another restart."""
-    patch = _initial_flags_patch(runner, target, settings, born) if born and settings.etcd_upgrade else ""
+    patch = _initial_flags_patch(runner, target, settings, before) if before and settings.etcd_upgrade else ""
     if not patch:
         yield settings
         return
@@ -203,9 +197,9 @@ def keeping_initial_flags(
         yield replace(settings, patches=directory)
 
 
-def _initial_flags_patch(runner: Runner, target: str, settings: upgrade.Settings, born: str) -> str:
+def _initial_flags_patch(runner: Runner, target: str, settings: upgrade.Settings, before: str) -> str:
     manifests = generate.from_cluster(runner, "kubeadm", target, static_pods()["kube-apiserver"], settings.patches)
-    return drift.initial_flags_patch(manifests["etcd"], born)
+    return drift.initial_flags_patch(manifests["etcd"], before)
 
 
 def keep_initial_flags(runner: Runner, before: str) -> None:
@@ -220,9 +214,9 @@ def keep_initial_flags(runner: Runner, before: str) -> None:
         component.StaticPod(runner, local_health.ETCD, alone=True).replace({ETCD_MANIFEST: text})
 
 
-def verify(runner: Runner, target: str, seconds: float = VERIFY_SECONDS) -> None:
+def verify(target: str, seconds: float = VERIFY_SECONDS) -> None:
     """Wait until this node's control plane runs the target and is ready; raises KubeopsError where it does not."""
-    problems = _settled(runner, target, seconds) if static_pods() else []
+    problems = remaining_problems(target, seconds) if static_pods() else []
     if problems:
         raise KubeopsError(
             f"the control plane of this node does not run {target} after {seconds:g} s",
@@ -231,7 +225,7 @@ def verify(runner: Runner, target: str, seconds: float = VERIFY_SECONDS) -> None
         )
 
 
-def _settled(runner: Runner, target: str, seconds: float) -> list[str]:
+def remaining_problems(target: str, seconds: float) -> list[str]:
     """Wait until there are no problems; return those that remain at the timeout."""
     return clock.watch(lambda: wrong(target), operator.not_, seconds)
 
@@ -252,82 +246,6 @@ def wrong(target: str) -> list[str]:
     except KubeopsError as error:
         found += [str(error)]
     return [text for text in (*found, _wrong_etcd()) if text]
-
-
-def backups(since: float = 0.0, pattern: str = MANIFEST_BACKUPS) -> list[str]:
-    """kubeadm's backup directories of manifests or etcd data, newest first; since is seconds since the epoch."""
-    found = [entry for entry in Path(BACKUPS).glob(pattern) if entry.stat().st_mtime >= since]
-    return [str(entry) for entry in sorted(found, key=lambda entry: entry.stat().st_mtime, reverse=True)]
-
-
-def remove_older_etcd_copies() -> None:
-    """kubeadm copies all of etcd's data whenever it runs, and never removes a copy: the newest is enough."""
-    for path in backups(pattern=ETCD_BACKUPS)[1:]:
-        shutil.rmtree(path, ignore_errors=True)  # what cannot be removed takes space, and nothing else
-
-
-def kubelet_files() -> dict[str, str | None]:
-    """The kubelet's files that kubeadm upgrade rewrites, by path; None for a missing one."""
-    found = (f"{paths.KUBELET}/{name}" for name in (*generate.KUBELET_FILES, *generate.INSTANCE_FILES))
-    return {path: files.read_text(path) for path in found}
-
-
-def restore_kubelet_files(before: Mapping[str, str | None]) -> None:
-    """kubeadm 1.34 moves the runtime's socket from the flags to the configuration, where 1.33 would overwrite it.
-
-    The kubelet needs no restart, because kubeadm has not restarted it.
-    """
-    for path, text in before.items():
-        if text is None:
-            files.remove(path, backup=True)
-        elif text != files.read_text(path):
-            files.write_atomic(path, text, mode=0o600, backup=True)
-
-
-def socket_annotation(node: str) -> str:
-    """The runtime's socket as kubeadm up to 1.33 records it; empty if there is none, and on a worker."""
-    if not static_pods():
-        return ""
-    with admin() as api:
-        metadata = (api.get(object_path("nodes", node)) or {}).get("metadata", {})
-    return str(metadata.get("annotations", {}).get(SOCKET_ANNOTATION, ""))
-
-
-def restore_socket_annotation(node: str, socket: str) -> bool:
-    """Returns whether the Node has it again.
-
-    kubeadm 1.34 replaces it with instance-config.yaml (RemoveCRISocketAnnotation). kubeadm 1.33 needs the annotation,
-    and 1.34 one of the two (GetNodeRegistration in cmd/kubeadm/app/util/config/cluster.go).
-    """
-    try:
-        with admin() as api:
-            body = {"metadata": {"annotations": {SOCKET_ANNOTATION: socket}}}
-            return bool(socket and api.patch(object_path("nodes", node), body))
-    except KubeopsError:
-        return False
-
-
-def roll_back(runner: Runner, since: float, seconds: float = VERIFY_SECONDS) -> str:
-    """Restore the replaced Kubernetes manifests and wait until they are ready; returns the outcome as text.
-
-    etcd stays on its new version: a member that has written in a newer format may not start as an older one.
-    """
-    kept = [path for path in backups(since) if Path(path, "kube-apiserver.yaml").exists()]
-    if not kept:
-        return "no rollback was needed, because kubeadm had not replaced the API server manifest"
-    # The oldest of this run: what ran before it.
-    texts = {name: files.read_text(f"{kept[-1]}/{name}.yaml") for name in static_pod.KUBERNETES}
-    # Not StaticPod.replace, which waits for one component and raises if it stays unhealthy. All manifests must be
-    # restored even then, or a controller manager or scheduler would be left newer than its API server.
-    for name, text in texts.items():
-        if text is not None and text != files.read_text(f"{paths.MANIFESTS}/{name}.yaml"):
-            files.write_atomic(f"{paths.MANIFESTS}/{name}.yaml", text, mode=0o600, backup=True)
-    version = static_pod.parse(texts["kube-apiserver"] or "").version
-    problems = _settled(runner, version, seconds)
-    if not problems:
-        return f"it was rolled back to {version} and is ready"
-    why = "; ".join(problems)
-    return f"its manifests were rolled back to {version} (from {kept[-1]}), but it is not ready yet: {why}"
 
 
 def _kubelet(runner: Runner) -> str:

@@ -40,21 +40,22 @@ def test_the_way_back(
     outcome: str,
     annotated: bool,
 ) -> None:
-    act = kubeadm_upgrade.upgrade_act
-    monkeypatch.setattr(act, "socket_annotation", lambda _node: "unix:///run/crio/crio.sock")
-    monkeypatch.setattr(act, "restore_socket_annotation", lambda *_: annotated)
+    act, rollback = kubeadm_upgrade.upgrade_act, kubeadm_upgrade.upgrade_rollback
+    monkeypatch.setattr(rollback, "socket_annotation", lambda _node: "unix:///run/crio/crio.sock")
+    monkeypatch.setattr(rollback, "restore_socket_annotation", lambda *_: annotated)
     for name, answer in {"etcd_with_initial_flags": "", "act": [], "keep_initial_flags": None, "verify": None}.items():
         monkeypatch.setattr(act, name, fail if name == fails_in else lambda *_, answer=answer: answer)
     monkeypatch.setattr(act, "static_pods", lambda: {"kube-apiserver": "v1.35.6"} if static_pods else {})
     monkeypatch.setattr(act, "kube_proxy_is", lambda version: moved and version == "v1.36.3")
-    monkeypatch.setattr(act, "roll_back", lambda *_: "it was rolled back to v1.35.6 and is ready")
+    monkeypatch.setattr(rollback, "restore_manifests", lambda *_: "it was rolled back to v1.35.6 and is ready")
     restored: dict[str, str | None] = {}
-    monkeypatch.setattr(act, "kubelet_files", lambda: {"config.yaml": "old", "instance-config.yaml": None})
-    monkeypatch.setattr(act, "restore_kubelet_files", restored.update)
+    monkeypatch.setattr(rollback, "kubelet_files", lambda: {"config.yaml": "old", "instance-config.yaml": None})
+    monkeypatch.setattr(rollback, "restore_kubelet_files", restored.update)
     step = Step(upgrade.APPLY, "v1.36.3", "")
     with pytest.raises(KubeopsError, match=r"the upgrade of cp1 to v1\.36\.3 failed: it is not ready") as told:
         kubeadm_upgrade._upgrade(Runner(Programs()), upgrade.Settings(), step, "cp1", last=last)
     assert outcome in told.value.seen
+    assert ("may lack the annotation" in told.value.seen) is (outcome == "was rolled back" and not annotated)
     removed = {"instance-config.yaml": None} if annotated else {}
     assert restored == ({"config.yaml": "old", **removed} if outcome == "was rolled back" else {})
     assert outcome in told.value.details["rolled_back"]
@@ -66,18 +67,3 @@ def test_the_way_back(
 )
 def test_the_last_control_plane_brings_the_addons(others: dict[str, str], last: bool) -> None:
     assert upgrade.is_last("v1.36.3", upgrade.Observed("v1.36.3", others=others)) is last
-
-
-def test_the_kubelet_gets_its_files_back(tmp_path, monkeypatch: pytest.MonkeyPatch) -> None:
-    act = kubeadm_upgrade.upgrade_act
-    monkeypatch.setattr(act.paths, "KUBELET", str(tmp_path))
-    monkeypatch.setattr(act.files, "keep_aside", lambda *_arguments: None)
-    old = {"config.yaml": "old", "kubeadm-flags.env": "--container-runtime-endpoint=unix:///run/crio/crio.sock"}
-    for name, text in old.items():
-        (tmp_path / name).write_text(text)
-    before = act.kubelet_files()
-    act.restore_kubelet_files(before)
-    for name in (*old, "instance-config.yaml"):
-        (tmp_path / name).write_text("new")
-    act.restore_kubelet_files(before)
-    assert {file.name: file.read_text() for file in tmp_path.iterdir()} == old

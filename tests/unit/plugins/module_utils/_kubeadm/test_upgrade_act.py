@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What kubeadm kept, and what is wrong with a control plane after it ran."""
+"""How kubeadm upgrade is run, and what is wrong with a control plane afterwards."""
 
 from __future__ import annotations
 
-import os
 from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
@@ -25,51 +24,6 @@ FIRST, JOINED = ((FIXTURES / f"{name}.yaml").read_text() for name in ("etcd", "e
 SECOND = FIRST.replace("192.0.2.11", "192.0.2.12").replace("cp1", "cp2")
 OLD, NEW = "v1.35.6", "v1.36.3"
 RUNNER = Runner(Programs())
-API_SERVER = "    image: registry.k8s.io/kube-apiserver:{}\n"
-
-
-@pytest.fixture
-def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A node whose API server was upgraded twice in this run, after one of an earlier run."""
-    monkeypatch.setattr(upgrade_act, "BACKUPS", str(tmp_path))
-    monkeypatch.setattr(upgrade_act.paths, "MANIFESTS", str(tmp_path / "manifests"))
-    monkeypatch.setattr(upgrade_act.files, "keep_aside", lambda *_arguments: None)
-    (tmp_path / "manifests").mkdir()
-    (tmp_path / "manifests" / "kube-apiserver.yaml").write_text(API_SERVER.format(NEW))
-    for name, version, at in (("1", "v1.34.9", 100), ("2", OLD, 200), ("3", NEW, 300)):
-        directory = tmp_path / f"kubeadm-backup-manifests-{name}"
-        directory.mkdir()
-        (directory / "kube-apiserver.yaml").write_text(API_SERVER.format(version))
-        os.utime(directory, (at, at))
-    return tmp_path
-
-
-def test_backups_newest_first_of_this_run(node: Path) -> None:
-    assert [Path(path).name[-1] for path in upgrade_act.backups()] == ["3", "2", "1"]
-    assert [Path(path).name[-1] for path in upgrade_act.backups(150)] == ["3", "2"]
-
-
-def test_the_newest_copy_of_etcds_data_is_enough(node: Path) -> None:
-    for name, at in (("1", 100), ("2", 300), ("3", 200)):
-        copy = node / f"kubeadm-backup-etcd-{name}" / "etcd"
-        copy.mkdir(parents=True)
-        os.utime(copy.parent, (at, at))
-    upgrade_act.remove_older_etcd_copies()
-    assert [path.name for path in node.glob("kubeadm-backup-etcd-*")] == ["kubeadm-backup-etcd-2"]
-    assert len(upgrade_act.backups()) == 3, "manifests stay"
-
-
-def test_what_ran_before_this_run_comes_back(node: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(upgrade_act, "wrong", lambda target: [] if target == OLD else ["not that one"])
-    assert upgrade_act.roll_back(RUNNER, 150) == "it was rolled back to v1.35.6 and is ready"
-    assert OLD in (node / "manifests" / "kube-apiserver.yaml").read_text()
-
-
-def test_a_way_back_that_does_not_serve_is_said(node: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(upgrade_act, "wrong", lambda *_arguments: ["the API server is not ready"])
-    monkeypatch.setattr(upgrade_act.clock.time, "sleep", lambda _seconds: None)
-    said = upgrade_act.roll_back(RUNNER, 150, seconds=0)
-    assert "it is not ready yet: the API server is not ready" in said
 
 
 @pytest.mark.parametrize(
@@ -116,14 +70,6 @@ def test_kubeadm_is_told_the_initial_flags_of_etcd(
         assert names == ["etcd+json.json", *([upgrade_act.INITIAL_FLAGS_PATCH] if given else [])]
         assert (told.patches == str(own)) is not given
     assert [path.name for path in tmp_path.iterdir()] == ["own"]
-
-
-def test_nothing_was_replaced(node: Path) -> None:
-    assert (
-        upgrade_act.roll_back(RUNNER, 400)
-        == "no rollback was needed, because kubeadm had not replaced the API server manifest"
-    )
-    assert NEW in (node / "manifests" / "kube-apiserver.yaml").read_text()
 
 
 def test_flags_are_dropped_and_kept_aside(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
