@@ -54,3 +54,5 @@ bugfixes:
     ``state=disarmed`` refuses while a database is full or etcd has no quorum, and verifies a write.
   - Rehearsals and drills - start dynamically linked binaries, and no longer take the device ``tunl0`` for a network
     leak.
+  - rescue_etcd - with etcd up to 3.5.19, a stopped member is no longer made a second cluster without
+    ``etcd_rescue_gone`` if the other members were removed from the inventory.

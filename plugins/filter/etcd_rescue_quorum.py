@@ -22,6 +22,7 @@ options:
       - One entry for each host. C(host) is its name, C(name) its member's name, C(asked) the result of
         M(kubeops.cluster.etcd_snapshot) for its own member, and C(disk) is
         RV(kubeops.cluster.etcd_data_facts#module:data). All but C(host) may be missing.
+      - With C(peer_url), members that have no name on a disk are compared and listed by their peer URLs.
     type: list
     elements: dict
     required: true

@@ -87,6 +87,7 @@ data:
       that clients may have seen; C(restored_revision), the snapshot's revision if the data was restored and etcd has
       not started since, or else 0; C(voters), the number of voting members; and C(members), all member names. C(damage)
       is the error if the database cannot be read.
+    - C(unnamed_peers) has a peer URL of each member whose name the database lacks, as with etcd up to 3.5.19.
     - C(has_leader) is whether the running member has a leader. It is null if it was not queried (O(metrics_url)) or is
       unknown.
   returned: success
@@ -94,7 +95,7 @@ data:
   sample: {"damage": "", "has_data": true, "has_leader": null, "kubernetes_cas": [],
            "kubernetes_uid": "8f14e45f-ceea-467f-a0e6-1c2d3e4f5a6b", "members": ["cp1", "cp2", "cp3"],
            "raft_index": 1304, "restored_revision": 0, "revision": 1301, "running": false,
-           "served_revision": 1301, "voters": 3}
+           "served_revision": 1301, "unnamed_peers": [], "voters": 3}
 kubernetes_cas:
   description: SHA-256 of the certificates in O(ca_file).
   returned: success

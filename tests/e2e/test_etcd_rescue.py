@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import base64
 import json
+import re
 import shlex
 import shutil
 import subprocess
@@ -81,6 +82,33 @@ def crash(cluster: Cluster, *nodes: str) -> None:
     aside = "/etc/kubernetes/kubeops/stopped"
     for node in nodes:
         cluster.sh(node, f"mkdir -p {aside} && mv /etc/kubernetes/manifests/etcd.yaml {aside}/; pkill -9 -x etcd; true")
+
+
+def rescue_of_cp1(cluster: Cluster, tmp_path: Path, *options: str) -> PlaybookRun:
+    """As if cp2 and cp3 had been removed from the inventory because they were unreachable."""
+    inventory = cluster.inventory_data()
+    for node in ("cp2", "cp3"):
+        del inventory["all"]["hosts"][node], inventory["all"]["children"]["control_plane"]["hosts"][node]
+    (tmp_path / "cp1.json").write_text(json.dumps(inventory))
+    argv = cluster.command(*options, playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes"})
+    argv[argv.index(f"--inventory={cluster.inventory}")] = f"--inventory={tmp_path}/cp1.json"
+    done = subprocess.run(argv, cwd=REPO, env=cluster.environment, text=True, check=False, capture_output=True)
+    return PlaybookRun(done.returncode, done.stdout, 0.0)
+
+
+def test_a_stopped_member_is_not_made_a_second_cluster(stacked: Cluster, tmp_path: Path) -> None:
+    """It comes first: until a restore, the disk of etcd up to 3.5.19 lacks the names of the other members."""
+    crash(stacked, "cp1")
+    try:
+        refused = rescue_of_cp1(stacked, tmp_path)
+        assert "may have a quorum" in refused.refusals and not refused.changed_hosts, refused.tail()
+        for gone in (re.findall(r"etcd_rescue_gone=([\w:/.,]*\w)", refused.refusals)[0], "cp2,cp3"):
+            confirmed = rescue_of_cp1(stacked, tmp_path, "--check", "-e", f"etcd_rescue_gone={gone}")
+            assert confirmed.rc == 0, confirmed.tail()
+    finally:
+        start(stacked, "cp1")
+    wait_for_voters(stacked, "cp1", 3)
+    stacked.assert_healthy([*CONTROL_PLANES, "w1"])
 
 
 def test_two_of_three_disks_lost_under_writes(stacked: Cluster, tmp_path: Path) -> None:
@@ -203,22 +231,14 @@ def test_what_is_written_once_the_network_has_healed_in_a_rescue_stays(
 def test_a_member_that_is_cut_off_is_neither_backed_up_nor_made_a_second_cluster(
     stacked: Cluster, tmp_path: Path
 ) -> None:
-    inventory = stacked.inventory_data()
-    for node in ("cp2", "cp3"):
-        del inventory["all"]["hosts"][node], inventory["all"]["children"]["control_plane"]["hosts"][node]
-    (tmp_path / "cp1.json").write_text(json.dumps(inventory))
     peer_traffic(stacked, "-I", "cp1")
     time.sleep(10)
     try:
         backup = stacked.run(playbook="backup_etcd")
-        # As where cp2 and cp3 were taken out of the inventory since they could not be reached.
-        argv = stacked.command(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes"})
-        argv[argv.index(f"--inventory={stacked.inventory}")] = f"--inventory={tmp_path}/cp1.json"
-        done = subprocess.run(argv, cwd=REPO, env=stacked.environment, text=True, check=False, capture_output=True)
+        rescue = rescue_of_cp1(stacked, tmp_path)
     finally:
         peer_traffic(stacked, "-D", "cp1")
     assert backup.rc == 0 and "quorum is lost" not in backup.output, backup.tail()
-    rescue = PlaybookRun(done.returncode, done.stdout, 0.0)
     refusal = rescue.refusals.replace("''", "'")  # YAML doubles an apostrophe in a quoted string
     assert rescue.rc != 0 and "may have a quorum. Seen: etcd's member list includes cp2, cp3" in refusal, rescue.tail()
     assert not rescue.changed_hosts, rescue.changed_tasks
@@ -286,14 +306,11 @@ def test_all_data_lost_restored_from_the_shipped_copy(stacked: Cluster, tmp_path
     for node in CONTROL_PLANES:
         stacked.sh(node, "rm -rf /var/lib/etcd/member && pkill -9 -x etcd")
 
-    wrong = stacked.run(playbook="restore_etcd", extra={"etcd_restore_snapshot": str(shipped)})
-    assert wrong.rc != 0, wrong.tail()
+    asked = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(shipped)}
+    wrong = stacked.run(playbook="restore_etcd", extra=asked)
+    assert wrong.rc != 0 and "encrypted" in wrong.refusals and not wrong.changed_hosts, wrong.tail()
 
-    asked = {
-        "kubeops_confirm": "kubernetes",
-        "etcd_restore_snapshot": str(shipped),
-        "etcd_restore_decryption_file": str(passphrase),
-    }
+    asked["etcd_restore_decryption_file"] = str(passphrase)
     run = stacked.run("--diff", playbook="restore_etcd", extra=asked)
     assert "battery staple" not in run.output
     for node in CONTROL_PLANES:

@@ -61,6 +61,7 @@ class Contents:
         raft_index: consistent index, the last raft entry that the database holds.
         members: names of the cluster's members by id (hexadecimal). voters: how many of them have a vote.
         encryption_keys: the keys that current Secrets are encrypted with. Only a deep walk finds all of them.
+        unnamed_peers: a peer URL of each member that has no name.
     """
 
     page_size: int
@@ -70,6 +71,7 @@ class Contents:
     members: dict[str, str]
     voters: int
     encryption_keys: tuple[str, ...] = ()
+    unnamed_peers: tuple[str, ...] = ()
 
 
 class _DamageError(Exception):
@@ -99,7 +101,8 @@ def read(data: mmap.mmap, size: int, *, deep: bool = True) -> Contents:
             seen=f"its buckets are {sorted(walk.buckets)}", fix="use an etcd snapshot", details={"check": "pages"},
         )  # fmt: skip
     keys = tuple(sorted({*walk.secrets.values()} - {envelope.IDENTITY}))
-    return Contents(meta.page_size, walk.used, walk.revision, walk.raft_index, walk.members, walk.voters, keys)
+    peers = tuple(sorted(walk.unnamed_peers))
+    return Contents(meta.page_size, walk.used, walk.revision, walk.raft_index, walk.members, walk.voters, keys, peers)
 
 
 def values(data: mmap.mmap, prefixes: tuple[bytes, ...]) -> dict[bytes, bytes]:
@@ -160,6 +163,7 @@ class _Walk:
         self.raft_index = 0
         self.members: dict[str, str] = {}
         self.voters = 0
+        self.unnamed_peers: list[str] = []
         self.secrets: dict[bytes, str] = {}
         self.prefixes = prefixes
         self.values: dict[bytes, bytes] = {}
@@ -297,6 +301,8 @@ class _Walk:
             member = json.loads(value)
             self.members[key.decode("ascii")] = str(member.get("name", ""))
             self.voters += not member.get("isLearner", False)
+            if not member.get("name"):
+                self.unnamed_peers += (member.get("peerURLs") or [])[:1]
 
     def _bytes(self, where: str, start: int, size: int, limit: int) -> bytes:
         if start + size > limit:

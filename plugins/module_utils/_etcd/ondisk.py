@@ -35,6 +35,7 @@ class OnDisk:
             0.
         voters: the number of voting members, according to the database.
         members: their names, and those of learners. Up to 3.5.19, members that joined later may have none.
+        unnamed_peers: a peer URL of each member that has no name.
         has_leader: whether the running member has a leader; None if it is not running, not queried, or does not say.
     """
 
@@ -48,6 +49,7 @@ class OnDisk:
     restored_revision: int = 0
     voters: int = 0
     members: tuple[str, ...] = ()
+    unnamed_peers: tuple[str, ...] = ()
     damage: str = ""
     has_leader: bool | None = None
 
@@ -109,6 +111,7 @@ def observe(data_dir: str, *, identify: bool = True, metrics_url: str = "") -> O
         restored_revision=int(restored.get("snapshot", {}).get("revision", 0)),
         voters=quorum.likely_voters(contents.voters, len(contents.members)),
         members=tuple(filter(None, contents.members.values())),
+        unnamed_peers=contents.unnamed_peers,
     )
 
 

@@ -18,7 +18,7 @@ from ..._run.output_path import warn_if_lost
 from ..._run.step import Steps, on_demand
 from .etcd import connection, external, hosts, left_out, listed, members, own, own_connection
 from .etcd_rescue_choice import etcd_rescue_choice
-from .etcd_rescue_quorum import etcd_rescue_quorum
+from .etcd_rescue_quorum import etcd_rescue_quorum, unconfirmed
 from .etcd_restore import describe_external
 
 
@@ -129,6 +129,7 @@ def _quorum_state(host: Host, asked: PerHost, disks: PerHost) -> dict[str, Any]:
         {
             "host": member["host"],
             "name": member["name"],
+            "peer_url": member["peer_url"],
             "asked": asked[member["host"]],
             "disk": disks[member["host"]].get("data") or {},
         }
@@ -178,14 +179,14 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
             f"etcd_rescue_ignore={','.join(unasked)}",
         )
     # A cluster restored next to them would be a second cluster with the same CA.
-    elsewhere = [name for name in state["elsewhere"] if name not in _names(host["etcd_rescue_gone"])]
+    elsewhere = unconfirmed(state["elsewhere"], _names(host["etcd_rescue_gone"]))
     if elsewhere:
         raise Refusal(
             "etcd members that are not in the inventory may have a quorum",
             f"etcd's member list includes {', '.join(elsewhere)}, but the inventory has only "
             f"{', '.join(member['name'] for member in members(host))}",
             "add their hosts to the inventory; if all of them are permanently lost, confirm that with -e "
-            f"etcd_rescue_gone={','.join(elsewhere)}",
+            f"etcd_rescue_gone={','.join(state['elsewhere'])}",
         )
     return {"lost": []}
 

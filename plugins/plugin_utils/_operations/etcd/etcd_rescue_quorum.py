@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Collection, Container, Iterable, Mapping, Sequence
 from typing import Any
 
 from ....module_utils._etcd.quorum import likely_voters, quorum
@@ -24,8 +24,20 @@ def etcd_rescue_quorum(hosts: Iterable[Mapping[str, Any]]) -> dict[str, Any]:
         if _may_be_led(host.get("disk") or {}) and host["host"] not in views
     }
     here = {host.get("name", host["host"]) for host in looked_at}
-    elsewhere = sorted({name for seen in [*views.values(), *disks] for name in _elsewhere(seen, here)})
+    peers = {host["peer_url"] for host in looked_at if "peer_url" in host}
+    lists = [*views.values(), *disks]
+    elsewhere = sorted({name for seen in lists for name in _elsewhere(seen, here)})
+    if peers and not elsewhere:
+        lists = [{**disk, "members": [*disk.get("members", ()), *disk.get("unnamed_peers", ())]} for disk in disks]
+        elsewhere = sorted({name for seen in lists for name in _elsewhere(seen, here | peers)})
     return {"answering": list(views), "quorum": led, "unasked": unasked, "elsewhere": elsewhere}
+
+
+def unconfirmed(elsewhere: Sequence[str], gone: Collection[str]) -> list[str]:
+    """Return the members that are not confirmed as lost. Those known only by their peer URL may have any name."""
+    left = [name for name in elsewhere if name not in gone]
+    unnamed = [name for name in left if "://" in name]
+    return [] if left == unnamed and len({*gone} - {*elsewhere}) >= len(unnamed) else left
 
 
 def _elsewhere(seen: Mapping[str, Any], here: Container[str]) -> list[str]:

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.etcd_rescue_quorum import (
     etcd_rescue_quorum,
+    unconfirmed,
 )
 
 
@@ -79,3 +80,26 @@ def test_members_that_are_not_in_the_inventory(
 def test_who_runs_and_could_not_be_asked(asked: dict[str, Any], disk: dict[str, Any], unasked: dict[str, str]) -> None:
     found = etcd_rescue_quorum([{"host": "a", "asked": asked, "disk": {"has_data": True, **disk}}])
     assert found["unasked"] == unasked
+
+
+B, C = "https://b:2380", "https://c:2380"
+
+
+@pytest.mark.parametrize(
+    ("here", "gone", "left"),
+    [
+        ("a", [], [B, C]),
+        ("a", [B], [C]),
+        ("a", ["b", "b"], [B, C]),
+        ("a", [B, C], []),
+        ("a", ["b", "c"], []),
+        ("b", ["x", "y"], ["a", C]),
+        ("b", ["a", "c"], []),
+        ("ab", [], []),
+        ("abc", [], []),
+    ],
+)
+def test_members_that_old_etcd_stores_without_names(here: str, gone: list[str], left: list[str]) -> None:
+    disk = {"voters": 2, "members": ["a"], "unnamed_peers": [B, C]}
+    found = etcd_rescue_quorum({"host": name, "peer_url": f"https://{name}:2380", "disk": disk} for name in here)
+    assert unconfirmed(found["elsewhere"], gone) == left

@@ -103,6 +103,6 @@ def test_members_that_old_etcd_stores_as_unnamed_learners_are_counted(tmp_path, 
     """The last case is the disk of a kubeadm cluster of three members with etcd 3.5.16."""
     (tmp_path / "member" / "snap").mkdir(parents=True)
     (tmp_path / "member" / "snap" / "db").touch()
-    contents = SimpleNamespace(revision=9, raft_index=9, voters=1, members=dict(enumerate(names)))
+    contents = SimpleNamespace(revision=9, raft_index=9, voters=1, members=dict(enumerate(names)), unnamed_peers=())
     monkeypatch.setattr(ondisk.snapshot, "pages", lambda _path, deep: contents)
     assert ondisk.observe(str(tmp_path), identify=False).voters == voters
