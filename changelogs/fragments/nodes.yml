@@ -39,3 +39,4 @@ bugfixes:
     in the inventory. ``adopt_cluster`` runs no Linux commands on Windows workers.
   - Windows - ``create_cluster`` registers a worker again if it has no Node. A registry mirror with a ``ca`` no longer
     shows as drift.
+  - add_nodes - with the pod network ``bridge``, CoreDNS no longer moves to a node that the others have no route to.

@@ -153,3 +153,11 @@ def test_traffic_to_and_from_the_pod_of_a_new_node_is_always_tested(plugin: str,
     outbound = cluster.view_from_node(given, verified={"w1": {"dns_address": ""}}, started={"w1": {"pods": []}})
     assert (inbound["through_api"], inbound["through_node"], inbound["kubelets"]) == (routed, not routed, True)
     assert (outbound["pod_to_pod"], outbound["egress"]) == (routed, ["cp1:6443", "cp2:6443"])
+
+
+@pytest.mark.parametrize(
+    ("plugin", "joining", "spread"), [("flannel", ["cp2"], True), ("bridge", None, True), ("bridge", ["cp2"], False)]
+)
+def test_dns_moves_only_to_nodes_that_the_others_reach(plugin: str, joining: list[str] | None, spread: bool) -> None:
+    given = host("cni", "cp2", cni_plugin=plugin, cni_bundle="", ansible_play_hosts=["cp2"], kubeops_joining=joining)
+    assert (cluster.dns(given) is not None) is spread
