@@ -25,7 +25,7 @@
 - name: Forget the revoked access
   when: __etcd_restore_seen.before.revoked | default([]) | length > 0 and not ansible_check_mode
   block:
-    - name: List the access that stays revoked
+    - name: List the revoked access (a warning above names any that is back)
       ansible.builtin.debug:
         msg: "{{ __etcd_restore_seen.before.revoked }}"
 

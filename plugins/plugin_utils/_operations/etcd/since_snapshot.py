@@ -135,7 +135,8 @@ def differences(values: Mapping[bytes, bytes], now: Machines, before: Result) ->
     if nodes and (joined := sorted({*before["nodes"]} - nodes)):
         yield f"nodes that have joined: {some(joined)}"
     if before["nodes"] and (removed := sorted(nodes - {*before["nodes"]})):
-        yield f"nodes that were removed, unless they are in the inventory or still run: {some(removed)}"
+        kept = "they are in the inventory or still run, and no other node has their pod CIDR"
+        yield f"nodes that were removed, unless {kept}: {some(removed)}"
 
 
 def from_snapshot(values: Mapping[bytes, bytes], before: Result) -> list[str]:
