@@ -6,7 +6,7 @@ lock and of operators are repeated after it. KUBEOPS_E2E_VERSIONS chooses anothe
 bundle's oldest; at its newest, the upgrade and these repetitions are skipped.
 
 No test depends on the variables of an earlier one, because create_cluster keeps settings that are not given. So with
-KUBEOPS_E2E_KEEP, any selection continues on the same cluster.
+KUBEOPS_E2E_KEEP, any selection continues on the same cluster, until the last test has removed two nodes.
 """
 
 from __future__ import annotations
@@ -355,7 +355,7 @@ def test_a_new_etcd_image(cluster: Cluster, served: Served) -> None:
 
 def test_rescue_of_a_member_that_lost_its_disk(cluster: Cluster, served: Served) -> None:
     cluster.sh("cp2", "rm -rf /var/lib/etcd/member && pkill -KILL -x etcd")
-    time.sleep(LOST_DISK_SECONDS)
+    time.sleep(LOST_DISK_SECONDS)  # until gRPC and the kubelet are at their longest back-off
     served("rescue_etcd", **CONFIRMED, member="cp2")
     assert cluster.kubectl("cp2", f"--server=https://{cluster.address('cp2')}:6443 get namespace default -o name")
 
