@@ -72,6 +72,11 @@
   hosts: control_plane:workers
   gather_facts: false
   pre_tasks:
+    # Without an API server, the next task finds no settings, and no CSR would be approved.
+    - name: Wait until the API servers can read and write
+      kubeops.cluster.static_pods: {state: verified, names: [], timeout: 300}
+      when: "'control_plane' in group_names and not ansible_check_mode"
+
     - name: Read settings that the inventory does not have
       ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: live_settings}
   roles:

@@ -33,3 +33,6 @@ bugfixes:
     reinstalls the cluster's kubeadm, instead of refusing.
   - Upgrades - the gates read kubelet and kube-proxy settings that are JSON or flow mappings. A webhook behind an
     ``ExternalName`` Service no longer counts as having no endpoints.
+  - renew_certificates - repeating an interrupted restore restarts the components that still use the replaced files.
+  - recover_certificates - waits for the API servers before it approves CSRs. If a kubelet has restarted since its
+    pending CSR, its next one is approved too.

@@ -8,6 +8,7 @@ request opens a new connection through the virtual address.
 from __future__ import annotations
 
 import json
+import shlex
 import time
 from collections.abc import Callable
 from datetime import datetime, timedelta, timezone
@@ -23,7 +24,7 @@ CONTROL_PLANES = ("cp1", "cp2", "cp3")
 NODES = (*CONTROL_PLANES, "w1")
 LAYOUT = "cp1:control_plane,cp2:control_plane,cp3:control_plane,w1:workers"
 # Of the certificates that the tests renew.
-LONGEST_LIFETIME = timedelta(minutes=40)
+LONGEST_LIFETIME = timedelta(minutes=31)
 # Long enough to create and check the cluster, short enough to wait for.
 SHORT = {
     "kubeops_kubeadm_extra": {"ClusterConfiguration": {"certificateValidityPeriod": "30m0s"}},
@@ -67,12 +68,45 @@ def renew(cluster: Cluster, *options: str, **variables: object) -> tuple[Playboo
 
 
 @FULL_ONLY
+def test_a_silent_kubelet_keeps_no_other_from_its_certificate(short: Cluster) -> None:
+    """It comes first, before the kubelets begin to rotate their certificates."""
+    serving = "/var/lib/kubelet/pki/kubelet-server-current.pem"
+    short.sh("cp2", "systemctl stop kubelet")
+    try:
+        short.sh("w1", f"rm {serving} && systemctl restart kubelet")
+        run = short.run(playbook="approve_kubelet_certificates", extra={"kubelet_serving_timeout": 20})
+        assert run.rc != 0, run.tail()
+        assert "1 of 4 kubelets do not serve" in " ".join(run.output.split())
+        assert "cp2: the kubelet does not serve a certificate signed by" in " ".join(run.output.split())
+        assert short.sh("w1", f"ls {serving}").strip() == serving
+    finally:
+        short.sh("cp2", "systemctl start kubelet")
+    run = short.run(playbook="approve_kubelet_certificates")
+    assert run.rc == 0, run.tail()
+
+
+@FULL_ONLY
+def test_a_kubelet_that_restarts_while_its_request_is_pending(short: Cluster) -> None:
+    def until(condition: str, count: int) -> str:
+        listed = f"kubectl --kubeconfig /etc/kubernetes/kubelet.conf get csr | grep -c 'serving.*node:w1.*{condition}'"
+        return f"timeout 90 sh -c {shlex.quote(f'until [ $({listed}) = {count} ]; do sleep 1; done')}"
+
+    short.kubectl("cp1", "delete csr --all")
+    short.sh("w1", "rm /var/lib/kubelet/pki/kubelet-server-current.pem && systemctl restart kubelet")
+    short.sh("w1", f"{until('Pending', 1)} && systemctl stop kubelet")
+    short.sh("w1", f"systemd-run sh -c {shlex.quote(until('Issued', 1) + '; systemctl start kubelet')}")
+    run = short.run(playbook="approve_kubelet_certificates", extra={"kubelet_serving_timeout": 20})
+    assert run.rc == 0, run.tail()
+    short.sh("w1", until("Issued", 2))
+
+
+@FULL_ONLY
 def test_an_expiry_that_comes_near_is_reported_and_renewed(short: Cluster, tmp_path: Path) -> None:
     run, rows = check(short, tmp_path, check_certificates_warning="30m", check_certificates_critical="1m")
     assert run.rc != 0, run.tail()
     near = {(host, name) for host, name, reason in reasons(rows) if reason == "expires_soon"}
     assert {(node, name) for node in CONTROL_PLANES for name in ("apiserver", "etcd-peer", "scheduler.conf")} <= near
-    run, probe = renew(short, renew_certificates_before="30m", renew_certificates_valid_for="40m")
+    run, probe = renew(short, renew_certificates_before="30m", renew_certificates_valid_for="31m")
     assert run.rc == 0, run.tail()
     assert set(run.changed_hosts) == set(CONTROL_PLANES)
     assert not probe.failures, probe.failures
@@ -94,6 +128,11 @@ def test_the_backup_is_put_back(short: Cluster, tmp_path: Path) -> None:
     assert not probe.failures, probe.failures
     assert "Not renewed in this run: cp2, cp3" in run.output
     assert short.sh("cp1", "sha256sum /etc/kubernetes/pki/apiserver.crt") != before
+    # As after an interruption: the file is back, and its reader has not restarted.
+    scheduler = short.containers("cp1", "kube-scheduler")
+    short.sh("cp1", "touch /etc/kubernetes/scheduler.conf")
+    run = short.run("--limit", "cp1", playbook="renew_certificates", extra={"renew_certificates_restore": archive})
+    assert run.rc == 0 and short.containers("cp1", "kube-scheduler") != scheduler, run.tail()
     again = short.run("--limit", "cp1", playbook="renew_certificates", extra={"renew_certificates_restore": archive})
     assert (again.rc, again.changed_hosts) == (0, {}), again.tail()
     # No component reads it again; what tells the key of then from that of now is the file alone.
@@ -191,7 +230,7 @@ def test_a_missing_manifest_and_a_missing_certificate(short: Cluster, tmp_path: 
     short.sh("cp3", "mv /root/front-proxy-client.crt /etc/kubernetes/pki/")
 
     short.sh("cp3", "mv /etc/kubernetes/pki/front-proxy-client.key /root/")
-    soon = {"renew_certificates_before": "1m", "renew_certificates_valid_for": "40m"}
+    soon = {"renew_certificates_before": "1m", "renew_certificates_valid_for": "25m"}
     run = short.run("--limit", "cp3", playbook="renew_certificates", extra=soon)
     assert (run.rc, set(run.changed_hosts)) == (0, {"cp3"}), run.tail()
     assert "front-proxy-client" not in {name for __, name, __ in reasons(check(short, tmp_path, "--limit", "cp3")[1])}
@@ -250,23 +289,6 @@ def test_a_request_for_another_name_is_refused(short: Cluster) -> None:
     assert run.rc == 0, run.tail()
 
 
-@FULL_ONLY
-def test_a_silent_kubelet_keeps_no_other_from_its_certificate(short: Cluster) -> None:
-    serving = "/var/lib/kubelet/pki/kubelet-server-current.pem"
-    short.sh("cp2", "systemctl stop kubelet")
-    try:
-        short.sh("w1", f"rm {serving} && systemctl restart kubelet")
-        run = short.run(playbook="approve_kubelet_certificates")
-        assert run.rc != 0, run.tail()
-        assert "1 of 4 kubelets do not serve" in " ".join(run.output.split())
-        assert "cp2: the kubelet does not serve a certificate signed by" in " ".join(run.output.split())
-        assert short.sh("w1", f"ls {serving}").strip() == serving
-    finally:
-        short.sh("cp2", "systemctl start kubelet")
-    run = short.run(playbook="approve_kubelet_certificates")
-    assert run.rc == 0, run.tail()
-
-
 FOREIGN_REQUEST = """
 openssl req -new -newkey rsa:2048 -nodes -keyout /dev/null -subj /O=system:nodes/CN=system:node:w1 \
   -addext subjectAltName=DNS:w1,DNS:kubernetes.default 2>/dev/null > /tmp/foreign.csr
@@ -307,6 +329,8 @@ def test_everything_expired_on_every_node(short: Cluster, tmp_path: Path) -> Non
     """Powered off until all is over, workers' kubelets included; kubelets do not even start then."""
     short.kubectl("cp1", "create configmap kept --from-literal=a=b")
     before = content(short)
+    for node in NODES:  # none may rotate a certificate after the report
+        short.sh(node, "systemctl stop kubelet")
     rows = check(short, tmp_path)[1]
     # What is only served, a component makes for itself at each start.
     kept = [row for row in rows if row["certificate"] and not row["certificate"]["is_ca"] and row["form"] != "served"]

@@ -106,16 +106,24 @@ def _node(api: ApiClient, wanted: kubelet_serving.Wanted, timeout: float, act: b
     patience = 0.0 if is_lost(node) or not act else timeout
     settled, request = _wait_for_request(api, wanted, endpoint, patience)
     if request is None:
+        if patience and not settled:  # it may have stopped reporting meanwhile
+            node = api.get(object_path("nodes", wanted.name))
         return _without_request(wanted, endpoint, settled, _silent(wanted, node, patience) if act else "")
-    name = str(request["metadata"]["name"])
-    reasons = kubelet_serving.why_not(request, wanted, node)
-    if reasons:
-        return Outcome(wanted.name, request=name, reasons=tuple(reasons))
-    failure = ""
-    if act:
-        _approve(api, name)
-        failure = _wait_until_served(endpoint, _issued(api, name, timeout), timeout)
+    # A kubelet that has just restarted no longer has the key of its pending CSR, and sends another one.
+    for _attempt in range(2):
+        name, failure = str(request["metadata"]["name"]), ""
+        if reasons := kubelet_serving.why_not(request, wanted, node):
+            return Outcome(wanted.name, request=name, reasons=tuple(reasons))
+        if act:
+            _approve(api, name)
+            failure = _wait_until_served(endpoint, _issued(api, name, timeout), timeout)
+        if not failure or (request := _pending(api, wanted)) is None:
+            break
     return Outcome(wanted.name, approved=name, request=name, failure=failure, served=_shown(endpoint))
+
+
+def _pending(api: ApiClient, wanted: kubelet_serving.Wanted) -> Mapping[str, Any] | None:
+    return kubelet_serving.pending(api.items(object_path("certificatesigningrequests", "", group=GROUP)), wanted.user)
 
 
 def _without_request(wanted: kubelet_serving.Wanted, endpoint: Endpoint, settled: bool, silent: str) -> Outcome:
@@ -130,8 +138,7 @@ def _wait_for_request(
     """Whether the wait is over: there is a CSR, or a certificate signed by the cluster CA is in use."""
 
     def look() -> tuple[bool, Mapping[str, Any] | None]:
-        listed = api.items(object_path("certificatesigningrequests", "", group=GROUP))
-        found = kubelet_serving.pending(listed, wanted.user)
+        found = _pending(api, wanted)
         return found is not None or _is_of_cluster(served.served(endpoint).certificate), found
 
     return _wait(look, timeout)

@@ -65,8 +65,10 @@ def _restore_plan(path: str, names: Sequence[str], observed: renew.Observed) -> 
         "certificates in renew_certificates_names"
     )
     refused = Refused("archive_unfit", f"{path}: {'; '.join(unfit)}", "renew_certificates_restore", fix)
+    steps = [Step("restore", target, f"it differs from the backup {path}") for target in changing]
     return Plan(
-        tuple(Step("restore", target, f"it differs from the backup {path}") for target in changing),
+        # An interrupted restore has written the files, and left only the restarts.
+        tuple(steps or renewal.restarts(found, observed.components)),
         (
             *renewal.unknown(found, renewal.RenewalRequest(names=tuple(names))),
             *renewal.linked(path, files.links(changing)),
@@ -97,7 +99,7 @@ def _act(runner: Runner, params: dict[str, Any], planned: Plan) -> dict[str, Any
 def _write(runner: Runner, params: dict[str, Any], planned: Plan) -> None:
     if params["restore"]:
         saved = backup.read(params["restore"])
-        backup.put_back(backup.select(saved, [step.target for step in planned.steps]))
+        backup.put_back(backup.select(saved, [step.target for step in planned.steps if step.action == "restore"]))
     else:
         renew.renew(
             renew.observe(runner, params["kubeconfigs"]).found,

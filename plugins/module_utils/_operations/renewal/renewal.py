@@ -336,8 +336,8 @@ def _unsignable(found: Found, now: datetime) -> list[Refused]:
                 "certificate_externally_managed",
                 f"{name}: the key of its CA ({found.entry.authority}) is not on this node",
                 "",
-                "have the external CA sign it (playbook external_ca), or use --limit to select a control plane node "
-                "that has the key",
+                "have the external CA sign it (playbook external_ca), or copy the key, with mode 0600, from a control "
+                "plane node that has it",
             )
         ]
     try:
