@@ -68,7 +68,8 @@ def _own(entry: Path) -> list[Path]:
 
 def behind_links(found: Iterable[str]) -> tuple[str, ...]:
     """The real paths of the kubelet's directories behind links in its state. Their volumes must be unmounted too."""
-    links = (path for path in map(Path, found) if path.is_symlink() and path.name in OWN_CONTENTS)
+    entries = (*map(Path, found), *(Path(paths.KUBELET, name) for name in OWN_CONTENTS))
+    links = (path for path in entries if path.is_symlink() and path.name in OWN_CONTENTS)
     return tuple(
         str(path) for link in links for path in link.resolve().glob("*") if OWN_CONTENTS[link.name].fullmatch(path.name)
     )
