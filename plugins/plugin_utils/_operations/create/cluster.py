@@ -188,8 +188,8 @@ def dns(host: Host) -> dict[str, Any] | None:
     """Replicas of the cluster's DNS on more than one node."""
     if host["cni_plugin"] == "none" or not has_control_plane(host):
         return None
-    if host["cni_plugin"] == "bridge" and host.joining is not None:
-        return None  # the other nodes have no routes to the new ones yet
+    if not _routed(host, [*host.group("control_plane"), *host.group("workers")]):
+        return None
     return {"nodes": [node["name"] for node in cluster_nodes(linux(host, in_run(host)), host.hostvars)]}
 
 

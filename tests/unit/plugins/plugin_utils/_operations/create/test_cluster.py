@@ -156,8 +156,9 @@ def test_traffic_to_and_from_the_pod_of_a_new_node_is_always_tested(plugin: str,
 
 
 @pytest.mark.parametrize(
-    ("plugin", "joining", "spread"), [("flannel", ["cp2"], True), ("bridge", None, True), ("bridge", ["cp2"], False)]
+    ("plugin", "others", "spread"), [("flannel", [], True), ("bridge", ["w1"], True), ("bridge", [], False)]
 )
-def test_dns_moves_only_to_nodes_that_the_others_reach(plugin: str, joining: list[str] | None, spread: bool) -> None:
-    given = host("cni", "cp2", cni_plugin=plugin, cni_bundle="", ansible_play_hosts=["cp2"], kubeops_joining=joining)
+def test_dns_moves_only_to_nodes_that_the_others_reach(plugin: str, others: list[str], spread: bool) -> None:
+    groups = {"control_plane": ["cp1"], "workers": ["w1"]}
+    given = host("cni", cni_plugin=plugin, cni_bundle="", groups=groups, ansible_play_hosts=["cp1", *others])
     assert (cluster.dns(given) is not None) is spread
