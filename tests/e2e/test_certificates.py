@@ -132,7 +132,7 @@ def test_the_backup_is_put_back(short: Cluster, tmp_path: Path) -> None:
     scheduler = short.containers("cp1", "kube-scheduler")
     short.sh("cp1", "touch /etc/kubernetes/scheduler.conf")
     run = short.run("--limit", "cp1", playbook="renew_certificates", extra={"renew_certificates_restore": archive})
-    assert run.rc == 0 and short.containers("cp1", "kube-scheduler") != scheduler, run.tail()
+    assert run.rc == 0 and {*short.containers("cp1", "kube-scheduler")} - {*scheduler}, run.tail()
     again = short.run("--limit", "cp1", playbook="renew_certificates", extra={"renew_certificates_restore": archive})
     assert (again.rc, again.changed_hosts) == (0, {}), again.tail()
     # No component reads it again; what tells the key of then from that of now is the file alone.
