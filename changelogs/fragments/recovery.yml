@@ -54,5 +54,6 @@ bugfixes:
     ``state=disarmed`` refuses while a database is full or etcd has no quorum, and verifies a write.
   - Rehearsals and drills - start dynamically linked binaries, and no longer take the device ``tunl0`` for a network
     leak.
-  - rescue_etcd - with etcd up to 3.5.19, a stopped member is no longer made a second cluster without
-    ``etcd_rescue_gone`` if the other members were removed from the inventory.
+  - rescue_etcd - if the other members were removed from the inventory, ``etcd_rescue_gone`` is also required for a
+    survivor that has restarted without a quorum, or that is stopped and has etcd up to 3.5.19. It could become a second
+    cluster.

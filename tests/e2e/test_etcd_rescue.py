@@ -105,9 +105,16 @@ def test_a_stopped_member_is_not_made_a_second_cluster(stacked: Cluster, tmp_pat
         for gone in (re.findall(r"etcd_rescue_gone=([\w:/.,]*\w)", refused.refusals)[0], "cp2,cp3"):
             confirmed = rescue_of_cp1(stacked, tmp_path, "--check", "-e", f"etcd_rescue_gone={gone}")
             assert confirmed.rc == 0, confirmed.tail()
-    finally:
+        # As after a reboot in a partition: it runs, but does not respond.
+        peer_traffic(stacked, "-I", "cp1")
         start(stacked, "cp1")
-    wait_for_voters(stacked, "cp1", 3)
+        stacked.sh("cp1", "timeout 90 sh -c 'until pgrep -x etcd; do sleep 1; done'")
+        refused = rescue_of_cp1(stacked, tmp_path)
+        peer_traffic(stacked, "-D", "cp1")
+        assert "may have a quorum" in refused.refusals, refused.tail()
+    finally:
+        run = stacked.run(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes"})
+    assert run.rc == 0 and revision(stacked) < 1_000_000, run.tail()
     stacked.assert_healthy([*CONTROL_PLANES, "w1"])
 
 
@@ -308,7 +315,7 @@ def test_all_data_lost_restored_from_the_shipped_copy(stacked: Cluster, tmp_path
 
     asked = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(shipped)}
     wrong = stacked.run(playbook="restore_etcd", extra=asked)
-    assert wrong.rc != 0 and "encrypted" in wrong.refusals and not wrong.changed_hosts, wrong.tail()
+    assert wrong.rc != 0 and "kubeops_backup_key" in wrong.refusals and not wrong.changed_hosts, wrong.tail()
 
     asked["etcd_restore_decryption_file"] = str(passphrase)
     run = stacked.run("--diff", playbook="restore_etcd", extra=asked)

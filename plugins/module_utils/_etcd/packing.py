@@ -127,7 +127,8 @@ class Packer:
             raise Refusal(
                 f"{packing.encryption} needs a key file",
                 seen=f"the file {self.key_file!r} does not exist",
-                fix="set encryption_file to take a snapshot, or decryption_file to read one",
+                fix="to read a snapshot, set kubeops_backup_key (module option decryption_file); to take one, set "
+                "etcd_backup_encryption_file (module option encryption_file)",
                 rule="packing_key",
             )
 

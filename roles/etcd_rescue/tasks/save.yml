@@ -65,6 +65,15 @@
 - name: Read the disks again
   ansible.builtin.include_tasks: look.yml
 
+# A member that started without a quorum does not respond, and its database was locked until now.
+- name: Refuse if members outside the inventory may have a quorum
+  kubeops.cluster.role_plan:
+    function: etcd/etcd_rescue.py:refuse_elsewhere
+    per_host:
+      asked: __etcd_rescue_asked
+      disks: __etcd_rescue_disk
+  run_once: true
+
 - name: Save the data on those disks
   kubeops.cluster.etcd_salvage:
     name: "{{ __etcd_rescue_options.name }}"

@@ -178,17 +178,20 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
             "on that host, so that its data is read from disk; or discard its data with -e "
             f"etcd_rescue_ignore={','.join(unasked)}",
         )
-    # A cluster restored next to them would be a second cluster with the same CA.
-    elsewhere = unconfirmed(state["elsewhere"], _names(host["etcd_rescue_gone"]))
-    if elsewhere:
+    refuse_elsewhere(host, asked=asked, disks=disks)
+    return {"lost": []}
+
+
+def refuse_elsewhere(host: Host, *, asked: PerHost, disks: PerHost) -> None:
+    """A cluster restored next to members outside the inventory would be a second cluster with the same CA."""
+    state, here = _quorum_state(host, asked, disks), [member["name"] for member in members(host)]
+    if elsewhere := unconfirmed(state["elsewhere"], _names(host["etcd_rescue_gone"]), here):
         raise Refusal(
             "etcd members that are not in the inventory may have a quorum",
-            f"etcd's member list includes {', '.join(elsewhere)}, but the inventory has only "
-            f"{', '.join(member['name'] for member in members(host))}",
-            "add their hosts to the inventory; if all of them are permanently lost, confirm that with -e "
-            f"etcd_rescue_gone={','.join(state['elsewhere'])}",
+            f"etcd's member list includes {', '.join(elsewhere)}, but the inventory has only {', '.join(here)}",
+            "add their hosts to the inventory and run again, which also starts any member that this run stopped; if "
+            f"all of them are permanently lost, confirm that with -e etcd_rescue_gone={','.join(state['elsewhere'])}",
         )
-    return {"lost": []}
 
 
 def snapshot(host: Host, *, asked: PerHost, disks: PerHost) -> dict[str, Any] | None:

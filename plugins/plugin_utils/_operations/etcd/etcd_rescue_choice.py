@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....module_utils._etcd.quorum import quorum
+from .etcd_rescue_quorum import all_members
 
 SHOWN = 300  # characters of a reason; an etcd panic prints thousands
 
@@ -38,7 +39,7 @@ def _begun_anew(hosts: Sequence[Mapping[str, Any]]) -> list[str]:
     Up to 3.5.19, etcd does not persist a learner's promotion. So disks are also compared by their total member count.
     """
     voters = {host["host"]: _voters(host) for host in hosts}
-    listed = {host["host"]: len(_disk(host).get("members", [])) for host in hosts}
+    listed = {host["host"]: len(all_members(_disk(host))) for host in hosts}
     few, short = quorum(max(voters.values(), default=0)), quorum(max(listed.values(), default=0))
     return [name for name in voters if 0 < max(voters[name], listed[name]) < few or 0 < listed[name] < short]
 

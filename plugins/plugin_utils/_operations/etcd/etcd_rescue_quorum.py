@@ -28,16 +28,22 @@ def etcd_rescue_quorum(hosts: Iterable[Mapping[str, Any]]) -> dict[str, Any]:
     lists = [*views.values(), *disks]
     elsewhere = sorted({name for seen in lists for name in _elsewhere(seen, here)})
     if peers and not elsewhere:
-        lists = [{**disk, "members": [*disk.get("members", ()), *disk.get("unnamed_peers", ())]} for disk in disks]
+        lists = [{**disk, "members": all_members(disk)} for disk in disks]
         elsewhere = sorted({name for seen in lists for name in _elsewhere(seen, here | peers)})
     return {"answering": list(views), "quorum": led, "unasked": unasked, "elsewhere": elsewhere}
 
 
-def unconfirmed(elsewhere: Sequence[str], gone: Collection[str]) -> list[str]:
-    """Return the members that are not confirmed as lost. Those known only by their peer URL may have any name."""
+def all_members(disk: Mapping[str, Any]) -> list[str]:
+    """Return the members that a disk lists: by name, or else by peer URL."""
+    return [*disk.get("members", ()), *disk.get("unnamed_peers", ())]
+
+
+def unconfirmed(elsewhere: Sequence[str], gone: Collection[str], here: Collection[str]) -> list[str]:
+    """Return the members not confirmed as lost. One known only by its peer URL may have any unused name."""
     left = [name for name in elsewhere if name not in gone]
     unnamed = [name for name in left if "://" in name]
-    return [] if left == unnamed and len({*gone} - {*elsewhere}) >= len(unnamed) else left
+    unused = {name for name in gone if "://" not in name} - {*elsewhere, *here}
+    return [] if left == unnamed and len(unused) >= len(unnamed) else left
 
 
 def _elsewhere(seen: Mapping[str, Any], here: Container[str]) -> list[str]:

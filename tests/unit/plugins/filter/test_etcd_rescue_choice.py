@@ -170,3 +170,9 @@ def test_histories_are_kept_apart(hosts: list[dict[str, Any]], host: str, anew: 
     for order in (hosts, hosts[::-1]):
         chosen = etcd_rescue_choice(order)
         assert (chosen["host"], chosen["begun_anew"], chosen["ahead"]) == (host, anew, ahead)
+
+
+def test_a_disk_without_the_names_of_its_peers_is_no_new_cluster() -> None:
+    unnamed = {"data": {**disk_of_3_5(9, "a")["data"], "unnamed_peers": ["https://b:2380", "https://c:2380"]}}
+    older = {"host": "b", "salvaged": saved(7), "disk": disk_of_3_5(7, "abc")}
+    assert etcd_rescue_choice([{"host": "a", "salvaged": saved(9), "disk": unnamed}, older])["host"] == "a"

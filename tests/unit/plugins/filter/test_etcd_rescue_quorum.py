@@ -91,6 +91,8 @@ B, C = "https://b:2380", "https://c:2380"
         ("a", [], [B, C]),
         ("a", [B], [C]),
         ("a", ["b", "b"], [B, C]),
+        ("a", ["a", "b"], [B, C]),
+        ("a", [B, "https://x:2380"], [C]),
         ("a", [B, C], []),
         ("a", ["b", "c"], []),
         ("b", ["x", "y"], ["a", C]),
@@ -102,4 +104,4 @@ B, C = "https://b:2380", "https://c:2380"
 def test_members_that_old_etcd_stores_without_names(here: str, gone: list[str], left: list[str]) -> None:
     disk = {"voters": 2, "members": ["a"], "unnamed_peers": [B, C]}
     found = etcd_rescue_quorum({"host": name, "peer_url": f"https://{name}:2380", "disk": disk} for name in here)
-    assert unconfirmed(found["elsewhere"], gone) == left
+    assert unconfirmed(found["elsewhere"], gone, here) == left
