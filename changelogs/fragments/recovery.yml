@@ -54,6 +54,6 @@ bugfixes:
     ``state=disarmed`` refuses while a database is full or etcd has no quorum, and verifies a write.
   - Rehearsals and drills - start dynamically linked binaries, and no longer take the device ``tunl0`` for a network
     leak.
-  - rescue_etcd - if the other members were removed from the inventory, ``etcd_rescue_gone`` is also required for a
-    survivor that has restarted without a quorum, or that is stopped and has etcd up to 3.5.19. It could become a second
-    cluster.
+  - rescue_etcd - no longer makes a second cluster of a member that is cut off, or that is stopped and has etcd up to
+    3.5.19, after the others were removed from the inventory. It requires ``etcd_rescue_gone``, and refuses in any case
+    if it sees their quorum.

@@ -22,6 +22,7 @@ from tests.node_runtime import runtime
 from .cluster import FULL_ONLY, REPO, Cluster, PlaybookRun
 from .conftest import own_lab
 from .etcd_gateway import STACKED, ask, assert_same_content, diverge
+from .test_outage import wait_until_ready
 
 pytestmark = FULL_ONLY
 
@@ -242,13 +243,13 @@ def test_a_member_that_is_cut_off_is_neither_backed_up_nor_made_a_second_cluster
     time.sleep(10)
     try:
         backup = stacked.run(playbook="backup_etcd")
-        rescue = rescue_of_cp1(stacked, tmp_path)
+        rescue = rescue_of_cp1(stacked, tmp_path, "-e", "etcd_rescue_gone=cp2,cp3")
     finally:
         peer_traffic(stacked, "-D", "cp1")
     assert backup.rc == 0 and "quorum is lost" not in backup.output, backup.tail()
-    refusal = rescue.refusals.replace("''", "'")  # YAML doubles an apostrophe in a quoted string
-    assert rescue.rc != 0 and "may have a quorum. Seen: etcd's member list includes cp2, cp3" in refusal, rescue.tail()
+    assert rescue.rc != 0 and "client ports of cp2, cp3, which have a leader" in rescue.refusals, rescue.tail()
     assert not rescue.changed_hosts, rescue.changed_tasks
+    wait_until_ready(stacked, "cp1", via="cp2")
     stacked.assert_healthy([*CONTROL_PLANES, "w1"])
 
 

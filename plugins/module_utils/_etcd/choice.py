@@ -106,7 +106,7 @@ def choose(members: Sequence[Member], statuses: Sequence[Status], wanted: str = 
     names = tuple(member.name for member in members if member.name)
     chosen = partial(Choice, quorum_lost=lost, voters=count, leader=leader, members=names)
     if wanted:
-        return chosen(_wanted(members, agreed or statuses, wanted), "requested by name")
+        return chosen(_wanted(members, statuses, agreed, wanted), "requested by name")
     voters = [status for status in agreed or statuses if not status.member.is_learner]
     if not voters:
         raise Refusal(
@@ -171,12 +171,15 @@ def with_health(members: Sequence[Member], statuses: Sequence[Status]) -> list[M
     ]
 
 
-def _wanted(members: Sequence[Member], statuses: Sequence[Status], wanted: str) -> Status:
-    for status in statuses:
-        if wanted in (status.member.name, status.member.id):
-            return status
-    known = ", ".join(member.name or member.id for member in members)
+def _wanted(members: Sequence[Member], statuses: Sequence[Status], agreed: Sequence[Status], wanted: str) -> Status:
+    """The refusal has the members of the quorum, so that a rescue does not take a cut-off member for a survivor."""
+    found = [status for status in statuses if wanted in (status.member.name, status.member.id)]
+    if found and (found[0] in agreed or not agreed):
+        return found[0]
     raise Refusal(
-        f"etcd member {wanted} did not respond", seen=f"members: {known}",
-        fix="set member to another member, or omit it", rule="no_etcd_member",
-    )  # fmt: skip
+        f"etcd member {wanted} {'is not part of the quorum' if found else 'did not respond'}",
+        seen=f"members: {', '.join(member.name or member.id for member in members)}",
+        fix="set member to another member, or omit it",
+        details={"quorum_members": sorted(status.member.name or status.member.id for status in agreed)},
+        rule="no_etcd_member",
+    )

@@ -168,6 +168,12 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
                 "restore_etcd",
             )
         return {"lost": [name for name in host.group("etcd") if "status" not in units[name]]}
+    if serving := _serving(host, asked):
+        raise Refusal(
+            "Other etcd members have a quorum, so a rescue would create a second cluster",
+            f"a member that is cut off reaches the client ports of {listed(serving)}, which have a leader",
+            "keep their hosts in the inventory, and repair the network between the members' peer ports",
+        )
     # With expired client certificates, all members may be healthy although none can be queried.
     unasked = {name: reason for name, reason in state["unasked"].items() if name not in ignored(host)}
     if unasked:
@@ -180,6 +186,11 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
         )
     refuse_elsewhere(host, asked=asked, disks=disks)
     return {"lost": []}
+
+
+def _serving(host: Host, asked: PerHost) -> list[str]:
+    """The members of a quorum that a host has seen although its own member is not part of it."""
+    return sorted({member for name in hosts(host) for member in asked[name].get("quorum_members", ())})
 
 
 def refuse_elsewhere(host: Host, *, asked: PerHost, disks: PerHost) -> None:
@@ -270,10 +281,11 @@ def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -
 def refuse_older(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost, salvaged: PerHost) -> None:
     """etcd may regain its quorum in the minutes between the snapshot and the stop."""
     state, found = _quorum_state(host, asked, disks), _choice(host, running, salvaged, disks)
-    if state["quorum"] or found["ahead"]:
+    serving = state["quorum"] or _serving(host, asked)
+    if serving or found["ahead"]:
         raise Refusal(
             "etcd regained its quorum while rescue_etcd was running, so the saved snapshot is out of date",
-            f"a quorum on {listed(state['quorum'], 'no host')}; data newer than the saved revision {found['revision']} "
+            f"a quorum on {listed(serving, 'no host')}; data newer than the saved revision {found['revision']} "
             f"on the disks of {listed(found['ahead'], 'no host')}; nothing was restored",
             "run the same playbook again; it starts from etcd's current data, and does not use that snapshot",
         )

@@ -126,6 +126,12 @@ def test_nobody_to_ask(statuses: list[Status], wanted: str) -> None:
         choose([*MEMBERS, LEARNER], statuses, wanted)
 
 
+def test_a_member_that_is_cut_off_names_the_quorum() -> None:
+    with pytest.raises(Refusal, match="a is not part of the quorum") as refused:
+        choose(MEMBERS, [status(A, leader=""), status(B, leader="2"), status(C, leader="2")], "a")
+    assert refused.value.details == {"quorum_members": ["b", "c"]}
+
+
 def test_numbers_of_64_bits_and_what_is_left_out() -> None:
     answer = {
         "header": {"cluster_id": "6012025715201963436", "revision": "7"},

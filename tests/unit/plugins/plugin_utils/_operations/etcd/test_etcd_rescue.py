@@ -161,3 +161,9 @@ def test_nothing_newer_is_lost(revision: int, quorum: bool, message: str) -> Non
             called(etcd_rescue.choose, here)
     with refused(message):
         called(etcd_rescue.refuse_older, here)
+
+
+def test_members_with_a_quorum_cannot_be_declared_lost() -> None:
+    cut_off = {"asked": {"quorum_members": ["cp2", "cp3"]}, "disks": {"data": {"running": True, "has_leader": False}}}
+    with refused("client ports of cp2, cp3"):
+        called(etcd_rescue.refuse_quorum, seen_by(ROLE, {"cp1": cut_off}, etcd_rescue_gone="cp2,cp3"))
