@@ -523,7 +523,7 @@ def _chosen(chosen: Choice) -> dict[str, Any]:
         "quorum_lost": chosen.quorum_lost,
         "voters": chosen.voters,
         "members": list(chosen.members),
-        "warnings": ["etcd has lost quorum; the snapshot may lack writes that this member did not receive"]
+        "warnings": ["etcd has lost quorum; a new snapshot may lack writes that its member did not receive"]
         if chosen.quorum_lost
         else [],
     }

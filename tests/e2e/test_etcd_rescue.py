@@ -85,13 +85,13 @@ def crash(cluster: Cluster, *nodes: str) -> None:
         cluster.sh(node, f"mkdir -p {aside} && mv /etc/kubernetes/manifests/etcd.yaml {aside}/; pkill -9 -x etcd; true")
 
 
-def rescue_of_cp1(cluster: Cluster, tmp_path: Path, *options: str) -> PlaybookRun:
+def on_cp1_alone(cluster: Cluster, tmp_path: Path, *options: str, playbook: str = "rescue_etcd") -> PlaybookRun:
     """As if cp2 and cp3 had been removed from the inventory because they were unreachable."""
     inventory = cluster.inventory_data()
     for node in ("cp2", "cp3"):
         del inventory["all"]["hosts"][node], inventory["all"]["children"]["control_plane"]["hosts"][node]
     (tmp_path / "cp1.json").write_text(json.dumps(inventory))
-    argv = cluster.command(*options, playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes"})
+    argv = cluster.command(*options, playbook=playbook, extra={"kubeops_confirm": "kubernetes"})
     argv[argv.index(f"--inventory={cluster.inventory}")] = f"--inventory={tmp_path}/cp1.json"
     done = subprocess.run(argv, cwd=REPO, env=cluster.environment, text=True, check=False, capture_output=True)
     return PlaybookRun(done.returncode, done.stdout, 0.0)
@@ -101,16 +101,16 @@ def test_a_stopped_member_is_not_made_a_second_cluster(stacked: Cluster, tmp_pat
     """It comes first: until a restore, the disk of etcd up to 3.5.19 lacks the names of the other members."""
     crash(stacked, "cp1")
     try:
-        refused = rescue_of_cp1(stacked, tmp_path)
+        refused = on_cp1_alone(stacked, tmp_path)
         assert "may have a quorum" in refused.refusals and not refused.changed_hosts, refused.tail()
         for gone in (re.findall(r"etcd_rescue_gone=([\w:/.,]*\w)", refused.refusals)[0], "cp2,cp3"):
-            confirmed = rescue_of_cp1(stacked, tmp_path, "--check", "-e", f"etcd_rescue_gone={gone}")
+            confirmed = on_cp1_alone(stacked, tmp_path, "--check", "-e", f"etcd_rescue_gone={gone}")
             assert confirmed.rc == 0, confirmed.tail()
         # As after a reboot in a partition: it runs, but does not respond.
         peer_traffic(stacked, "-I", "cp1")
         start(stacked, "cp1")
         stacked.sh("cp1", "timeout 90 sh -c 'until pgrep -x etcd; do sleep 1; done'")
-        refused = rescue_of_cp1(stacked, tmp_path)
+        refused = on_cp1_alone(stacked, tmp_path)
         peer_traffic(stacked, "-D", "cp1")
         assert "may have a quorum" in refused.refusals, refused.tail()
     finally:
@@ -243,7 +243,7 @@ def test_a_member_that_is_cut_off_is_neither_backed_up_nor_made_a_second_cluster
     time.sleep(10)
     try:
         backup = stacked.run(playbook="backup_etcd")
-        rescue = rescue_of_cp1(stacked, tmp_path, "-e", "etcd_rescue_gone=cp2,cp3")
+        rescue = on_cp1_alone(stacked, tmp_path, "-e", "etcd_rescue_gone=cp2,cp3")
     finally:
         peer_traffic(stacked, "-D", "cp1")
     assert backup.rc == 0 and "quorum is lost" not in backup.output, backup.tail()
@@ -481,6 +481,31 @@ def test_a_member_that_diverged_silently_is_replaced(stacked: Cluster) -> None:
     run = stacked.run(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes", "member": "cp3"})
     print(f"replaced in {run.seconds:.1f} s")
     assert run.rc == 0, run.tail()
+    assert_same_content(stacked, CONTROL_PLANES, STACKED)
+    stacked.assert_healthy([*CONTROL_PLANES, "w1"])
+
+
+def test_hosts_that_leave_the_inventory_and_return(stacked: Cluster, tmp_path: Path) -> None:
+    run = stacked.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path)})
+    assert run.rc == 0, run.tail()
+    crash(stacked, "cp1")  # only the snapshot has the others' addresses now
+    run = on_cp1_alone(stacked, tmp_path, f"-ekubeops_snapshot={next(tmp_path.glob('*.db'))}", playbook="restore_etcd")
+    assert "would be a second cluster" in run.refusals and not run.changed_hosts, run.tail()
+
+    crash(stacked, "cp2", "cp3")
+    stacked.lab("stop", "--id", stacked.lab_id, "cp2", "cp3")
+    run = on_cp1_alone(stacked, tmp_path, "-eetcd_rescue_gone=cp2,cp3", f"-eetcd_rescue_directory={tmp_path}")
+    stacked.lab("start", "--id", stacked.lab_id, "cp2", "cp3")
+    assert run.rc == 0, run.tail()
+    stacked.kubectl("cp1", "create configmap written-alone")
+
+    rescue = {"kubeops_confirm": "kubernetes", "etcd_rescue_directory": str(tmp_path)}
+    run = stacked.run(playbook="rescue_etcd", extra=rescue)
+    assert "two different histories" in run.refusals and "etcd_rescue_ignore=cp2,cp3" in run.refusals, run.tail()
+    run = stacked.run(playbook="rescue_etcd", extra={**rescue, "etcd_rescue_ignore": "cp2,cp3"})
+    if "run the same playbook again" in run.refusals:  # cp1 accepted writes until it was stopped
+        run = stacked.run(playbook="rescue_etcd", extra={**rescue, "etcd_rescue_ignore": "cp2,cp3"})
+    assert run.rc == 0 and "written-alone" in config_maps(stacked), run.tail()
     assert_same_content(stacked, CONTROL_PLANES, STACKED)
     stacked.assert_healthy([*CONTROL_PLANES, "w1"])
 

@@ -103,3 +103,30 @@
       disks: __etcd_restore_disk
   register: __etcd_restore_snapshot
   run_once: true
+
+- name: Find etcd's endpoints in the inventory and in the snapshot
+  kubeops.cluster.role_plan:
+    function: etcd/unlisted_members.py:question
+    inputs:
+      path: "{{ etcd_fetch_result.path }}"
+  register: __etcd_restore_question
+  run_once: true
+
+- name: Ask whether etcd has a quorum
+  kubeops.cluster.etcd_snapshot:
+    endpoints: "{{ __etcd_restore_question.endpoints }}"
+    ca_file: "{{ __etcd_restore_question.ca_file }}"
+    cert_file: "{{ __etcd_restore_question.cert_file }}"
+    key_file: "{{ __etcd_restore_question.key_file }}"
+  when: __etcd_restore.first
+  register: __etcd_restore_asked
+  check_mode: true
+  changed_when: false
+  # Before a restore, etcd is often down.
+  failed_when: false
+
+- name: Refuse to create a second cluster
+  kubeops.cluster.role_plan:
+    function: etcd/unlisted_members.py:refuse
+    per_host: {asked: __etcd_restore_asked}
+  run_once: true

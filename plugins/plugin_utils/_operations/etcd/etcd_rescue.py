@@ -11,7 +11,7 @@ from typing import Any
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.paths import ETCD_DATA
 from ....module_utils._etcd.access import METRICS_PORT
-from ..._run.host import Host
+from ..._run.host import Host, unique
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import Disruption, DryRun
 from ..._run.output_path import warn_if_lost
@@ -19,7 +19,7 @@ from ..._run.step import Steps, on_demand
 from .etcd import connection, external, hosts, left_out, listed, members, own, own_connection
 from .etcd_rescue_choice import etcd_rescue_choice
 from .etcd_rescue_quorum import etcd_rescue_quorum, unconfirmed
-from .etcd_restore import describe_external
+from .etcd_restore import BUMP, describe_external
 
 
 def refuse_member(host: Host, *, identity: Result) -> dict[str, Any]:
@@ -168,12 +168,6 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
                 "restore_etcd",
             )
         return {"lost": [name for name in host.group("etcd") if "status" not in units[name]]}
-    if serving := _serving(host, asked):
-        raise Refusal(
-            "Other etcd members have a quorum, so a rescue would create a second cluster",
-            f"a member that is cut off reaches the client ports of {listed(serving)}, which have a leader",
-            "keep their hosts in the inventory, and repair the network between the members' peer ports",
-        )
     # With expired client certificates, all members may be healthy although none can be queried.
     unasked = {name: reason for name, reason in state["unasked"].items() if name not in ignored(host)}
     if unasked:
@@ -183,6 +177,12 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
             "fix these errors (for certificates, run the playbook recover_certificates or the etcd role); or stop etcd "
             "on that host, so that its data is read from disk; or discard its data with -e "
             f"etcd_rescue_ignore={','.join(unasked)}",
+        )
+    if serving := _serving(host, asked):
+        raise Refusal(
+            "Other etcd members have a quorum, so a rescue would create a second cluster",
+            f"a member that is cut off reaches the client ports of {listed(serving)}, which have a leader",
+            "keep their hosts in the inventory, and repair the network between the members' peer ports",
         )
     refuse_elsewhere(host, asked=asked, disks=disks)
     return {"lost": []}
@@ -271,11 +271,27 @@ def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -
             f"again; or discard its data with -e etcd_rescue_ignore={','.join(found['failed'])}. If no data is left, "
             "run the playbook restore_etcd with a snapshot",
         )
+    _refuse_two_histories(host, found, running, salvaged)
     line = (
         f"{found['host']} has the newest data, at revision {found['revision']}; ignored because they bootstrapped a "
         f"new cluster: {bootstrapped}; not readable: {json.dumps(found['failed']) if found['failed'] else 'none'}"
     )
     return {"host": found["host"], "snapshot": found["snapshot"], "line": line}
+
+
+def _refuse_two_histories(host: Host, found: Result, running: PerHost, salvaged: PerHost) -> None:
+    """A cluster that was restored onto fewer hosts looks newly bootstrapped, except for its bumped revision."""
+    saved = {name: running[name].get("manifest") or salvaged[name].get("manifest") for name in found["begun_anew"]}
+    least = max(found["revision"], int(host.get("etcd_restore_bump_revision", BUMP)))
+    if restored := [name for name, manifest in saved.items() if manifest and manifest["revision"] > least]:
+        others = [name for name in hosts(host) if name not in restored]
+        raise Refusal(
+            "The hosts have two different histories of the cluster",
+            f"{listed(restored)} continued alone after a restore or rescue, but {found['host']} has the data from "
+            "before; nothing was restored",
+            f"to keep what was written since, run with -e etcd_rescue_ignore={','.join(others)}; to discard it, with "
+            f"-e etcd_rescue_ignore={','.join(unique(ignored(host), restored))}",
+        )
 
 
 def refuse_older(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost, salvaged: PerHost) -> None:

@@ -72,7 +72,7 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
     """
     known = [seen[name]["before"] for name in host.group("control_plane")]
     before: Result = next((one for one in known if one["nodes"]), {"nodes": [], "settings": {}})
-    values = _values(path, host["etcd_restore_decryption_file"])
+    values = read_values(path, host["etcd_restore_decryption_file"])
     found = list(differences(values, Machines(**machines(host, seen=seen)), before))
     lines = (
         ["Changed since the snapshot, and kept by this restore:", *(f"  {one}" for one in found), NOT_KEPT]
@@ -105,7 +105,8 @@ def present_access(values: Mapping[bytes, bytes], before: Result) -> Sequence[st
     return [] if created_anew else list(before.get("access", ()))
 
 
-def _values(path: str, key_file: str) -> dict[bytes, bytes]:
+def read_values(path: str, key_file: str) -> dict[bytes, bytes]:
+    """The objects below PREFIXES in a snapshot on the controller."""
     key = str(Path(key_file).expanduser()) if key_file else ""
     opened = packing.Packer(Runner(Programs()), key).opened(str(Path(path).expanduser()))
     with opened as plain, Path(plain).open("rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:

@@ -19,10 +19,8 @@ from ..._run.host import Host, named, unique
 from ..._run.inputs import Result
 from ..create import control_plane
 from ..etcd import etcd
-from ..etcd.etcd_restore import DIRECTORY
+from ..etcd.etcd_restore import BUMP, DIRECTORY
 from .backup import documents, keys
-
-BUMP = 1_000_000_000
 
 
 def observation(host: Host, *, backup: Result) -> dict[str, Any]:

@@ -167,3 +167,17 @@ def test_members_with_a_quorum_cannot_be_declared_lost() -> None:
     cut_off = {"asked": {"quorum_members": ["cp2", "cp3"]}, "disks": {"data": {"running": True, "has_leader": False}}}
     with refused("client ports of cp2, cp3"):
         called(etcd_rescue.refuse_quorum, seen_by(ROLE, {"cp1": cut_off}, etcd_rescue_gone="cp2,cp3"))
+
+
+@pytest.mark.parametrize(
+    ("revision", "ignored", "chosen"),
+    [(900, "", "cp2"), (10**9 + 9, "", ""), (10**9 + 9, "cp2", "cp1"), (10**9 + 9, "cp1", "cp2")],
+)
+def test_an_old_disk_does_not_replace_a_rescued_cluster(revision: int, ignored: str, chosen: str) -> None:
+    def saved(at: int) -> dict[str, Any]:
+        return {"manifest": {"revision": at, "raft_index": 3}, "snapshot": "/s/a.db", "voters": 1}
+
+    old = {"salvaged": saved(7), "disks": {"data": {"has_data": True, "revision": 7, "voters": 3}}}
+    here = seen_by(ROLE, {"cp1": {"running": saved(revision)}, "cp2": old}, etcd_rescue_ignore=ignored)
+    with refused("" if chosen else "two different histories"):
+        assert called(etcd_rescue.choose, here)["host"] == chosen

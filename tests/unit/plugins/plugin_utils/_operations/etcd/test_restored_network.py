@@ -68,7 +68,7 @@ def test_the_tasks_before_and_after_the_restore(
 
 
 def test_the_plan_names_both(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(since_snapshot, "_values", lambda *_: {})
+    monkeypatch.setattr(since_snapshot, "read_values", lambda *_: {})
     network = {"kept": [CACHE], "left": {NETWORK: "it is broken"}}
     seen = {"cp1": RUNNING, "cp2": RUNNING}
     given = host("cni", etcd_restore_decryption_file="", etcd_restore_other_cluster=False)
