@@ -57,5 +57,5 @@ bugfixes:
   - rescue_etcd - no longer makes a second cluster of a member that is cut off, or that is stopped and has etcd up to
     3.5.19, after the others were removed from the inventory. It requires ``etcd_rescue_gone``, and refuses in any case
     if it sees their quorum.
-  - rescue_etcd - the old disk of a host that returns after an earlier rescue no longer replaces the cluster's newer data.
+  - rescue_etcd - the disk of a stopped member that an earlier rescue left out no longer replaces the newer data.
   - restore_etcd - refuses if members outside the inventory keep a quorum. They continued as a second cluster.

@@ -118,7 +118,7 @@
     ca_file: "{{ __etcd_restore_question.ca_file }}"
     cert_file: "{{ __etcd_restore_question.cert_file }}"
     key_file: "{{ __etcd_restore_question.key_file }}"
-  when: __etcd_restore.first
+  when: __etcd_restore.stacked or __etcd_restore.unit
   register: __etcd_restore_asked
   check_mode: true
   changed_when: false

@@ -271,7 +271,7 @@ def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -
             f"again; or discard its data with -e etcd_rescue_ignore={','.join(found['failed'])}. If no data is left, "
             "run the playbook restore_etcd with a snapshot",
         )
-    _refuse_two_histories(host, found, running, salvaged)
+    _refuse_two_histories(host, found, running, salvaged, disks)
     line = (
         f"{found['host']} has the newest data, at revision {found['revision']}; ignored because they bootstrapped a "
         f"new cluster: {bootstrapped}; not readable: {json.dumps(found['failed']) if found['failed'] else 'none'}"
@@ -279,18 +279,22 @@ def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -
     return {"host": found["host"], "snapshot": found["snapshot"], "line": line}
 
 
-def _refuse_two_histories(host: Host, found: Result, running: PerHost, salvaged: PerHost) -> None:
+def _refuse_two_histories(host: Host, found: Result, running: PerHost, salvaged: PerHost, disks: PerHost) -> None:
     """A cluster that was restored onto fewer hosts looks newly bootstrapped, except for its bumped revision."""
-    saved = {name: running[name].get("manifest") or salvaged[name].get("manifest") for name in found["begun_anew"]}
-    least = max(found["revision"], int(host.get("etcd_restore_bump_revision", BUMP)))
-    if restored := [name for name, manifest in saved.items() if manifest and manifest["revision"] > least]:
+
+    def revision(name: str) -> int:
+        seen = running[name].get("manifest") or salvaged[name].get("manifest") or disks[name].get("data") or {}
+        return int(seen.get("revision", 0))
+
+    if restored := [name for name in found["begun_anew"] if revision(name) > max(found["revision"], BUMP)]:
         others = [name for name in hosts(host) if name not in restored]
         raise Refusal(
             "The hosts have two different histories of the cluster",
             f"{listed(restored)} continued alone after a restore or rescue, but {found['host']} has the data from "
             "before; nothing was restored",
             f"to keep what was written since, run with -e etcd_rescue_ignore={','.join(others)}; to discard it, with "
-            f"-e etcd_rescue_ignore={','.join(unique(ignored(host), restored))}",
+            f"-e etcd_rescue_ignore={','.join(unique(ignored(host), restored))}. If the data to keep still changes, "
+            "that run stops the control plane and asks you to run it once more",
         )
 
 

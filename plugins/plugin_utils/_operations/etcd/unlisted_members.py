@@ -45,7 +45,8 @@ def refuse(host: Host, *, asked: PerHost) -> None:
     here = [member["name"] for member in members(host)]
     for view in (asked[name] for name in hosts(host) if asked[name].get("quorum_lost") is False):
         others = sorted(name for name in view["members"] if name not in here)
-        if len(others) >= quorum(view["voters"]):
+        learners = max(0, len(view["members"]) - view["voters"])
+        if len(others) - learners >= quorum(view["voters"]):
             raise Refusal(
                 "etcd has a quorum with members that are not in the inventory, so the restored members would be a "
                 "second cluster",

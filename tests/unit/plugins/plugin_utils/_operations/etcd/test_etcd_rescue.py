@@ -178,6 +178,19 @@ def test_an_old_disk_does_not_replace_a_rescued_cluster(revision: int, ignored: 
         return {"manifest": {"revision": at, "raft_index": 3}, "snapshot": "/s/a.db", "voters": 1}
 
     old = {"salvaged": saved(7), "disks": {"data": {"has_data": True, "revision": 7, "voters": 3}}}
-    here = seen_by(ROLE, {"cp1": {"running": saved(revision)}, "cp2": old}, etcd_rescue_ignore=ignored)
+    here = seen_by(
+        ROLE,
+        {"cp1": {"running": saved(revision)}, "cp2": old},
+        etcd_rescue_ignore=ignored,
+        etcd_restore_bump_revision=0,
+    )
     with refused("" if chosen else "two different histories"):
         assert called(etcd_rescue.choose, here)["host"] == chosen
+
+
+def test_a_rescued_cluster_counts_although_its_disk_is_full() -> None:
+    full = {"salvaged": {"msg": "no room"}, "disks": {"data": {"has_data": True, "revision": 10**9 + 9, "voters": 1}}}
+    saved = {"manifest": {"revision": 7, "raft_index": 3}, "snapshot": "/s/a.db"}
+    old = {"salvaged": saved, "disks": {"data": {"has_data": True, "revision": 7, "voters": 3}}}
+    with refused("two different histories"):
+        called(etcd_rescue.choose, seen_by(ROLE, {"cp1": full, "cp2": old}))

@@ -42,3 +42,9 @@ def test_endpoints(monkeypatch, configuration, url):
     monkeypatch.setattr(unlisted_members.stored, "text", lambda *_: configuration)
     monkeypatch.setattr(unlisted_members.stored, "nodes", lambda *_: {"cp1": ["fd00::1"]})
     assert unlisted_members.endpoints({}) == [url]
+
+
+def test_a_learner_is_no_majority():
+    view = {"quorum_lost": False, "voters": 1, "members": ["cp1", "cp2"]}
+    with refused(""):
+        unlisted_members.refuse(seen_by("etcd_restore", {"cp1": {}}), asked={"cp1": view})
