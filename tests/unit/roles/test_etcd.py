@@ -132,6 +132,7 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
         "etcd/etcd_rescue.py:choose": {"host": "e1", "snapshot": SNAPSHOT, "line": ""},
         "etcd/etcd_fetch.py:fetch": {"path": SNAPSHOT},
         "etcd/etcd_restore.py:refuse_snapshot": {"files": [SNAPSHOT]},
+        "etcd/unlisted_members.py:question": {"endpoints": [], "ca_file": "", "cert_file": "", "key_file": ""},
         "etcd_data_facts": {"kubernetes_cas": [], "newest_snapshot": None, "postdated_snapshots": [], "data": {}},
         "etcd_snapshot": {"verification": {"sha256": "0" * 64, "revision": 1}},
     }
@@ -140,7 +141,12 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
     assert done.returncode == 0, done.stdout + done.stderr
     look = "stat /etc/systemd/system/etcd.service"
     set_up = [look, "cert_issue", "control_plane", "managed_files", look]
-    save = ["etcd/etcd_rescue.py:refuse_unsaved", "systemd_service stopped", "etcd_salvage"]
+    save = [
+        "etcd/etcd_rescue.py:refuse_unsaved",
+        "systemd_service stopped",
+        "etcd/etcd_rescue.py:refuse_elsewhere",
+        "etcd_salvage",
+    ]
     stop = [
         "etcd/etcd_rescue.py:refuse_older",
         "static_pods stopped",
@@ -148,7 +154,7 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
         "etcd/etcd_rescue.py:refuse_older",
     ]
     restore = ["etcd_restore restored", "systemd_service started", "static_pods started", "static_pods verified"]
-    steps = [*set_up, *save, *set_up, *stop, *restore]
+    steps = [*set_up, *save, look, "etcd/unlisted_members.py:refuse", *set_up[1:], *stop, *restore]
     assert course(scene, steps, "e1") == steps
     assert fetched(scene) == ["/private/one.db", "/private/one.db.json"]
 
