@@ -49,8 +49,8 @@ def refuse(host: Host, *, asked: PerHost) -> None:
         if len(others) - learners >= quorum(view["voters"]):
             raise Refusal(
                 "etcd has a quorum with members that are not in the inventory, so the restored members would be a "
-                "second cluster",
+                "second cluster (split brain)",
                 f"its member list includes {listed(others)}, but the inventory has only {listed(here)}",
-                "add their hosts to the inventory, or stop their etcd for good; then run again",
+                "add their hosts to the inventory, or stop their etcd permanently; then run again",
                 rule="unlisted_members",
             )
