@@ -16,6 +16,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import programs
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import ApiClient
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehearsal import copy
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session import CA, IDENTITY, Session
@@ -24,6 +25,7 @@ from tests.e2e.cluster import BUNDLE
 
 LOOPBACK = "127.0.0.1"
 DAY = timedelta(days=1)
+SYSTEM_NAMESPACES = ("kube-system", "kube-public", "default", "kube-node-lease")
 # Files in the directory of a running server.
 ETCD_URL, ETCD_PID = "etcd-url", "etcd.pid"
 
@@ -90,7 +92,11 @@ def running(directory: Path, *flags: str, version: str = "") -> Iterator[Session
 
 
 def _ready(session: Session) -> bool:
+    """/readyz waits for the default RBAC rules. A controller creates the namespaces, one by one and possibly later
+    (pkg/controlplane/controller/systemnamespaces).
+    """
+    api = ApiClient(session.url, str(session.directory / CA), str(session.directory / IDENTITY))
     try:
-        return session.request("/api/v1/namespaces/kube-system") is not None
+        return api.ready() and all(api.get(f"/api/v1/namespaces/{name}") for name in SYSTEM_NAMESPACES)
     except KubeopsError:
         return False
