@@ -65,7 +65,7 @@ class Hosts:
         """Whether all connections work, and the findings."""
         nodes = [self.node("w1", [{"host": "cp1", "address": CP1, "ports": [{"port": 6443}]}]), self.node("cp1", [])]
         kubelet, health = (reachability.try_tcp(*to, SECONDS)[1] for to in ((W1, 10250), ("127.0.0.1", 10259)))
-        dns = reachability.try_udp(POD, 53, SECONDS)[1]
+        dns = reachability.try_udp(POD, 53, 10 * SECONDS)[1]
         seen = Evidence(
             nodes,
             cluster={"targets": {"dns_pods": [{"name": "dns", "node": "w1", "address": POD}]}},

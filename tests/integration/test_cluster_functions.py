@@ -107,8 +107,8 @@ def _cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
         for module in (kube_api, objects):
             patch.setattr(module, "API_SERVER_MANIFEST", str(root / "pod"))
         patch.setattr(objects, "_require_pods", lambda *_: None)
+        patch.setattr(api_servers, "READY_SECONDS", 30)  # other tests share the cores
         api = ApiClient(session.url, str(root / CA), str(root / IDENTITY), 60)
-        assert clock.until(api.ready, 120, 0.2)
         yield _populated(api, root)
 
 
@@ -280,6 +280,7 @@ def test_a_policy_that_running_pods_meet_is_no_finding(cluster: Cluster) -> None
     assert clock.until(lambda: bool(admission.check(cluster.api)["rejections"]), 30, 0.2)
     assert not cluster.causes("admission")
     cluster.api.delete(f"{api_service.BINDINGS}/labels")
+    assert clock.until(lambda: not admission.check(cluster.api)["rejections"], 30, 0.2)
 
 
 def test_a_quota_counts_only_if_it_blocks_more_than_one_application(cluster: Cluster) -> None:
@@ -293,6 +294,7 @@ def test_a_quota_counts_only_if_it_blocks_more_than_one_application(cluster: Clu
     cluster.ends("admission", fix.command)
     run(fix.undo)
     assert all(cluster.api.delete(object_path("resourcequotas", "none", name)) for name in ("shop", SYSTEM))
+    assert clock.until(lambda: not admission.check(cluster.api)["rejections"], 30, 0.2)
 
 
 @pytest.mark.parametrize(

@@ -68,6 +68,7 @@ def test_a_member_comes_and_goes(make_cluster: Callable[..., EtcdCluster]) -> No
     assert ask(cluster, state="absent", peer_urls=peer_urls)["changed"]
 
     assert verify(cluster, excused=["m3"], content=False)["cluster"]["away"] == []
+    assert not ask(cluster, state="leader", name="m1")["failed"]  # so that no election follows
     cluster.members[2].kill()
     assert "m3 did not respond" in verify(cluster, timeout=0)["msg"]
     assert verify(cluster, excused=["m3"], content=False)["cluster"]["away"] == ["m3"]

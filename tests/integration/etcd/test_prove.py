@@ -35,13 +35,15 @@ def left_behind() -> list[str]:
     """Directories of proofs, and processes in them."""
     found = [str(path) for path in Path(workdir.room()).glob(f"{temporary_etcd.WORK_PREFIX}*")]
     processes = [path.parent for path in Path("/proc").glob("[0-9]*/cwd")]
-    return found + [str(process) for process in processes if temporary_etcd.WORK_PREFIX in works_in(process)]
+    own = str(Path(workdir.room()).resolve() / temporary_etcd.WORK_PREFIX)
+    return found + [str(process) for process in processes if works_in(process).startswith(own)]
 
 
 def works_in(process: Path) -> str:
-    """The working directory of a process, empty once it has ended."""
+    """The working directory of a process. Empty once it has ended, or if it runs on a node of the lab."""
     try:
-        return str((process / "cwd").readlink())
+        here = (process / "ns/pid").readlink() == Path("/proc/self/ns/pid").readlink()
+        return str((process / "cwd").readlink()) if here else ""
     except OSError:
         return ""
 

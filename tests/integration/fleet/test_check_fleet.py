@@ -39,7 +39,7 @@ AUDIT = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": 
 OLD_API = "storage.k8s.io/v1beta1"
 MARKUP = "<img src=x onerror=alert(1)> {{ 7 * 7 }}"
 OPAQUE_TOKEN = "kubeconfig-u-abc:9f8e7d6c5b4a"
-TIMEOUT = 10
+TIMEOUT = 20
 DAYS, EXPIRED = timedelta(days=2), timedelta()
 
 

@@ -31,10 +31,11 @@ def trial(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[str, str
     """Try a snapshot with an etcdutl and an etcd that are these scripts."""
     monkeypatch.setattr(temporary_etcd.workdir, "room", lambda: str(tmp_path))
     monkeypatch.setattr(temporary_etcd.os, "geteuid", lambda: 1)
-    monkeypatch.setattr(temporary_etcd, "START_SECONDS", 0.3)
     (tmp_path / "s.db").write_text("data")
 
     def run(etcdutl: str, etcd: str) -> None:
+        if "sleep" in etcd:
+            monkeypatch.setattr(temporary_etcd, "START_SECONDS", 0.3)
         programs = {}
         for name, text in (("etcdutl", etcdutl), ("etcd", etcd)):
             programs[name] = str(tmp_path / name)

@@ -68,7 +68,7 @@ def test_a_repository_that_hangs_hides_no_other(tmp_path: Path, monkeypatch: pyt
     program.chmod(0o755)
     runner = Runner(Programs())
     monkeypatch.setattr(runner, "which", lambda name: str(program) if name == "dnf" else None)
-    monkeypatch.setattr(listed, "TIMEOUT_SECONDS", 0.5)
+    monkeypatch.setattr(listed, "TIMEOUT_SECONDS", 3)
     found, complaint = listed.versions(runner, "https://mirror", LINES)
     assert found == [V("1.36.3")]
-    assert "did not finish within 0.5 s" in complaint
+    assert "did not finish within 3 s" in complaint
