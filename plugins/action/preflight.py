@@ -497,6 +497,7 @@ def observe(variables: Mapping[str, Any], inventory: Inventory, around: Surround
         live_networks=live.get("networks") or (),
         proxy_server=str(live.get("proxy_server") or ""),
         taking_over=bool(variables.get("playbook_takes_over")),
+        rebuilding="__rebuild_cluster" in variables,
     )
 
 

@@ -45,6 +45,7 @@ class Observed:
     live_networks: the pod networks that the cluster has.
     proxy_server: the API server URL in kube-proxy's kubeconfig.
     taking_over: the run is take_over_cluster, which brings etcd, endpoint and kubelets in line with the inventory.
+    rebuilding: the role rebuild_cluster has planned to restore the control plane from a backup.
     """
 
     inventory: Inventory
@@ -59,6 +60,7 @@ class Observed:
     proxy_server: str = ""
     taking_over: bool = False
     live_networks: Sequence[str] = ()
+    rebuilding: bool = False
 
     def nodes(self) -> Iterator[tuple[str, Facts]]:
         """Observed hosts that are, or become, Linux nodes."""

@@ -164,6 +164,22 @@ def one_cluster(observed: Observed, _limits: Thresholds) -> Iterator[Finding]:
         )
 
 
+def lost_control_plane(observed: Observed, _limits: Thresholds) -> Iterator[Finding]:
+    """kubeadm init would generate a new CA, which the workers of the lost cluster do not trust."""
+    planes = [observed.kubernetes(host) for host in observed.inventory.control_planes]
+    empty = all(plane.get("state") == "absent" and not plane.get("cluster_ca") for plane in planes)
+    joined = tuple(host for host, _facts in observed.nodes() if observed.state(host) == "complete")
+    if planes and empty and joined and not observed.rebuilding:
+        yield Finding(
+            "nodes.control_plane_lost",
+            ERROR,
+            "the worker belongs to a cluster, but all control plane hosts are empty, so a new cluster would be created",
+            "if that cluster's control plane is lost, run the playbook rebuild_cluster with a backup; if it runs on "
+            "other hosts, add them to the group control_plane; to discard the cluster, run the playbook reset_cluster",
+            hosts=joined,
+        )
+
+
 def paths(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Every port that will be needed can be reached; refused means that nobody listens yet, which is fine.
 
@@ -294,6 +310,7 @@ RULES = (
     identities,
     time_offsets,
     one_cluster,
+    lost_control_plane,
     paths,
     names,
     vip_name,

@@ -25,7 +25,7 @@ NODE_RULES = (
     rules_node.running_version,
 )
 # Rules that compare nodes with each other.
-CLUSTER_RULES = (rules_between.identities, rules_between.one_cluster)
+CLUSTER_RULES = (rules_between.identities, rules_between.one_cluster, rules_between.lost_control_plane)
 
 
 class WithWindows(Observed):

@@ -380,6 +380,24 @@ def test_authorities_of_two_clusters(authority: str, expected: set[str]) -> None
     assert {rule for rule, _level, _host in found(given)} == expected
 
 
+@pytest.mark.parametrize(
+    ("change", "refused"),
+    [
+        (lambda _given: None, True),
+        (lambda given: given.update(rebuilding=True), False),
+        (lambda given: given["facts"].pop("cp3"), False),
+        (set_on("cp2", "kubernetes.state", "partial"), False),
+        (set_on("cp1", "kubernetes.cluster_ca", "copied"), False),
+    ],
+    ids=["all empty", "rebuild", "one not seen", "one damaged", "the CA was put back"],
+)
+def test_no_new_cluster_is_created_beside_joined_workers(change: Callable[..., None], refused: bool) -> None:
+    given = play()
+    given["facts"]["w1"]["kubernetes"].update(state="complete", role="worker")
+    change(given)
+    assert (("nodes.control_plane_lost", "error", "w1") in found(given)) == refused
+
+
 def test_programs_that_others_install_have_to_be_there() -> None:
     given = play(kubeops_package_source="preinstalled")
     for facts in given["facts"].values():
