@@ -59,3 +59,7 @@ bugfixes:
     if it sees their quorum.
   - rescue_etcd - the disk of a stopped member that an earlier rescue left out no longer replaces the newer data.
   - restore_etcd - refuses if members outside the inventory keep a quorum. They continued as a second cluster.
+  - create_cluster - refuses to create a new cluster if all control plane hosts are empty and workers are still joined.
+  - drill_restore - no longer rejects a good backup if the cluster pins an older etcd or has an IPv6 service subnet, and
+    no longer advises deleting Secrets whose key it was not given. It keeps the emulated version of a trial upgrade.
+  - drill_restore, rehearse_upgrade, restore_objects - report it if the memory limit kills the temporary control plane.

@@ -122,6 +122,21 @@ def test_the_newest_backup_is_restored_on_a_spare_host(old: Cluster, tmp_path: P
     assert "which is in the group workers" in run.refusals
 
 
+def test_a_drill_names_a_missing_key(old: Cluster, tmp_path: Path) -> None:
+    given = {"etcd_backup_controller_directory": str(tmp_path), "kubeops_encryption_at_rest": True}
+    old.kubectl("cp1", "create secret generic precious --from-literal=word=swordfish")
+    for playbook in ("encrypt_secrets", "backup_etcd"):
+        run = old.run(playbook=playbook, extra=given)
+        assert run.rc == 0, run.tail()
+    given["node"] = "s1"
+    run = old.run(playbook="drill_restore", extra=given)
+    assert "kubeops_encryption_config" in run.refusals and "delete" not in run.refusals, run.tail()
+    (tmp_path / "keys").write_text(old.sh("cp1", "cat /etc/kubernetes/kubeops/api-server/encryption.json"))
+    given["kubeops_encryption_config"] = str(tmp_path / "keys")
+    run = old.run(playbook="drill_restore", extra=given)
+    assert run.rc == 0, run.tail()
+
+
 @NEEDS_RELEASES
 def test_an_etcd_below_the_minimum(make_cluster: Callable[[str, str, str], Cluster], tmp_path: Path) -> None:
     """The cluster names an image of its own, which an upgrade would keep."""

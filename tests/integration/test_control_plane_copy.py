@@ -7,6 +7,7 @@ import contextlib
 import json
 import multiprocessing
 import os
+import signal
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
@@ -15,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import programs, snapshot
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehearsal import (
@@ -26,13 +28,16 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehear
 )
 
 from tests.e2e.cluster import BUNDLE, FULL_ONLY
+from tests.e2e.conftest import bundle_versions
 
-BEFORE, AFTER = "v1.35.6", "v1.36.3"
+BEFORE, AFTER = ("", "", *{one.rpartition(".")[0]: f"v{one}" for one in bundle_versions()}.values())[-2:]
+DROPS_WORKLOADS = BEFORE.startswith("v1.35.")
+NEEDS_1_36 = pytest.mark.skipif(not DROPS_WORKLOADS, reason="the bundle's newest releases are not 1.35 and 1.36")
 MEMORY = 2 * 1024**3
 # 1.36 has another version of it, and reads this one no more.
 WORKLOADS = "/apis/scheduling.k8s.io/v1alpha1/namespaces/default/workloads"
 SWITCHED_ON = ("--runtime-config=scheduling.k8s.io/v1alpha1=true", "--feature-gates=GenericWorkload=true")
-ALPHA = ("--runtime-config=api/alpha=true", SWITCHED_ON[1])
+ALPHA = ("--runtime-config=api/alpha=true", SWITCHED_ON[1]) if DROPS_WORKLOADS else ()
 WORKLOAD = {
     "apiVersion": "scheduling.k8s.io/v1alpha1",
     "kind": "Workload",
@@ -43,14 +48,11 @@ WORKLOAD = {
 pytestmark = [
     FULL_ONLY,
     pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root"),
-    pytest.mark.skipif(
-        not all((BUNDLE / "kubernetes" / version).exists() for version in (BEFORE, AFTER)),
-        reason=f"no bundle with {BEFORE} and {AFTER} at {BUNDLE}",
-    ),
+    pytest.mark.skipif(not BEFORE, reason=f"no bundle with two minor versions at {BUNDLE}"),
 ]
 
 
-def made(directory: Path, version: str) -> copy.Copy:
+def made(directory: Path, version: str, *flags: str) -> copy.Copy:
     """A control plane without data."""
     found = json.loads((BUNDLE / "manifest.json").read_text())["files"]
     images = {}
@@ -59,8 +61,9 @@ def made(directory: Path, version: str) -> copy.Copy:
         images[name] = file["name"]
         (directory / name / "bin").mkdir(parents=True)
         programs.unpack(str(BUNDLE / file["path"]), wanted, str(directory / name / "bin"))
+        copy._copy_libraries(Runner(Programs()), directory / name / "bin" / name, directory / name)
     kubeadm = str(BUNDLE / "kubernetes" / version / "amd64" / "kubeadm")
-    return binaries_archive.create(Runner(Programs()), directory, kubeadm, images)
+    return binaries_archive.create(Runner(Programs()), directory, kubeadm, images, flags)
 
 
 def apart(function: Callable[..., Any], *arguments: object) -> Any:
@@ -75,7 +78,7 @@ def seed(directory: Path, made_before: copy.Copy, snapshots: Sequence[str]) -> d
     first = trial.Trial(directory, runner, MEMORY, made_before)
     network.leave(runner, made_before.addresses)
     (directory / "etcd/var/lib").mkdir(parents=True)
-    flags = (*made_before.api_server, *SWITCHED_ON)
+    flags = (*made_before.api_server, *(SWITCHED_ON if DROPS_WORKLOADS else ()))
     with ExitStack() as held:
         assert first._start(held, copy.ETCD, made_before.etcd, first._etcd_answers), first.findings
         assert first._start(held, copy.API_SERVER, flags, first._api_answers), first.findings
@@ -114,6 +117,15 @@ def test_an_upgrade_that_works_has_no_finding(data: dict[str, Any], tmp_path: Pa
     assert 0 < found["seconds"]["restore"] <= found["seconds"]["etcd"] < found["seconds"]["api"]
 
 
+@pytest.mark.parametrize("flag", ["--service-cluster-ip-range=fd00:96::/112", f"--emulated-version={BEFORE[1:5]}"])
+def test_a_restore_drill_with_a_flag_of_the_cluster(tmp_path: Path, flag: str) -> None:
+    live, spare, path = tmp_path / "live", tmp_path / "spare", str(tmp_path / "snapshot.db")
+    apart(seed, live, made(live, AFTER, flag), [path])
+    found = apart(tried, spare, made(spare, AFTER, flag), path)
+    assert found["findings"] == [] and found["objects"] > 100
+
+
+@NEEDS_1_36
 def test_everything_that_would_fail_is_named_in_one_run(data: dict[str, Any], tmp_path: Path) -> None:
     path, known = list(data.items())[-1]
     target = made(tmp_path, AFTER)
@@ -131,6 +143,7 @@ def test_everything_that_would_fail_is_named_in_one_run(data: dict[str, Any], tm
     assert "rehearsal.data " in wrong and "count is" in wrong
 
 
+@NEEDS_1_36
 def test_objects_in_a_version_that_is_gone_cannot_be_read(data: dict[str, Any], tmp_path: Path) -> None:
     path, known = list(data.items())[-1]
     target = made(tmp_path, AFTER)
@@ -154,6 +167,28 @@ def within(seconds: float, done: Callable[[], bool]) -> bool:
     while not done() and time.monotonic() < deadline:
         time.sleep(0.2)
     return done()
+
+
+def killed_while_reading(directory: Path, known: copy.Copy, path: str) -> str:
+    """The error after SIGKILL, which is how the kernel enforces a memory limit. The lab has no such limits."""
+    read = stored.unreadable
+
+    def kill_first(*arguments: Any) -> Any:
+        for pid in inside(directory):
+            if Path("/proc", pid, "comm").read_text().strip() == copy.API_SERVER:
+                os.kill(int(pid), signal.SIGKILL)
+        return read(*arguments)
+
+    stored.unreadable = kill_first  # only in this process
+    try:
+        return errors(tried(directory, known, path))
+    except KubeopsError as error:
+        return str(error)
+
+
+def test_a_killed_api_server_is_no_fault_of_the_data(data: dict[str, Any], tmp_path: Path) -> None:
+    message = apart(killed_while_reading, tmp_path, made(tmp_path, AFTER), next(iter(data)))
+    assert "kube-apiserver was killed" in message and "drill_restore_memory" in message
 
 
 def test_programs_end_with_a_run_that_is_killed(data: dict[str, Any], tmp_path: Path) -> None:

@@ -23,10 +23,16 @@ from . import copy, place, pod
 # By this name, a run also removes what interrupted runs of earlier releases have left.
 PREFIX = ".parcel-"
 # Flags that affect how stored objects are read. The others name files, or are irrelevant without nodes.
-KEPT = ("etcd-prefix", "feature-gates", "runtime-config", "service-cluster-ip-range", "storage-media-type")
+KEPT = (
+    "emulated-version", "etcd-prefix", "feature-gates", "runtime-config", "service-cluster-ip-range",
+    "storage-media-type",
+)  # fmt: skip
 KUBEADM, FLAGS = "kubeadm", "flags.json"
-# A documentation address (RFC 5737), used only on the loopback interface of an isolated network namespace.
-ADDRESS = "192.0.2.1"
+# kubeadm rejects 127.0.0.1. This one exists only on the loopback interface of an isolated network namespace.
+ADDRESS = "10.255.255.1"
+# Otherwise an IPv6 service subnet needs an IPv6 address (validatePublicIPServiceClusterIPRangeIPFamilies in
+# cmd/kube-apiserver/app/options/validation.go).
+NO_ENDPOINTS = "--endpoint-reconciler-type=none"
 PHASES = ("certs all", "kubeconfig super-admin", "control-plane apiserver --dry-run", "etcd local --dry-run")
 
 
@@ -66,9 +72,10 @@ def unpack(runner: Runner, archive: str, directory: str) -> copy.Copy:
 def create(runner: Runner, room: Path, kubeadm: str, images: Mapping[str, str], flags: Sequence[str] = ()) -> copy.Copy:
     """Generate certificates and flags with kubeadm for the unpacked binaries. flags override kubeadm's."""
     version, scratch = static_pod.StaticPod(images[copy.API_SERVER]).version, room / "kubeadm-files"
+    etcd_tag = static_pod.StaticPod(images[copy.ETCD]).version
     scratch.mkdir()
     settings = scratch / "kubeadm.json"
-    settings.write_text(config.dump(_documents(version, str(scratch / "pki"))), encoding="utf-8")
+    settings.write_text(config.dump(_documents(version, etcd_tag, str(scratch / "pki"))), encoding="utf-8")
     for phase in PHASES:
         where = [f"--kubeconfig-dir={scratch}"] if phase.startswith("kubeconfig") else []
         argv = [kubeadm, "init", "phase", *phase.split(), f"--config={settings}", *where]
@@ -85,17 +92,20 @@ def create(runner: Runner, room: Path, kubeadm: str, images: Mapping[str, str], 
         own = pod.without(own, flag.partition("=")[0].lstrip("-"))
     return copy.Copy(
         version=version,
-        etcd_version=static_pod.StaticPod(images[copy.ETCD]).version.partition("-")[0],
-        etcd=containers[copy.ETCD].flags,
-        api_server=(*own, *flags),
+        etcd_version=etcd_tag.partition("-")[0],
+        etcd=(*containers[copy.ETCD].flags, copy.NO_QUOTA),
+        api_server=(*own, *flags, NO_ENDPOINTS),
         addresses=pod.addresses(list(containers.values())),
         url=f"https://{ADDRESS}:6443",
         etcd_url=pod.value(own, "etcd-servers"),
     )
 
 
-def _documents(version: str, pki: str) -> list[config.Document]:
-    """Return the kubeadm configuration of a cluster that no node joins."""
+def _documents(version: str, etcd_tag: str, pki: str) -> list[config.Document]:
+    """Return the kubeadm configuration of a cluster that no node joins.
+
+    etcd's flags depend on its tag (getEtcdCommand in cmd/kubeadm/app/phases/etcd/local.go).
+    """
     node = {"name": "copy", "criSocket": f"unix://{paths.CRI_SOCKETS['containerd']}"}
     return [
         {
@@ -109,6 +119,7 @@ def _documents(version: str, pki: str) -> list[config.Document]:
             "kind": "ClusterConfiguration",
             "kubernetesVersion": version,
             "certificatesDir": pki,
+            "etcd": {"local": {"imageTag": etcd_tag}},
             "controlPlaneEndpoint": f"{ADDRESS}:6443",
         },
     ]

@@ -34,12 +34,14 @@ ENCRYPTION, ENCRYPTION_FLAG = "encryption", "encryption-provider-config"
 ROOM = 512 * 1024 * 1024
 MOST_BYTES = 64 * 1024 * 1024
 HOSTS = "/etc/hosts"
+# The cluster's quota may be above etcd's default. A negative one disables it (NewBackendQuota in etcd's quota.go).
+NO_QUOTA = "--quota-backend-bytes=-1"
 # An external etcd's flags and keys are on its own hosts, so the copy uses these flags.
 PLAIN_URL = "http://127.0.0.1:2379"
 PLAIN_ETCD = (
     "--name=copy", "--data-dir=/var/lib/etcd", f"--listen-client-urls={PLAIN_URL}",
     f"--advertise-client-urls={PLAIN_URL}", "--listen-peer-urls=http://127.0.0.1:2380",
-    "--initial-advertise-peer-urls=http://127.0.0.1:2380", "--initial-cluster=copy=http://127.0.0.1:2380",
+    "--initial-advertise-peer-urls=http://127.0.0.1:2380", "--initial-cluster=copy=http://127.0.0.1:2380", NO_QUOTA,
 )  # fmt: skip
 # A dynamically linked binary names its loader within this many bytes.
 ELF_HEADERS = 8192

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import re
+import signal
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
@@ -46,6 +47,7 @@ STORED_FIX = (
     "before the upgrade, save these objects with kubectl, delete them, and create them again in a version that both "
     "releases serve (https://kubernetes.io/docs/reference/using-api/deprecation-guide/)"
 )
+MEMORY_VARIABLES = "rehearse_upgrade_memory, drill_restore_memory, restore_objects_memory"
 _FAILING = re.compile(r"^\[-\](\S+)", re.MULTILINE)
 
 
@@ -54,7 +56,7 @@ class Trial:
     """One test run of a copy.
 
     memory: combined limit for etcd and the API server, in bytes. failing: when each set of readiness checks first
-    failed.
+    failed. started: the latest process of each component.
     """
 
     directory: Path
@@ -64,6 +66,7 @@ class Trial:
     findings: list[Finding] = field(default_factory=list)
     seconds: dict[str, float] = field(default_factory=dict)
     failing: dict[str, float] = field(default_factory=dict)
+    started: dict[str, Serving] = field(default_factory=dict)
 
     def run(self, snapshot: str, *, hashed: bool = True) -> dict[str, Any]:
         """Run the test; control_plane_copy documents the result. hashed: see temporary_etcd.running."""
@@ -73,7 +76,7 @@ class Trial:
         objects = 0
         self._restore(snapshot, hashed=hashed)
         self._note("restore", began)
-        with ExitStack() as held:
+        with ExitStack() as held, self._unless_killed():
             if self._start(held, copied.ETCD, [*self.copy.etcd, NO_SYNC], self._etcd_answers):
                 self._note("etcd", began)
                 self._compare()
@@ -88,7 +91,7 @@ class Trial:
         """Yield clients of an API server and an etcd with the snapshot's data. This process loses its network."""
         network.leave(self.runner, self.copy.addresses)
         self._restore(snapshot, hashed=hashed)
-        with ExitStack() as held:
+        with ExitStack() as held, self._unless_killed():
             if not (
                 self._start(held, copied.ETCD, [*self.copy.etcd, NO_SYNC], self._etcd_answers)
                 and self._start(held, copied.API_SERVER, [*self.copy.api_server, DIRECT], self._api_answers)
@@ -99,6 +102,20 @@ class Trial:
                     fix="raise its memory limit, or use another snapshot",
                 )
             yield self._api, self._etcd
+
+    @contextmanager
+    def _unless_killed(self) -> Iterator[None]:
+        """If the memory limit kills a component, the block's findings and errors say nothing about the data."""
+        try:
+            yield
+        finally:
+            for name, serving in self.started.items():
+                if serving.code() == -signal.SIGKILL:
+                    raise KubeopsError(
+                        f"the temporary {name} was killed, probably because it ran out of memory",
+                        seen=f"it may use {self.memory // 2**21} MiB, which is half of the limit",
+                        fix=f"raise the memory limit ({MEMORY_VARIABLES})",
+                    )
 
     def _note(self, moment: str, began: float) -> None:
         self.seconds[moment] = round(clock.monotonic() - began, 1)
@@ -141,6 +158,8 @@ class Trial:
                 words = self._limited(["chroot", str(self.directory / name), f"/bin/{name}", *flags])
                 serving = once.enter_context(self.runner.serving(words, str(log), str(self.directory), {}))
                 ready = self._wait(serving, answers)
+                if ready or not serving.alive():  # otherwise this method kills it
+                    self.started[name] = serving
                 output = files.read_text(str(log)) or ""
                 found = refused.read(output)
                 self._blame(name, found, WARNING if ready else ERROR)
@@ -247,7 +266,6 @@ def require_memory(limit: int) -> None:
         raise Refusal(
             "not enough available memory on this host for a copy of the control plane",
             seen=f"{free // 2**20} MiB are available, {limit // 2**20} are needed",
-            fix="choose another host, or lower the memory limit (rehearse_upgrade_memory, drill_restore_memory, "
-            "restore_objects_memory)",
+            fix=f"choose another host, or lower the memory limit ({MEMORY_VARIABLES})",
             rule="no_memory",
         )

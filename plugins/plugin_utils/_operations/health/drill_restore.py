@@ -23,6 +23,14 @@ from . import drill
 
 ROLE = "drill_restore"
 ARCHIVE = f"{paths.STATE}/control-plane-programs.tar.gz"
+# They replace the module's fixes, which prepare an upgrade and would change the live cluster.
+OTHER_BACKUP = "take a new backup with backup_etcd, and repeat the drill"
+KEY_FIX = (
+    "with encryption at rest, set kubeops_encryption_config to the configuration that the cluster had at the backup "
+    f"(a drill cannot reach a KMS); otherwise {OTHER_BACKUP}"
+)
+FIXES = {"rehearsal.stored_apis": KEY_FIX, "rehearsal.start": KEY_FIX, "rehearsal.data": OTHER_BACKUP}
+SETTING_FIX = "the backup is not the cause; check this setting in the static pod manifest on {source}"
 
 
 def chosen(host: Host, *, stored: Result, fetched: str = "") -> dict[str, Any]:
@@ -96,7 +104,8 @@ def _place(name: str) -> str:
 def result(host: Host, *, stored: Result, plan: Result, done: Result) -> dict[str, Any]:
     """Return the measured times; raises KubeopsError if a target was missed or data is unreadable."""
     fail = host.yes(f"{ROLE}_fail")
-    findings = [Finding(**{**one, "hosts": (plan["host"],)}) for one in done["findings"]]
+    found = [{**one, "fix": FIXES.get(one["rule"]) or SETTING_FIX.format(**plan)} for one in done["findings"]]
+    findings = [Finding(**{**one, "hosts": (plan["host"],)}) for one in found]
     if fail and any(one.level == ERROR for one in findings):
         raise KubeopsError(f"The backup {plan['backup']} cannot be used as it is\n{table(findings)}\n")
     all_of_it = (clock.now() - datetime.fromisoformat(plan["began"])).total_seconds()
@@ -114,4 +123,4 @@ def result(host: Host, *, stored: Result, plan: Result, done: Result) -> dict[st
         targets["age"] = int(host["drill_restore_age_target"])
     what = f"Restore of {plan['backup']} on {plan['host']}, {done['objects']} objects"
     judged = drill.judged(what, seconds, targets, fail=fail)
-    return {**judged, "shown": [*judged["shown"], *table(findings).splitlines()], "findings": done["findings"]}
+    return {**judged, "shown": [*judged["shown"], *table(findings).splitlines()], "findings": found}
