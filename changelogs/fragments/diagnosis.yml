@@ -24,3 +24,4 @@ bugfixes:
   - create_cluster - recreates deleted objects of CoreDNS and kube-proxy, and no longer takes a deleted Corefile for an
     uninstalled CoreDNS. A Deployment or DaemonSet is recreated only if ``kubeops_addons`` is set and lists it.
   - create_cluster - starts the stopped kubelet of a node that has joined.
+  - diagnose_cluster - an application's Service without endpoints no longer hides failed network probes.

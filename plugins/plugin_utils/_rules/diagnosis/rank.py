@@ -110,8 +110,8 @@ def _ranked(seen: Evidence, observed: Sequence[Cause]) -> list[Cause]:
     located = {host for cause in found if cause.certainty != POSSIBLE for host in cause.hosts}
     guesses = [cause for cause in found if cause.certainty == POSSIBLE and located.isdisjoint(cause.hosts)]
     found = [cause for cause in found if cause.certainty != POSSIBLE] + guesses
-    # Almost any fault makes probes fail, so they are worth reading only if no rule has matched.
-    found += [*observations, *(() if found else rules_unhealthy.failed_probes(seen))]
+    # Almost any fault makes probes fail, so they are worth reading only if no rule about the cluster has matched.
+    found += [*observations, *(rules_unhealthy.failed_probes(seen) if all(map(is_application, found)) else ())]
     return _causes_first(sorted(_merged(found), key=lambda one: (is_application(one), CERTAINTY.index(one.certainty))))
 
 

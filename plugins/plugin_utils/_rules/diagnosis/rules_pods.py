@@ -137,7 +137,8 @@ def resolver(seen: Evidence) -> Iterator[Cause]:
                 fix = Fix(
                     "start systemd-resolved, which writes that file",
                     shell("systemctl enable --now systemd-resolved"),
-                    risk="if it was turned off on purpose, point the node and the kubelet at another file instead",
+                    risk="CoreDNS exits on this node unless resolvectl dns then lists a server; if the service was "
+                    "turned off on purpose, point the node and the kubelet at another file instead",
                     undo=shell("systemctl disable --now systemd-resolved"),
                 )
             what = f"no pod can start, because the kubelet cannot read {lost['path']}"
