@@ -109,7 +109,7 @@ def wait_for_log(cluster: Cluster, nodes: tuple[str, ...], command: str, text: s
 
 @fault("start.image")
 def missing_image(cluster: Cluster) -> Iterator[float]:
-    edited(cluster, ("cp3",), "kube-scheduler", "-E 's/(image: .*):v.*/\\1:v1.99.0/'")
+    edited(cluster, ("cp3",), "kube-scheduler", "'s#image: .*#image: 127.0.0.1:1/kube-scheduler:v1.99.0#'")
     yield 20
     back(cluster, "cp3", "kube-scheduler")
 
@@ -149,7 +149,7 @@ def failing_container(cluster: Cluster) -> Iterator[float]:
     cluster.sh("cp3", f"mkdir -p {ASIDE}; mv /etc/kubernetes/pki/apiserver.key {ASIDE}/")
     cluster.stop_container("cp3", "kube-apiserver")
     yield 25
-    cluster.sh("cp3", f"mv {ASIDE}/apiserver.key /etc/kubernetes/pki/")
+    cluster.sh("cp3", f"mv {ASIDE}/apiserver.key /etc/kubernetes/pki/; systemctl restart kubelet")
 
 
 @fault("start.network")
@@ -286,8 +286,8 @@ def full_database(cluster: Cluster) -> Iterator[float]:
     cluster.sh("cp3", "timeout 180 sh -c 'until pgrep -ax etcd | grep -q quota-backend-bytes; do sleep 1; done'")
     yield 30
     back(cluster, "cp3", "etcd")
-    cluster.sh("cp3", "sleep 15")
-    alarms = ask(cluster, "cp1", STACKED, "/v3/maintenance/alarm", '{"action": "GET"}')["alarms"]
+    cluster.sh("cp3", "timeout 180 sh -c 'until pgrep -ax etcd | grep -qv quota-backend-bytes; do sleep 1; done'")
+    alarms = ask(cluster, "cp1", STACKED, "/v3/maintenance/alarm", '{"action": "GET"}').get("alarms", [])
     assert isinstance(alarms, list)
     for alarm in alarms:
         ask(cluster, "cp1", STACKED, "/v3/maintenance/alarm", json.dumps({**alarm, "action": "DEACTIVATE"}))
@@ -303,7 +303,8 @@ def balancers_stopped(cluster: Cluster) -> Iterator[float]:
 @fault("api.wrong_flag")
 def wrong_flag(cluster: Cluster) -> Iterator[float]:
     edited(cluster, ("cp3",), "kube-apiserver", "'s/- --allow-privileged=true/&\\n    - --no-such-flag=1/'")
-    yield 25
+    wait_for_log(cluster, ("cp3",), "tail /var/log/pods/*_kube-apiserver-*/*/*.log", "unknown flag")
+    yield 2
     back(cluster, "cp3", "kube-apiserver")
 
 
@@ -397,13 +398,6 @@ def little_memory(cluster: Cluster) -> Iterator[float]:
 @fault("kubelet.diskpressure")
 def little_disk(cluster: Cluster) -> Iterator[float]:
     yield from starved(cluster, "nodefs.available")
-
-
-@fault("node.silent")
-def machine_off(cluster: Cluster) -> Iterator[float]:
-    cluster.lab("stop", "--id", cluster.lab_id, "w2")
-    yield 0
-    cluster.lab("start", "--id", cluster.lab_id, "w2")
 
 
 # CoreDNS is pending or fails, or names do not resolve
@@ -509,6 +503,14 @@ def selector_of_nobody(cluster: Cluster) -> Iterator[float]:
     cluster.kubectl("cp1", "create service clusterip shop --tcp=80")
     yield 2
     cluster.kubectl("cp1", "delete service shop")
+
+
+# The last one: after a boot, the diagnosis waits for two minutes before it reports a finding.
+@fault("node.silent")
+def machine_off(cluster: Cluster) -> Iterator[float]:
+    cluster.lab("stop", "--id", cluster.lab_id, "w2")
+    yield 0
+    cluster.lab("start", "--id", cluster.lab_id, "w2")
 
 
 # With one control plane node, most faults also take etcd and the API down. The order matters: errors that a fault

@@ -385,7 +385,7 @@ def dead_control_plane_and_a_full_etcd(cluster: Cluster) -> Iterator[float]:
     cluster.kubectl("cp1", "delete namespace bulk")
     cluster.lab("start", "--id", cluster.lab_id, "cp3")
     # As the risk says.
-    run = cluster.run(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes", "member": "cp3"})
+    run = cluster.run(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes", "node": "cp3"})
     assert run.rc == 0, run.tail()
 
 

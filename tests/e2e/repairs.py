@@ -63,7 +63,7 @@ def end(cluster: Cluster, outage: Outage, directory: Path) -> None:
     steps = outage.steps(cluster)
     time.sleep(next(steps))
     variables, dest = directory / "variables.json", directory / "causes.json"
-    variables.write_text(json.dumps(cluster.variables()))
+    variables.write_text(json.dumps({**cluster.variables(), "etcd_rescue_directory": str(directory)}))
     diagnose = ["ansible-playbook", "-i", str(cluster.inventory), "kubeops.cluster.diagnose_cluster"]
     line = shlex.join([*diagnose, "-e", f"@{variables}", "-e", f"diagnose_cluster_dest={dest}"])
     output = pasted(cluster, line, directory / "diagnosis.log")

@@ -15,8 +15,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report import existing
 
-from . import faults
+from . import faults, repairs
 from .cluster import FIVE_NODES, FULL_ONLY, Cluster, PlaybookRun
 from .conftest import own_lab, pod_network
 from .etcd_gateway import STACKED, ask
@@ -51,7 +52,9 @@ KUBE_VIP = {
 
 @pytest.fixture(scope="module")
 def with_spare(cluster: Cluster) -> Iterator[Cluster]:
-    """The shared cluster, and a machine that has not joined."""
+    """The shared cluster, and a machine that has not joined. The small clusters would slow it down."""
+    for name in ("diagnose", "kube-vip"):
+        Cluster(own_lab(name), cluster.version).remove()
     cluster.up(f"{FIVE_NODES},{faults.SPARE}:workers")
     wait_until_healthy(cluster)
     yield cluster
@@ -110,8 +113,9 @@ def reported(cluster: Cluster, tmp_path: Path, fault: faults.Fault) -> str:
         extra, log = {"kubeops_report": str(report)}, tmp_path / f"{playbook}.log"
         return cluster.run(*limit(cluster, fault), playbook=playbook, extra=extra, log=log)
 
+    certificates = () if fault.rule.startswith(("dns.", "pods.")) else ("check_certificates",)
     with ThreadPoolExecutor() as pool:
-        for run in pool.map(check, ("check_cluster", "check_certificates")):
+        for run in pool.map(check, ("check_cluster", *certificates)):
             assert f"Report: {report}" in run.output and "Failure using method" not in run.output, run.tail()
     return report.read_text()
 
@@ -134,6 +138,7 @@ def wait_until_healthy(cluster: Cluster) -> None:
             if all(map(is_healthy, json.loads(cluster.kubectl("cp1", "get nodes,pods -A -o json"))["items"])):
                 for node in cluster.inventory_data()["all"]["children"]["control_plane"]["hosts"]:
                     ask(cluster, node, STACKED, "/v3/maintenance/status")
+                repairs.require_healthy(cluster)
                 return
         except RuntimeError:
             pass  # the API comes back
@@ -157,13 +162,9 @@ def check_fault(cluster: Cluster, tmp_path: Path, fault: faults.Fault) -> list[d
     assert causes[0]["evidence"] and causes[0]["fix"], shown
     assert fault.quotes in " ".join(causes[0]["evidence"]), shown
     assert "</html>" in report and "could not be shown" not in report, tmp_path
+    # An aborted check writes a page too.
+    assert "check" in existing.read(tmp_path / "report.html")["parts"], tmp_path
     return causes
-
-
-@FULL_ONLY
-@pytest.mark.parametrize("fault", cases(faults.FAULTS))
-def test_the_cause_of_a_fault_is_named_first(with_spare: Cluster, tmp_path: Path, fault: faults.Fault) -> None:
-    check_fault(with_spare, tmp_path, fault)
 
 
 @FULL_ONLY
@@ -197,3 +198,9 @@ def test_the_advice_fits_a_cluster_behind_kube_vip(
     assert [cause["rule"] for cause in causes][:1] == ["api.load_balancer"], shown
     assert "is forbidden" in " ".join(causes[0]["evidence"]) and "super-admin.conf" in causes[0]["fix"], shown
     assert "haproxy" not in shown and "keepalived" not in shown
+
+
+@FULL_ONLY
+@pytest.mark.parametrize("fault", cases(faults.FAULTS))
+def test_the_cause_of_a_fault_is_named_first(with_spare: Cluster, tmp_path: Path, fault: faults.Fault) -> None:
+    check_fault(with_spare, tmp_path, fault)

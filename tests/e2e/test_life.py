@@ -29,7 +29,7 @@ STEPS = 15
 SEQUENCES = {
     "old_snapshot": "backup upgrade rotate_ca move_endpoint restore:1",
     "revoked_access": "issue_kubeconfig backup revoke_access restore:1",
-    "interrupted_restore": "backup dns_cache restore:1@kill:13+create_cluster",
+    "interrupted_restore": "backup dns_cache restore:1@kill:15+create_cluster",
     "retired_key": "backup rotate_sa rebuild:1",
     "proxy_and_patch": "inherit_proxy patch_coredns patch_coredns backup rebuild:1",
     "rollback_and_shutdown": "failed_upgrade stop_cluster start_cluster",

@@ -59,7 +59,8 @@ def _host() -> Iterator[Report]:
 
     # A link to the file of systemd-resolved, which does not run.
     file = "/etc/resolv.conf"
-    damage = NodeDamage("w1", f"ln -sf /run/systemd/resolve/resolv.conf {file}", [file])
+    servers = f"sed -n 's/^nameserver /DNS=/p' {file} >> /etc/systemd/resolved.conf"  # the lab has no DHCP
+    damage = NodeDamage("w1", f"{servers}; ln -sf /run/systemd/resolve/resolv.conf {file}", [file])
     yield "kubernetes/kubernetes/issues/103110", damage, [r"resolv\.conf"]
 
     # Docker and ufw set this policy.
