@@ -110,12 +110,15 @@ class Trial:
             yield
         finally:
             for name, serving in self.started.items():
-                if serving.code() == -signal.SIGKILL:
-                    raise KubeopsError(
-                        f"the temporary {name} was killed, probably because it ran out of memory",
-                        seen=f"it may use {self.memory // 2**21} MiB, which is half of the limit",
-                        fix=f"raise the memory limit ({MEMORY_VARIABLES})",
-                    )
+                self._report_kill(name, serving.code())
+
+    def _report_kill(self, name: str, code: int | None) -> None:
+        if code == -signal.SIGKILL:
+            raise KubeopsError(
+                f"the temporary {name} was killed, probably because it ran out of memory",
+                seen=f"it may use {self.memory // 2**21} MiB, which is half of the limit",
+                fix=f"raise the memory limit ({MEMORY_VARIABLES})",
+            )
 
     def _note(self, moment: str, began: float) -> None:
         self.seconds[moment] = round(clock.monotonic() - began, 1)
@@ -141,7 +144,11 @@ class Trial:
         if log:
             words.append(f"--wal-dir={root}{log}")
         (root / pod.value(flags, "data-dir").lstrip("/")).parent.mkdir(parents=True, exist_ok=True)
-        child_process.restore(self.runner, self._limited(words), RESTORE_SECONDS)
+        try:
+            child_process.restore(self.runner, self._limited(words), RESTORE_SECONDS)
+        except KubeopsError as error:
+            self._report_kill("etcdutl", error.details.get("rc"))
+            raise
 
     def _limited(self, words: Sequence[str]) -> list[str]:
         return temporary_etcd.with_limits(self.runner, self.memory // 2, list(words))

@@ -29,8 +29,6 @@ KEY_FIX = (
     "with encryption at rest, set kubeops_encryption_config to the configuration that the cluster had at the backup "
     f"(a drill cannot reach a KMS); otherwise {OTHER_BACKUP}"
 )
-FIXES = {"rehearsal.stored_apis": KEY_FIX, "rehearsal.start": KEY_FIX, "rehearsal.data": OTHER_BACKUP}
-SETTING_FIX = "the backup is not the cause; check this setting in the static pod manifest on {source}"
 
 
 def chosen(host: Host, *, stored: Result, fetched: str = "") -> dict[str, Any]:
@@ -101,13 +99,22 @@ def _place(name: str) -> str:
     return f"{place.DIRECTORY}/{name}"
 
 
+def _fix(finding: Result) -> str:
+    rule = finding["rule"].removeprefix("rehearsal.")
+    if rule in ("flags", "feature_gates", "admission"):
+        return "check this setting in the cluster's static pod manifests; the backup is not the cause"
+    if finding["message"].startswith("etcd "):
+        return f"check that the backup is not from a newer etcd than the drill's; otherwise {OTHER_BACKUP}"
+    return OTHER_BACKUP if rule == "data" else KEY_FIX
+
+
 def result(host: Host, *, stored: Result, plan: Result, done: Result) -> dict[str, Any]:
     """Return the measured times; raises KubeopsError if a target was missed or data is unreadable."""
     fail = host.yes(f"{ROLE}_fail")
-    found = [{**one, "fix": FIXES.get(one["rule"]) or SETTING_FIX.format(**plan)} for one in done["findings"]]
+    found = [{**one, "fix": _fix(one)} for one in done["findings"]]
     findings = [Finding(**{**one, "hosts": (plan["host"],)}) for one in found]
     if fail and any(one.level == ERROR for one in findings):
-        raise KubeopsError(f"The backup {plan['backup']} cannot be used as it is\n{table(findings)}\n")
+        raise KubeopsError(f"The backup {plan['backup']} cannot be used in this drill\n{table(findings)}\n")
     all_of_it = (clock.now() - datetime.fromisoformat(plan["began"])).total_seconds()
     seconds = {}
     if "api" in done["seconds"]:

@@ -165,11 +165,12 @@ def one_cluster(observed: Observed, _limits: Thresholds) -> Iterator[Finding]:
 
 
 def lost_control_plane(observed: Observed, _limits: Thresholds) -> Iterator[Finding]:
-    """kubeadm init would generate a new CA, which the workers of the lost cluster do not trust."""
+    """kubeadm init runs on the first host. Unless the workers' CA was copied there, they would not trust it."""
     planes = [observed.kubernetes(host) for host in observed.inventory.control_planes]
-    empty = all(plane.get("state") == "absent" and not plane.get("cluster_ca") for plane in planes)
+    empty = all(plane.get("state") == "absent" for plane in planes)
     joined = tuple(host for host, _facts in observed.nodes() if observed.state(host) == "complete")
-    if planes and empty and joined and not observed.rebuilding:
+    trusted = {ca for host in joined if (ca := observed.kubernetes(host).get("cluster_ca"))}
+    if planes and empty and joined and planes[0].get("cluster_ca") not in trusted and not observed.rebuilding:
         yield Finding(
             "nodes.control_plane_lost",
             ERROR,

@@ -90,6 +90,22 @@ def test_reading_all_objects_is_no_part_of_the_time(snapshot: Path) -> None:
         drill_restore.result(host(), **{**seen, "done": {**done, "findings": [BROKEN]}})
 
 
+@pytest.mark.parametrize(
+    ("rule", "message", "fix"),
+    [
+        ("stored_apis", "v1.34.3 cannot read secrets", "kubeops_encryption_config"),
+        ("start", "kube-apiserver does not become ready", "kubeops_encryption_config"),
+        ("start", "etcd does not start", "newer etcd"),
+        ("flags", "etcd: --old is unknown", "not the cause"),
+    ],
+)
+def test_a_drill_gives_no_advice_for_an_upgrade(rule: str, message: str, fix: str) -> None:
+    done = {"findings": [{**BROKEN, "rule": f"rehearsal.{rule}", "message": message, "fix": "delete them"}]}
+    with pytest.raises(KubeopsError) as failed:
+        drill_restore.result(host(), stored={}, plan={"host": "spare", "backup": "etcd-1.db"}, done=done)
+    assert fix in str(failed.value) and "delete" not in str(failed.value)
+
+
 @pytest.mark.skipif(not shutil.which("age"), reason="age is not installed")
 def test_the_key_of_a_complete_backup_stays_on_the_controller(snapshot: Path) -> None:
     stored = snapshot.with_suffix(".db.age")

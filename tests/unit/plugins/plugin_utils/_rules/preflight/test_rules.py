@@ -387,13 +387,15 @@ def test_authorities_of_two_clusters(authority: str, expected: set[str]) -> None
         (lambda given: given.update(rebuilding=True), False),
         (lambda given: given["facts"].pop("cp3"), False),
         (set_on("cp2", "kubernetes.state", "partial"), False),
-        (set_on("cp1", "kubernetes.cluster_ca", "copied"), False),
+        (set_on("cp1", "kubernetes.cluster_ca", "old"), False),
+        (set_on("cp2", "kubernetes.cluster_ca", "old"), True),
+        (set_on("cp1", "kubernetes.cluster_ca", "other"), True),
     ],
-    ids=["all empty", "rebuild", "one not seen", "one damaged", "the CA was put back"],
+    ids=["all empty", "rebuild", "one not seen", "one damaged", "the CA was put back", "on cp2", "another CA"],
 )
 def test_no_new_cluster_is_created_beside_joined_workers(change: Callable[..., None], refused: bool) -> None:
     given = play()
-    given["facts"]["w1"]["kubernetes"].update(state="complete", role="worker")
+    given["facts"]["w1"]["kubernetes"].update(state="complete", role="worker", cluster_ca="old")
     change(given)
     assert (("nodes.control_plane_lost", "error", "w1") in found(given)) == refused
 
