@@ -144,8 +144,8 @@ def full_disk(cluster: Cluster) -> Iterator[float]:
     back(cluster, "cp3", "etcd")
 
 
-@fault("start.container")
-def failing_container(cluster: Cluster) -> Iterator[float]:
+@fault("node.files")
+def missing_key(cluster: Cluster) -> Iterator[float]:
     cluster.sh("cp3", f"mkdir -p {ASIDE}; mv /etc/kubernetes/pki/apiserver.key {ASIDE}/")
     cluster.stop_container("cp3", "kube-apiserver")
     yield 25
