@@ -56,11 +56,11 @@ FAULTS: list[Fault] = []
 TWO_NODE_FAULTS: list[Fault] = []
 
 
-def fault(rule: str, output: str = "") -> Callable[[Steps], Steps]:
+def fault(rule: str, output: str = "", quotes: str = "") -> Callable[[Steps], Steps]:
     """Add a fault to the list."""
 
     def added(steps: Steps) -> Steps:
-        FAULTS.append(Fault(rule, steps.__name__, steps, output))
+        FAULTS.append(Fault(rule, steps.__name__, steps, output, quotes))
         return steps
 
     return added
@@ -144,7 +144,7 @@ def full_disk(cluster: Cluster) -> Iterator[float]:
     back(cluster, "cp3", "etcd")
 
 
-@fault("node.files")
+@fault("start.container", quotes="apiserver.key: it is missing")
 def missing_key(cluster: Cluster) -> Iterator[float]:
     cluster.sh("cp3", f"mkdir -p {ASIDE}; mv /etc/kubernetes/pki/apiserver.key {ASIDE}/")
     cluster.stop_container("cp3", "kube-apiserver")
