@@ -66,6 +66,7 @@ options:
         the module refuses (C(etcd_content)).
       - A member whose O(address) or O(peer_port) has changed is replaced too. Without this option, it is refused
         (C(etcd_address_changed)).
+      - A member that has continued alone after a restore is not replaced with the older data (C(etcd_split_brain)).
     type: bool
     default: false
   in_use:

@@ -19,9 +19,11 @@ import pytest
 
 from tests.node_runtime import runtime
 
+from . import repairs
 from .cluster import FULL_ONLY, REPO, Cluster, PlaybookRun
 from .conftest import own_lab
 from .etcd_gateway import STACKED, ask, assert_same_content, diverge
+from .test_diagnose import diagnosed
 from .test_outage import wait_until_ready
 
 pytestmark = FULL_ONLY
@@ -500,12 +502,37 @@ def test_hosts_that_leave_the_inventory_and_return(stacked: Cluster, tmp_path: P
     stacked.kubectl("cp1", "create configmap written-alone")
 
     rescue = {"kubeops_confirm": "kubernetes", "etcd_rescue_directory": str(tmp_path)}
+    start(stacked, "cp2")
+    start(stacked, "cp3")
+    wait_for_voters(stacked, "cp2", 3)
+    wait_for_voters(stacked, "cp3", 3)
+    run = stacked.run(playbook="rescue_etcd", extra=rescue)
+    assert "one on cp1; one on cp2, cp3" in run.refusals, run.tail()
+    run = stacked.run(playbook="rescue_etcd", extra={**rescue, "node": "cp1"})
+    assert "etcd_split_brain" in run.refusals and not run.changed_hosts, run.tail()
+    causes = diagnosed(stacked, tmp_path, None)
+    stop = f"ansible cp2,cp3 -i {stacked.inventory} -b -m kubeops.cluster.static_pods -a 'state=stopped names=etcd'"
+    repairs.pasted(stacked, stop, tmp_path / "stop.log")
+
     run = stacked.run(playbook="rescue_etcd", extra=rescue)
     assert "two different histories" in run.refusals and "etcd_rescue_ignore=cp2,cp3" in run.refusals, run.tail()
     run = stacked.run(playbook="rescue_etcd", extra={**rescue, "etcd_rescue_ignore": "cp2,cp3"})
     if "run the same playbook again" in run.refusals:  # cp1 accepted writes until it was stopped
         run = stacked.run(playbook="rescue_etcd", extra={**rescue, "etcd_rescue_ignore": "cp2,cp3"})
     assert run.rc == 0 and "written-alone" in config_maps(stacked), run.tail()
+    assert_same_content(stacked, CONTROL_PLANES, STACKED)
+    stacked.assert_healthy([*CONTROL_PLANES, "w1"])
+    assert causes[0]["rule"] == "api.etcd_split_brain", causes
+
+
+def test_a_stopped_host_that_is_no_member_is_replaced_and_not_started(stacked: Cluster, tmp_path: Path) -> None:
+    crash(stacked, "cp3")
+    remove = f"ansible cp1 -i {stacked.inventory} -b -m kubeops.cluster.etcd_member -a 'state=absent name=cp3'"
+    repairs.pasted(stacked, remove, tmp_path / "remove.log")
+    run = stacked.run(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes"})
+    assert "beginning with -e node=cp3" in run.refusals and not run.changed_hosts, run.tail()
+    run = stacked.run(playbook="rescue_etcd", extra={"kubeops_confirm": "kubernetes", "node": "cp3"})
+    assert run.rc == 0, run.tail()
     assert_same_content(stacked, CONTROL_PLANES, STACKED)
     stacked.assert_healthy([*CONTROL_PLANES, "w1"])
 

@@ -15,6 +15,7 @@ from typing import Any
 from .._core import files
 
 MARK = "restored.json"
+BUMP = 1_000_000_000  # revisions that a restore adds by default
 
 
 def untouched(data_dir: str) -> dict[str, Any]:

@@ -66,6 +66,7 @@ def run(module: Call) -> dict[str, Any]:
     compared = plan.to_compare(wanted, observed) if params["state"] == "present" else None
     if compared:
         observed = replace(observed, content=host.cluster.content(compared))
+    observed = replace(observed, ahead=host.cluster.ahead(host.url, host.data_dir) if wanted.replace else 0)
     decided = plan.plan(wanted, observed)
     whole = _whole(changes, decided)
     warnings += host.cluster.alarms()

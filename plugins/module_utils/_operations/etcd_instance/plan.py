@@ -17,6 +17,7 @@ from ..._core.plan import Plan, Refused, Step
 from ..._etcd import quorum
 from ..._etcd.content import DIFFERS, UNKNOWN, Content
 from ..._etcd.model import Member
+from ..._etcd.restore_mark import BUMP
 
 SET_ASIDE = "set_aside"
 REMOVE = "remove"
@@ -59,6 +60,7 @@ class Observed:
         silence: the errors from the endpoints in that case.
         lacks: what is missing to start etcd on this host; empty if nothing is.
         content: the result of comparing the member from to_compare() with the others.
+        ahead: by how many revisions this host's data exceeds the quorum's. Read only for a replacement.
     """
 
     has_data: bool
@@ -68,6 +70,7 @@ class Observed:
     silence: str = ""
     lacks: str = ""
     content: Content = field(default_factory=Content)
+    ahead: int = 0
 
 
 def to_compare(wanted: Wanted, observed: Observed) -> Member | None:
@@ -107,6 +110,15 @@ def plan(wanted: Wanted, observed: Observed) -> Plan:
     if observed.members is None:
         return _without_cluster(wanted, observed)
     member = quorum.find(observed.members, wanted.name, wanted.address)
+    # Half of the bump, because the other members have accepted writes too.
+    if wanted.replace and observed.ahead > BUMP // 2:
+        others = ", ".join(other.name or other.id for other in observed.members if other != member)
+        return _refused(
+            "etcd_split_brain",
+            f"{wanted.name} has data from after a restore or rescue that left out {others}; replacing it would "
+            "discard everything that it has stored since",
+            "follow docs/disaster_recovery.md#split-brain. If its data is from an unrelated cluster, reset the host",
+        )
     if member is None:
         return _outside(wanted, observed)
     if not observed.has_data and member.name:

@@ -15,7 +15,7 @@ from typing import Any
 from ..._core.errors import KubeopsError
 from ..._core.plan import Refused
 from ..._core.runner import Runner
-from ..._etcd import agreement, alarms, quorum
+from ..._etcd import agreement, alarms, ondisk, quorum
 from ..._etcd.content import Content
 from ..._etcd.gateway import NOT_FOUND, Gateway
 from ..._etcd.model import Member
@@ -101,6 +101,13 @@ class Cluster:
         if gateway is None:
             raise KubeopsError("etcd lost quorum during the run", seen=silence)
         return agreement.compare(gateway, member)
+
+    def ahead(self, url: str, data_dir: str) -> int:
+        """Return by how many revisions this host's member, running or not, is ahead of the quorum."""
+        stored = ondisk.observe(data_dir, identify=False).served_revision
+        own = int(self.status(url).get("header", {}).get("revision", stored))
+        gateway = self.answering()[0] if own else None
+        return own - int(gateway.status()["header"]["revision"]) if gateway else 0
 
     def version(self) -> versions.Version | None:
         """Return the cluster version, the minimum for any member; None if no member reports it."""

@@ -11,15 +11,16 @@ from typing import Any
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.paths import ETCD_DATA
 from ....module_utils._etcd.access import METRICS_PORT
-from ..._run.host import Host, unique
+from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import Disruption, DryRun
 from ..._run.output_path import warn_if_lost
 from ..._run.step import Steps, on_demand
+from . import split_brain
 from .etcd import connection, external, hosts, left_out, listed, members, own, own_connection
 from .etcd_rescue_choice import etcd_rescue_choice
 from .etcd_rescue_quorum import etcd_rescue_quorum, unconfirmed
-from .etcd_restore import BUMP, describe_external
+from .etcd_restore import describe_external
 
 
 def refuse_member(host: Host, *, identity: Result) -> dict[str, Any]:
@@ -159,6 +160,7 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
     """
     state = _quorum_state(host, asked, disks)
     if state["quorum"]:
+        split_brain.refuse_separate({name: asked[name] for name in state["answering"]})
         if not unfinished(host, aside, units):
             silent = [name for name in hosts(host) if name not in state["answering"]]
             raise Refusal(
@@ -167,6 +169,7 @@ def refuse_quorum(host: Host, *, asked: PerHost, disks: PerHost, aside: PerHost,
                 "to replace one broken member, add -e node=HOST; to go back to earlier data, run the playbook "
                 "restore_etcd",
             )
+        split_brain.refuse_outsiders(members(host), asked[state["quorum"][0]]["members"], disks)
         return {"lost": [name for name in host.group("etcd") if "status" not in units[name]]}
     # With expired client certificates, all members may be healthy although none can be queried.
     unasked = {name: reason for name, reason in state["unasked"].items() if name not in ignored(host)}
@@ -271,7 +274,8 @@ def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -
             f"again; or discard its data with -e etcd_rescue_ignore={','.join(found['failed'])}. If no data is left, "
             "run the playbook restore_etcd with a snapshot",
         )
-    _refuse_two_histories(host, found, running, salvaged, disks)
+    revisions = {name: _revision(running[name], salvaged[name], disks[name]) for name in hosts(host)}
+    split_brain.refuse_two_histories(found, revisions, ignored(host))
     line = (
         f"{found['host']} has the newest data, at revision {found['revision']}; ignored because they bootstrapped a "
         f"new cluster: {bootstrapped}; not readable: {json.dumps(found['failed']) if found['failed'] else 'none'}"
@@ -279,23 +283,8 @@ def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -
     return {"host": found["host"], "snapshot": found["snapshot"], "line": line}
 
 
-def _refuse_two_histories(host: Host, found: Result, running: PerHost, salvaged: PerHost, disks: PerHost) -> None:
-    """A cluster that was restored onto fewer hosts looks newly bootstrapped, except for its bumped revision."""
-
-    def revision(name: str) -> int:
-        seen = running[name].get("manifest") or salvaged[name].get("manifest") or disks[name].get("data") or {}
-        return int(seen.get("revision", 0))
-
-    if restored := [name for name in found["begun_anew"] if revision(name) > max(found["revision"], BUMP)]:
-        others = [name for name in hosts(host) if name not in restored]
-        raise Refusal(
-            "The hosts have two different histories of the cluster",
-            f"{listed(restored)} continued alone after a restore or rescue, but {found['host']} has the data from "
-            "before; nothing was restored",
-            f"to keep what was written since, run with -e etcd_rescue_ignore={','.join(others)}; to discard it, with "
-            f"-e etcd_rescue_ignore={','.join(unique(ignored(host), restored))}. If the data to keep still changes, "
-            "that run stops the control plane and asks you to run it once more",
-        )
+def _revision(running: Result, salvaged: Result, stored: Result) -> int:
+    return int((running.get("manifest") or salvaged.get("manifest") or stored.get("data") or {}).get("revision", 0))
 
 
 def refuse_older(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost, salvaged: PerHost) -> None:

@@ -26,7 +26,6 @@ from .etcd_newer_snapshots import etcd_newer_snapshots
 # Holds the snapshot and its key during the restore.
 DIRECTORY = f"{paths.STATE}/etcd-restore"
 KEY = f"{DIRECTORY}/decryption"
-BUMP = 1_000_000_000  # revisions that a restore adds by default
 UNFIT = ("expired", "broken")
 
 

@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 
 from ....module_utils._core import paths
 from ....module_utils._etcd import access, sealed
+from ....module_utils._etcd.restore_mark import BUMP
 from ....module_utils._operations.rebuild.probe import MARK
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.live_settings import ETCD_FILES
@@ -19,7 +20,7 @@ from ..._run.host import Host, named, unique
 from ..._run.inputs import Result
 from ..create import control_plane
 from ..etcd import etcd
-from ..etcd.etcd_restore import BUMP, DIRECTORY
+from ..etcd.etcd_restore import DIRECTORY
 from .backup import documents, keys
 
 

@@ -29,7 +29,7 @@ _OTHER_COMPONENTS = tuple(
 _POD_NETWORK = (*_PODS, *_PRESSURE, "proxy.down", "pods.agent", "kubelet.pod_network")
 _TRAFFIC = ("pods.forwarding", "pods.routes", "pods.firewall", "pods.kube_proxy", "pods.services")
 _JOIN = ("join.clock", "join.endpoint", "join.token", "join.ca_hash", "join.certificate_key")
-_STORAGE = ("api.etcd_quorum", "api.etcd_space")
+_STORAGE = ("api.etcd_quorum", "api.etcd_space", "api.etcd_split_brain")
 _OBJECTS = ("objects.control_plane", "objects.discovery")
 _WRITES = (*_STORAGE, *_OBJECTS, "api.webhook", "job.admission", "job.lease")
 _API = (*_WRITES, "api.load_balancer")
@@ -106,7 +106,7 @@ ANY_HOST: Mapping[str, tuple[str, ...]] = {
     "dns.failing": (*_API, *_ADDONS, "job.token"),
     "dns.missing": (*_WRITES, "addons.coredns", "kubelet.controller_manager"),
     "unhealthy.node": _API,
-    "unhealthy.etcd": ("api.etcd_quorum",),
+    "unhealthy.etcd": ("api.etcd_quorum", "api.etcd_split_brain"),
     "unhealthy.control_plane": (*_STORAGE, "objects.discovery"),
     "unhealthy.pod": (*_WRITES, *_ADDONS),
     "unhealthy.service": ("api.load_balancer",),
@@ -137,6 +137,7 @@ SYMPTOMS: Mapping[str, tuple[str, ...]] = {
 # These make components fail whatever their settings are, so drift on such a node is not to blame.
 NOT_FROM_FILES = (
     *_DISK, *_CREDENTIALS, *_OBJECTS, "join.clock", "network.blocked", "etcd.data", "runtime.state", "api.etcd_space",
+    "api.etcd_split_brain",
 )  # fmt: skip
 # What a firewall rule can cause, on its own host and on those that connect to it.
 _BLOCKED = (

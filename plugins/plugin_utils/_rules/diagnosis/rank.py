@@ -45,6 +45,7 @@ RULES: tuple[Callable[[Evidence], Iterator[Cause]], ...] = (
     rules_start.invalid_manifest,
     rules_start.missing_manifest,
     rules_start.missing_image,
+    rules_etcd.split_brain,
     rules_etcd.space,
     rules_etcd.lost_quorum,
     rules_api.unreachable_hosts,

@@ -108,6 +108,22 @@ def fix_for_damage(seen: Evidence, node: Node) -> Fix:
     )
 
 
+def split_brain(seen: Evidence) -> Iterator[Cause]:
+    """A running member lists too few voters, or two running members do not list each other."""
+    lists = [(node, found) for node in seen.control_planes if (found := node.part("etcd").get("members"))]
+    voters = [sum(not member["is_learner"] for member in found) for __, found in lists]
+    names = {node.name: {member["name"] for member in found} for node, found in lists}
+    own = [name for name in names if name in names[name]]
+    strangers = any(one not in names[other] and other not in names[one] for one in own for other in own)
+    if strangers or (voters and min(voters) < quorum(max(voters))):
+        lines = tuple(
+            node.quote(ETCD, "its members are " + ", ".join(one["name"] or one["id"] for one in found))
+            for node, found in lists
+        )
+        fix = Fix("do not delete any data; follow docs/disaster_recovery.md#split-brain", MEMBER_LOG)
+        yield Cause("api.etcd_split_brain", (CLUSTER,), "etcd runs as separate clusters (split brain)", lines, fix)
+
+
 def lost_quorum(seen: Evidence) -> Iterator[Cause]:
     """Too few members respond."""
     if not seen.control_planes or has_quorum(seen):

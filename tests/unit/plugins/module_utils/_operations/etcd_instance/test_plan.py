@@ -305,3 +305,11 @@ def test_initial_flags_of_a_static_pod_are_replaced_and_nothing_else() -> None:
         "    - --initial-cluster-state=existing\n"
         "    - --listen-metrics-urls=http://127.0.0.1:2381\n"
     )
+
+
+@pytest.mark.parametrize(("ahead", "refused"), [(-(10**9), False), (0, False), (500, False), (10**9 - 10**6, True)])
+def test_a_member_that_was_restored_alone_is_not_replaced(ahead: int, refused: bool) -> None:
+    found = replace(observed((*TWO, member(3, healthy=False)), data=True), ahead=ahead)
+    decided = plan.plan(replace(ME, replace=True), found)
+    assert [one.rule for one in decided.refusals] == (["etcd_split_brain"] if refused else [])
+    assert bool(decided.steps) != refused

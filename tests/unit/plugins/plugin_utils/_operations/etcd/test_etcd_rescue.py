@@ -108,7 +108,7 @@ def test_one_member_is_replaced_at_a_time(member: str, others: list[str], messag
     ids=["all run", "a unit", "a static pod", "no start helps"],
 )
 def test_what_a_rescue_has_stopped_and_not_started(hosts: dict[str, dict[str, Any]], unfinished: bool) -> None:
-    hosts["e1"]["asked"] = {"quorum_lost": False, "voters": 1}
+    hosts["e1"]["asked"] = {"quorum_lost": False, "voters": 1, "members": ["e1"]}
     aside, units = (inputs.Registered(hosts, name) for name in ("aside", "units"))
     assert etcd_rescue.unfinished(seen_by(ROLE, hosts), aside, units) is unfinished
     if not unfinished:
@@ -194,3 +194,25 @@ def test_a_rescued_cluster_counts_although_its_disk_is_full() -> None:
     old = {"salvaged": saved, "disks": {"data": {"has_data": True, "revision": 7, "voters": 3}}}
     with refused("two different histories"):
         called(etcd_rescue.choose, seen_by(ROLE, {"cp1": full, "cp2": old}))
+
+
+@pytest.mark.parametrize(
+    ("lists", "message"),
+    [
+        (["cp1", "cp1 cp2 cp3", "cp1 cp2 cp3"], "one on cp1; one on cp2, cp3"),
+        (["cp1 cp4", "cp1 cp2 cp3", "cp1 cp2 cp3", "cp1 cp4"], "one on cp1, cp4; one on cp2, cp3"),
+        (["cp1 cp4", "", "", "cp1 cp4"], "also data on cp2, cp3"),
+        (["cp1 cp2 cp3", "cp3 cp2 cp1", ""], ""),
+    ],
+)
+def test_stopped_components_are_not_started_into_a_split_brain(lists: list[str], message: str) -> None:
+    hosts = {
+        f"cp{number}": {
+            "asked": {"quorum_lost": False, "voters": len(names), "members": names} if names else {},
+            "disks": {"data": {"has_data": True, "voters": 0 if names else 3}},
+            "aside": {"names": ["kube-apiserver"]},
+        }
+        for number, names in enumerate(map(str.split, lists), 1)
+    }
+    with refused(message):
+        assert called(etcd_rescue.refuse_quorum, seen_by(ROLE, hosts)) == {"lost": []}

@@ -147,3 +147,21 @@ def test_a_cgroup_driver_that_was_corrected_is_no_cause(age: int, rules: list[st
     pod = {"node": "cp1", "name": "web", "app": "", "ready": False, "reason": "ContainerCreating", "restarts": 0}
     found = causes({"nodes": {"cp1": {**CP1, "observed": seen}}, "cluster": {"pods": [pod]}})
     assert [cause.rule for cause in found if cause.rule == "start.cgroup_driver"] == rules
+
+
+@pytest.mark.parametrize(
+    ("lists", "split"),
+    [
+        (["cp1", "cp1 cp2 cp3", "cp1 cp2 cp3"], True),
+        (["cp1 cp4", "cp1 cp2 cp3", "cp1 cp2 cp3", "cp1 cp4"], True),
+        (["cp1 cp2", "cp1 cp2", "cp1 cp2 cp3"], False),  # cp3 has missed its removal
+        (["e1 e2 e3", "e1 e2 e3"], False),
+    ],
+)
+def test_a_split_brain_is_named_first(lists: list[str], split: bool) -> None:
+    def node(names: str) -> dict[str, Any]:
+        members = [{"id": name, "name": name, "works": True, "is_learner": False} for name in names.split()]
+        return {**CP1, "observed": {**MEMBER, "etcd": {"members": members}}}
+
+    found = causes({"nodes": {f"cp{number}": node(names) for number, names in enumerate(lists, 1)}})
+    assert [cause.rule for cause in found][:1] == (["api.etcd_split_brain"] if split else [])
