@@ -22,7 +22,8 @@ class Leaving:
     """A host to remove.
 
     host: its inventory name. node: its Node name. answers: whether it is reachable. authority: hash of the cluster CA
-    on the host; empty if it has none. dirty: whether a reset would remove anything.
+    on the host; empty if it has none. dirty: whether a reset would remove anything. serving: whether its API
+    server is ready and its kubelet is healthy.
     """
 
     host: str
@@ -31,6 +32,7 @@ class Leaving:
     answers: bool = True
     authority: str = ""
     dirty: bool = True
+    serving: bool = False
 
 
 @dataclass(frozen=True)
@@ -78,6 +80,7 @@ def plan(leaving: Sequence[Leaving], cluster: Cluster, single: bool = False) -> 
     """
     for one in leaving:
         _refuse_other_cluster(one, cluster)
+        _refuse_split_brain(one, cluster)
         _refuse_endpoint(one, cluster)
     turns = sorted((_turn(one, cluster) for one in leaving), key=lambda turn: (bool(turn.member), turn.works))
     _refuse_lost_quorum(turns, cluster.members)
@@ -144,6 +147,17 @@ def _refuse_other_cluster(one: Leaving, cluster: Cluster) -> None:
             f"its cluster CA has the hash {one.authority[:12]}, but this cluster's CA has {cluster.authority[:12]}",
             f"correct the address of {one.host} in the inventory, or use the inventory of its own cluster",
             rule="remove.other_cluster",
+        )
+
+
+def _refuse_split_brain(one: Leaving, cluster: Cluster) -> None:
+    """A ready API server has an etcd with a quorum, to which a healthy kubelet reports."""
+    if one.serving and cluster.members and not (_turn(one, cluster).works or cluster.nodes.get(one.node)):
+        raise Refusal(
+            f"{one.host} seems to run a separate etcd cluster (split brain), whose data would be deleted",
+            "its API server is ready, but the other nodes see neither a healthy etcd member nor a Ready Node there",
+            "follow docs/disaster_recovery.md#split-brain. To remove it anyway, stop its kubelet and run again",
+            rule="remove.split_brain",
         )
 
 

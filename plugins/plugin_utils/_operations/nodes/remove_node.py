@@ -202,6 +202,7 @@ def _leaving(host: Host, node: Mapping[str, Any], reset: Result) -> removal.Leav
         answers=bool(facts),
         authority=_authority(facts),
         dirty=not reset or bool(reset.get("plan")),
+        serving=_kubelet_works(facts) and bool(facts["kubernetes"].get("api_ready")),
     )
 
 

@@ -119,3 +119,12 @@ def test_an_api_server_is_started_again_only_where_it_can_work() -> None:
     assert plan(leaving("1"), cluster(4, "1", external=True))[0].restartable
     assert not plan(leaving("1", "1"), stacked)[0].restartable
     assert not plan(leaving("1"), replace(stacked, members=stacked.members[1:]))[0].restartable
+
+
+def test_a_node_that_serves_another_etcd_is_kept() -> None:
+    serving = [Leaving("1", "1", serving=True)]
+    with pytest.raises(Refusal, match="split brain"):
+        plan(serving, cluster(3, down="1"))
+    uses_other_members = replace(cluster(3, down="1"), nodes=cluster(3).nodes)
+    for found in (cluster(3), cluster(3, down="1", external=True), uses_other_members):
+        assert [turn.host for turn in plan(serving, found)] == ["1"]
