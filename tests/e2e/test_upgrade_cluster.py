@@ -18,6 +18,7 @@ from pathlib import Path
 
 import pytest
 
+from . import repairs
 from .background import in_background
 from .cluster import BUNDLE, FIVE_NODES, FULL_ONLY, REPO, Cluster, PlaybookRun, Probe
 from .conftest import bundle_versions, own_lab
@@ -231,12 +232,25 @@ def assert_never_away(*workloads: Replicas) -> None:
         assert seen.looks > 10 and seen.least >= 1, f"{seen.least} replicas of {seen.name} in {seen.looks} looks"
 
 
+def preload_workers(cluster: Cluster, log: Path) -> None:
+    """In the lab, workers share their disk with all etcd members, which stall while the workers unpack images."""
+    for version in bundle_versions()[bundle_versions().index(start_version()) + 1 :]:
+        options = (
+            f"bundle={BUNDLE} kubernetes_version={version} bin_dir={RELEASES}/v{version} kinds=binary,image "
+            "control_plane=false allow_version_change=true"
+        )
+        line = f"ansible workers -i {cluster.inventory} -m kubeops.cluster.bundle_install -a '{options}'"
+        repairs.pasted(cluster, line, log)
+    os.sync()
+
+
 @FULL_ONLY
 def test_one_command_to_the_newest(old: Cluster, tmp_path: Path) -> None:
     """The whole upgrade path, with a 10 Hz client on the endpoint and a workload that keeps its last replica.
 
     If the bundle has a container runtime, nodes get that too while they are drained.
     """
+    preload_workers(old, tmp_path / "preload.log")
     runtime = old.bundled_runtime()
     host, port = str(old.inventory_vars()["kubeops_endpoint"]).rsplit(":", 1)
     probe, replicas, unguarded = Probe(host, int(port), of=old, writes=True), Replicas(old), Replicas(old, "unguarded")
