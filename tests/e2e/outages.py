@@ -102,6 +102,8 @@ def with_etcd_stopped(cluster: Cluster, node: str, script: str) -> None:
     until(cluster, node, "! pgrep -x etcd")
     cluster.sh(node, f"set -e; {script}")
     back(cluster, node, "etcd")
+    # The kubelet may first try several times to delete the mirror pod, through an API server that has no etcd.
+    until(cluster, node, "pgrep -x etcd", 240)
 
 
 @outage("start.disk", names=f"{DATA}/dump.sql", before_undo=("cp3", f"mount -o remount,size=2g {DATA}"))
