@@ -60,6 +60,8 @@ bugfixes:
   - rescue_etcd - the disk of a stopped member that an earlier rescue left out no longer replaces the newer data.
   - rescue_etcd - no longer replaces a member that was rescued alone if the others return and regain their old quorum.
     With stacked etcd, diagnose_cluster reports this split brain, and remove_node refuses the serving node.
+  - backup_etcd, etcd_snapshot - save the restored cluster if members that a restore left out have returned. Backups
+    had their old data. Run backup_etcd with etcd_backup_timer=present to update the timers.
   - restore_etcd - refuses if members outside the inventory keep a quorum. They continued as a second cluster.
   - create_cluster - refuses to create a new cluster if all control plane hosts are empty and workers are still joined.
   - drill_restore - no longer rejects a good backup if the cluster pins an older etcd or has an IPv6 service subnet, and

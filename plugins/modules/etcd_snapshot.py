@@ -18,6 +18,7 @@ description:
   - Checks etcd's trailing SHA-256, and then the database's pages. Only a snapshot that passes gets its final name. A
     manifest is written next to it.
   - Also works, with a warning, if quorum is lost. The member with the highest raft index is then used.
+  - Skips, with a warning, endpoints that a restore has left out, even if they have their old quorum.
   - If the gateway is disabled (C(--enable-grpc-gateway=false)), members and their health are read with C(etcdctl).
 extends_documentation_fragment:
   - kubeops.cluster.attributes.reads
@@ -285,6 +286,11 @@ leader:
   description: Name of the leader; empty without quorum.
   returned: state is taken
   type: str
+revision:
+  description: The member's revision when it was chosen.
+  returned: state is taken
+  type: int
+  version_added: 1.2.0
 quorum_lost:
   description: Whether etcd had no quorum.
   returned: state is taken
@@ -515,17 +521,18 @@ def taken(module: AnsibleModule) -> dict[str, Any]:
 
 
 def _chosen(chosen: Choice) -> dict[str, Any]:
-    member = chosen.status.member
+    member, warnings = chosen.status.member, chosen.split_brain
+    if chosen.quorum_lost:
+        warnings.append("etcd has lost quorum; a new snapshot may lack writes that its member did not receive")
     return {
         "changed": True,
         "member": {"id": member.id, "name": member.name, "reason": chosen.reason},
         "leader": chosen.leader,
+        "revision": chosen.status.revision,
         "quorum_lost": chosen.quorum_lost,
         "voters": chosen.voters,
         "members": list(chosen.members),
-        "warnings": ["etcd has lost quorum; a new snapshot may lack writes that its member did not receive"]
-        if chosen.quorum_lost
-        else [],
+        "warnings": warnings,
     }
 
 

@@ -512,6 +512,7 @@ def test_hosts_that_leave_the_inventory_and_return(stacked: Cluster, tmp_path: P
     assert "etcd_split_brain" in run.refusals and not run.changed_hosts, run.tail()
     causes = diagnosed(stacked, tmp_path, None)
     removal = stacked.run("--check", playbook="remove_node", extra={"kubeops_confirm": "kubernetes", "node": "cp1"})
+    backup = stacked.run(playbook="backup_etcd")
     stop = f"ansible cp2,cp3 -i {stacked.inventory} -b -m kubeops.cluster.static_pods -a 'state=stopped names=etcd'"
     repairs.pasted(stacked, stop, tmp_path / "stop.log")
 
@@ -525,6 +526,8 @@ def test_hosts_that_leave_the_inventory_and_return(stacked: Cluster, tmp_path: P
     stacked.assert_healthy([*CONTROL_PLANES, "w1"])
     assert causes[0]["rule"] == "api.etcd_split_brain", causes
     assert "remove.split_brain" in removal.refusals, removal.tail()
+    for text in ("from cp1 (the only member)", "is not part of the restored cluster"):
+        assert backup.rc == 0 and text in " ".join(backup.output.split()), backup.tail()
 
 
 def test_a_stopped_host_that_is_no_member_is_replaced_and_not_started(stacked: Cluster, tmp_path: Path) -> None:

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
@@ -15,6 +15,7 @@ from .._core.errors import Refusal
 from . import alarms
 from .model import Member
 from .quorum import quorum, voter_count
+from .restore_mark import RESTORE_LEAD
 
 
 @dataclass(frozen=True)
@@ -59,6 +60,7 @@ class Choice:
 
     leader: the leader's name; empty without quorum.
     members: names of all listed members.
+    outdated: endpoints that were skipped, because they lack the data of the last restore.
     """
 
     status: Status
@@ -67,6 +69,24 @@ class Choice:
     voters: int = 1
     leader: str = ""
     members: tuple[str, ...] = ()
+    outdated: tuple[str, ...] = ()
+
+    @property
+    def split_brain(self) -> list[str]:
+        """A warning for each outdated endpoint."""
+        return [
+            f"etcd at {url} is not part of the restored cluster, and its data is not saved; follow "
+            "docs/disaster_recovery.md#split-brain"
+            for url in self.outdated
+        ]
+
+
+def least_current(revisions: Iterable[int]) -> int:
+    """Return the revision below which a member has missed a restore; 0 if there was none.
+
+    revisions: of the members that have a leader. The others may be from an abandoned restore.
+    """
+    return max(0, max(revisions, default=0) - RESTORE_LEAD)
 
 
 def is_of(member: Member, answer: Mapping[str, Any]) -> bool:

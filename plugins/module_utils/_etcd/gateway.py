@@ -13,7 +13,7 @@ import re
 from binascii import a2b_base64, b2a_base64
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -22,7 +22,7 @@ from .._core.errors import KubeopsError, LastingError
 from .._kube import static_pod
 from . import quorum, tls
 from .access import LOCAL, LOCAL_IPV6
-from .choice import Status, is_of, status_from_json, with_health
+from .choice import Status, is_of, least_current, status_from_json, with_health
 from .model import Member, member_from_json
 
 TIMEOUT_SECONDS = 5.0
@@ -321,19 +321,43 @@ class Gateway:
         return answer
 
 
-def first_answer(gateways: Sequence[Gateway]) -> tuple[Gateway, list[Member]]:
-    """Return the first responding endpoint and its member list; raises KubeopsError if none responds.
+Answer = tuple[Gateway, list[Member]]
 
-    Skips an endpoint that lists too few members to belong to the cluster that another lists, see quorum.outnumbered.
-    """
+
+def first_answer(gateways: Sequence[Gateway]) -> Answer:
+    """Return the first responding endpoint and its member list; raises KubeopsError if none responds."""
+    return _first_complete(_member_lists(gateways))
+
+
+def current_answer(gateways: Sequence[Gateway]) -> tuple[Gateway, list[Member], tuple[str, ...]]:
+    """Like first_answer, but skips the endpoints that a restore has left out, and also returns their URLs."""
+    answers, statuses = _member_lists(gateways), []
+    ids = {gateway.url: frozenset(member.id for member in members) for gateway, members in answers}
+    if len(set(ids.values())) > 1:  # a restore changes the member IDs
+        for gateway, members in answers:
+            with suppress(KubeopsError):
+                answer = gateway.status()
+                statuses += [status_from_json(member, answer) for member in members if is_of(member, answer)]
+    least = least_current(status.revision for status in statuses if status.leader)
+    current = {status.member.id for status in statuses if status.revision >= least}
+    outdated = tuple(url for url in ids if least and not ids[url] & current)
+    return (*_first_complete([one for one in answers if one[0].url not in outdated]), outdated)
+
+
+def _first_complete(answers: Sequence[Answer]) -> Answer:
+    """Skip endpoints that list too few members to belong to the cluster that another lists, see quorum.outnumbered."""
+    known = max(quorum.voter_count(members) for __, members in answers)
+    return next(answer for answer in answers if not quorum.outnumbered(answer[1], known))
+
+
+def _member_lists(gateways: Sequence[Gateway]) -> list[Answer]:
+    """Return each responding endpoint with its member list; raises KubeopsError if none responds."""
     with ThreadPoolExecutor(max_workers=max(1, len(gateways))) as pool:
         replies = list(pool.map(_members_or_error, gateways))
     errors = [reply for reply in replies if isinstance(reply, KubeopsError)]
     answers = [(gateway, reply) for gateway, reply in zip(gateways, replies) if not isinstance(reply, KubeopsError)]
-    known = max((quorum.voter_count(members) for __, members in answers), default=0)
-    for gateway, members in answers:
-        if not quorum.outnumbered(members, known):
-            return gateway, members
+    if any(quorum.voter_count(members) for __, members in answers):
+        return answers
     raise KubeopsError(
         "no etcd endpoint responded",
         seen=" ".join(str(error) for error in errors),

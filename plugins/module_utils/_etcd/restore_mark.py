@@ -16,6 +16,8 @@ from .._core import files
 
 MARK = "restored.json"
 BUMP = 1_000_000_000  # revisions that a restore adds by default
+# A lead of more revisions comes from a restore. Less than the bump, because the other members may accept writes too.
+RESTORE_LEAD = BUMP // 2
 
 
 def untouched(data_dir: str) -> dict[str, Any]:

@@ -19,7 +19,7 @@ from .._kube import static_pod
 from . import backup_age, choice, envelope, identity, retention, sealed, snapshot, stored_snapshot, temporary_etcd
 from .bolt import Contents
 from .etcdctl import Etcdctl
-from .gateway import Gateway, first_answer
+from .gateway import Gateway, current_answer, first_answer
 from .packing import Packer, Packing
 from .programs import Source
 from .prove import prove
@@ -96,10 +96,10 @@ def by_etcdctl(gateways: Sequence[Gateway], source: Source) -> Iterator[Sequence
 
 
 def choose(gateways: Sequence[Gateway], member: str) -> tuple[Gateway, choice.Choice]:
-    """Get the member list from the first responding endpoint, and choose a member."""
-    gateway, members = first_answer(gateways)
+    """Get the member list from the first responding endpoint that has missed no restore, and choose a member."""
+    gateway, members, outdated = current_answer(gateways)
     chosen = choice.choose(members, gateway.statuses(members), member)
-    return gateway.of(chosen.status.member), chosen
+    return gateway.of(chosen.status.member), replace(chosen, outdated=outdated)
 
 
 @contextmanager

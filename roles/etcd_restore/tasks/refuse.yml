@@ -114,10 +114,13 @@
 
 - name: Ask whether etcd has a quorum
   kubeops.cluster.etcd_snapshot:
-    endpoints: "{{ __etcd_restore_question.endpoints }}"
+    endpoints: "{{ __etcd_restore_endpoints }}"
     ca_file: "{{ __etcd_restore_question.ca_file }}"
     cert_file: "{{ __etcd_restore_question.cert_file }}"
     key_file: "{{ __etcd_restore_question.key_file }}"
+  loop: "{{ __etcd_restore_question.groups }}"
+  loop_control:
+    loop_var: __etcd_restore_endpoints
   when: __etcd_restore.stacked or __etcd_restore.unit
   register: __etcd_restore_asked
   check_mode: true

@@ -8,14 +8,17 @@ import os
 import subprocess
 import sys
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import restore, snapshot, snapshot_store
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.packing import Packer
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.programs import Source
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import unattended
 
 from tests import ansible_module
 from tests.embedded_etcd import EtcdCluster, binaries
@@ -103,6 +106,28 @@ def test_three_members_from_one_snapshot(
     assert revisions(wanted["data_dir"]) == (seen + BUMP, 0)
     started_since = ansible_module.run("etcd_restore", options(taken, cluster), check=True)
     assert started_since["changed"], "data that etcd has worked on is not the snapshot's any more"
+
+
+@pytest.mark.usefixtures("bump")
+@pytest.mark.parametrize(("size", "running"), [(1, 3), (1, 2), (2, 3)])
+def test_backups_skip_members_that_a_restore_left_out(taken, make_cluster, tmp_path, size, running):
+    """They keep running, because etcd serves no client after a start without quorum."""
+    cluster = make_cluster(3)
+    for member in (*cluster.members[:size], *cluster.members[running:]):
+        member.kill()
+    peers = dict(list(cluster.peers().items())[:size])
+    for number in range(size):
+        wanted = options(taken, cluster, number, initial_cluster=peers, bump_revision=10**9, cluster_token="new")
+        assert ansible_module.run("etcd_restore", wanted)["changed"]
+    replace(cluster, members=cluster.members[:size]).start()
+    gateways = [cluster.gateway(number) for number in (2, 1, 0)]
+    where = {"endpoints": [one.url for one in gateways], "directory": str(tmp_path), **cluster.authority.options()}
+    saved = ansible_module.run("etcd_snapshot", {**where, "prove": False})
+    assert saved["manifest"]["revision"] == saved["revision"] > 10**9 and not saved["quorum_lost"], saved
+    with pytest.raises(Refusal, match="has left out m3"):
+        unattended.choose(gateways, "m3")
+    __, chosen = unattended.choose(gateways, "a host without a member")
+    assert set(chosen.outdated) == {member.url for member in cluster.members[size:running]}
 
 
 def test_refused_before_anything_is_stopped(taken: str, tmp_path: Path) -> None:

@@ -71,9 +71,8 @@ def run(settings: Mapping[str, Any], completion: snapshot_store.Completion | Non
     if failed or stayed:
         raise KubeopsError(" ".join(dict.fromkeys(str(error) for error in (*failed, *stayed))))
     postdated = snapshot_store.dated(settings["directory"], settings["cluster_name"])[1]
-    return "\n".join(
-        [status.line(path, manifest, shipped), *(snapshot_store.warning(entry.path) for entry in postdated)]
-    )
+    warnings = [*chosen[1].split_brain, *(snapshot_store.warning(entry.path) for entry in postdated)]
+    return "\n".join([status.line(path, manifest, shipped), *warnings])
 
 
 @contextmanager
@@ -108,6 +107,14 @@ def choose(gateways: Sequence[Gateway], own: str) -> tuple[Gateway, choice.Choic
     respond, the best other member is chosen. Without quorum, every host uses its own member.
     """
     best = snapshot_store.choose(gateways, "")
+    former = (member.name for gateway in gateways if gateway.url in best[1].outdated for member in gateway.members())
+    if own not in best[1].members and own in former:
+        raise Refusal(
+            f"a restore or rescue has left out {own}, so this host's data and keys may be outdated",
+            f"the members of the restored cluster are {', '.join(best[1].members)}",
+            "follow docs/disaster_recovery.md#split-brain",
+            rule="etcd_split_brain",
+        )
     try:
         mine = snapshot_store.choose(gateways, own)
     except Refusal:

@@ -17,7 +17,7 @@ from ..._core.plan import Plan, Refused, Step
 from ..._etcd import quorum
 from ..._etcd.content import DIFFERS, UNKNOWN, Content
 from ..._etcd.model import Member
-from ..._etcd.restore_mark import BUMP
+from ..._etcd.restore_mark import RESTORE_LEAD
 
 SET_ASIDE = "set_aside"
 REMOVE = "remove"
@@ -110,8 +110,7 @@ def plan(wanted: Wanted, observed: Observed) -> Plan:
     if observed.members is None:
         return _without_cluster(wanted, observed)
     member = quorum.find(observed.members, wanted.name, wanted.address)
-    # Half of the bump, because the other members have accepted writes too.
-    if wanted.replace and observed.ahead > BUMP // 2:
+    if wanted.replace and observed.ahead > RESTORE_LEAD:
         others = ", ".join(other.name or other.id for other in observed.members if other != member)
         return _refused(
             "etcd_split_brain",

@@ -15,7 +15,7 @@ from ..._core import clock, files
 from ..._core.errors import KubeopsError
 from ..._core.runner import Programs, Runner
 from ..._etcd import access, sealed
-from ..._etcd.gateway import Gateway, first_answer
+from ..._etcd.gateway import Gateway, current_answer
 from ..._etcd.ship import unattended, unit
 from ..._kube import static_pod
 from ..._kube.api import API_SERVER_MANIFEST
@@ -46,7 +46,7 @@ def _store(runner: Runner, *, watch: bool) -> None:
     while True:
         found = keys.collect()
         for kind, own in found.items():
-            keys.publish(first_answer(_gateways(kind))[0], kind, own, runner, unit.RECIPIENTS)
+            keys.publish(current_answer(_gateways(kind))[0], kind, own, runner, unit.RECIPIENTS)
         if not watch:
             return
         deadline = clock.monotonic() + REFRESH_SECONDS

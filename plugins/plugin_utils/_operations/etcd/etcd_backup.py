@@ -169,10 +169,12 @@ def refuse(host: Host) -> None:
 def taker(host: Host, *, asked: PerHost, installed: PerHost) -> dict[str, Any]:
     """Choose the host that takes the snapshot, from the first response that saw a quorum, if any.
 
-    A partitioned member sees no quorum, and has outdated data.
+    A partitioned member sees no quorum, and has outdated data. Members that a restore has left out may have a quorum.
     """
     asked = {name: asked[name] for name in host["ansible_play_hosts"]}
-    found = etcd_rescue_quorum([{"host": name, "asked": answer} for name, answer in asked.items()])
+    least = choice.least_current(one.get("revision", 0) for one in asked.values() if one.get("quorum_lost") is False)
+    current = [name for name, answer in asked.items() if answer.get("revision", 0) >= least]
+    found = etcd_rescue_quorum([{"host": name, "asked": asked[name]} for name in current])
     answering = found["quorum"] or found["answering"]
     if not answering:
         replies = {name: answer.get("msg", "no reason") for name, answer in asked.items()}

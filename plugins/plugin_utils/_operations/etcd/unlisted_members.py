@@ -32,18 +32,23 @@ def endpoints(values: Mapping[bytes, bytes]) -> list[str]:
 
 
 def question(host: Host, *, path: str) -> dict[str, Any]:
-    """Options of etcd_snapshot. An unrelated machine at a former address has no certificate from etcd's CA."""
+    """Options of etcd_snapshot. An unrelated machine at a former address has no certificate from etcd's CA.
+
+    groups: lists of endpoints. Each is asked separately, because they may already be separate clusters.
+    """
     options, former = connection(host), []
     if not host.yes("etcd_restore_other_cluster"):
         with suppress(KubeopsError, ValueError, IndexError):  # a damaged Node object
             former = endpoints(read_values(path, host["etcd_restore_decryption_file"]))
-    return {**options, "endpoints": unique(options["endpoints"], former)}
+    unlisted = [url for url in unique(former) if url not in options["endpoints"]]
+    return {**options, "groups": [group for group in (options["endpoints"], unlisted) if group]}
 
 
 def refuse(host: Host, *, asked: PerHost) -> None:
     """If etcd has a quorum and these members are a majority, some of them are running."""
     here = [member["name"] for member in members(host)]
-    for view in (asked[name] for name in hosts(host) if asked[name].get("quorum_lost") is False):
+    views = [view for name in hosts(host) for view in asked[name].get("results", ())]
+    for view in (view for view in views if view.get("quorum_lost") is False):
         others = sorted(name for name in view["members"] if name not in here)
         learners = max(0, len(view["members"]) - view["voters"])
         if len(others) - learners >= quorum(view["voters"]):

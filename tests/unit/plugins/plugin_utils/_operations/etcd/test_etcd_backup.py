@@ -65,6 +65,16 @@ def test_an_etcd_of_others_is_asked_with_the_client_of_the_api_servers(on_nodes:
     assert (asked["endpoints"], asked["ca_file"]) == (["https://e:2379"], ca_file)
 
 
+@pytest.mark.parametrize(
+    ("revision", "lost", "chosen"), [(10**9, False, "cp2"), (10**9, True, "cp1"), (99, False, "cp1")]
+)
+def test_a_restored_quorum_comes_before_a_larger_one(revision, lost, chosen):
+    old = {"member": {"name": "cp1"}, "leader": "cp3", "quorum_lost": False, "voters": 5, "revision": 50}
+    new = {"member": {"name": "cp2"}, "leader": "", "quorum_lost": lost, "voters": 2, "revision": revision}
+    here = seen_by(ROLE, {"cp1": {}, "cp2": {}})
+    assert etcd_backup.taker(here, asked={"cp1": old, "cp2": new}, installed=NO_RESULTS)["host"] == chosen
+
+
 def test_without_an_answer_every_reason_is_told() -> None:
     asked = {"cp1": {"msg": "no certificate"}, "cp2": {}}
     with pytest.raises(KubeopsError, match='"cp1": "no certificate", "cp2": "no reason"'):

@@ -28,7 +28,7 @@ def test_only_a_working_majority_is_refused(listed, voters, lost, message):
     view = {"msg": "down"} if lost is None else {"quorum_lost": lost, "voters": voters, "members": names[:voters]}
     here = seen_by("etcd_restore", {name: {} for name in names[:listed]})
     with refused(message):
-        unlisted_members.refuse(here, asked=defaultdict(dict, cp1=view))
+        unlisted_members.refuse(here, asked=defaultdict(dict, cp1={"results": [{"msg": "down"}, view]}))
 
 
 @pytest.mark.parametrize(
@@ -47,4 +47,4 @@ def test_endpoints(monkeypatch, configuration, url):
 def test_a_learner_is_no_majority():
     view = {"quorum_lost": False, "voters": 1, "members": ["cp1", "cp2"]}
     with refused(""):
-        unlisted_members.refuse(seen_by("etcd_restore", {"cp1": {}}), asked={"cp1": view})
+        unlisted_members.refuse(seen_by("etcd_restore", {"cp1": {}}), asked={"cp1": {"results": [view]}})
