@@ -28,7 +28,7 @@ _POD = re.compile(rf"^({'|'.join(NAMESPACES)})_(?P<pod>[^_]+)_")
 def collect(now: float) -> dict[str, dict[str, Any]]:
     """By container name: pod, running (None if the runtime is down), attempt and log.
 
-    A running container also has crash: the line with which its previous attempt exited, if there is one.
+    A running container also has crash: the line with which it or its previous attempt exited, if there is one.
     """
     listed = _listed()
     found = {name: {**entry, "log": []} for name, entry in (listed or {}).items()}
@@ -38,12 +38,18 @@ def collect(now: float) -> dict[str, dict[str, Any]]:
         )
         if entry["running"]:
             entry["log"] = logs.errors(_lines(path, now, cri.log_tail), LOG_LINES)
-            previous = _lines(path.with_name(f"{entry['attempt'] - 1}.log"), now, _crash_tail)
-            reason = logs.exit_reason([line["text"] for line in previous])
-            entry["crash"] = [line for line in previous if line["text"] == reason][-1:]
+            # It may have exited since the containers were listed.
+            previous, own = (_crash(path.with_name(f"{entry['attempt'] - back}.log"), now) for back in (1, 0))
+            entry["crash"] = own or previous
         else:
             entry["log"] = logs.ending(_last_exit(path, now), LOG_LINES)
     return found
+
+
+def _crash(path: Path, now: float) -> list[dict[str, Any]]:
+    lines = _lines(path, now, _crash_tail)
+    reason = logs.exit_reason([line["text"] for line in lines])
+    return [line for line in lines if line["text"] == reason][-1:]
 
 
 def _last_exit(path: Path, now: float) -> list[dict[str, Any]]:

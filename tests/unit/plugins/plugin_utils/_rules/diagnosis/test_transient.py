@@ -57,3 +57,15 @@ def test_the_log_of_a_removed_etcd_member_keeps_its_reason(tmp_path, monkeypatch
         node = Node("cp3", "cp3", observed={"containers": containers.collect(0)})
         assert "permanently removed" in rules_etcd.damage_line(node)
         (directory / "8.log").touch()
+
+
+@pytest.mark.parametrize("attempt", [7, 8])
+@pytest.mark.parametrize("error", ["connection refused", ""])
+def test_a_crash_counts_while_the_runtime_lists_the_container_as_running(tmp_path, monkeypatch, attempt, error):
+    directory = tmp_path / "kube-system_etcd-cp3_1" / "etcd"
+    directory.mkdir(parents=True)
+    (directory / "7.log").write_text((FIXTURES / "etcd-3.5.16-removed.txt").read_text())
+    monkeypatch.setattr(containers, "LOGS", str(tmp_path))
+    monkeypatch.setattr(containers, "_listed", lambda: {"etcd": {"running": True, "attempt": attempt}})
+    node = Node("cp3", "cp3", observed={"containers": containers.collect(0), "etcd": {"error": error}})
+    assert ("permanently removed" in rules_etcd.damage_line(node)) is bool(error)
