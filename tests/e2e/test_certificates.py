@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Certificates that kubeadm is configured to let expire within minutes: reported, renewed and recovered.
+"""Certificates that kubeadm is configured to let expire soon: reported, renewed and recovered.
 
 A client request fails if it is refused or reset, gets a status other than 200, or takes longer than five seconds. Each
 request opens a new connection through the virtual address.
@@ -19,24 +19,34 @@ import pytest
 
 from .cluster import FULL_ONLY, Cluster, PlaybookRun, Probe
 from .conftest import own_lab
+from .faults import KUBECTL
+from .outages import until
 
 CONTROL_PLANES = ("cp1", "cp2", "cp3")
 NODES = (*CONTROL_PLANES, "w1")
 LAYOUT = "cp1:control_plane,cp2:control_plane,cp3:control_plane,w1:workers"
-# Of the certificates that the tests renew.
-LONGEST_LIFETIME = timedelta(minutes=31)
-# Long enough to create and check the cluster, short enough to wait for.
-SHORT = {
-    "kubeops_kubeadm_extra": {"ClusterConfiguration": {"certificateValidityPeriod": "30m0s"}},
-    "kubeops_cluster_signing_duration": "30m",
-    "kubeops_kubelet_serving_certificates": True,
-}
+# Long enough to create or recover the cluster, short enough to wait for.
+LIFETIME_MINUTES = 10
+
+
+def valid_for(minutes: int) -> dict[str, Any]:
+    return {
+        "kubeops_kubeadm_extra": {"ClusterConfiguration": {"certificateValidityPeriod": f"{minutes}m0s"}},
+        "kubeops_cluster_signing_duration": f"{minutes}m",
+        "kubeops_kubelet_serving_certificates": True,
+    }
 
 
 @pytest.fixture(scope="module")
 def short(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
-    """A cluster whose certificates are valid for half an hour."""
-    return make_cluster(own_lab("cert"), version, LAYOUT).created(**SHORT)
+    """A cluster whose certificates are valid for three hours, which outlasts the tests on a slow machine."""
+    return make_cluster(own_lab("cert"), version, LAYOUT).created(**valid_for(180))
+
+
+@pytest.fixture
+def expiring(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cluster:
+    """It replaces the other cluster, so its test comes last."""
+    return make_cluster(own_lab("cert"), version, LAYOUT).created(**valid_for(LIFETIME_MINUTES))
 
 
 def check(
@@ -69,7 +79,6 @@ def renew(cluster: Cluster, *options: str, **variables: object) -> tuple[Playboo
 
 @FULL_ONLY
 def test_a_silent_kubelet_keeps_no_other_from_its_certificate(short: Cluster) -> None:
-    """It comes first, before the kubelets begin to rotate their certificates."""
     serving = "/var/lib/kubelet/pki/kubelet-server-current.pem"
     short.sh("cp2", "systemctl stop kubelet")
     try:
@@ -102,11 +111,11 @@ def test_a_kubelet_that_restarts_while_its_request_is_pending(short: Cluster) ->
 
 @FULL_ONLY
 def test_an_expiry_that_comes_near_is_reported_and_renewed(short: Cluster, tmp_path: Path) -> None:
-    run, rows = check(short, tmp_path, check_certificates_warning="30m", check_certificates_critical="1m")
+    run, rows = check(short, tmp_path, check_certificates_warning="3h", check_certificates_critical="1m")
     assert run.rc != 0, run.tail()
     near = {(host, name) for host, name, reason in reasons(rows) if reason == "expires_soon"}
     assert {(node, name) for node in CONTROL_PLANES for name in ("apiserver", "etcd-peer", "scheduler.conf")} <= near
-    run, probe = renew(short, renew_certificates_before="30m", renew_certificates_valid_for="31m")
+    run, probe = renew(short, renew_certificates_before="3h", renew_certificates_valid_for="4h")
     assert run.rc == 0, run.tail()
     assert set(run.changed_hosts) == set(CONTROL_PLANES)
     assert not probe.failures, probe.failures
@@ -230,7 +239,7 @@ def test_a_missing_manifest_and_a_missing_certificate(short: Cluster, tmp_path: 
     short.sh("cp3", "mv /root/front-proxy-client.crt /etc/kubernetes/pki/")
 
     short.sh("cp3", "mv /etc/kubernetes/pki/front-proxy-client.key /root/")
-    soon = {"renew_certificates_before": "1m", "renew_certificates_valid_for": "25m"}
+    soon = {"renew_certificates_before": "1m", "renew_certificates_valid_for": "3h"}
     run = short.run("--limit", "cp3", playbook="renew_certificates", extra=soon)
     assert (run.rc, set(run.changed_hosts)) == (0, {"cp3"}), run.tail()
     assert "front-proxy-client" not in {name for __, name, __ in reasons(check(short, tmp_path, "--limit", "cp3")[1])}
@@ -309,8 +318,7 @@ kubectl --kubeconfig /etc/kubernetes/kubelet.conf create -f /tmp/foreign.yaml
 def test_a_kubelet_that_did_not_rotate_is_repaired(short: Cluster) -> None:
     short.sh("w1", "systemctl stop kubelet; rm /var/lib/kubelet/pki/kubelet-client-*; systemctl start kubelet")
     started = time.monotonic()
-    # Short too, since the last test waits until it is over.
-    run = short.run("--limit", "w1", playbook="recover_certificates", extra={"kubelet_client_valid_for": "20m"})
+    run = short.run("--limit", "w1", playbook="recover_certificates", extra={"kubelet_client_valid_for": "3h"})
     print(f"kubelet repaired in {time.monotonic() - started:.0f} s")
     assert run.rc == 0, run.tail()
     short.assert_healthy(NODES)
@@ -325,35 +333,36 @@ def content(cluster: Cluster) -> dict[str, list[str]]:
 
 
 @FULL_ONLY
-def test_everything_expired_on_every_node(short: Cluster, tmp_path: Path) -> None:
+def test_everything_expired_on_every_node(expiring: Cluster, tmp_path: Path) -> None:
     """Powered off until all is over, workers' kubelets included; kubelets do not even start then."""
-    short.kubectl("cp1", "create configmap kept --from-literal=a=b")
-    before = content(short)
+    expiring.kubectl("cp1", "create configmap kept --from-literal=a=b")
+    until(expiring, "cp1", f"! {KUBECTL} get namespaces | grep Terminating")  # of create_cluster's test pods
+    before = content(expiring)
     for node in NODES:  # none may rotate a certificate after the report
-        short.sh(node, "systemctl stop kubelet")
-    rows = check(short, tmp_path)[1]
+        expiring.sh(node, "systemctl stop kubelet")
+    rows = check(expiring, tmp_path)[1]
     # What is only served, a component makes for itself at each start.
     kept = [row for row in rows if row["certificate"] and not row["certificate"]["is_ca"] and row["form"] != "served"]
     last = max(map(ends, kept))
-    assert last <= datetime.now(timezone.utc) + LONGEST_LIFETIME, f"too long to wait for: {max(kept, key=ends)}"
-    short.lab("stop", "--id", short.lab_id, "--all")
+    assert last <= datetime.now(timezone.utc) + timedelta(minutes=LIFETIME_MINUTES), max(kept, key=ends)
+    expiring.lab("stop", "--id", expiring.lab_id, "--all")
     time.sleep(max(0.0, (last - datetime.now(timezone.utc)).total_seconds()) + 5)
-    short.lab("start", "--id", short.lab_id, "--all")
-    run, rows = check(short, tmp_path)
+    expiring.lab("start", "--id", expiring.lab_id, "--all")
+    run, rows = check(expiring, tmp_path)
     assert run.rc != 0, run.tail()
     over = {(row["host"], row["name"]) for row in rows if row["verdict"] == "expired"}
     assert {(node, name) for node in CONTROL_PLANES for name in ("apiserver", "etcd-peer", "admin.conf")} <= over
     assert {(node, "kubelet-client") for node in NODES} <= over
 
-    refused = short.run("--check", playbook="renew_certificates")
+    refused = expiring.run("--check", playbook="renew_certificates")
     assert refused.rc != 0 and "recover_certificates" in refused.output, refused.tail()
 
-    run = short.run(playbook="recover_certificates")
-    print(f"{short.version}: {len(over)} expired, recovered in {run.seconds:.0f} s")
+    run = expiring.run(playbook="recover_certificates")
+    print(f"{expiring.version}: {len(over)} expired, recovered in {run.seconds:.0f} s")
     assert run.rc == 0, run.tail()
-    short.assert_healthy(NODES)
-    assert content(short) == before
-    again = short.run(playbook="recover_certificates")
+    expiring.assert_healthy(NODES)
+    assert content(expiring) == before
+    again = expiring.run(playbook="recover_certificates")
     assert (again.rc, again.changed_hosts) == (0, {}), again.tail()
 
 
