@@ -48,3 +48,12 @@ def test_a_learner_is_no_majority():
     view = {"quorum_lost": False, "voters": 1, "members": ["cp1", "cp2"]}
     with refused(""):
         unlisted_members.refuse(seen_by("etcd_restore", {"cp1": {}}), asked={"cp1": {"results": [view]}})
+
+
+def test_the_own_member_and_unlisted_ones_are_also_asked_separately(monkeypatch):
+    here = seen_by("etcd_restore", {"cp1": {}, "cp2": {}})
+    first, second = unlisted_members.connection(here)["endpoints"]
+    monkeypatch.setattr(unlisted_members, "read_values", lambda *_: {})
+    monkeypatch.setattr(unlisted_members, "endpoints", lambda _: [first, "https://gone:2379"])
+    groups = unlisted_members.question(here, path="a.db")["groups"]
+    assert groups["cp2"] == [[second], [first, second], ["https://gone:2379"]]
