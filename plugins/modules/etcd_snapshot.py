@@ -521,7 +521,7 @@ def taken(module: AnsibleModule) -> dict[str, Any]:
 
 
 def _chosen(chosen: Choice) -> dict[str, Any]:
-    member, warnings = chosen.status.member, chosen.split_brain
+    member, warnings = chosen.status.member, chosen.split_brain_warnings
     if chosen.quorum_lost:
         warnings.append("etcd has lost quorum; a new snapshot may lack writes that its member did not receive")
     return {

@@ -72,7 +72,7 @@ class Choice:
     outdated: tuple[str, ...] = ()
 
     @property
-    def split_brain(self) -> list[str]:
+    def split_brain_warnings(self) -> list[str]:
         """A warning for each outdated endpoint."""
         return [
             f"etcd at {url} is not part of the restored cluster, and its data is not saved; follow "
@@ -81,7 +81,7 @@ class Choice:
         ]
 
 
-def least_current(revisions: Iterable[int]) -> int:
+def min_revision(revisions: Iterable[int]) -> int:
     """Return the revision below which a member has missed a restore; 0 if there was none.
 
     revisions: of the members that have a leader. The others may be from an abandoned restore.

@@ -22,7 +22,7 @@ from .._core.errors import KubeopsError, LastingError
 from .._kube import static_pod
 from . import quorum, tls
 from .access import LOCAL, LOCAL_IPV6
-from .choice import Status, is_of, least_current, status_from_json, with_health
+from .choice import Status, is_of, min_revision, status_from_json, with_health
 from .model import Member, member_from_json
 
 TIMEOUT_SECONDS = 5.0
@@ -338,7 +338,7 @@ def current_answer(gateways: Sequence[Gateway]) -> tuple[Gateway, list[Member], 
             with suppress(KubeopsError):
                 answer = gateway.status()
                 statuses += [status_from_json(member, answer) for member in members if is_of(member, answer)]
-    least = least_current(status.revision for status in statuses if status.leader)
+    least = min_revision(status.revision for status in statuses if status.leader)
     current = {status.member.id for status in statuses if status.revision >= least}
     outdated = tuple(url for url in ids if least and not ids[url] & current)
     return (*_first_complete([one for one in answers if one[0].url not in outdated]), outdated)

@@ -118,7 +118,7 @@
     ca_file: "{{ __etcd_restore_question.ca_file }}"
     cert_file: "{{ __etcd_restore_question.cert_file }}"
     key_file: "{{ __etcd_restore_question.key_file }}"
-  loop: "{{ __etcd_restore_question.groups[inventory_hostname] | default([]) }}"
+  loop: "{{ __etcd_restore_question.endpoint_lists[inventory_hostname] | default([]) }}"
   loop_control:
     loop_var: __etcd_restore_endpoints
   when: __etcd_restore.stacked or __etcd_restore.unit

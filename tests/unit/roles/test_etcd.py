@@ -132,7 +132,12 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
         "etcd/etcd_rescue.py:choose": {"host": "e1", "snapshot": SNAPSHOT, "line": ""},
         "etcd/etcd_fetch.py:fetch": {"path": SNAPSHOT},
         "etcd/etcd_restore.py:refuse_snapshot": {"files": [SNAPSHOT]},
-        "etcd/unlisted_members.py:question": {"groups": {"e1": [[]]}, "ca_file": "", "cert_file": "", "key_file": ""},
+        "etcd/unlisted_members.py:question": {
+            "endpoint_lists": {"e1": [[]]},
+            "ca_file": "",
+            "cert_file": "",
+            "key_file": "",
+        },
         "etcd_data_facts": {"kubernetes_cas": [], "newest_snapshot": None, "postdated_snapshots": [], "data": {}},
         "etcd_snapshot": {"verification": {"sha256": "0" * 64, "revision": 1}},
     }

@@ -71,7 +71,7 @@ def run(settings: Mapping[str, Any], completion: snapshot_store.Completion | Non
     if failed or stayed:
         raise KubeopsError(" ".join(dict.fromkeys(str(error) for error in (*failed, *stayed))))
     postdated = snapshot_store.dated(settings["directory"], settings["cluster_name"])[1]
-    warnings = [*chosen[1].split_brain, *(snapshot_store.warning(entry.path) for entry in postdated)]
+    warnings = [*chosen[1].split_brain_warnings, *(snapshot_store.warning(entry.path) for entry in postdated)]
     return "\n".join([status.line(path, manifest, shipped), *warnings])
 
 

@@ -172,7 +172,7 @@ def taker(host: Host, *, asked: PerHost, installed: PerHost) -> dict[str, Any]:
     A partitioned member sees no quorum, and has outdated data. Members that a restore has left out may have a quorum.
     """
     asked = {name: asked[name] for name in host["ansible_play_hosts"]}
-    least = choice.least_current(one.get("revision", 0) for one in asked.values() if one.get("quorum_lost") is False)
+    least = choice.min_revision(one.get("revision", 0) for one in asked.values() if one.get("quorum_lost") is False)
     current = [name for name, answer in asked.items() if answer.get("revision", 0) >= least]
     found = etcd_rescue_quorum([{"host": name, "asked": asked[name]} for name in current])
     answering = found["quorum"] or found["answering"]

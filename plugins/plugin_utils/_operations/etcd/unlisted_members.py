@@ -34,15 +34,15 @@ def endpoints(values: Mapping[bytes, bytes]) -> list[str]:
 def question(host: Host, *, path: str) -> dict[str, Any]:
     """Options of etcd_snapshot. An unrelated machine at a former address has no certificate from etcd's CA.
 
-    groups: by host, lists of endpoints. Each is asked separately, because they may already be separate clusters.
+    endpoint_lists: by host. Each is asked separately, because they may already be separate clusters.
     """
     options, former = connection(host), []
     if not host.yes("etcd_restore_other_cluster"):
         with suppress(KubeopsError, ValueError, IndexError):  # a damaged Node object
             former = endpoints(read_values(path, host["etcd_restore_decryption_file"]))
     unlisted = [url for url in unique(former) if url not in options["endpoints"]]
-    shared = [group for group in (options["endpoints"], unlisted) if group]
-    return {**options, "groups": {one["host"]: [[one["client_url"]], *shared] for one in members(host)}}
+    shared = [urls for urls in (options["endpoints"], unlisted) if urls]
+    return {**options, "endpoint_lists": {one["host"]: [[one["client_url"]], *shared] for one in members(host)}}
 
 
 def refuse(host: Host, *, asked: PerHost) -> None:

@@ -55,5 +55,5 @@ def test_the_own_member_and_unlisted_ones_are_also_asked_separately(monkeypatch)
     first, second = unlisted_members.connection(here)["endpoints"]
     monkeypatch.setattr(unlisted_members, "read_values", lambda *_: {})
     monkeypatch.setattr(unlisted_members, "endpoints", lambda _: [first, "https://gone:2379"])
-    groups = unlisted_members.question(here, path="a.db")["groups"]
-    assert groups["cp2"] == [[second], [first, second], ["https://gone:2379"]]
+    lists = unlisted_members.question(here, path="a.db")["endpoint_lists"]
+    assert lists["cp2"] == [[second], [first, second], ["https://gone:2379"]]
