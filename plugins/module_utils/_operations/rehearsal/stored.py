@@ -56,7 +56,11 @@ def group(version: str) -> str:
 
 
 def served(api: ApiClient) -> list[Resource]:
-    """Return the resources that this API server serves itself, without aggregated APIs."""
+    """Return the resources that this API server serves itself, without aggregated APIs.
+
+    The list is complete once /readyz passes: the post-start hooks start-apiextensions-controllers
+    (apiextensions-apiserver) and apiservice-registration-controller (kube-aggregator) wait for discovery.
+    """
     definitions = api.items("/apis/apiextensions.k8s.io/v1/customresourcedefinitions")
     custom = {(one["spec"]["group"], one["spec"]["names"]["plural"]) for one in definitions}
     others = {
