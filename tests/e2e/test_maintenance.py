@@ -39,6 +39,7 @@ from .cluster import BUNDLE, FULL_ONLY, Cluster, PlaybookRun, Probe
 from .conftest import bundle_versions, own_lab, pod_network, wanted_versions
 from .storage_operator import StorageOperator
 from .test_remove_node import assert_control_planes
+from .test_upgrade_cluster import preload_workers
 
 pytestmark = FULL_ONLY
 
@@ -327,10 +328,11 @@ def test_a_removal_that_strands_a_local_volume_has_to_be_accepted(cluster: Clust
         cluster.kubectl("cp1", "delete persistentvolume db")
 
 
-def test_an_upgrade(cluster: Cluster, served: Served) -> None:
+def test_an_upgrade(cluster: Cluster, served: Served, tmp_path: Path) -> None:
     target = next_version(cluster)
     if target == cluster.version:
         pytest.skip("the bundle has no newer Kubernetes")
+    preload_workers(cluster, tmp_path / "preload.log")
     served("upgrade_cluster", kubeops_version=target)
     cluster.version = target
     cluster.assert_healthy([*CONTROL_PLANES, "w1"])
@@ -356,7 +358,7 @@ def test_a_new_etcd_image(cluster: Cluster, served: Served) -> None:
 def test_rescue_of_a_member_that_lost_its_disk(cluster: Cluster, served: Served) -> None:
     cluster.sh("cp2", "rm -rf /var/lib/etcd/member && pkill -KILL -x etcd")
     time.sleep(LOST_DISK_SECONDS)  # until gRPC and the kubelet are at their longest back-off
-    served("rescue_etcd", **CONFIRMED, member="cp2")
+    served("rescue_etcd", **CONFIRMED, node="cp2")
     assert cluster.kubectl("cp2", f"--server=https://{cluster.address('cp2')}:6443 get namespace default -o name")
 
 
