@@ -234,7 +234,7 @@ def assert_never_away(*workloads: Replicas) -> None:
 
 def preload_workers(cluster: Cluster, log: Path) -> None:
     """In the lab, workers share their disk with all etcd members, which stall while the workers unpack images."""
-    for version in bundle_versions()[bundle_versions().index(start_version()) + 1 :]:
+    for version in bundle_versions()[bundle_versions().index(cluster.version) + 1 :]:
         options = (
             f"bundle={BUNDLE} kubernetes_version={version} bin_dir={RELEASES}/v{version} kinds=binary,image "
             "control_plane=false allow_version_change=true"
