@@ -81,6 +81,15 @@ def end(process: Process, grace: float = 0) -> None:
     process.wait()
 
 
+def wait_without_reaping(process: Process) -> None:
+    """A child's CPU time counts as ours from the moment it is reaped; see times(2)."""
+    if not hasattr(os, "waitid"):  # macOS has it from Python 3.13 on
+        process.wait()
+        return
+    with contextlib.suppress(ChildProcessError):  # another thread has reaped it
+        os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+
+
 def wait(process: Process, limit: float, grace: float = 0) -> int | None:
     """Exit code, or None when the time was over. Whatever happens, nothing of the group is left."""
     try:

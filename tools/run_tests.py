@@ -275,7 +275,7 @@ def busy_while(file: Path, running: Sequence[processes.Process]) -> Iterator[Non
     def release_at_their_end() -> None:
         with held:
             for process in running:
-                process.wait()
+                processes.wait_without_reaping(process)
 
     threading.Thread(target=release_at_their_end, daemon=True).start()
     os.environ[quiet.VARIABLE] = str(file)

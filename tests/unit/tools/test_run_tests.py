@@ -185,6 +185,16 @@ def test_a_measurement_waits_for_every_lane_of_tests(tmp_path: Path):
         assert ended.exists()
 
 
+def test_the_cpu_time_of_a_lane_is_not_added_to_the_foreground_suite(tmp_path: Path):
+    script = "import time\nwhile time.process_time() < 0.2: pass"
+    lane = run_tests.processes.start([sys.executable, "-c", script], tmp_path, os.environ)
+    before = run_tests.cpu_seconds()
+    with run_tests.busy_while(tmp_path / "busy.lock", [lane]):
+        run_tests.quiet.wait_while_busy()
+        assert run_tests.cpu_seconds() - before < 0.1
+    assert lane.wait() == 0
+
+
 def test_linters_pause_during_a_measurement(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
     monkeypatch.setattr(lint, "LOGS", tmp_path)
     monkeypatch.setenv(run_tests.quiet.VARIABLE, str(tmp_path / "busy.lock"))
