@@ -17,6 +17,7 @@ security_fixes:
   - Copies of keys and kubeconfigs on nodes are private from the start. They had mode 0644 for a moment, inside a
     private directory.
 bugfixes:
+  - Certificates - no longer need the module ``dsa`` of ``cryptography``, which is deprecated.
   - Kubeconfigs - the admin kubeconfig is merged into an existing file, such as ``~/.kube/config``, instead of replacing
     it. The previous file is copied to ``.kubeops-backups``, a symbolic link is followed, and a file that is not a
     kubeconfig is refused.

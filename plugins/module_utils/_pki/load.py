@@ -22,7 +22,7 @@ try:
     from cryptography import x509
     from cryptography.exceptions import InvalidSignature
     from cryptography.hazmat.primitives import hashes, serialization
-    from cryptography.hazmat.primitives.asymmetric import dsa, ec, ed448, ed25519, padding, rsa
+    from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, padding, rsa
     from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID, SignatureAlgorithmOID
 
     PSS_HASHES = (hashes.SHA256, hashes.SHA384, hashes.SHA512)
@@ -322,7 +322,8 @@ def _kind(key: Any) -> tuple[str, int]:
         return "Ed25519", 256
     if isinstance(key, (ed448.Ed448PublicKey, ed448.Ed448PrivateKey)):
         return "Ed448", 456
-    if isinstance(key, (dsa.DSAPublicKey, dsa.DSAPrivateKey)):
+    # By name, because cryptography has deprecated its module dsa and will remove it.
+    if type(key).__name__.lstrip("_") in ("DSAPublicKey", "DSAPrivateKey"):
         return "DSA", key.key_size
     raise Unreadable("unsupported", "Kubernetes does not support this key type", type(key).__name__)
 
