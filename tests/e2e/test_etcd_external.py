@@ -294,7 +294,7 @@ def test_the_whole_cluster_back_to_a_snapshot(external: Cluster, tmp_path: Path)
     asked = {"kubeops_confirm": name, "etcd_restore_snapshot": str(next(tmp_path.glob("*.db")))}
     # What would keep a member down is known before anything stops: no program, no key, no such file.
     assert_refused(external, asked, "etcdutl is not installed on this node", etcd_restore_bin_dir="/nowhere")
-    assert_refused(external, asked, "The snapshot path must be absolute", etcd_restore_snapshot="etcd.db")
+    assert_refused(external, asked, "The snapshot was not found", etcd_restore_snapshot="etcd.db")
     peer_key = "/etc/etcd/pki/peer.key"
     external.sh("e2", f"mv {peer_key} {peer_key}.away")
     assert_refused(external, asked, "/etc/etcd/pki/peer.crt: ")

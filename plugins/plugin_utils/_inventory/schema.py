@@ -549,7 +549,7 @@ VARIABLES: tuple[Variable, ...] = (
         "str",
         "",
         "The etcd snapshot to restore. On the backup targets: C(newest), C(before:2026-11-21T10:00Z), or a name that "
-        "C(list_backups) prints. On the controller: a path that starts with C(/) or C(~/). Not for the inventory.",
+        "C(list_backups) prints. On the controller: its path, such as C(./FILE). Not for the inventory.",
         same=True,
     ),
     Variable(
@@ -626,7 +626,7 @@ VARIABLES: tuple[Variable, ...] = (
         "str",
         "standard",
         "With C(all), O(kubeops_approvers) also applies to C(rotate_ca), C(issue_kubeconfig), C(install_addons), "
-        "C(external_ca), C(repair_cluster), C(rescue_etcd) and C(recover_certificates).",
+        "C(external_ca), C(repair_cluster), C(rescue_etcd), C(recover_certificates) and C(start_cluster).",
         choices=("standard", "all"),
         same=True,
     ),

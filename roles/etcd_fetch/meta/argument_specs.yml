@@ -15,7 +15,7 @@ argument_specs:
         default: newest
         description: >-
           V(newest), V(before:2026-11-21T10:00Z) for the newest one before that time, or a snapshot's file name. A time
-          without a zone is in UTC. A path that starts with C(/) or C(~/) is used as it is.
+          without a zone is in UTC. The path of a file on the controller needs no download.
       etcd_fetch_cluster_name:
         type: str
         default: "{{ etcd_backup_cluster_name | default(kubeops_cluster_name | default('kubernetes')) }}"

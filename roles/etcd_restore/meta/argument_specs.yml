@@ -28,7 +28,7 @@ argument_specs:
         type: path
         default: ""
         description: >-
-          Snapshot on the controller, an absolute path or one that begins with C(~/). For one on the backup targets,
+          Path of a snapshot on the controller. For one on the backup targets,
           V(newest), V(before:2026-11-21T10:00Z) or its file name.
       etcd_restore_decryption_file:
         type: str

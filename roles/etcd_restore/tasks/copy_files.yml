@@ -17,12 +17,12 @@
 
 - name: Copy the decryption key
   ansible.builtin.copy:
-    src: "{{ etcd_restore_decryption_file }}"
+    src: "{{ __etcd_restore_snapshot.key }}"
     dest: "{{ __etcd_restore.key }}"
     mode: "0600"
   diff: false
   no_log: true
-  when: __etcd_restore_snapshot.needs_key | default(false)
+  when: __etcd_restore_snapshot.key is defined
 
 - name: Install etcdutl
   ansible.builtin.include_tasks: program.yml

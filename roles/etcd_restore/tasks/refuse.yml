@@ -77,7 +77,7 @@
   kubeops.cluster.etcd_snapshot:
     state: verified
     path: "{{ etcd_fetch_result.path }}"
-    decryption_file: "{{ etcd_restore_decryption_file }}"
+    decryption_file: "{{ __etcd_restore_options.decryption_file }}"
     without_hash: "{{ etcd_restore_without_hash }}"
     expect_kubernetes_uid: "{{ __etcd_restore_options.expect_kubernetes_uid }}"
     expect_kubernetes_cas: "{{ __etcd_restore_options.expect_kubernetes_cas }}"

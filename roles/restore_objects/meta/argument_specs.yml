@@ -13,7 +13,7 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          Absolute path of a snapshot on the controller. From a backup target, C(newest), C(before:2026-11-21T10:00Z),
+          Path of a snapshot on the controller. From a backup target, C(newest), C(before:2026-11-21T10:00Z),
           or a name that C(list_backups) prints.
       restore_objects_namespaces:
         type: list

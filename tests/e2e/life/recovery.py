@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import time
 from collections.abc import Iterator, Sequence
@@ -10,6 +11,7 @@ from contextlib import contextmanager
 from functools import partial
 from typing import Any
 
+from tests.e2e.cluster import REPO
 from tests.e2e.disaster import identity, recipient
 from tests.e2e.fault_generator.access import retried
 from tests.e2e.fault_generator.user import require
@@ -69,9 +71,10 @@ def _chosen(attempt: Attempt) -> Backup:
 
 
 def _inputs(attempt: Attempt, snapshot: str) -> dict[str, object]:
+    """The paths are relative to the working directory, which is not the playbook's."""
     return {
-        "kubeops_snapshot": snapshot,
-        "kubeops_backup_key": str(identity(attempt.site)),
+        "kubeops_snapshot": os.path.relpath(snapshot, REPO),
+        "kubeops_backup_key": os.path.relpath(identity(attempt.site), REPO),
         "kubeops_confirm": attempt.cluster_name,
     }
 

@@ -105,3 +105,10 @@ def test_commands_in_guides_and_messages_use_the_shared_names() -> None:
     patterns = ("README.md", "docs/*.md", "docs/details/*.md", "playbooks/*.yml", "plugins/**/*.py")
     files = (path for pattern in patterns for path in paths.ROOT.glob(pattern))
     assert [(path.name, name) for path in files for name in own.findall(path.read_text())] == []
+
+
+@pytest.mark.parametrize("name", [*playbooks.BACKUP, playbooks.JSON, playbooks.METRICS])
+def test_the_manual_names_the_playbooks_that_take_a_shared_input(name: str) -> None:
+    lines = (inputs.ROOT / "docs/commands.md").read_text().splitlines()
+    (row,) = (line for line in lines if line.startswith(f"| `{name}` |"))
+    assert {*re.findall(r"`(\w+)`", row.split("|")[3])} == {one.name for one in PLAYBOOKS if name in one.inputs}

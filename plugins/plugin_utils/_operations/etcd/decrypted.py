@@ -11,10 +11,12 @@ from pathlib import Path
 from typing import Any
 
 from ansible import constants
+from ansible.errors import AnsibleError
 
 from ....module_utils._core.runner import Programs, Runner
 from ....module_utils._etcd import packing, sealed
 from ..._run import runs
+from ..._run.host import Host
 
 PREFIX = "kubeops-decrypted "
 
@@ -33,6 +35,15 @@ def directory() -> Path:
 def name(path: str) -> str:
     """The file name of the copy."""
     return Path(path).name.removesuffix(packing.ENCRYPTIONS[packing.of(path).encryption])
+
+
+def restore_key(host: Host) -> str:
+    """The absolute path of the key for a restore, if any. A missing file matters only if the snapshot is encrypted."""
+    path = str(host["etcd_restore_decryption_file"] or "")
+    try:
+        return host.find(path) if path else ""
+    except AnsibleError:
+        return str(Path(path).expanduser().absolute())
 
 
 def key_stays(path: str, manifest: Mapping[str, Any] | None) -> bool:

@@ -29,8 +29,8 @@ from .etcd_backup_settings import etcd_backup_settings
 
 NEWEST, BEFORE = "newest", "before:"
 FORMS = (
-    "start a path with / or ~/; for a snapshot on the backup targets, write newest, before:2026-11-21T10:00Z, or a "
-    "file name that the playbook list_backups prints"
+    "name a file on the controller; for a snapshot on the backup targets, write newest, before:2026-11-21T10:00Z, or "
+    "a file name that the playbook list_backups prints"
 )
 HEADINGS = ("SNAPSHOT", "SIZE", "REVISION", "TESTED", "KEYS", "LOCATION")
 # By default, sshd drops connections if ten are logging in.
@@ -52,7 +52,7 @@ class Selector:
 
 
 def selector(text: str) -> Selector | None:
-    """Parse a snapshot variable; None for a path. Ansible would resolve a relative one against several directories."""
+    """Parse a snapshot variable; None for a path. A local file never hides a snapshot on the targets."""
     if text.startswith(("/", "~")):
         return None
     if text == NEWEST:
@@ -64,7 +64,9 @@ def selector(text: str) -> Selector | None:
             return Selector(name=text)
     except ValueError as error:
         raise Refusal("The snapshot's time is invalid", json.dumps(text), FORMS) from error
-    raise Refusal("The snapshot path must be absolute", json.dumps(text), FORMS)
+    if Path(text).is_file():
+        return None
+    raise Refusal("The snapshot was not found", f"{json.dumps(text)} is not a file in {Path.cwd()}", FORMS)
 
 
 def choose(found: catalog.Catalog, wanted: Selector, now: datetime) -> Entry:
@@ -89,7 +91,9 @@ def fetch(host: Host) -> dict[str, Any]:
     text = str(host["etcd_fetch_snapshot"])
     wanted = selector(text)
     if wanted is None:
-        return {"path": text, "newer": []}
+        # Modules would resolve a relative path against the playbook's directory.
+        path = text if text.startswith(("/", "~")) else str(Path(text).parent.resolve() / Path(text).name)
+        return {"path": path, "newer": []}
     found = read_catalog(host)
     entry = choose(found, wanted, clock.now())
     directory = Path(host["etcd_fetch_directory"]).expanduser().absolute()
@@ -157,7 +161,7 @@ def read_catalog(host: Host) -> catalog.Catalog:
     """The cluster's snapshots on the targets."""
     given = host["etcd_fetch_targets"] or host.get("etcd_backup_targets")
     if not given:
-        fix = "set it (docs/backup_targets.md); for a snapshot on the controller, give its absolute path"
+        fix = "set it (docs/backup_targets.md); for a snapshot on the controller, give its path, such as ./FILE"
         raise Refusal("No backup target is configured", f"etcd_backup_targets is empty for {host.name}", fix)
     try:
         entries = etcd_backup_settings({"retention": {}, "targets": given})["targets"]

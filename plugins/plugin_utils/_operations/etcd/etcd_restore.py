@@ -191,9 +191,13 @@ def identifiers(host: Host, identity: Result, disks: PerHost) -> tuple[list[str]
 
 
 def verification(host: Host, *, identity: Result, disks: PerHost) -> dict[str, Any]:
-    """What etcd_snapshot must find in the snapshot on the controller."""
+    """How etcd_snapshot opens the snapshot on the controller, and what it must find there."""
     uids, cas = ([], []) if host.yes("etcd_restore_other_cluster") else identifiers(host, identity, disks)
-    return {"expect_kubernetes_uid": uids[0] if uids else "", "expect_kubernetes_cas": cas}
+    return {
+        "expect_kubernetes_uid": uids[0] if uids else "",
+        "expect_kubernetes_cas": cas,
+        "decryption_file": decrypted.restore_key(host),
+    }
 
 
 def known(host: Host, disks: PerHost, controller: Sequence[Result]) -> list[Mapping[str, Any]]:
@@ -215,7 +219,7 @@ def refuse_snapshot(
 ) -> dict[str, Any]:
     """Refuse a snapshot that is from another cluster, is not the newest, or is of unknown origin.
 
-    fetched: the result of the role etcd_fetch. files: the files to copy to the members.
+    fetched: the result of the role etcd_fetch. files, key: the files to copy to the members.
     """
     path, name = _path(host, fetched), host["etcd_restore_cluster_name"]
     origin, revision = verified["origin"], verified["verification"]["revision"]
@@ -253,9 +257,10 @@ def refuse_snapshot(
     version = (verified["manifest"] or {}).get("kubernetes_version") or ""
     warning = version_warning(version, str(host.get("kubeops_version") or ""), planned=True)
     files = [path, f"{path}.json"] if verified["manifest"] else [path]
+    key = decrypted.restore_key(host)
     return {
-        "files": [decrypted.copy(path, host["etcd_restore_decryption_file"])] if _key_stays(verified, path) else files,
-        **({"needs_key": True} if packing.of(path).encryption != "none" and not _key_stays(verified, path) else {}),
+        "files": [decrypted.copy(path, key)] if _key_stays(verified, path) else files,
+        **({"key": key} if packing.of(path).encryption != "none" and not _key_stays(verified, path) else {}),
         "taken_at": taken_at,
         **({SHOWN: warning} if warning else {}),
     }

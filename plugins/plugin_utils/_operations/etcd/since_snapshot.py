@@ -23,7 +23,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.step import SHOWN
-from . import restored_network
+from . import decrypted, restored_network
 from .etcd import connection
 
 ENTRIES = {key.name: (f"/registry/configmaps/kube-system/{key.name}".encode(), name) for key, name in SETTINGS.items()}
@@ -72,7 +72,7 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
     """
     known = [seen[name]["before"] for name in host.group("control_plane")]
     before: Result = next((one for one in known if one["nodes"]), {"nodes": [], "settings": {}})
-    values = read_values(path, host["etcd_restore_decryption_file"])
+    values = read_values(path, decrypted.restore_key(host))
     found = list(differences(values, Machines(**machines(host, seen=seen)), before))
     lines = (
         ["Changed since the snapshot, and kept by this restore:", *(f"  {one}" for one in found), NOT_KEPT]

@@ -18,6 +18,7 @@ from ....module_utils._kubeadm.probe import CONTROL_PLANE_LABEL
 from ....module_utils._operations.rebuild import stored
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost
+from . import decrypted
 from .etcd import connection, hosts, listed, members
 from .since_snapshot import read_values
 
@@ -39,7 +40,7 @@ def question(host: Host, *, path: str) -> dict[str, Any]:
     options, former = connection(host), []
     if not host.yes("etcd_restore_other_cluster"):
         with suppress(KubeopsError, ValueError, IndexError):  # a damaged Node object
-            former = endpoints(read_values(path, host["etcd_restore_decryption_file"]))
+            former = endpoints(read_values(path, decrypted.restore_key(host)))
     unlisted = [url for url in unique(former) if url not in options["endpoints"]]
     shared = [urls for urls in (options["endpoints"], unlisted) if urls]
     return {**options, "endpoint_lists": {one["host"]: [[one["client_url"]], *shared] for one in members(host)}}

@@ -9,7 +9,8 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import snapshot_store
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship.catalog import Catalog
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.etcd_fetch import choose, selector
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.etcd_fetch import choose, fetch, selector
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 OLD, NEW = "etcd-prod-20261120T100000Z-weekly.db", "etcd-prod-20261121T100000Z-daily.db.zst.age"
 
@@ -38,7 +39,7 @@ def test_selection(text: str, name: str) -> None:
     ("text", "words"),
     [
         ("latest", "write newest"),
-        (f"backups/{OLD}", "must be absolute"),
+        (f"backups/{OLD}", "is not a file in /"),
         ("before:2026-11-21T10-15", "time is invalid"),
         ("before:yesterday", "time is invalid"),
         ("before:2026-11-20", "the oldest snapshot is from 2026-11-20T10:00:00Z"),
@@ -56,3 +57,18 @@ def test_if_the_newest_is_uncertain_a_snapshot_must_be_named() -> None:
     with pytest.raises(Refusal, match="dated in the future"):
         chosen("newest", today=21)
     assert chosen(NEW, failed=("down",), today=21) == NEW
+
+
+@pytest.mark.parametrize("text", [f"./{OLD}", f"my backups/{OLD}", "copy.db"])
+def test_a_relative_path_starts_in_the_working_directory(text, tmp_path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / text).parent.mkdir(exist_ok=True)
+    (tmp_path / text).touch()
+    assert fetch(Host({"etcd_fetch_snapshot": text}))["path"] == str(tmp_path / text)
+
+
+@pytest.mark.parametrize("text", ["newest", NEW])
+def test_a_local_file_does_not_hide_the_targets(text, tmp_path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / text).touch()
+    assert chosen(text) == NEW

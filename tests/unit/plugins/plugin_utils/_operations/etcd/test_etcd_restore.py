@@ -24,7 +24,7 @@ ASKED = {"etcd_restore_cluster_name": "prod", "etcd_restore_confirm": "prod", "e
         ({"etcd_restore_snapshot": "~/a.db"}, ""),
         ({"etcd_restore_confirm": "lab"}, 'kubeops_confirm is "lab"'),
         ({"etcd_restore_snapshot": ""}, 'kubeops_snapshot is ""'),
-        ({"etcd_restore_snapshot": "a.db"}, "The snapshot path must be absolute"),
+        ({"etcd_restore_snapshot": "a.db"}, "The snapshot was not found"),
         (
             {"ansible_play_hosts": ["e1"]},
             "leaves out e2. Fix: .* Remove permanently lost hosts from the inventory",
