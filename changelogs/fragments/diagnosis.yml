@@ -19,8 +19,8 @@ minor_changes:
   - create_cluster - regenerates invalid or deleted static pod manifests, also without an API server. If the node has
     stopped working, this needs ``kubeops_on_partial=resume``.
 bugfixes:
-  - diagnose_cluster - no longer ignores the nftables table ``inet filter``, reports components that are starting after
-    a boot or one slow response, or advises a reset for a worker whose Node was deleted.
+  - diagnose_cluster - reads the nftables table ``inet filter``. It no longer reports one slow response, or components
+    that are starting after a boot, and no longer advises a reset for a worker whose Node was deleted.
   - create_cluster - recreates deleted objects of CoreDNS and kube-proxy, and no longer takes a deleted Corefile for an
     uninstalled CoreDNS. A Deployment or DaemonSet is recreated only if ``kubeops_addons`` is set and lists it.
   - create_cluster - starts the stopped kubelet of a node that has joined.

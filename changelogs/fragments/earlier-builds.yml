@@ -12,4 +12,4 @@ bugfixes:
     upstream's end of life.
   - Since earlier builds of 1.2.0 - with Windows workers in the inventory, the extra variable ``ansible_become``
     outranks the ``host_vars`` of Linux hosts again.
-  - Since earlier builds of 1.2.0 - ``--become`` and a play's ``become`` enable ``runas`` on Windows again.
+    ``--become`` and a play's ``become`` enable ``runas`` on Windows again.

@@ -3,7 +3,8 @@
 minor_changes:
   - Inputs - playbooks share the names ``node``, ``kubeops_snapshot``, ``kubeops_backup_key``,
     ``kubeops_encryption_config``, ``kubeops_report``, ``kubeops_json`` and ``kubeops_metrics``. The earlier names keep
-    working. Two names with different values are refused.
+    working. Two names with different values are refused. The paths of a snapshot and its key can be relative to the
+    working directory.
   - Approvals - ``kubeops_approval_scope=all`` also covers ``rotate_ca``, ``issue_kubeconfig``, ``install_addons``,
     ``external_ca``, ``rescue_etcd``, ``recover_certificates``, ``repair_cluster`` and ``start_cluster``.
     ``take_over_cluster`` accepts a signed plan.
@@ -19,8 +20,8 @@ minor_changes:
   - Preflight - knows the fields, patch targets and removals of Kubernetes 1.37. Fields and patch targets of newer
     versions are passed on with a warning.
 security_fixes:
-  - adopt_cluster, take_over_cluster - no longer write values from Ansible Vault in clear text. Check the inventories
-    that they wrote from one with encrypted values. Preflight hides such values in its findings.
+  - adopt_cluster, take_over_cluster - no longer write values from Ansible Vault in clear text.
+    Preflight hides such values in its findings.
 bugfixes:
   - Inputs - ``create_cluster`` and ``add_nodes`` refuse an invalid role variable before the first change.
   - Inputs - a blank pod subnet is refused for a new cluster, and a blank DNS domain means ``cluster.local``.

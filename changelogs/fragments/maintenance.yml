@@ -27,10 +27,8 @@ bugfixes:
     component. etcd's leadership is also transferred during a ``NOSPACE`` alarm.
   - rotate_ca - evicts the pods that operators such as CloudNativePG create, one at a time. They used to keep the old CA
     and lose their access to the API. If a PodDisruptionBudget never allows that, the run stops before the new CA signs.
-  - Upgrades - a control plane node that is rolled back from 1.34 gets the Node's ``cri-socket`` annotation back, which
-    kubeadm 1.33 needs.
-  - Upgrades - a control plane node that is rolled back also gets its kubelet's files back. ``create_cluster`` then
-    reinstalls the cluster's kubeadm, instead of refusing.
+  - Upgrades - a control plane node that is rolled back gets its kubelet's files back, and the ``cri-socket``
+    annotation that kubeadm 1.33 needs. ``create_cluster`` then reinstalls the cluster's kubeadm, instead of refusing.
   - Upgrades - the gates read kubelet and kube-proxy settings that are JSON or flow mappings. A webhook behind an
     ``ExternalName`` Service no longer counts as having no endpoints.
   - renew_certificates - repeating an interrupted restore restarts the components that still use the replaced files.

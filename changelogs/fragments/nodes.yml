@@ -13,7 +13,7 @@ minor_changes:
   - Nodes - ``kubeops_firewall_ports`` opens more ports between nodes, as MetalLB and Hubble need. A warning names a ufw
     deny rule that comes before the cluster's rules.
 bugfixes:
-  - A trailing comment in a static pod manifest is no longer read as part of a flag's value.
+  - Comments in a static pod manifest no longer block an upgrade, or count as part of a flag's value.
   - An upgrade no longer refuses an external etcd that kubeadm of the target patch release accepts.
   - >-
     On Kubernetes 1.34, a worker whose container runtime socket is not containerd's default no longer counts as drift.
@@ -23,7 +23,6 @@ bugfixes:
     ``kubeadm-*-dryrun*``.
   - create_cluster - refuses to drop manual edits of static pod manifests before it changes any node.
   - create_cluster - ``kubeops_on_partial`` also works if ``kubeadm init`` died before it authorized ``admin.conf``.
-  - Comment lines in a static pod manifest no longer block an upgrade.
   - Nodes - ``node_prep_hosts_entries`` survive a boot with cloud-init's ``manage_etc_hosts``. With SELinux, an external
     etcd leaves the domain ``init_t`` at its next start.
   - create_cluster, upgrade_cluster - without a bundle, pull the etcd and CoreDNS images that ``kubeops_kubeadm_extra``

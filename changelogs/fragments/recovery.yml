@@ -26,7 +26,7 @@ security_fixes:
 bugfixes:
   - Backups - a backup or download no longer deletes other programs' ``*.partial`` files in its directory.
   - Backups - manifests record the UID of kube-system, so that clusters with the same name no longer prune each other's
-    snapshots. Install the timer again to update it. ``list_backups``, ``newest`` and ``before:`` warn about them.
+    snapshots. ``list_backups``, ``newest`` and ``before:`` warn about them.
   - Reset - keeps other programs' files with similar names in etcd's data directory and the kubelet's ``--root-dir``.
     An empty ``etcd_data_dir`` made it delete ``/restored*`` and ``/member``.
   - reset_cluster - if the final snapshot fails, that of another cluster with the same name no longer counts instead.
@@ -61,7 +61,7 @@ bugfixes:
   - rescue_etcd - no longer replaces a member that was rescued alone if the others return and regain their old quorum.
     With stacked etcd, diagnose_cluster reports this split brain, and remove_node refuses the serving node.
   - backup_etcd, etcd_snapshot - save the restored cluster if members that a restore left out have returned. Backups
-    had their old data. Run backup_etcd with etcd_backup_timer=present to update the timers.
+    had their old data.
   - restore_etcd - refuses if members outside the inventory keep a quorum. They continued as a second cluster.
   - create_cluster - refuses to create a new cluster if all control plane hosts are empty and workers are still joined.
   - drill_restore - no longer rejects a good backup if the cluster pins an older etcd or has an IPv6 service subnet, and

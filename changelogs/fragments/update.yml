@@ -2,10 +2,13 @@
 ---
 release_summary: >-
   Rebuild of a lost control plane, restore of single objects, repair after a diagnosis, planned shutdowns, a check of
-  all your clusters, and the same input names in all playbooks. Read the porting guide below before you update.
+  all your clusters, and shared input names. Read the porting guide below before you update.
 breaking_changes:
   - Create and sign approved plans again after the update.
   - AWX - build the execution environment again, and run ``configure_awx``.
+  - Backups - if you use the timer, update it with ``backup_etcd -e etcd_backup_timer=present``.
+  - Ansible Vault - inventories that ``adopt_cluster`` or ``take_over_cluster`` wrote may have encrypted values in clear
+    text. Check them.
   - Drift - the first ``create_cluster`` writes a file for needrestart, and one more if CoreDNS or kube-proxy has a
     kubeadm patch. It also applies such patches that have not taken effect. Read its dry run first.
   - Proxies - a new cluster's control plane no longer inherits a proxy from ``/etc/environment``. If its API server
