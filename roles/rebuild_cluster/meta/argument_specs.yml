@@ -12,7 +12,7 @@ argument_specs:
         type: str
         default: ""
         description: The backup. V(newest), V(before:TIME) or a file name on C(etcd_backup_targets), or a path on the
-          controller that is absolute or starts with C(~/).
+          controller.
       rebuild_cluster_identity_file:
         type: str
         default: ""

@@ -40,10 +40,13 @@ def name(path: str) -> str:
 def restore_key(host: Host) -> str:
     """The absolute path of the key for a restore, if any. A missing file matters only if the snapshot is encrypted."""
     path = str(host["etcd_restore_decryption_file"] or "")
+    if not path:
+        return ""
+    typed = Path(path).expanduser().absolute()
     try:
-        return host.find(path) if path else ""
-    except AnsibleError:
-        return str(Path(path).expanduser().absolute())
+        return str(typed) if typed.exists() else host.find(path)
+    except (AnsibleError, OSError):
+        return str(typed)
 
 
 def key_stays(path: str, manifest: Mapping[str, Any] | None) -> bool:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -229,3 +230,13 @@ def test_the_snapshot_is_compared_with_the_uid_from_the_api_or_else_from_disk(se
         seen_by(ROLE, {"cp1": {}}, **ASKED), identity={"uid": served}, disks={"cp1": disk}
     )
     assert found["expect_kubernetes_uid"] == expected
+
+
+def test_a_relative_key_is_in_the_working_directory_or_else_beside_the_playbook(tmp_path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    here = seen_by(ROLE, {"cp1": {}}, **ASKED, etcd_restore_decryption_file="key")
+    here = replace(here, find=lambda path: f"/playbooks/{path}")
+    inputs = {"identity": {}, "disks": {"cp1": {"kubernetes_cas": []}}}
+    assert etcd_restore.verification(here, **inputs)["decryption_file"] == "/playbooks/key"
+    (tmp_path / "key").touch()
+    assert etcd_restore.verification(here, **inputs)["decryption_file"] == str(tmp_path / "key")
