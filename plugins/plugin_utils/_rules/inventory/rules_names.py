@@ -33,7 +33,7 @@ INSTEAD = {
     ("patch_nodes", "upgrade_cluster_os_packages"): "patch_nodes_only=packages",
     ("patch_nodes", "upgrade_cluster_runtime"): "patch_nodes_only=runtime",
 }
-HOST_WORDS = ("node", "nodes", "host", "hosts", "limit")
+HOST_WORDS = ("node", "nodes", "host", "hosts")
 
 
 @dataclass(frozen=True)
@@ -55,13 +55,21 @@ def check(given: Given) -> Iterator[Finding]:
     """Refuse what is certainly a mistake. Warn about the rest, as variable files and workflows are shared."""
     unread = []
     for name in sorted({*given.extra, *given.inventory}):
-        if name.startswith(OF_OTHERS) or name in FACTS or name in given.referenced:
+        if name.startswith(OF_OTHERS) or name in given.referenced:
             continue
-        if name not in inputs.known():
+        if name in FACTS:
+            yield from _fact(name, given)
+        elif name not in inputs.known():
             yield from _unknown(name, given)
         elif name in given.extra and given.alone and not _is_read(name, given):
             unread.append(name)
     yield from _unread(unread, given)
+
+
+def _fact(name: str, given: Given) -> Iterator[Finding]:
+    """kubeops_node looks like an input, but selects no host."""
+    if name in given.extra and (instead := _instead(name, given)):
+        yield Finding(UNUSED, WARNING, "is a fact that the collection sets", f"use {instead}", variable=name)
 
 
 def _is_read(name: str, given: Given) -> bool:
@@ -82,7 +90,8 @@ def _level(name: str, given: Given) -> str:
     own = {one for playbook in given.playbooks for one in BY_NAME[playbook].prefixes}
     creating = any(BY_NAME[playbook].creates_nodes for playbook in given.playbooks)
     if name.startswith(PREFIX):
-        return "" if creating else WARNING  # the role preflight refuses it
+        # The role preflight refuses it, but cannot suggest a playbook's own variables.
+        return "" if creating and not _option(name, given) else WARNING
     if name.endswith("_result"):  # registered by a role
         return ""
     used = prefix in own or any(prefix in (*inputs.SETTINGS, *BY_NAME[playbook].roles) for playbook in given.playbooks)
@@ -90,7 +99,7 @@ def _level(name: str, given: Given) -> str:
         return WARNING if used and (prefix not in COMMON_PREFIXES or _typo_of(name)) else ""
     if given.alone and (prefix in own or (creating and used and _typo_of(name))):
         return ERROR
-    return WARNING if prefix or _typo_of(name) or (given.alone and _without_prefix(name, given)) else ""
+    return WARNING if prefix or _typo_of(name) or (given.alone and _option(name, given)) else ""
 
 
 def _typo_of(name: str) -> str:
@@ -107,15 +116,23 @@ def _own_variables(given: Given) -> list[str]:
 
 
 def _without_prefix(name: str, given: Given) -> str:
-    """The variable that has the same name after its prefix: confirm for kubeops_confirm."""
+    """The variable that has the same name after its prefix, or the plural: confirm for kubeops_confirm."""
     candidates = (*_own_variables(given), f"{PREFIX}{_ending(name)}")
-    found = (one for one in candidates if one != name and one in inputs.known() and _ending(one) == _ending(name))
-    return next((one for one in found if _is_read(one, given)), "")
+    found = (one for ending in (_ending(name), f"{_ending(name)}s") for one in candidates if _ending(one) == ending)
+    return next((one for one in found if one != name and one in inputs.known() and _is_read(one, given)), "")
+
+
+def _option(name: str, given: Given) -> str:
+    """The input of this playbook that a name with a wrong prefix, or none, stands for."""
+    if name not in given.extra:
+        return ""
+    names_host = name.rpartition("_")[2] in HOST_WORDS and "node" not in given.extra and not _typo_of(name)
+    return _without_prefix(name, given) or ("node" if names_host and _is_read("node", given) else "")
 
 
 def _instead(name: str, given: Given) -> str:
     """The option of this playbook that does what the variable was meant to do."""
-    if _ending(name) in HOST_WORDS and not _without_prefix(name, given):
+    if _ending(name) in (*HOST_WORDS, "limit") and not _without_prefix(name, given):
         return "-e node=HOST" if _is_read("node", given) else "--limit HOST"
     keys = ((playbook, key) for playbook in given.playbooks for key in (name, name.rpartition("_")[2]))
     return next((f"-e {INSTEAD[key]}" for key in keys if key in INSTEAD), "")
@@ -128,9 +145,13 @@ def _suggestion(name: str, given: Given) -> str:
     siblings = sorted(one for one in inputs.known() if prefix and inputs.prefix_of(one) == prefix)
     siblings = siblings or _own_variables(given)
     meant = meant_variable(name) if name.startswith(PREFIX) else _meant(name, siblings, given)
+    if prefix in ("", "kubeops"):
+        meant = _option(name, given) or meant
     if meant:
         return f"did you mean {_shared_name(meant, given)}?"
-    if siblings and not name.startswith(PREFIX):
+    if name.startswith(PREFIX):
+        siblings = [one for playbook in given.playbooks for one in BY_NAME[playbook].inputs if name in given.extra]
+    if siblings:
         return f"remove it, or use one of {some(siblings, 12)} (see docs/reference.md)"
     return "remove it, or look up the name in docs/variables.md"
 

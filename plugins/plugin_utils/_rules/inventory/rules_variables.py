@@ -68,8 +68,11 @@ def meant_variable(name: str) -> str:
     plain = re.sub(r"^kubeops_(kube_|k8s_|kubernetes_)?", PREFIX, name)
     for theirs, ours in OTHER_WORDS.items():
         plain = re.sub(theirs, ours, plain)
-    close = difflib.get_close_matches(plain, BY_NAME, n=1, cutoff=0.6)
-    return close[0] if close else ""
+    # The common prefix would make any two names look alike.
+    ending, names = plain.removeprefix(PREFIX), {one.removeprefix(PREFIX): one for one in BY_NAME}
+    close = difflib.get_close_matches(ending, names, n=1, cutoff=0.65)
+    close = close or sorted((one for one in names if f"_{ending}_" in f"_{one}_"), key=len)
+    return names[close[0]] if close else ""
 
 
 def types_and_choices(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
