@@ -22,7 +22,10 @@ minor_changes:
 security_fixes:
   - adopt_cluster, take_over_cluster - no longer write values from Ansible Vault in clear text.
     Preflight hides such values in its findings.
+  - Restores, rebuilds and drills - no longer print a passphrase that was given instead of the path of its file.
 bugfixes:
+  - Inputs - a playbook's option with the prefix ``kubeops_``, or in the singular, gets the right suggestion instead of
+    an unrelated one or none.
   - Inputs - ``create_cluster`` and ``add_nodes`` refuse an invalid role variable before the first change.
   - Inputs - a blank pod subnet is refused for a new cluster, and a blank DNS domain means ``cluster.local``.
   - Inputs - a blank image or package repository is refused. The container runtime got an invalid sandbox image.

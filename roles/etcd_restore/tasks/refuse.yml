@@ -73,11 +73,19 @@
   vars: {ansible_become: false}
   run_once: true
 
+- name: Find the snapshot's key
+  kubeops.cluster.role_plan:
+    function: etcd/etcd_restore.py:find_key
+    inputs:
+      path: "{{ etcd_fetch_result.path }}"
+  register: __etcd_restore_key
+  run_once: true
+
 - name: Verify the snapshot and its cluster
   kubeops.cluster.etcd_snapshot:
     state: verified
     path: "{{ etcd_fetch_result.path }}"
-    decryption_file: "{{ __etcd_restore_options.decryption_file }}"
+    decryption_file: "{{ __etcd_restore_key.file }}"
     without_hash: "{{ etcd_restore_without_hash }}"
     expect_kubernetes_uid: "{{ __etcd_restore_options.expect_kubernetes_uid }}"
     expect_kubernetes_cas: "{{ __etcd_restore_options.expect_kubernetes_cas }}"

@@ -7,14 +7,17 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from ansible import constants
 from ansible.errors import AnsibleError
 
+from ....module_utils._core.errors import Refusal
 from ....module_utils._core.runner import Programs, Runner
 from ....module_utils._etcd import packing, sealed
+from ..._inventory.playbooks import BACKUP_KEY
 from ..._run import runs
 from ..._run.host import Host
 
@@ -37,16 +40,25 @@ def name(path: str) -> str:
     return Path(path).name.removesuffix(packing.ENCRYPTIONS[packing.of(path).encryption])
 
 
-def restore_key(host: Host) -> str:
-    """The absolute path of the key for a restore, if any. A missing file matters only if the snapshot is encrypted."""
-    path = str(host["etcd_restore_decryption_file"] or "")
-    if not path:
-        return ""
-    typed = Path(path).expanduser().absolute()
-    try:
-        return str(typed) if typed.exists() else host.find(path)
-    except (AnsibleError, OSError):
-        return str(typed)
+def key_file(host: Host, variable: str, *, shown: str = BACKUP_KEY, rule: str = "packing_key") -> str:
+    """The absolute path of the backup's key: in the working directory, or else where Ansible looks for files."""
+    value, seen = str(host[variable] or ""), "it is not set"
+    if value:
+        seen = f"it was looked for from {Path.cwd()}; the value is hidden because it may be a key instead of a path"
+        with suppress(AnsibleError, OSError, RuntimeError):  # RuntimeError: ~ of an unknown user
+            typed = Path(value).expanduser()
+            if typed.parent.name and typed.parent.is_dir():
+                seen = str(typed.absolute())
+            found = typed if typed.is_file() else Path(host.find(value))
+            if found.is_file():
+                return str(found.absolute())
+    fix = f"set {shown} to the path of the age identity or passphrase file"
+    raise Refusal(f"The backup needs its key, but {shown} is not a file on the controller", seen, fix, rule=rule)
+
+
+def restore_key(host: Host, path: str) -> str:
+    """The key for a restore; empty if this snapshot needs none."""
+    return key_file(host, "etcd_restore_decryption_file") if packing.of(path).encryption != "none" else ""
 
 
 def key_stays(path: str, manifest: Mapping[str, Any] | None) -> bool:
@@ -56,12 +68,12 @@ def key_stays(path: str, manifest: Mapping[str, Any] | None) -> bool:
     return complete or (encryption == "age" and shutil.which("age") is not None)
 
 
-def copy(path: str, key_file: str) -> str:
+def copy(path: str, key: str) -> str:
     """Return a file that needs no key: the same, or a copy in directory()."""
     encryption = packing.Packing(encryption=packing.of(path).encryption)
     if not encryption:
         return path
     target = directory() / name(path)
-    packer = packing.Packer(Runner(Programs()), str(Path(key_file).expanduser()))
+    packer = packing.Packer(Runner(Programs()), key)
     packer.unpack(str(Path(path).expanduser()), str(target), encryption)
     return str(target)

@@ -191,13 +191,14 @@ def identifiers(host: Host, identity: Result, disks: PerHost) -> tuple[list[str]
 
 
 def verification(host: Host, *, identity: Result, disks: PerHost) -> dict[str, Any]:
-    """How etcd_snapshot opens the snapshot on the controller, and what it must find there."""
+    """What etcd_snapshot must find in the snapshot."""
     uids, cas = ([], []) if host.yes("etcd_restore_other_cluster") else identifiers(host, identity, disks)
-    return {
-        "expect_kubernetes_uid": uids[0] if uids else "",
-        "expect_kubernetes_cas": cas,
-        "decryption_file": decrypted.restore_key(host),
-    }
+    return {"expect_kubernetes_uid": uids[0] if uids else "", "expect_kubernetes_cas": cas}
+
+
+def find_key(host: Host, *, path: str) -> dict[str, str]:
+    """Refuse a missing key here: a module would log a passphrase that was given instead of its path."""
+    return {"file": decrypted.restore_key(host, path)}
 
 
 def known(host: Host, disks: PerHost, controller: Sequence[Result]) -> list[Mapping[str, Any]]:
@@ -257,10 +258,10 @@ def refuse_snapshot(
     version = (verified["manifest"] or {}).get("kubernetes_version") or ""
     warning = version_warning(version, str(host.get("kubeops_version") or ""), planned=True)
     files = [path, f"{path}.json"] if verified["manifest"] else [path]
-    key = decrypted.restore_key(host)
+    key = decrypted.restore_key(host, path)
     return {
         "files": [decrypted.copy(path, key)] if _key_stays(verified, path) else files,
-        **({"key": key} if packing.of(path).encryption != "none" and not _key_stays(verified, path) else {}),
+        **({"key": key} if key and not _key_stays(verified, path) else {}),
         "taken_at": taken_at,
         **({SHOWN: warning} if warning else {}),
     }

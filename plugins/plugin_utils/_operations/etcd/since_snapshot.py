@@ -72,7 +72,7 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
     """
     known = [seen[name]["before"] for name in host.group("control_plane")]
     before: Result = next((one for one in known if one["nodes"]), {"nodes": [], "settings": {}})
-    values = read_values(path, decrypted.restore_key(host))
+    values = read_values(path, decrypted.restore_key(host, path))
     found = list(differences(values, Machines(**machines(host, seen=seen)), before))
     lines = (
         ["Changed since the snapshot, and kept by this restore:", *(f"  {one}" for one in found), NOT_KEPT]

@@ -40,7 +40,7 @@ def question(host: Host, *, path: str) -> dict[str, Any]:
     options, former = connection(host), []
     if not host.yes("etcd_restore_other_cluster"):
         with suppress(KubeopsError, ValueError, IndexError):  # a damaged Node object
-            former = endpoints(read_values(path, decrypted.restore_key(host)))
+            former = endpoints(read_values(path, decrypted.restore_key(host, path)))
     unlisted = [url for url in unique(former) if url not in options["endpoints"]]
     shared = [urls for urls in (options["endpoints"], unlisted) if urls]
     return {**options, "endpoint_lists": {one["host"]: [[one["client_url"]], *shared] for one in members(host)}}

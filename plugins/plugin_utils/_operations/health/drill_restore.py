@@ -59,17 +59,17 @@ def chosen(host: Host, *, stored: Result, fetched: str = "") -> dict[str, Any]:
         )
     snapshot = _typed(snapshot)
     manifest = [f"{snapshot}.json"] if Path(f"{snapshot}.json").is_file() else []
-    given = {name: _typed(str(host[f"{ROLE}_{name}"] or "")) for name in ("decryption_file", "encryption_file")}
-    if packing.of(snapshot).encryption == "none":
-        given["decryption_file"] = ""
+    given = {"decryption_file": "", "encryption_file": _typed(str(host[f"{ROLE}_encryption_file"] or ""))}
     missing = [path for path in (snapshot, *given.values()) if path and not Path(path).is_file()]
     if missing:
         raise Refusal(
             "A file that the drill needs is not on the controller",
             ", ".join(missing),
-            "correct kubeops_snapshot, kubeops_backup_key or kubeops_encryption_config",
+            "correct kubeops_snapshot or kubeops_encryption_config",
             rule="drill.files",
         )
+    if packing.of(snapshot).encryption != "none":
+        given["decryption_file"] = decrypted.key_file(host, f"{ROLE}_decryption_file", rule="drill.files")
     began, copied = clock.now(), [snapshot, *manifest]
     if given["decryption_file"] and decrypted.key_stays(snapshot, read_manifest(snapshot)):
         if not host["ansible_check_mode"]:

@@ -13,7 +13,7 @@ from ....module_utils._core import columns
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import counted
 from ....module_utils._operations.objects import model, report, selection, store
-from ..._inventory.playbooks import BY_NAME
+from ..._inventory.playbooks import ENCRYPTION_CONFIG
 from ..._plan.decide import CLUSTER
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host
@@ -21,7 +21,7 @@ from ..._run.inputs import Result
 from ..._run.maintenance import error_of
 from ..._run.step import SHOWN, Steps, procedure
 from . import export, query
-from .source import path_of
+from .source import backup_key, path_of
 
 ROLE, MODULE = "restore_objects", "kubeops.cluster.snapshot_objects"
 SELECTORS = tuple(f"{ROLE}_{name}" for name in ("namespaces", "kinds", "names", "labels", "query"))
@@ -41,10 +41,12 @@ def refuse_request(host: Host) -> None:
     if not host["restore_objects_snapshot"]:
         fix = "set it to a file on the controller, or to newest or before:TIME for a backup target"
         raise Refusal("kubeops_snapshot is empty", fix=fix, rule="objects.request")
-    for name in ("restore_objects_decryption_file", "restore_objects_encryption_file"):
-        if host[name] and not Path(path_of(host, name)).is_file():
-            shown = BY_NAME[ROLE].shared_name(name)
-            raise Refusal(f"{shown} is not a file on the controller", host[name], "correct it", rule="objects.request")
+    backup_key(host)
+    keys = path_of(host, "restore_objects_encryption_file")
+    if keys and not Path(keys).is_file():
+        raise Refusal(
+            f"{ENCRYPTION_CONFIG} is not a file on the controller", keys, "correct it", rule="objects.request"
+        )
     dest = path_of(host, "restore_objects_dest")
     if dest and Path(dest).exists() and not Path(dest).is_file():
         raise Refusal("restore_objects_dest is not a file", dest, "name a file to write", rule="objects.request")

@@ -20,6 +20,7 @@ from ..._run.inputs import PerHost, Result
 from ..etcd import decrypted
 
 DIRECTORY = f"{paths.STATE}/snapshot-objects"
+KEY = "restore_objects_decryption_file"
 
 
 def path_of(host: Host, variable: str) -> str:
@@ -27,10 +28,15 @@ def path_of(host: Host, variable: str) -> str:
     return str(Path(host[variable]).expanduser().resolve()) if host[variable] else ""
 
 
+def backup_key(host: Host) -> str:
+    """The path of the backup's key; empty if it is not set."""
+    return decrypted.key_file(host, KEY, rule="objects.request") if host[KEY] else ""
+
+
 def opened(host: Host, *, path: str) -> dict[str, Any]:
     """Verify and unpack the snapshot."""
     path = str(Path(path).expanduser())
-    if packing.of(path).encryption != "none" and not host["restore_objects_decryption_file"]:
+    if packing.of(path).encryption != "none" and not host[KEY]:
         fix = "set kubeops_backup_key to the age identity or passphrase file on the controller"
         raise Refusal("the snapshot is encrypted", path, fix, rule="packing_key")
     try:
@@ -99,7 +105,7 @@ def _old_keys(host: Host, source: Result, cluster: Result) -> str:
 
 
 def _packer(host: Host) -> Packer:
-    return Packer(Runner(Programs()), path_of(host, "restore_objects_decryption_file"))
+    return Packer(Runner(Programs()), backup_key(host))
 
 
 def _temporary() -> str:

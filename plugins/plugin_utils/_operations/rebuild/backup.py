@@ -25,7 +25,7 @@ from ....module_utils._kubeadm import cluster_configuration, encryption
 from ....module_utils._kubeadm.probe import CONTROL_PLANE_LABEL
 from ....module_utils._operations.rebuild import needs, stored
 from ..._inventory.live_settings import arguments
-from ..._inventory.playbooks import BY_NAME, ENCRYPTION_CONFIG
+from ..._inventory.playbooks import BACKUP_KEY, BY_NAME, ENCRYPTION_CONFIG
 from ..._run.host import Host
 from ..etcd import decrypted
 
@@ -49,7 +49,7 @@ def _backed_up(host: Host, path: str) -> dict[str, Files]:
         return {CONTROL_PLANE: archived(_file(host, ARCHIVE, "an archive of the keys, because this backup has none"))}
     if not runner.which("age"):
         raise Refusal("age is not installed on the controller", "not found in PATH", "install the package age")
-    identity = _file(host, IDENTITY, "the backup's private age key")
+    identity = decrypted.key_file(host, IDENTITY)
     try:
         found = sealed.unseal(manifest, runner, identity)
     except KubeopsError:
@@ -106,7 +106,8 @@ def verified(host: Host, *, path: str) -> dict[str, Any]:
         raise snapshot.missing(path)
     _backed_up(host, path)  # a wrong key is reported before the whole snapshot is read
     encrypted = packing.of(path).encryption != "none"
-    key_file = _file(host, DECRYPTION if host[DECRYPTION] else IDENTITY, "the snapshot's key") if encrypted else ""
+    variable, shown = (DECRYPTION, DECRYPTION) if host[DECRYPTION] else (IDENTITY, BACKUP_KEY)
+    key_file = decrypted.key_file(host, variable, shown=shown) if encrypted else ""
     facts, values = _read(path, key_file, without_hash=host.yes("rebuild_cluster_without_hash"))
     configuration, server = stored.text(values.get, stored.CLUSTER), stored.text(values.get, stored.CLUSTER_INFO)
     files = keys(host, path, configuration)[CONTROL_PLANE]

@@ -235,8 +235,18 @@ def test_the_snapshot_is_compared_with_the_uid_from_the_api_or_else_from_disk(se
 def test_a_relative_key_is_in_the_working_directory_or_else_beside_the_playbook(tmp_path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
     here = seen_by(ROLE, {"cp1": {}}, **ASKED, etcd_restore_decryption_file="key")
-    here = replace(here, find=lambda path: f"/playbooks/{path}")
-    inputs = {"identity": {}, "disks": {"cp1": {"kubernetes_cas": []}}}
-    assert etcd_restore.verification(here, **inputs)["decryption_file"] == "/playbooks/key"
-    (tmp_path / "key").touch()
-    assert etcd_restore.verification(here, **inputs)["decryption_file"] == str(tmp_path / "key")
+    beside = tmp_path / "playbooks"
+    beside.mkdir()
+    here = replace(here, find=lambda path: str(beside / path))
+    for key in (beside / "key", tmp_path / "key"):
+        key.touch()
+        assert etcd_restore.find_key(here, path="etcd.db.age") == {"file": str(key)}
+
+
+@pytest.mark.parametrize("value", ["s3cret", "/s3cret+A=", "Qm/s3cret", "~s3cret", "s3cret" * 60, "/etc/mistyped"])
+def test_a_missing_key_is_shown_only_if_it_is_certainly_a_path(value: str) -> None:
+    here = seen_by(ROLE, {"cp1": {}}, **ASKED, etcd_restore_decryption_file=value)
+    assert etcd_restore.find_key(here, path="etcd.db.gz") == {"file": ""}
+    with pytest.raises(KubeopsError, match="kubeops_backup_key is not a file") as refused:
+        etcd_restore.find_key(here, path="etcd.db.age")
+    assert (value in str(refused.value)) == ("s3cret" not in value)
