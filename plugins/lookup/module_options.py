@@ -46,17 +46,15 @@ _raw:
 import json
 from collections.abc import Mapping
 from datetime import date
-from pathlib import Path
 from typing import Any
 
-from ansible.errors import AnsibleError, AnsibleLookupError
+from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
 
-from ..module_utils._core import saved_text
 from ..module_utils._core.errors import KubeopsError, Refusal
 from ..plugin_utils._operations.registry import function
 from ..plugin_utils._run import inputs
-from ..plugin_utils._run.host import Host, Templated
+from ..plugin_utils._run.host import of_plugin
 
 
 class LookupModule(LookupBase):
@@ -64,32 +62,14 @@ class LookupModule(LookupBase):
 
     def run(self, terms: list[str], variables: Any = None, **kwargs: Any) -> list[dict[str, Any]]:
         """Return the options of each function."""
-        host = self._host(variables)
+        search = self._loader.path_dwim_relative_stack
+        host = of_plugin(self, variables, lambda path: search(variables["ansible_search_path"], "files", path))
         per_host = kwargs.pop("per_host", {})
         given = inputs.of_task(host, kwargs, per_host)
         try:
             return [_plain(function(term)(host, **given) or {}) for term in terms]
         except KubeopsError as error:
             raise AnsibleLookupError(_message(error)) from None
-
-    def _host(self, variables: Mapping[str, Any]) -> Host:
-        def find(path: str) -> str:
-            try:
-                return str(self._loader.path_dwim_relative_stack(variables["ansible_search_path"], "files", path))
-            except AnsibleError:
-                typed = Path(path).expanduser().absolute()
-                if typed.exists():
-                    return str(typed)
-                raise
-
-        def read(path: str) -> str:
-            plain = self._loader.get_real_file(find(path))
-            try:
-                return saved_text.read(Path(plain).read_bytes())
-            finally:
-                self._loader.cleanup_tmp_file(plain)
-
-        return Host(Templated(self, variables), find, read)
 
 
 def _message(error: KubeopsError) -> str:

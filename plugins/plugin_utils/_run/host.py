@@ -154,10 +154,15 @@ class Templated(Mapping[str, Any]):
 
 def of_task(action: ActionBase, variables: Mapping[str, Any]) -> Host:
     """The host that a task runs for."""
+    return of_plugin(action, variables, lambda path: actions.find_file(action, path))
+
+
+def of_plugin(action: ActionBase, variables: Mapping[str, Any], search: Callable[[str], Path | str]) -> Host:
+    """The host of an action or a lookup. search: finds a file in Ansible's search paths, or raises AnsibleError."""
 
     def find(path: str) -> str:
         try:
-            return str(actions.find_file(action, path))
+            return str(search(path))
         except AnsibleError:
             typed = Path(path).expanduser().absolute()
             if typed.exists():

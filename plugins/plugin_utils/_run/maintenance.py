@@ -25,7 +25,7 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
-from typing import Any, Optional
+from typing import Any
 
 from ansible.utils.display import Display
 
@@ -75,8 +75,6 @@ class Disruption:
 
 # Runs the step in check mode.
 DryRun = Callable[[], Mapping[str, Any]]
-# Returns None if the API server keeps serving.
-Disrupts = Callable[[Host, DryRun], Optional[Disruption]]
 
 
 def of_plan(result: Mapping[str, Any], *, repair: bool = False) -> Disruption | None:

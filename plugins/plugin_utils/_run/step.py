@@ -15,7 +15,6 @@ from .inputs import bound
 from .maintenance import Disruption
 
 COLLECTION = "kubeops.cluster."
-COMMAND = "ansible.builtin.command"
 WINDOWS_ROLE = "windows_worker"
 # Keys in the result of a decision: lines that are printed as they are, and files for the controller by path.
 SHOWN, WRITTEN = "shown", "written"

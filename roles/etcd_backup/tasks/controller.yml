@@ -3,7 +3,7 @@
 - name: Copy the snapshot to the controller
   ansible.builtin.include_tasks: to_controller.yml
   vars:
-    __etcd_backup_brought: "{{ __etcd_backup_taken.snapshot }}"
+    __etcd_backup_source: "{{ __etcd_backup_taken.snapshot }}"
 
 # This needs neither the decryption key nor a decompression tool. It also syncs the copy to disk before older snapshots
 # are pruned.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Copies __etcd_backup_brought, a snapshot on this host, and its manifest to etcd_backup_controller_directory. A
+# Copies __etcd_backup_source, a snapshot on this host, and its manifest to etcd_backup_controller_directory. A
 # snapshot contains every Secret, so other users must never be able to read it.
 ---
 - name: Create the directory on the controller
@@ -59,7 +59,7 @@
         remote_src: true
         owner: "{{ __etcd_backup_copy.uid }}"
         mode: "0600"
-      loop: ["{{ __etcd_backup_brought }}", "{{ __etcd_backup_brought }}.json"]
+      loop: ["{{ __etcd_backup_source }}", "{{ __etcd_backup_source }}.json"]
       diff: false
       changed_when: false
 
@@ -68,7 +68,7 @@
         src: "{{ __etcd_backup_copy.path }}/{{ item | basename }}"
         dest: "{{ etcd_backup_controller_directory }}/.incoming/"
         flat: true
-      loop: ["{{ __etcd_backup_brought }}", "{{ __etcd_backup_brought }}.json"]
+      loop: ["{{ __etcd_backup_source }}", "{{ __etcd_backup_source }}.json"]
       become: false
       vars:
         ansible_become: false
@@ -79,7 +79,7 @@
     - name: Report the failed transfer
       ansible.builtin.fail:
         msg: >-
-          {{ __etcd_backup_brought }} could not be copied to {{ etcd_backup_controller_directory }}. Seen:
+          {{ __etcd_backup_source }} could not be copied to {{ etcd_backup_controller_directory }}. Seen:
           {{ ansible_failed_result.results | default([ansible_failed_result]) | map(attribute='msg', default='') | select
              | unique | join('; ') }}.
           Fix: check the free space in {{ __etcd_backup_copies }} on the node, and on the controller. The snapshot
@@ -97,7 +97,7 @@
   ansible.builtin.file:
     path: "{{ etcd_backup_controller_directory }}/.incoming/{{ item | basename }}"
     mode: "0600"
-  loop: ["{{ __etcd_backup_brought }}", "{{ __etcd_backup_brought }}.json"]
+  loop: ["{{ __etcd_backup_source }}", "{{ __etcd_backup_source }}.json"]
   delegate_to: localhost
   become: false
   vars: {ansible_become: false}
@@ -108,7 +108,7 @@
       - mv
       - "{{ etcd_backup_controller_directory }}/.incoming/{{ item | basename }}"
       - "{{ etcd_backup_controller_directory }}/{{ item | basename }}"
-  loop: ["{{ __etcd_backup_brought }}.json", "{{ __etcd_backup_brought }}"]
+  loop: ["{{ __etcd_backup_source }}.json", "{{ __etcd_backup_source }}"]
   changed_when: true
   delegate_to: localhost
   become: false

@@ -111,7 +111,7 @@
     tasks_from: to_controller.yml
   vars:
     etcd_backup_controller_directory: "{{ etcd_rescue_directory }}"
-    __etcd_backup_brought: "{{ __etcd_rescue_choice.snapshot }}"
+    __etcd_backup_source: "{{ __etcd_rescue_choice.snapshot }}"
   when: inventory_hostname == __etcd_rescue_choice.host
 
 - name: Use this snapshot for the restore

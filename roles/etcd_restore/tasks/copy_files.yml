@@ -12,7 +12,7 @@
     dest: "{{ __etcd_restore.directory }}/"
     mode: "0600"
   loop: "{{ __etcd_restore_snapshot.files }}"
-  register: __etcd_restore_brought
+  register: __etcd_restore_copied
   diff: false
 
 - name: Copy the decryption key

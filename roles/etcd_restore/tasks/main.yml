@@ -76,7 +76,7 @@
         __etcd_restore_options: >-
           {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_restore.py:restore',
                     fetched=etcd_fetch_result, verified=__etcd_restore_verified, controller=__etcd_restore_controller.results,
-                    copied=[__etcd_restore_brought | default({}), __etcd_restore_programs | default({})],
+                    copied=[__etcd_restore_copied | default({}), __etcd_restore_programs | default({})],
                     per_host={'disks': '__etcd_restore_disk', 'stopped': '__etcd_restore_stopped'}) }}
       when: __etcd_restore_options | length > 0
 

@@ -27,7 +27,7 @@ def bring(directory: Path, *then: Mapping[str, Any], **variables: Any) -> tuple[
     done = scene.run_plays(
         [{**play("etcd", role("etcd_backup", "to_controller"), *then), "vars": become}],
         etcd_backup_controller_directory=str(directory / "controller"),
-        __etcd_backup_brought=str(directory / NAME),
+        __etcd_backup_source=str(directory / NAME),
         __etcd_backup_copies=str(directory / "copies"),
         **variables,
     )

@@ -53,7 +53,8 @@ def key_file(host: Host, variable: str, *, shown: str = BACKUP_KEY, rule: str = 
             if found.is_file():
                 return str(found.absolute())
     fix = f"set {shown} to the path of the age identity or passphrase file"
-    raise Refusal(f"The backup needs its key, but {shown} is not a file on the controller", seen, fix, rule=rule)
+    what = f"The backup needs its key, but {shown} is not a file on the controller"
+    raise Refusal(what, seen, fix, rule=rule if value else "packing_key")
 
 
 def restore_key(host: Host, path: str) -> str:

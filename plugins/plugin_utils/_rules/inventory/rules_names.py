@@ -126,7 +126,7 @@ def _option(name: str, given: Given) -> str:
     """The input of this playbook that a name with a wrong prefix, or none, stands for."""
     if name not in given.extra:
         return ""
-    names_host = name.rpartition("_")[2] in HOST_WORDS and "node" not in given.extra and not _typo_of(name)
+    names_host = name.startswith(PREFIX) and name.rpartition("_")[2] in HOST_WORDS and not _typo_of(name)
     return _without_prefix(name, given) or ("node" if names_host and _is_read("node", given) else "")
 
 

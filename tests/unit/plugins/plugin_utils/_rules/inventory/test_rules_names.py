@@ -66,7 +66,7 @@ def test_extra_variable(playbook: str, name: str, level: str, rule: str, fix: st
     [
         (Given(["upgrade_cluster"], [*RESULTS, "awx_job_id", "ansible_user", "ticket"]), []),
         (Given(["patch_nodes"], ["upgrade_cluster_drain_timeout", "kubeops_confirm"]), []),
-        (Given(["remove_node"], ["node", "bastion_host"]), []),
+        (Given(["add_nodes"], ["bastion_host"]), []),
         (Given(["backup_etcd"], ["etcd_backup_bucket"], referenced=["etcd_backup_bucket"]), []),
         (Given(["backup_etcd"], ["etcd_backup_bucket", "node"], alone=False), ["warning"]),
         (Given(["backup_etcd", "check_certificates"], ["check_certificates_format"]), []),
