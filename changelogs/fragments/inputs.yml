@@ -22,7 +22,8 @@ minor_changes:
 security_fixes:
   - adopt_cluster, take_over_cluster - no longer write values from Ansible Vault in clear text.
     Preflight hides such values in its findings.
-  - Restores, rebuilds and drills - errors no longer show a passphrase that was given instead of the path of its file.
+  - Restores, rebuilds and drills - errors no longer show a passphrase that was given instead of the path of its file,
+    or a private key whose file was given as the snapshot.
 bugfixes:
   - Inputs - a playbook's option with the prefix ``kubeops_``, or in the singular, gets the right suggestion instead of
     an unrelated one or none.

@@ -199,6 +199,10 @@ class Packer:
 
     def _age_decrypt(self, source: str, target: str) -> None:
         done = age_identity.decrypt(self.runner, self.key_file, "-o", target, source, timeout=STAGE_SECONDS)
+        # age quotes the file's first line, which may be a private key: Parse in age's internal/format/format.go.
+        if done.rc and "failed to read header" in done.stderr:
+            fix = "check that the snapshot and its key are not swapped, or use another snapshot"
+            raise KubeopsError(f"age failed to decrypt {source}", "it has no valid age header", fix)
         if done.rc:
             fix = "use the private key of one of its recipients"
             seen = done.stderr.partition("\n")[0]

@@ -3,10 +3,13 @@
 
 from __future__ import annotations
 
+import shutil
+from pathlib import Path
+
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Runner
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import packing
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import packing, stored_snapshot
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.packing import Packer, Packing
 
 
@@ -30,3 +33,14 @@ def test_a_file_that_is_not_gzip(runner: Runner, tmp_path_factory: pytest.TempPa
     with pytest.raises(KubeopsError, match="cannot be unpacked"), Packer(runner).opened(str(folder / "x.db.gz")):
         pass
     assert [path.name for path in folder.iterdir()] == ["x.db.gz"]
+
+
+@pytest.mark.skipif(not shutil.which("age"), reason="age is not installed")
+@pytest.mark.parametrize("name", ["key.age", "key.gz.age", "key.enc", "key.gz", "key.txt"])
+def test_a_key_given_as_the_snapshot_is_not_shown(tmp_path: Path, name: str) -> None:
+    runner, file = Runner(Programs()), tmp_path / name
+    key = runner.run(["age-keygen"]).stdout.split()[-1]
+    file.write_text(f"{key}\n")
+    with pytest.raises(KubeopsError) as failed, stored_snapshot.opened(str(file), Packer(runner, str(file))):
+        pass
+    assert key[16:22] not in str(failed.value)
