@@ -36,7 +36,6 @@ PROGRAM = "c:\\k\\kubelet.exe"
 CERTIFICATE_SECONDS = 60
 BEAT_SECONDS = 3
 PATCH = "application/strategic-merge-patch+json"
-TAINTS = "--register-with-taints="
 
 
 class RefusedError(Exception):
@@ -163,18 +162,21 @@ def _app(pod: Mapping[str, Any]) -> str:
     return str(pod["metadata"].get("labels", {}).get("app", ""))
 
 
+def _list_flag(machine: Machine, prefix: str) -> list[str]:
+    flags = [flag for flag in machine.services["kubelet"].path.split() if flag.startswith(prefix)]
+    return [one for flag in flags for one in flag.removeprefix(prefix).split(",") if one]
+
+
 def _node(machine: Machine, name: str) -> dict[str, Any]:
     labels = {
         "kubernetes.io/arch": "amd64",
         "kubernetes.io/hostname": name,
         "kubernetes.io/os": "windows",
         "node.kubernetes.io/windows-build": f"10.0.{machine.build}",
+        **dict(one.split("=", 1) for one in _list_flag(machine, "--node-labels=")),
     }
-    flags = machine.services["kubelet"].path.split()
-    given = next((flag.removeprefix(TAINTS) for flag in flags if flag.startswith(TAINTS)), "")
-    taints = [
-        dict(zip(("key", "value", "effect"), one.replace(":", "=").split("="))) for one in given.split(",") if one
-    ]
+    given = _list_flag(machine, "--register-with-taints=")
+    taints = [dict(zip(("key", "value", "effect"), one.replace(":", "=").split("="))) for one in given]
     return _object("v1", "Node", name, metadata={"labels": labels}, spec={"taints": taints})
 
 
