@@ -15,7 +15,7 @@ from typing import Any, Callable
 
 from .._core import clock, files, paths
 from .._core.errors import KubeopsError, Refusal
-from .._kube import static_pod
+from .._kube import upgrade_trial
 from . import backup_age, choice, envelope, identity, retention, sealed, snapshot, stored_snapshot, temporary_etcd
 from .bolt import Contents
 from .etcdctl import Etcdctl
@@ -253,9 +253,9 @@ def _store(plain: str, stored: str, saved: snapshot.Saved, packing: Packing, pac
 
 
 def kubernetes_version() -> str:
-    """Return the version of this node's API server static pod; empty if there is none."""
+    """Return the committed version of this node's API server static pod; empty if there is none."""
     manifest = files.read_text(f"{paths.MANIFESTS}/kube-apiserver.yaml")
-    return static_pod.parse(manifest).version if manifest else ""
+    return upgrade_trial.committed(manifest) if manifest else ""
 
 
 def entries(directory: str) -> list[retention.Entry]:

@@ -12,8 +12,8 @@ from dataclasses import dataclass, field, replace
 from .._core import paths
 from .._core.plan import Plan, Refused, Step, named_diff
 from .._etcd import initial_flags
-from .._kube import kubeconfig, static_pod
-from . import by_hand, cluster_configuration, kubelet_flags, made_with, upgrade_trial
+from .._kube import kubeconfig, static_pod, upgrade_trial
+from . import by_hand, cluster_configuration, kubelet_flags, made_with
 from .generate import FLAGS_FILE, Generated, without_found_resolver
 from .identity import Identity
 

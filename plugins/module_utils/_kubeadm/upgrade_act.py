@@ -19,7 +19,7 @@ from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import initial_flags, quorum
 from .._host.runtime import cri
-from .._kube import static_pod
+from .._kube import static_pod, upgrade_trial
 from .._kube.api import ApiClient, admin, object_path
 from .._version.version import KubeVersion
 from . import (
@@ -44,7 +44,6 @@ from . import (
     reconfigure,
     stored_configuration,
     upgrade,
-    upgrade_trial,
 )
 
 # kubeadm's own timeouts (upgradeManifests for each static pod) are much shorter.
@@ -90,8 +89,7 @@ def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: 
 
 
 def _committed_version(name: str) -> str:
-    text = files.read_text(f"{paths.MANIFESTS}/{name}.yaml") or ""
-    return upgrade_trial.previous(text) or static_pod.parse(text).version
+    return upgrade_trial.committed(files.read_text(f"{paths.MANIFESTS}/{name}.yaml") or "")
 
 
 def _images(runner: Runner, target: str) -> str:

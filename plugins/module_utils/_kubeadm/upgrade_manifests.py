@@ -12,10 +12,10 @@ from .._core import files, paths
 from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step, named_diff
 from .._core.runner import Runner
-from .._kube import static_pod
+from .._kube import static_pod, upgrade_trial
 from .._kube.api import admin, object_path
 from .._version.model import component_version
-from . import cluster_configuration, component, containers, local_health, stored_configuration, upgrade_trial
+from . import cluster_configuration, component, containers, local_health, stored_configuration
 from .local_health import API_SERVER, ETCD
 
 MANIFEST, CONFIG_MAP = "manifest", "config_map"

@@ -14,12 +14,12 @@ from typing import Any
 
 from ..._core.errors import KubeopsError
 from ..._etcd.choice import Status, with_health
-from ..._kube import kubeconfig
+from ..._kube import kubeconfig, upgrade_trial
 from ..._kube.api import ApiClient, object_path
 from ..._kube.drain import capacity
 from ..._kube.drain import facts as drain_facts
 from ..._kube.drain.act import BUDGETS
-from ..._kubeadm import cluster_configuration, lock_record, output, own_etcd, stored_configuration, upgrade_trial
+from ..._kubeadm import cluster_configuration, lock_record, output, own_etcd, stored_configuration
 from ..._kubeadm.cluster_probe import component_summary, node_summary
 from ..._network import proxy_mode
 from ..._network.cni import compatibility

@@ -18,8 +18,8 @@ from ..._core import clock, files, paths, selinux
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._host import duplicate_manifests
-from ..._kube import kubeconfig, static_pod
-from ..._kubeadm import drift, generate, kubelet_drain, kubelet_settings, state, upgrade_trial
+from ..._kube import kubeconfig, static_pod, upgrade_trial
+from ..._kubeadm import drift, generate, kubelet_drain, kubelet_settings, state
 from ..._kubeadm.installation import environment_files
 from ..._pki import check, load
 from ..._version.version import numbers

@@ -20,9 +20,8 @@ from ..._health.system_objects import config_maps
 from ..._health.system_objects.addon_probe import WORKLOADS
 from ..._health.system_objects.model import COREFILE, KUBEADM_CONFIG, Key
 from ..._host import static_pods
-from ..._kube import kubeconfig, static_pod, workload
+from ..._kube import kubeconfig, static_pod, upgrade_trial, workload
 from ..._kube.api import ApiClient, object_path
-from ..._kubeadm import upgrade_trial
 from ..._kubeadm.local_health import API_SERVER
 from ..._kubeadm.privileged import privileged
 from ..._network.dns import cache
@@ -37,10 +36,10 @@ TIME = "%Y-%m-%dT%H:%M:%SZ"
 
 
 def machine() -> Machines:
-    """Read this node's files. In a trial upgrade, the cluster's objects still have the previous version."""
+    """Read this node's files."""
     manifest = static_pods.manifest_text(API_SERVER)
     return Machines(
-        version=upgrade_trial.previous(manifest) or static_pod.parse(manifest).version,
+        version=upgrade_trial.committed(manifest),
         endpoint=kubeconfig.server(files.read_text(paths.ADMIN_CONF) or "").partition("//")[2],
         ca=_authority(manifest, "client-ca-file", "ca.crt"),
         front_proxy_ca=_authority(manifest, "requestheader-client-ca-file", "front-proxy-ca.crt"),

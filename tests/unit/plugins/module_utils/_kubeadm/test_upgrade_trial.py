@@ -7,8 +7,11 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import snapshot_store
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube import upgrade_trial
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import (
     cluster_configuration,
     drift,
@@ -16,7 +19,6 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import (
     upgrade,
     upgrade_act,
     upgrade_manifests,
-    upgrade_trial,
 )
 
 FIXTURES = Path(__file__).parents[3] / "fixtures" / "kubeadm"
@@ -37,6 +39,13 @@ def test_a_trial_changes_only_the_image_a_label_and_a_flag(name: str, target: st
     assert upgrade_trial.started(text, name, target) == text
     assert upgrade_trial.rolled_back(text) == MANIFESTS[name]
     assert drift.refuse_trial(text) and not drift.refuse_trial(MANIFESTS[name])
+
+
+@pytest.mark.parametrize("running", ["v1.33.4", "v1.33.13", "v1.34.3"])
+def test_a_snapshot_has_the_version_of_its_data(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, running: str) -> None:
+    monkeypatch.setattr(paths, "MANIFESTS", str(tmp_path))
+    (tmp_path / "kube-apiserver.yaml").write_text(upgrade_trial.started(SERVER, "kube-apiserver", running))
+    assert snapshot_store.kubernetes_version() == "v1.33.4"
 
 
 def test_a_rollback_keeps_an_emulated_version_that_the_user_has_set() -> None:

@@ -15,8 +15,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._core.errors import Refusal
-from .._kube import static_pod
 from .._version.version import KubeVersion
+from . import static_pod
 
 LABEL = "kubeops.io/rollback-version"
 # AddFlags in staging/src/k8s.io/component-base/compatibility/registry.go. It takes major.minor only.
@@ -37,6 +37,11 @@ def previous(manifest: str) -> str:
 def previous_of_pod(pod: Mapping[str, Any]) -> str:
     """The same for a mirror pod."""
     return str(pod["metadata"].get("labels", {}).get(LABEL, ""))
+
+
+def committed(manifest: str) -> str:
+    """The version of the cluster's stored objects, which a trial does not change."""
+    return previous(manifest) or static_pod.parse(manifest).version
 
 
 def versions(manifest: str) -> dict[str, str]:
