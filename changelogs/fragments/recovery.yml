@@ -27,7 +27,7 @@ bugfixes:
   - Backups - a backup or download no longer deletes other programs' ``*.partial`` files in its directory.
   - Backups - manifests record the UID of kube-system, so that clusters with the same name no longer prune each other's
     snapshots. ``list_backups``, ``newest`` and ``before:`` warn about them.
-  - Backups - a snapshot from a trial upgrade records the previous Kubernetes version, which its data has. Restoring it
+  - Backups - a snapshot of stacked etcd from a trial upgrade records the previous Kubernetes version. Restoring it
     after a rollback no longer advises an upgrade.
   - Reset - keeps other programs' files with similar names in etcd's data directory and the kubelet's ``--root-dir``.
     An empty ``etcd_data_dir`` made it delete ``/restored*`` and ``/member``.

@@ -208,7 +208,7 @@ manifest:
       type: str
       sample: 3.6.8
     kubernetes_version:
-      description: Version of this node's API server, or O(kubernetes_version). In a trial upgrade, the previous one.
+      description: Version of this node's API server (in a trial upgrade, the previous one), or O(kubernetes_version).
       type: str
       sample: v1.36.3
     member:

@@ -13,6 +13,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.virtual_machine import eventually
+
 from .cluster import BUNDLE, FULL_ONLY, Cluster, PlaybookRun, Probe
 from .conftest import bundle_versions, own_lab
 from .etcd_gateway import STACKED, ask
@@ -84,7 +86,7 @@ def test_a_failed_trial_rolls_back_by_itself(old: Cluster, tmp_path: Path) -> No
     assert manifests(old) == before
 
 
-def test_a_rollback_keeps_what_the_trial_has_written(old: Cluster, tmp_path: Path) -> None:
+def test_a_repair_and_a_rollback_keep_what_the_trial_has_written(old: Cluster, tmp_path: Path) -> None:
     before, etcd = manifests(old), [old.containers(name, "etcd") for name in NAMES]
     run = upgrade(old, tmp_path / "trial.log", upgrade_cluster_mode="trial")
     assert run.rc == 0 and "To roll back:" in run.output, run.tail()
@@ -99,6 +101,13 @@ def test_a_rollback_keeps_what_the_trial_has_written(old: Cluster, tmp_path: Pat
     listing = "-n written get configmaps,secrets,serviceaccounts,services,deployments,cronjobs"
     listing += " -o jsonpath={.items[*].metadata.uid}"
     written = old.kubectl("cp1", listing).split()
+
+    in_trial = manifests(old)
+    old.sh("cp2", "rm /etc/kubernetes/manifests/kube-apiserver.yaml")
+    old.sh("cp3", "sed -i s/--leader-elect=/--leader-select=/ /etc/kubernetes/manifests/kube-scheduler.yaml")
+    eventually(lambda: not (old.containers("cp2", "kube-apiserver") or old.containers("cp3", "kube-scheduler")), 120)
+    run = old.run(playbook="repair_cluster", extra={"kubeops_version": NEW}, log=tmp_path / "repair.log")
+    assert run.rc == 0 and manifests(old) == in_trial, run.tail()
 
     run = upgrade(old, tmp_path / "rollback.log", upgrade_cluster_mode="rollback", kubeops_version=OLD)
     assert run.rc == 0, run.tail()

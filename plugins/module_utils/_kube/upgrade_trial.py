@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any
 
 from .._core.errors import Refusal
@@ -90,3 +91,26 @@ def rolled_back(manifest: str) -> str:
     """The manifest as it was before the trial; unchanged if it is not in one."""
     version = previous(manifest)
     return with_tag(_FLAG.sub("", _LABEL.sub("", manifest)), version) if version else manifest
+
+
+def in_progress(live: Mapping[str, str | None]) -> tuple[str, str]:
+    """The previous and the target version of a node's trial, from manifests that may be damaged; empty without one."""
+    found = []
+    for text in (live.get(name) or "" for name in static_pod.KUBERNETES):
+        old, new = previous(text), static_pod.parse(text).version
+        with suppress(ValueError):
+            if KubeVersion.parse(old) < KubeVersion.parse(new):
+                found.append((old, new))
+    return max(found, key=found.count, default=("", ""))
+
+
+def continued(generated: Mapping[str, str], live: Mapping[str, str | None]) -> dict[str, str]:
+    """Manifests that kubeadm has generated for the previous version, as the node's trial needs them. Raises Refusal."""
+    (old, new), wanted = in_progress(live), dict(generated)
+    for name in static_pod.KUBERNETES if old else ():
+        text = live.get(name) or ""
+        pod = static_pod.parse(text)
+        # An interrupted trial, rollback or commit has changed only some of the components.
+        outside = pod.version in (old, new) and not previous(text) and FLAG not in pod.arguments
+        wanted[name] = with_tag(wanted[name], pod.version) if outside else started(wanted[name], name, new)
+    return wanted

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +16,7 @@ from .._core.plan import Plan, Refused, Step, named_diff
 from .._core.runner import Runner
 from .._etcd import initial_flags, service_data
 from .._host import static_pods
-from .._kube import static_pod
+from .._kube import static_pod, upgrade_trial
 from .._pki import load
 from . import component, config, containers, drift, generate, state
 from .local_health import API_SERVER, ETCD
@@ -54,7 +55,9 @@ def observe(runner: Runner, observed: Mapping[str, Any], cluster: config.Cluster
     lost = [name for name, text in texts.items() if text is None or not (is_pod(text) or containers.running(name))]
     if not lost or not established(observed) or static_pods.set_aside(names):
         return Plan()
-    wanted = generate.static_pods(runner, config.dump(config.init_documents(cluster, node)))
+    cluster = before_trial(cluster, texts)
+    generated = generate.static_pods(runner, config.dump(config.init_documents(cluster, node)))
+    wanted = upgrade_trial.continued(generated, texts)
     data = static_pod.parse(wanted.get(ETCD, "")).argument("data-dir", paths.ETCD_DATA)
     if ETCD in lost and (not Path(data, "member").is_dir() or service_data.belongs_to_service(data)):
         return Plan()  # the node has to join etcd again, or its etcd is no static pod
@@ -63,6 +66,11 @@ def observe(runner: Runner, observed: Mapping[str, Any], cluster: config.Cluster
     if API_SERVER in lost and (refusals := other_subnet(cluster.service_subnet)):
         return Plan(refusals=refusals)
     return plan(wanted, texts, lost, cluster.version)
+
+
+def before_trial(cluster: config.Cluster, live: Mapping[str, str | None]) -> config.Cluster:
+    """During a trial upgrade, the inventory may name its target, and manifests for that would commit it (pure)."""
+    return replace(cluster, version=upgrade_trial.in_progress(live)[0] or cluster.version)
 
 
 def other_subnet(subnets: str) -> tuple[Refused, ...]:
@@ -77,7 +85,7 @@ def other_subnet(subnets: str) -> tuple[Refused, ...]:
 def plan(wanted: Mapping[str, str], live: Mapping[str, str | None], lost: Collection[str], version: str) -> Plan:
     """The steps (pure). The remaining manifests must agree with the settings that cannot change."""
     intact = {name: text or "" for name, text in live.items() if name not in lost}
-    versions = [static_pod.parse(intact[name]).version for name in static_pod.KUBERNETES if name in intact]
+    versions = [upgrade_trial.committed(intact[name]) for name in static_pod.KUBERNETES if name in intact]
     refusals = (
         *drift.refuse_version(version, next(iter(versions), "")),
         *drift.refuse_remaking(generate.Generated(wanted), drift.Live(intact)),

@@ -22,7 +22,7 @@ from ..._core.runner import Runner
 from ..._etcd import initial_flags
 from ..._health.verify.judge import bracket
 from ..._host import static_pods
-from ..._kube import static_pod
+from ..._kube import static_pod, upgrade_trial
 from ..._kubeadm import (
     argspec,
     by_hand,
@@ -54,6 +54,7 @@ def of(runner: Runner, content: Mapping[str, Any]) -> Wanted:
         raise KubeopsError("the inventory is not valid", "; ".join(checked.error_messages), "correct these variables")
     given = checked.validated_parameters
     cluster, node = argspec.cluster(given["cluster"]), argspec.node(given["node"])
+    cluster = lost_manifests.before_trial(cluster, _own_manifests())
     return Wanted(runner, cluster, node, content["peer"], content["group"] == "control_plane")
 
 
@@ -84,6 +85,7 @@ class Wanted:
         """By component."""
         found = generate.static_pods(self.runner, self.configuration())
         found = {name: like_peer(name, text, self.peer, self.node) for name, text in found.items()}
+        found = upgrade_trial.continued(found, _own_manifests())
         if ETCD in found:
             live = static_pods.manifest_text(ETCD)
             # With kubeadm's own flags, etcd would bootstrap a new cluster if it ever lost its data.
@@ -199,7 +201,7 @@ def etcd_obstacle(live: str, wanted: str, has_peer: bool) -> str:
 
 def like_peer(name: str, generated: str, peer: Mapping[str, Any], node: config.Node) -> str:
     """The healthy peer's manifest for this node, if it has settings that kubeadm does not know of (pure)."""
-    text = str(peer.get("manifests", {}).get(name, ""))
+    text = upgrade_trial.rolled_back(str(peer.get("manifests", {}).get(name, "")))
     if not lost_manifests.is_pod(text):
         return generated
     address = static_pod.parse(peer["manifests"][API_SERVER]).argument("advertise-address")
@@ -231,10 +233,15 @@ def differing_lines(live: str, wanted: str) -> list[str]:
     return found
 
 
+def _own_manifests() -> dict[str, str]:
+    return {name: static_pods.manifest_text(name) for name in static_pod.KUBERNETES}
+
+
 def _own_version() -> str:
-    """The version that most of this node's manifests have; empty without a majority."""
-    found = [static_pod.parse(static_pods.manifest_text(name)).version for name in static_pod.KUBERNETES]
-    return next((version for version in found if found.count(version) > 1), "")
+    """The version before a trial, or the one that most of this node's manifests have; empty without a majority."""
+    live = _own_manifests()
+    found = [static_pod.parse(text).version for text in live.values()]
+    return upgrade_trial.in_progress(live)[0] or next((version for version in found if found.count(version) > 1), "")
 
 
 def _scratch() -> tempfile.TemporaryDirectory[str]:

@@ -140,3 +140,34 @@ PAUSE, SOCKET = "--pod-infra-container-image=registry.k8s.io/pause:", "--contain
 def test_kubelet_flags_that_an_upgrade_leaves_are_not_drift(live: str, generated: str, differs: bool) -> None:
     old, new = ({generate.FLAGS_FILE: f'KUBELET_KUBEADM_ARGS="{flags}"\n'} for flags in (live, generated))
     assert drift.plan(generate.Generated(kubelet=new), drift.Live(kubelet=old)).changed is differs
+
+
+BEFORE = {
+    **MANIFESTS,
+    "kube-controller-manager": MANIFESTS["kube-scheduler"].replace("scheduler", "controller-manager"),
+}
+
+
+@pytest.mark.parametrize("target", ["v1.33.4", "v1.33.13", "v1.34.3"])
+@pytest.mark.parametrize("name", BEFORE)
+@pytest.mark.parametrize(
+    "damage",
+    [
+        lambda _text: None,
+        lambda text: text[:600],
+        lambda text: text.replace(":v1.3", ":v1.4"),
+        lambda text: text.replace(":v1.3", ":typo"),
+        lambda text: text.replace("--emulated-version", "--typo"),
+    ],
+    ids=["deleted", "cut", "another version", "no version", "flag"],
+)
+def test_a_regenerated_manifest_stays_in_the_trial(target, name, damage):
+    trial = {one: upgrade_trial.started(text, one, target) for one, text in BEFORE.items()}
+    assert upgrade_trial.continued(BEFORE, {**trial, name: damage(trial[name])}) == trial
+
+
+@pytest.mark.parametrize("version", ["v1.33.4", "v1.34.3"], ids=["not begun", "committed"])
+def test_a_component_outside_an_interrupted_trial_stays_there(version):
+    live = {name: upgrade_trial.with_tag(text, version) for name, text in BEFORE.items()}
+    live["kube-scheduler"] = upgrade_trial.started(BEFORE["kube-scheduler"], "kube-scheduler", "v1.34.3")
+    assert upgrade_trial.continued(BEFORE, live) == live
