@@ -23,7 +23,7 @@ security_fixes:
   - adopt_cluster, take_over_cluster - no longer write values from Ansible Vault in clear text.
     Preflight hides such values in its findings.
   - Restores, rebuilds and drills - errors no longer show a passphrase that was given instead of the path of its file,
-    or a private key whose file was given as the snapshot.
+    a private key that was given as the snapshot, or an encryption configuration that was pasted or lacks its ``kind``.
 bugfixes:
   - Inputs - a playbook's option with the prefix ``kubeops_``, or in the singular, gets the right suggestion instead of
     an unrelated one or none.

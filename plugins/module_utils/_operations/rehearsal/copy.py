@@ -107,6 +107,16 @@ class Copy:
         """Return the copy with another EncryptionConfiguration; unchanged if encryption_file is empty."""
         if not encryption_file:
             return self
+        # The API server's error would quote the whole file: missingKindErr in apimachinery's pkg/runtime/error.go.
+        text = re.sub(
+            r"(?m)^#.*|[\s\"']", "", (files.read_text(encryption_file) or "").replace("\0", "")
+        )  # also UTF-16
+        if "kind:EncryptionConfig" not in text or "apiVersion:" not in text:
+            raise Refusal(
+                "kubeops_encryption_config is not an EncryptionConfiguration",
+                "the file has no apiVersion, or not that kind",
+                f"use the whole file that the API server's flag --{ENCRYPTION_FLAG} named",
+            )
         files.copy(encryption_file, directory / API_SERVER / ENCRYPTION)
         flags = pod.without(self.api_server, ENCRYPTION_FLAG)
         return replace(self, api_server=(*flags, f"--{ENCRYPTION_FLAG}=/{ENCRYPTION}"))

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import PurePosixPath
 from shlex import quote
@@ -18,6 +19,7 @@ from .rules_names import OF_OTHERS
 
 SPLIT = "variables.split"
 KEY_FILES = (BACKUP_KEY, ENCRYPTION_CONFIG)
+_KEY = re.compile(r"AGE-SECRET-KEY-|secret[\"']?:|PRIVATE KEY-----")
 # What would happen if the inventory could set these.
 FOR_ONE_RUN = {
     SNAPSHOT: "a snapshot that was meant for a drill could replace the cluster's data",
@@ -77,8 +79,10 @@ def shared_names(playbook: Playbook, values: Mapping[str, str], from_inventory: 
     """values: those that are set, under either name. from_inventory: the shared names that this run did not get."""
     for shared, own in playbook.shared.items():
         value, other = values.get(shared), values.get(own)
-        if pasted := [name for name in (shared, own) if shared in KEY_FILES and _is_key(values.get(name, ""))]:
+        pasted = [name for name in (shared, own) if _KEY.search(values.get(name, ""))]
+        if pasted and shared in (*KEY_FILES, SNAPSHOT):
             fix = "save the key in a file on the controller with mode 0600, and give its path"
+            fix += f" in {BACKUP_KEY}" if shared == SNAPSHOT else ""
             yield Finding("variables.key", ERROR, "is a key instead of a path", fix, variable=pasted[0])
         elif value and shared in from_inventory and shared in FOR_ONE_RUN:
             message = f"cannot be set in the inventory: {FOR_ONE_RUN[shared]}"
@@ -88,10 +92,6 @@ def shared_names(playbook: Playbook, values: Mapping[str, str], from_inventory: 
             continue  # another tool's variable node, or the cluster's own report
         elif value and other is not None and _differ(shared, value, other):
             yield _conflict(shared, own, value, other)
-
-
-def _is_key(value: str) -> bool:
-    return "AGE-SECRET-KEY-" in value or "secret:" in value or "PRIVATE KEY-----" in value
 
 
 def _differ(shared: str, value: str, other: str) -> bool:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -10,6 +11,7 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 import pytest
+import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Serving
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehearsal import copy, trial
@@ -82,3 +84,23 @@ def test_a_busy_host_gets_more_attempts_and_is_no_finding(started: Any) -> None:
     assert started(Programs(SLOW, SLOW, "")) == (True, [])
     with pytest.raises(KubeopsError, match="too busy"):
         started(Programs(SLOW, SLOW, SLOW, ""))
+
+
+KEYS = "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\nresources: [{secret: c2VjcmV0}]\n"
+
+
+@pytest.mark.parametrize("text", [KEYS, json.dumps(yaml.safe_load(KEYS))])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_an_encryption_configuration_is_copied(tmp_path: Path, text: str, encoding: str) -> None:
+    (tmp_path / "keys").write_text(text, encoding)
+    (tmp_path / copy.API_SERVER).mkdir()
+    COPY.opening(str(tmp_path / "keys"), tmp_path)
+    assert (tmp_path / copy.API_SERVER / copy.ENCRYPTION).read_text(encoding) == text
+
+
+@pytest.mark.parametrize("text", [f"# {KEYS}", KEYS.replace("kind", "Kinds"), '{"password": "c2VjcmV0"}'])
+def test_a_file_that_the_api_server_would_quote_is_refused(tmp_path: Path, text: str) -> None:
+    (tmp_path / "keys").write_text(text)
+    with pytest.raises(KubeopsError, match="not an EncryptionConfiguration") as refused:
+        COPY.opening(str(tmp_path / "keys"), tmp_path)
+    assert "c2VjcmV0" not in str(refused.value)

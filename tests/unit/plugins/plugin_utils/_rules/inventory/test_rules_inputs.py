@@ -61,6 +61,8 @@ def test_complete_values_pass(monkeypatch: pytest.MonkeyPatch) -> None:
         ({"kubeops_backup_key": "/a"}, ["kubeops_backup_key"], ""),
         ({"kubeops_backup_key": "s3cret", "drill_restore_decryption_file": "/b"}, ["kubeops_backup_key"], "conflict"),
         ({"kubeops_backup_key": "AGE-SECRET-KEY-s3cret"}, [], "key"),
+        ({"kubeops_snapshot": "AGE-SECRET-KEY-s3cret"}, [], "key"),
+        ({"kubeops_encryption_config": '{"secret": "s3cret"}'}, [], "key"),
         ({"node": "a", "drill_restore_host": "b"}, [], "conflict"),
         ({"node": "hypervisor1", "drill_restore_host": "b"}, ["node"], ""),
     ],
