@@ -12,7 +12,7 @@ from typing import Any
 
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError, Refusal
-from ....module_utils._etcd import access, envelope, packing, snapshot_store
+from ....module_utils._etcd import access, envelope, snapshot_store
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.host import Host, unique
 from ..._run.inputs import PerHost, Result
