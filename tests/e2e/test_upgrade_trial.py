@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Kubernetes 1.33 to 1.34 on three control planes under a writing client: trial, rollback, commit, and a restore.
 
-The tests share one cluster, and run in this order.
+The tests run in this order. All but the last share one cluster.
 """
 
 from __future__ import annotations
@@ -19,13 +19,12 @@ from .cluster import BUNDLE, FULL_ONLY, Cluster, PlaybookRun, Probe
 from .conftest import bundle_versions, own_lab
 from .etcd_gateway import STACKED, ask
 
-pytestmark = FULL_ONLY
-
 NAMES = ("cp1", "cp2", "cp3")
 ETCD_PATCH = "3.5.32"
 OLD, NEW = (
     next((version for version in bundle_versions() if version.startswith(minor)), "") for minor in ("1.33.", "1.34.")
 )
+pytestmark = [FULL_ONLY, pytest.mark.skipif(not (OLD and NEW), reason="the bundle needs Kubernetes 1.33 and 1.34")]
 # An API that 1.34 adds.
 NEW_API = "resource.k8s.io/v1"
 NEEDS_ETCD_PATCH = pytest.mark.skipif(
@@ -36,8 +35,6 @@ NEEDS_ETCD_PATCH = pytest.mark.skipif(
 
 @pytest.fixture(scope="module")
 def old(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
-    if not (OLD and NEW):
-        pytest.skip("the bundle needs Kubernetes 1.33 and 1.34")
     made = make_cluster(own_lab("trial"), OLD, ",".join(f"{name}:control_plane" for name in NAMES))
     made.extra_vars["kubeops_node_taints"] = []
     return made if made.sh("cp1", "ls /etc/kubernetes/admin.conf", check=False) else made.created()
@@ -163,3 +160,17 @@ def test_the_restore_of_a_snapshot_from_before_the_upgrade(old: Cluster, tmp_pat
     assert proxy_version(old) == NEW
     check = old.run("--check", "--diff", log=tmp_path / "check.log")
     assert (check.rc, check.changed_hosts) == (0, {}), check.tail()
+
+
+def test_an_only_control_plane_node_is_repaired_in_a_trial(make_cluster: Callable[[str, str, str], Cluster]) -> None:
+    """No peer has the cluster's settings, and the inventory may name either version."""
+    single = make_cluster(own_lab("trial"), OLD, "cp1:control_plane").created(kubeops_node_taints=[])
+    run = single.run(playbook="upgrade_cluster", extra={"kubeops_version": NEW, "upgrade_cluster_mode": "trial"})
+    assert run.rc == 0, run.tail()
+    path = "/etc/kubernetes/manifests/kube-apiserver.yaml"
+    in_trial = single.sh("cp1", f"cat {path}")
+    for version in (OLD, NEW):
+        single.sh("cp1", f"rm {path}")
+        eventually(lambda: not single.containers("cp1", "kube-apiserver"), 120)
+        run = single.run(playbook="repair_cluster", extra={"kubeops_version": version})
+        assert run.rc == 0 and single.sh("cp1", f"cat {path}") == in_trial, run.tail()
