@@ -264,3 +264,429 @@ releases:
           that does not belong to this project. New installations must set the variable,
           and one that still has that URL gets a warning.
     release_date: '2026-12-28'
+  1.2.0:
+    changes:
+      breaking_changes:
+        - AWX - build the execution environment again, and run ``configure_awx``.
+        - Ansible Vault - inventories that ``adopt_cluster`` or ``take_over_cluster``
+          wrote may have encrypted values in clear text. Check them.
+        - Backups - if you use the timer, update it with ``backup_etcd -e etcd_backup_timer=present``.
+        - Create and sign approved plans again after the update.
+        - Drift - the first ``create_cluster`` writes a file for needrestart, and
+          one more if CoreDNS or kube-proxy has a kubeadm patch. It also applies such
+          patches that have not taken effect. Read its dry run first.
+        - Proxies - a new cluster's control plane no longer inherits a proxy from
+          ``/etc/environment``. If its API server needs one, see ``docs/preparing_nodes.md``.
+          Existing clusters keep theirs.
+        - Proxies - uploads to S3 try ``kubeops_https_proxy`` first. Set ``proxy``
+          to an empty string on a target that must never use it.
+        - Windows - the next ``create_cluster`` labels managed workers with ``kubeops.io/windows-worker``.
+          Their flannel and kube-proxy pods restart once if the cluster has an unmanaged
+          Windows node, or if the role ``cni`` runs without ``preflight``.
+        - rebuild_cluster, restore_objects - in production, a rebuild and a restore
+          that overwrites objects need a second person's approval. Earlier builds
+          of 1.2.0 did not enforce that. Set ``kubeops_approvers`` before you need
+          it.
+        - restore_etcd - if all control plane nodes were reset, use ``rebuild_cluster``.
+          A restore into a newly created cluster now keeps that cluster's settings
+          and pod CIDRs. A worker whose pod CIDR is taken gets another one.
+      bugfixes:
+        - A task that calls a control plane node outside of ``--limit`` no longer
+          gives that node's Python to its own host.
+        - AWX - the execution environment includes ``age``. Surveys have the options
+          that refusals and guides advise, which could not be entered with approvers.
+        - Add-ons - ``create_cluster`` applies added, changed and removed kubeadm
+          patches for CoreDNS and kube-proxy. The MetalLB recipe also announces addresses
+          from control plane nodes.
+        - An upgrade no longer refuses an external etcd that kubeadm of the target
+          patch release accepts.
+        - Backups - S3 uploads no longer ignore ``kubeops_https_proxy``, and connect
+          directly if it fails. Requests are repeated after a server error, throttling
+          or a broken connection.
+        - Backups - a backup or download no longer deletes other programs' ``*.partial``
+          files in its directory.
+        - Backups - a folder in an S3 target's ``bucket`` is used as a prefix. A bucket
+          in its ``endpoint`` is refused before the upload.
+        - Backups - a snapshot of stacked etcd from a trial upgrade records the previous
+          Kubernetes version. Restoring it after a rollback no longer advises an upgrade.
+        - Backups - an age identity file may have extra spaces or a Windows encoding.
+          A damaged one is no longer blamed on the backup.
+        - Backups - manifests record the UID of kube-system, so that clusters with
+          the same name no longer prune each other's snapshots. ``list_backups``,
+          ``newest`` and ``before:`` warn about them.
+        - Certificates - no longer need the module ``dsa`` of ``cryptography``, which
+          is deprecated.
+        - Checks no longer leave directories of kubeadm's dry runs in ``/etc/kubernetes/tmp``.
+          You can delete the existing ``kubeadm-*-dryrun*``.
+        - Comments in a static pod manifest no longer block an upgrade, or count as
+          part of a flag's value.
+        - DNS - names can have underscores, and a Corefile can have blocks on one
+          line. A change after which a name would not resolve is refused.
+        - Documentation - the examples for upgrade hooks, a registry's CA and ``kubeops_repository_url``
+          are corrected.
+        - Drains - no longer evict an operator such as CloudNativePG during the switchover
+          that the cordon has started.
+        - Inputs - ``create_cluster`` and ``add_nodes`` refuse an invalid role variable
+          before the first change.
+        - Inputs - a blank directory no longer puts snapshots into the working directory,
+          or binaries into ``/``. A blank CNI directory means the default, and ``etcd_data_dir``
+          must be absolute.
+        - Inputs - a blank image or package repository is refused. The container runtime
+          got an invalid sandbox image.
+        - Inputs - a blank pod subnet is refused for a new cluster, and a blank DNS
+          domain means ``cluster.local``.
+        - Inputs - a null string, such as the cluster name or the audit policy, keeps
+          the setting of a live cluster.
+        - Inputs - a playbook's option with the prefix ``kubeops_``, or in the singular,
+          gets the right suggestion instead of an unrelated one or none.
+        - Inputs - a variable whose template fails is reported with the reason, and
+          no longer as not set.
+        - Inputs - an empty cluster name no longer confirms a removal, restore, rescue,
+          drill or CA rotation.
+        - Inputs - an extra variable that Ansible has cut at a space is refused, and
+          so is an ambiguous time such as ``2026-11-21T10-15``. Both could select
+          the wrong snapshot.
+        - Kubeconfigs - ``issue_kubeconfig`` backs up another cluster's kubeconfig
+          before it replaces it, and does not remove it with the state ``absent``.
+        - Kubeconfigs - the admin kubeconfig is merged into an existing file, such
+          as ``~/.kube/config``, instead of replacing it. The previous file is copied
+          to ``.kubeops-backups``, a symbolic link is followed, and a file that is
+          not a kubeconfig is refused.
+        - Maintenance - a full etcd, or a webhook that rejects Leases, no longer blocks
+          the restart of a control plane component. etcd's leadership is also transferred
+          during a ``NOSPACE`` alarm.
+        - Nodes - ``node_prep_hosts_entries`` survive a boot with cloud-init's ``manage_etc_hosts``.
+          With SELinux, an external etcd leaves the domain ``init_t`` at its next
+          start.
+        - On Kubernetes 1.34, a worker whose container runtime socket is not containerd's
+          default no longer counts as drift. ``create_cluster`` would have written
+          that default into its kubelet configuration.
+        - Output - JSON reports, plans, metrics and CSRs no longer replace a file
+          of another kind without a backup and a warning.
+        - Output - if the kubelet or a static pod does not start, the message begins
+          with the reason that it logged. ``-v`` shows the rest of the log. If a second
+          Python lacks ``cryptography``, the message names ``ansible_python_interpreter``.
+        - Output - only ``create_cluster`` says that a cluster matches the inventory.
+          With ansible-core 2.22, public paths, addresses and file contents are no
+          longer shown as ``$REDACTED$``.
+        - Pod network - a changed ``kubeops_cni`` no longer installs a second pod
+          network by accident. To migrate, add ``network.second`` to ``preflight_ignore``.
+        - Preflight - accepts a small pod subnet if nodes get no pod CIDRs.
+        - Rehearsals and drills - start dynamically linked binaries, and no longer
+          take the device ``tunl0`` for a network leak.
+        - Reset - keeps other programs' files with similar names in etcd's data directory
+          and the kubelet's ``--root-dir``. An empty ``etcd_data_dir`` made it delete
+          ``/restored*`` and ``/member``.
+        - Since earlier builds of 1.2.0 - ``check_fleet`` reports an error for a cluster
+          whose etcd is down, whose lists fail, or that rejects the login. It names
+          a missing login plugin, and warns about a vendor's version that is long
+          past upstream's end of life.
+        - Since earlier builds of 1.2.0 - ``rebuild_cluster`` refuses a backup whose
+          keys were rotated, unless ``rebuild_cluster_retired_keys`` is set. It keeps
+          an inherited proxy, lets reset workers join, and registers Windows workers
+          that the backup lacks.
+        - Since earlier builds of 1.2.0 - ``restore_objects`` skips custom resources
+          that have finished or that a controller creates, lets operators adopt their
+          claims, and removes a claim's missing data source. It names missing references,
+          and what it leaves out.
+        - Since earlier builds of 1.2.0 - with Windows workers in the inventory, the
+          extra variable ``ansible_become`` outranks the ``host_vars`` of Linux hosts
+          again. ``--become`` and a play's ``become`` enable ``runas`` on Windows
+          again.
+        - Upgrades - a control plane node that is rolled back gets its kubelet's files
+          back, and the ``cri-socket`` annotation that kubeadm 1.33 needs. ``create_cluster``
+          then reinstalls the cluster's kubeadm, instead of refusing.
+        - Upgrades - the gates read kubelet and kube-proxy settings that are JSON
+          or flow mappings. A webhook behind an ``ExternalName`` Service no longer
+          counts as having no endpoints.
+        - Windows - ``create_cluster`` registers a worker again if it has no Node.
+          A registry mirror with a ``ca`` no longer shows as drift.
+        - Windows - ``move_endpoint`` and ``take_over_cluster`` also refuse nodes
+          that have no connection variables or are not in the inventory. ``adopt_cluster``
+          runs no Linux commands on Windows workers.
+        - Windows - nodes that other tools manage, including those from image-builder,
+          are no longer overwritten, and do not get the collection's flannel and kube-proxy.
+          Their Windows version no longer fails preflight. ``upgrade_cluster`` refuses
+          them instead of draining them, and ``verify_windows`` skips them.
+        - Windows - workers without connection variables pass the firewalls of Linux
+          nodes, are not reported as missing from the inventory, and are also skipped
+          if ``kubeops_groups`` maps their group. ``add_nodes`` and ``reset_node``
+          refuse them as ``node``, and ``reset_cluster`` lists them.
+        - add_nodes - with the pod network ``bridge``, CoreDNS no longer moves to
+          a node that the others have no route to.
+        - backup_etcd, etcd_snapshot - save the restored cluster if members that a
+          restore left out have returned. Backups had their old data.
+        - create_cluster - ``kubeops_on_partial`` also works if ``kubeadm init`` died
+          before it authorized ``admin.conf``.
+        - create_cluster - applies a higher quota to a full etcd, and clears the alarm.
+          It refuses a quota for stacked etcd that is too low for the database.
+        - create_cluster - recreates deleted objects of CoreDNS and kube-proxy, and
+          no longer takes a deleted Corefile for an uninstalled CoreDNS. A Deployment
+          or DaemonSet is recreated only if ``kubeops_addons`` is set and lists it.
+        - create_cluster - refuses to create a new cluster if all control plane hosts
+          are empty and workers are still joined.
+        - create_cluster - refuses to drop manual edits of static pod manifests before
+          it changes any node.
+        - create_cluster - starts the stopped kubelet of a node that has joined.
+        - create_cluster, upgrade_cluster - without a bundle, pull the etcd and CoreDNS
+          images that ``kubeops_kubeadm_extra`` names, instead of kubeadm's defaults.
+        - diagnose_cluster - an application's Service without endpoints no longer
+          hides failed network probes.
+        - diagnose_cluster - reads the nftables table ``inet filter``. It no longer
+          reports one slow response, or components that are starting after a boot,
+          and no longer advises a reset for a worker whose Node was deleted.
+        - drill_restore - no longer rejects a good backup if the cluster pins an older
+          etcd or has an IPv6 service subnet, and no longer advises deleting Secrets
+          whose key it was not given. It keeps the emulated version of a trial upgrade.
+        - drill_restore, rehearse_upgrade, restore_objects - report it if the memory
+          limit kills the temporary control plane.
+        - etcd_member - ``state=defragmented`` first compacts a database that is near
+          its quota, and fails if it stays full. ``state=disarmed`` refuses while
+          a database is full or etcd has no quorum, and verifies a write.
+        - etcd_restore - refuses to delete a directory ``restored`` in the data directory
+          that it did not create.
+        - install_addons - refuses unknown keys in a manifest's entry, and an unquoted
+          time in the inventory. A time such as ``22:00`` in a manifest stays a string,
+          and values files are read as Helm reads them.
+        - move_endpoint - refuses to remove an endpoint that Cilium still uses.
+        - old_copies - keeps copies of etcd's data that were named by hand, such as
+          ``etcd.before-upgrade-TIMESTAMP``.
+        - recover_certificates - waits for the API servers before it approves CSRs.
+          If a kubelet has restarted since its pending CSR, its next one is approved
+          too.
+        - renew_certificates - repeating an interrupted restore restarts the components
+          that still use the replaced files.
+        - rescue_etcd - a replaced member also starts if its node has booted since
+          it broke.
+        - rescue_etcd - no longer makes a second cluster of a member that is cut off,
+          or that is stopped and has etcd up to 3.5.19, after the others were removed
+          from the inventory. It requires ``etcd_rescue_gone``, and refuses in any
+          case if it sees their quorum.
+        - rescue_etcd - no longer replaces a member that was rescued alone if the
+          others return and regain their old quorum. With stacked etcd, diagnose_cluster
+          reports this split brain, and remove_node refuses the serving node.
+        - rescue_etcd - the disk of a stopped member that an earlier rescue left out
+          no longer replaces the newer data.
+        - rescue_etcd - with etcd up to 3.5.19, a member of a cluster of three or
+          more no longer gives up its data for a member that has bootstrapped an empty
+          cluster.
+        - reset_cluster - if the final snapshot fails, that of another cluster with
+          the same name no longer counts instead.
+        - restore_etcd - a webhook that rejects Leases no longer makes live nodes
+          look stale.
+        - restore_etcd - refuses if members outside the inventory keep a quorum. They
+          continued as a second cluster.
+        - restore_etcd - updates the cluster's objects if the snapshot is from before
+          a CA rotation, a new endpoint, an upgrade, or a change of settings or nodes.
+          That includes flannel, Calico and the DNS settings if they matched the inventory.
+          The run ends only when DNS and Services work.
+        - restore_etcd, rescue_etcd - while an interrupted run has the API servers
+          stopped, ``create_cluster`` and most other changes are refused, instead
+          of offering to reset the nodes.
+        - rotate_ca - evicts the pods that operators such as CloudNativePG create,
+          one at a time. They used to keep the old CA and lose their access to the
+          API. If a PodDisruptionBudget never allows that, the run stops before the
+          new CA signs.
+        - take_over_cluster - keeps every previous version of ``group_vars/all.yml``.
+        - verify_pods - reports a change when it removes the taint ``kubeops.io/unverified``.
+      major_changes:
+        - check_fleet - new playbook that checks all clusters of your kubeconfigs
+          and lists the most urgent first, in the terminal, as HTML, as JSON and as
+          metrics. It is tested only with kubeadm clusters.
+        - maintain_etcd - new playbook that compacts and defragments etcd, and clears
+          the ``NOSPACE`` alarm. If live data fills the quota, it names the resources
+          and namespaces that take the space.
+        - rebuild_cluster - new playbook that rebuilds a lost control plane on empty
+          machines from a backup, while the workers' pods keep running.
+        - repair_cluster - new playbook that restores the manifests, certificates,
+          keys, configuration files, binaries and API objects that the diagnosis names
+          as causes. It repairs files without an API server, and keeps what it replaces.
+        - restore_objects - new playbook that compares an etcd snapshot with the running
+          cluster, and recreates or exports missing objects, such as a deleted namespace.
+        - stop_cluster, start_cluster - new playbooks that back up a cluster and shut
+          it down in order, and start it again, also after a power cut or with expired
+          certificates. Other changes to a stopped cluster are refused, except resets
+          and rebuilds.
+      minor_changes:
+        - AWX - new credential types hold the backup's key and the encryption configuration.
+          The type for backup storage accepts a private CA.
+        - Add-ons - new recipes install cert-manager, and replace ingress-nginx with
+          Traefik. The example ``inventory/application`` goes from bare machines to
+          an application with PostgreSQL and HTTPS.
+        - Approvals - ``kubeops_approval_scope=all`` also covers ``rotate_ca``, ``issue_kubeconfig``,
+          ``install_addons``, ``external_ca``, ``rescue_etcd``, ``recover_certificates``,
+          ``repair_cluster`` and ``start_cluster``. ``take_over_cluster`` accepts
+          a signed plan.
+        - Availability - an API server leaves the Service ``kubernetes`` before it
+          or its etcd member restarts, so that requests from pods do not fail. The
+          ValidatingAdmissionPolicy ``kubeops-maintenance`` exists for that time.
+          ``upgrade_cluster``, ``patch_nodes`` and ``rotate_ca`` report failed requests
+          to that Service.
+        - Backups - S3 targets have the options ``proxy``, ``addressing``, ``session_token``
+          and ``ca``, and take files of more than 5 GiB.
+        - Backups - a node that cannot install age encrypts with python3-cryptography,
+          and gzip replaces a missing zstd.
+        - Backups - the new playbook ``list_backups`` lists the snapshots on the backup
+          targets. Restores, rebuilds and drills download one if ``kubeops_snapshot``
+          is ``newest``, ``before:TIME`` or a file name.
+        - Backups - with ``etcd_backup_recipients``, every backup also holds the cluster's
+          keys, encrypted with age. ``rotate_ca``, ``encrypt_secrets`` and ``move_endpoint``
+          then end with a backup, and ``check_cluster`` warns if the newest off-site
+          backup could not rebuild today's cluster.
+        - Controller - a run stops before any change if its ansible-core lacks something
+          that the cluster lock or the masking of secrets needs.
+        - Controller - playbooks no longer cache compiled code, so each run takes
+          a few seconds longer. You can delete ``~/.ansible/kubeops_cache``. ``KUBEOPS_NO_CACHE``
+          has no effect.
+        - Documentation - ``make docs`` builds a site with search. ``SECURITY.md``
+          says what is trusted and where secrets are. Rules, options and formats have
+          moved to ``docs/details``, and ``docs/taking_over_a_cluster.md`` is now
+          ``docs/adopting_a_cluster.md``.
+        - Inputs - playbooks share the names ``node``, ``kubeops_snapshot``, ``kubeops_backup_key``,
+          ``kubeops_encryption_config``, ``kubeops_report``, ``kubeops_json`` and
+          ``kubeops_metrics``. The earlier names keep working. Two names with different
+          values are refused. The paths of a snapshot and its key can be relative
+          to the working directory.
+        - Kubespray - ``adopt_cluster`` names every variable, key, host and group
+          that it does not translate. It translates the bastion, ``ansible_ssh_host``,
+          and old and new group names in one inventory.
+        - Modules - new options ``kubeadm_init.settle_etcd`` and ``format`` of ``managed_files``,
+          and the state ``settled`` of ``node_drain``.
+        - Node pools - ``kubeops_node_kubelet_config`` sets kubelet fields for a group
+          or host. Upgrades keep them, and ``adopt_cluster`` reads them. Changed CPU
+          and memory manager settings need ``create_cluster`` with ``kubeops_kubelet_drain``,
+          which drains one node at a time.
+        - Nodes - ``kubeops_firewall_ports`` opens more ports between nodes, as MetalLB
+          and Hubble need. A warning names a ufw deny rule that comes before the cluster's
+          rules.
+        - Nodes - needrestart no longer restarts haproxy, keepalived, etcd, the container
+          runtime or the kubelet. ``patch_nodes`` reboots nodes whose load balancer
+          uses outdated libraries.
+        - Nodes - new clusters have graceful node shutdown, also with unattended-upgrades.
+          Existing clusters keep their settings.
+        - Pod network - new clusters with Cilium get 1.20.2, for Linux 7.2, and ``hostPort``
+          is enabled beside kube-proxy.
+        - Preflight - knows the fields, patch targets and removals of Kubernetes 1.37.
+          Fields and patch targets of newer versions are passed on with a warning.
+        - Preflight - refuses removed feature gates and flags, contradictory kubelet
+          fields, a wrong sum of ``reservedMemory``, and etcd timing flags or external
+          etcd versions that would be rejected later.
+        - Preflight - warns about cluster-wide variables that differ between hosts,
+          an ``evictionHard`` that drops the default thresholds, more pods than addresses,
+          NodePorts that cover the cluster's ports, Docker Hub under another name,
+          and ``kubeops_no_proxy`` entries without effect.
+        - Roles - tasks call their modules directly, or name their Python function
+          in the option ``function`` of ``role_plan`` and ``node_step``. The options
+          ``role`` and ``name`` keep working.
+        - Speed - a new cluster's first etcd member no longer restarts. Reordered
+          keys in the audit policy, API server files, etcd flags, Windows kubelet
+          flags and Linux container runtime settings restart nothing.
+        - Speed - maintenance updates load balancers in parallel, and does not wait
+          for the kubelet's back-off. ``rotate_ca`` restarts each etcd member twice
+          instead of three times, and overlaps the restarts on a node.
+        - Speed - upgrades no longer wait 10 to 15 seconds before each new static
+          pod starts.
+        - check_cluster, diagnose_cluster - test admission, scheduling, the start
+          and deletion of pods, leader Leases, API groups, connections to kubelets
+          and ServiceAccount tokens. They name failing webhooks and aggregated APIs,
+          and missing or broken kubeadm objects and default RBAC roles.
+        - create_cluster - regenerates invalid or deleted static pod manifests, also
+          without an API server. If the node has stopped working, this needs ``kubeops_on_partial=resume``.
+        - create_cluster - the kubelet and stacked etcd validate changed settings
+          before anything restarts. ``--check --diff`` shows the effect of new kubeadm
+          patches.
+        - diagnose_cluster - ``diagnose_cluster_archive`` saves the findings with
+          logs, configuration and events of all nodes. Secrets that it recognizes
+          are removed.
+        - diagnose_cluster - compares a failing component's files with what they should
+          be, and with healthy nodes. It also finds the firewall rule that blocks
+          a port, lost pod routes, leaked pod addresses, a damaged containerd state,
+          a removed or damaged etcd member, and what fills a disk or etcd.
+        - diagnose_cluster - each cause ends in a command, with its risk and its undo
+          if it needs a decision. The JSON file has the new keys ``commands``, ``inspect``,
+          ``risk`` and ``undo``.
+        - etcd_member - new options ``free_mib`` and ``alarm``, and return values
+          ``usage`` and ``members[].quota``. The leader transfers its leadership before
+          it is defragmented.
+        - install_addons - ``values`` can be the text of a values file. One run prints
+          the missing checksums of all charts.
+        - rotate_ca - with ``sa`` in ``rotate_ca_authorities``, rotates the key that
+          signs service account tokens. Running pods keep a valid token. The plan
+          names the legacy token Secrets that would stop working, and the old key
+          stays while a pod uses one.
+        - upgrade_cluster, patch_nodes - watch the applications in ``upgrade_cluster_urls``,
+          and start no further node once one exceeds ``upgrade_cluster_url_budget``.
+          The plan warns if a PodDisruptionBudget protects the only instance that
+          an operator runs.
+        - upgrade_cluster, patch_nodes - with ``upgrade_cluster_at_once=auto``, a
+          batch of workers stays within one zone, and is as large as PodDisruptionBudgets
+          and free capacity allow.
+      release_summary: Rebuild of a lost control plane, restore of single objects,
+        repair after a diagnosis, planned shutdowns, a check of all your clusters,
+        and shared input names. Read the porting guide below before you update.
+      security_fixes:
+        - Copies of keys and kubeconfigs on nodes are private from the start. They
+          had mode 0644 for a moment, inside a private directory.
+        - Restores, rebuilds and drills - errors no longer show a passphrase that
+          was given instead of the path of its file, a private key that was given
+          as the snapshot, or an encryption configuration that was pasted or lacks
+          its ``kind``.
+        - adopt_cluster, take_over_cluster - no longer write values from Ansible Vault
+          in clear text. Preflight hides such values in its findings.
+        - managed_files - masks the lines of secret files in errors with ansible-core
+          2.22 too.
+        - restore_etcd - retired CAs are no longer trusted again. Bootstrap tokens
+          and bindings of ``issue_kubeconfig`` that were deleted since the snapshot
+          stay deleted, if an API server responds before the restore.
+        - restore_etcd, drill_restore - hosts no longer get the backup's key if the
+          snapshot is not encrypted, if the backup holds the cluster's keys, or if
+          the controller can decrypt it with age.
+    fragments:
+      - controller.yml
+      - diagnosis.yml
+      - earlier-builds.yml
+      - inputs.yml
+      - maintenance.yml
+      - network-and-addons.yml
+      - nodes.yml
+      - recovery.yml
+      - update.yml
+    modules:
+      - description: Check all clusters of kubeconfigs from the controller (internal)
+        name: fleet_check
+        namespace: ''
+      - description: Start a control plane node from a snapshot and the cluster's
+          keys (internal)
+        name: kubeadm_rebuild
+        namespace: ''
+      - description: Stop the pods and services of a node in stages, and start them
+          again (internal)
+        name: node_power
+        namespace: ''
+      - description: Read a node's logs, configuration and events without secrets
+          (internal)
+        name: node_records
+        namespace: ''
+      - description: Compare and restore the files of a failing node (internal)
+        name: node_repair
+        namespace: ''
+      - description: Release the IP addresses of pods that no longer exist (internal)
+        name: release_addresses
+        namespace: ''
+      - description: Bring restored data up to date with the machines (internal)
+        name: restored_cluster
+        namespace: ''
+    objects:
+      role:
+        - description: Write damaged files and API objects again
+          name: repair_cluster
+          namespace: null
+    plugins:
+      lookup:
+        - description: Compute the options of a module for a host (internal)
+          name: module_options
+          namespace: null
+        - description: Read a variable unless it comes from the inventory (internal)
+          name: run_input
+          namespace: null
+    release_date: '2027-01-02'
