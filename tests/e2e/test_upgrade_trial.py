@@ -169,6 +169,9 @@ def test_an_only_control_plane_node_is_repaired_in_a_trial(make_cluster: Callabl
     assert run.rc == 0, run.tail()
     path = "/etc/kubernetes/manifests/kube-apiserver.yaml"
     in_trial = single.sh("cp1", f"cat {path}")
+    # Only the manifest says that a cluster has these defaults (docs/troubleshooting.md).
+    shutdown = {"shutdown-send-retry-after": "true", "shutdown-watch-termination-grace-period": "5s"}
+    single.extra_vars["kubeops_api_server_extra_args"] = shutdown
     for version in (OLD, NEW):
         single.sh("cp1", f"rm {path}")
         eventually(lambda: not single.containers("cp1", "kube-apiserver"), 120)
