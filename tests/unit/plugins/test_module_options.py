@@ -24,7 +24,7 @@ def test_a_refusal_names_its_rule_once(monkeypatch: pytest.MonkeyPatch, error: K
         raise error
 
     monkeypatch.setattr(module_options, "function", lambda _term: options)
-    monkeypatch.setattr(module_options.LookupModule, "_host", lambda *_: Host({}))
+    monkeypatch.setattr(module_options, "of_plugin", lambda *_: Host({}))
     with pytest.raises(AnsibleLookupError) as raised:
         module_options.LookupModule().run(["a/b.py:options"], {})
     assert raised.value.message == message
