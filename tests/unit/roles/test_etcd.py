@@ -131,6 +131,7 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
         "etcd/etcd_rescue.py:refuse_unsaved": {"salvageable": ["e1"]},
         "etcd/etcd_rescue.py:choose": {"host": "e1", "snapshot": SNAPSHOT, "line": ""},
         "etcd/etcd_fetch.py:fetch": {"path": SNAPSHOT},
+        "etcd/etcd_restore.py:find_key": {"file": ""},
         "etcd/etcd_restore.py:refuse_snapshot": {"files": [SNAPSHOT]},
         "etcd/unlisted_members.py:question": {
             "endpoint_lists": {"e1": [[]]},
