@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import pytest
 from ansible.errors import AnsibleLookupError
+from ansible.parsing.dataloader import DataLoader
 from ansible_collections.kubeops.cluster.plugins.lookup import module_options
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
@@ -26,5 +27,5 @@ def test_a_refusal_names_its_rule_once(monkeypatch: pytest.MonkeyPatch, error: K
     monkeypatch.setattr(module_options, "function", lambda _term: options)
     monkeypatch.setattr(module_options, "of_plugin", lambda *_: Host({}))
     with pytest.raises(AnsibleLookupError) as raised:
-        module_options.LookupModule().run(["a/b.py:options"], {})
+        module_options.LookupModule(loader=DataLoader()).run(["a/b.py:options"], {})
     assert raised.value.message == message
