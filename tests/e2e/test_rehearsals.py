@@ -131,8 +131,13 @@ def test_a_drill_names_a_missing_key(old: Cluster, tmp_path: Path) -> None:
     given["node"] = "s1"
     run = old.run(playbook="drill_restore", extra=given)
     assert "kubeops_encryption_config" in run.refusals and "delete" not in run.refusals, run.tail()
-    (tmp_path / "keys").write_text(old.sh("cp1", "cat /etc/kubernetes/kubeops/api-server/encryption.json"))
+    whole = old.sh("cp1", "cat /etc/kubernetes/kubeops/api-server/encryption.json")
+    (tmp_path / "keys").write_text(json.dumps({"resources": json.loads(whole)["resources"]}))
     given["kubeops_encryption_config"] = str(tmp_path / "keys")
+    run = old.run(playbook="drill_restore", extra=given)
+    assert "use the whole file" in run.refusals, run.tail()
+    assert re.findall(r'"secret": ?"(.+?)"', whole)[0] not in run.output
+    (tmp_path / "keys").write_text(whole)
     run = old.run(playbook="drill_restore", extra=given)
     assert run.rc == 0, run.tail()
 

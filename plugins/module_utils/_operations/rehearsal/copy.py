@@ -108,10 +108,7 @@ class Copy:
         if not encryption_file:
             return self
         # The API server's error would quote the whole file: missingKindErr in apimachinery's pkg/runtime/error.go.
-        text = re.sub(
-            r"(?m)^#.*|[\s\"']", "", (files.read_text(encryption_file) or "").replace("\0", "")
-        )  # also UTF-16
-        if "kind:EncryptionConfig" not in text or "apiVersion:" not in text:
+        if not _is_encryption_configuration(files.read_text(encryption_file) or ""):
             raise Refusal(
                 "kubeops_encryption_config is not an EncryptionConfiguration",
                 "the file has no apiVersion, or not that kind",
@@ -124,6 +121,12 @@ class Copy:
     def save(self, directory: Path) -> None:
         """Save this description in the copy's directory."""
         files.write_atomic(str(directory / SETTINGS), json.dumps(asdict(self), indent=2), mode=0o600)
+
+
+def _is_encryption_configuration(text: str) -> bool:
+    """Whether YAML or JSON has that kind and an apiVersion. Null bytes come from UTF-16."""
+    compact = re.sub(r"(?m)^#.*|[\s\"']", "", text.replace("\0", ""))
+    return "kind:EncryptionConfig" in compact and "apiVersion:" in compact
 
 
 def make(request: Request, runner: Runner) -> Copy:
