@@ -16,7 +16,7 @@ from ansible.errors import AnsibleActionFail
 from ....module_utils._core.errors import Refusal
 from ....module_utils._etcd.access import EXTERNAL
 from ....module_utils._etcd.choice import taker
-from ....module_utils._host.runtime.model import PAUSE, RUNTIMES, sandbox_image
+from ....module_utils._host.runtime.model import PAUSE, RUNTIMES, merge, sandbox_image
 from ....module_utils._host.runtime.ownership import WRITTEN
 from ....module_utils._kube.static_pod import KUBERNETES
 from ..._inventory.kubespray import names as kubespray
@@ -197,6 +197,8 @@ def runtime_socket(host: Host) -> dict[str, str]:
 def images(host: Host) -> dict[str, str]:
     """The configuration from which the target's kubeadm lists and pulls images."""
     extra = host.get("control_plane_kubeadm_extra") or host.get("kubeops_kubeadm_extra") or {}
+    if unpins_etcd(host):  # the variable has the cluster's settings from before this run
+        extra = merge(extra, {"ClusterConfiguration": {"etcd": {"local": {"imageTag": ""}}}})
     version, socket = host["upgrade_cluster_hop"]["to"], f"unix://{runtime_socket(host)['socket']}"
     return {"configuration": configuration(version, host["upgrade_cluster_image_repository"], socket, extra)}
 

@@ -48,6 +48,19 @@ def test_a_gate_that_is_switched_off_does_not_ask_again(skipped: str, asked: boo
     assert (steps.readiness(here) is not None, steps.drainable(here) is not None) == (asked, tried)
 
 
+@pytest.mark.parametrize(("unpin", "tag"), [("false", "3.5.16-0"), ("true", "")])
+def test_the_etcd_image_that_will_run_is_pulled(unpin: str, tag: str) -> None:
+    pin = {"imageRepository": "mirror", "imageTag": "3.5.16-0"}
+    here = host(
+        kubeops_kubeadm_extra={"ClusterConfiguration": {"etcd": {"local": pin}}},
+        upgrade_cluster_hop={"to": "1.34.3"},
+        upgrade_cluster_container_runtime="containerd",
+        upgrade_cluster_unpin_etcd=unpin,
+    )
+    __, cluster = yaml.safe_load_all(steps.images(here)["configuration"])
+    assert cluster["etcd"]["local"] == {**pin, "imageTag": tag}
+
+
 def test_nodes_that_are_not_drained() -> None:
     here = host(upgrade_cluster_drain="false")
     assert steps.drainable(here) is None
