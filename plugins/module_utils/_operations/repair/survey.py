@@ -65,6 +65,8 @@ ADDITIONS: Mapping[str, tuple[str, ...]] = {
     KUBELET: ("etc/default/kubelet", "etc/sysconfig/kubelet"),
     NETWORK: tuple(f"{CONFIGURATIONS[1:]}/*{suffix}" for suffix in SUFFIXES),
 }
+# Drop-ins that belong to packages: kubeadm's, and CRI-O's (templates/latest/cri-o/cri-o.spec in cri-o/packaging).
+PACKAGED = ("/10-kubeadm.conf", "/10-crio.conf")
 PLUGIN_DIRECTORIES = ("/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni")
 OURS = "kubeops.cluster"
 
@@ -87,6 +89,7 @@ def collect(runner: Runner, group: str, endpoint: str) -> dict[str, Any]:
     return {
         "failing": {**failing(runner, pods), **_missing_plugins()},
         "environment": sorted(environment(runner)),
+        "runtime": runtime_name(),
         "components": [*units(), *pods, NETWORK],
         "damage": [one.as_dict() for one in dated({one.path: one for one in damage}.values())],
         "files": _inventory(pods),
@@ -262,7 +265,7 @@ def _inventory(pods: Iterable[str]) -> dict[str, dict[str, Any]]:
             "component": component,
             "checksum": digest[:16],
             "age": age(path),
-            "added": path not in own and not _any_ours([path]) and not path.endswith("/10-kubeadm.conf"),
+            "added": path not in own and not _any_ours([path]) and not path.endswith(PACKAGED),
         }
         for path, component in {**added, **own}.items()
         if (digest := files.sha256(path))

@@ -20,6 +20,7 @@ from ....module_utils._operations.repair.model import (
     ISSUE,
     NETWORK,
     REMOVE,
+    RUNTIME,
     UNSET,
     Difference,
 )
@@ -37,8 +38,10 @@ def checksum(node: Node, path: str) -> str:
 
 
 def healthy(seen: Evidence, node: Node, component: str) -> list[Node]:
-    """Other nodes on which this component works."""
+    """Other nodes on which this component works. Another container runtime has other files, so it does not count."""
     having = (peer for peer in seen.reachable if peer is not node and component in peer.survey.get("components", ()))
+    if component == RUNTIME:
+        having = (peer for peer in having if peer.survey.get("runtime") == node.survey.get("runtime"))
     return list(islice((peer for peer in having if component not in peer.survey["failing"]), COMPARED))
 
 

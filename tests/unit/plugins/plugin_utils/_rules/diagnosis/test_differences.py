@@ -65,6 +65,14 @@ def test_drift_is_a_cause_only_with_an_unexplained_symptom(found, blamed):
     assert [one.path for one in found.differences] == ([MANIFEST] if blamed else [])
 
 
+@pytest.mark.parametrize(("other", "remedies"), [("docker", [model.REMOVE]), ("containerd", [model.RESTART])])
+def test_a_drop_in_is_compared_only_with_peers_that_have_the_same_runtime(other, remedies):
+    file = {"component": model.RUNTIME, "checksum": "own", "age": 60, "added": True}
+    files = {"/etc/systemd/system/docker.service.d/proxy.conf": file}
+    failing = node("w1", failing=[model.RUNTIME], runtime="docker", files=files)
+    assert [one.remedy for one in case(failing, node("w2", runtime=other)).differences] == remedies
+
+
 def test_a_service_that_someone_stopped_is_not_compared():
     assert case(node("w1", failing={model.KUBELET: model.STOPPED})).to_compare == []
     assert case(node("w1", failing=[model.KUBELET])).to_compare == [model.KUBELET]
