@@ -76,12 +76,13 @@ repeated at the end of the run.
 | variable | example | result |
 | --- | --- | --- |
 | unknown extra variable with the playbook's own prefix | -e renew_certificates_force=true | error |
+| misspelled input of a playbook that changes the cluster | restore_objects -e kubeops_namespace=shop | error |
 | unknown `kubeops_*` variable | kubeops_pod_cidr | error when nodes are added, otherwise a warning |
 | any other near miss, in the inventory or with `-e` | etcd_backup_retension | warning |
 | extra variable that this playbook does not read | `patch_nodes -e upgrade_cluster_reboot=true` | warning |
 
 Your own variables are accepted if a template in the inventory uses them. If your playbook has plays of its own, the
-first row is only a warning and the last row is not checked. To skip these checks, add `variables.unknown` or
+first two rows are only warnings and the last row is not checked. To skip these checks, add `variables.unknown` or
 `variables.unused` to `preflight_ignore`.
 
 ## Variable precedence

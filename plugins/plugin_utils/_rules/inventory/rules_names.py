@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ..._inventory import playbook_inputs as inputs
-from ..._inventory.playbooks import BY_NAME
+from ..._inventory.playbooks import BY_NAME, READS
 from ..._inventory.schema import FACTS, PREFIX
 from .rules_variables import meant_variable
 
@@ -77,11 +77,22 @@ def _is_read(name: str, given: Given) -> bool:
 
 
 def _unknown(name: str, given: Given) -> Iterator[Finding]:
-    level = _level(name, given)
+    level = ERROR if _misspells_input(name, given) else _level(name, given)
     if level:
         source = "given as an extra variable" if name in given.extra else "set in the inventory"
         message = f"is {source}, but the collection has no such variable"
         yield Finding(UNKNOWN, level, message, _suggestion(name, given), variable=name)
+
+
+def _misspells_input(name: str, given: Given) -> bool:
+    """Without a selector or a canary, the run would change more than was meant. A bare word may be for other tools."""
+    if not given.alone or name not in given.extra:
+        return False
+    meant = _without_prefix(name, given) if name.startswith(PREFIX) else _typo_of(name)
+    changing = (BY_NAME[one] for one in given.playbooks if BY_NAME[one].effect != READS)
+    return meant not in {*given.extra, *given.inventory} and any(
+        meant in one.inputs and inputs.prefix_of(meant) in one.prefixes for one in changing
+    )
 
 
 def _level(name: str, given: Given) -> str:

@@ -31,13 +31,16 @@ from tools import paths
         ("create_cluster", "control_plane_kubeconfig_dst", "error", "unknown", "control_plane_kubeconfig_dest?"),
         ("create_cluster", "etcd_deployment_type", "warning", "unknown", "remove it"),
         ("backup_etcd", "renew_certificates_force", "warning", "unknown", "remove it"),
-        ("renew_certificates", "renew_certificate_select", "warning", "unknown", "renew_certificates_select?"),
+        ("renew_certificates", "renew_certificate_select", "error", "unknown", "renew_certificates_select?"),
         ("remove_node", "kubeops_confrim", "warning", "unknown", "kubeops_confirm?"),
         ("reset_cluster", "confirm", "warning", "unknown", "kubeops_confirm?"),
-        ("restore_objects", "kubeops_namespace", "warning", "unknown", "restore_objects_namespaces?"),
+        ("restore_objects", "kubeops_namespace", "error", "unknown", "restore_objects_namespaces?"),
+        ("restore_objects", "restore_object_dest", "error", "unknown", "restore_objects_dest?"),
+        ("rotate_ca", "kubeops_until", "error", "unknown", "rotate_ca_until?"),
+        ("check_cluster", "kubeops_fail_on", "warning", "unknown", "check_cluster_fail_on?"),
         ("restore_objects", "label", "warning", "unknown", "restore_objects_labels?"),
-        ("upgrade_cluster", "kubeops_canary", "warning", "unknown", "upgrade_cluster_canary?"),
-        ("rebuild_cluster", "kubeops_keys_archive", "warning", "unknown", "rebuild_cluster_keys_archive?"),
+        ("upgrade_cluster", "kubeops_canary", "error", "unknown", "upgrade_cluster_canary?"),
+        ("rebuild_cluster", "kubeops_keys_archive", "error", "unknown", "rebuild_cluster_keys_archive?"),
         ("restore_etcd", "kubeops_key", "warning", "unknown", "kubeops_backup_key?"),
         ("drill_restore", "kubeops_drill_host", "warning", "unknown", "mean node?"),
         ("drill_restore", "kubeops_target", "warning", "unknown", "drill_restore_target?"),
@@ -115,3 +118,15 @@ def test_playbooks_that_a_user_imports(
     (tmp_path / "site.yml").write_text(own)
     monkeypatch.setattr(context, "CLIARGS", {"args": [str(tmp_path / "site.yml")]})
     assert playbook_run.playbooks(DataLoader()) == expected
+
+
+@pytest.mark.parametrize(
+    "given",
+    [
+        Given(["restore_objects"], ["kubeops_namespace", "restore_objects_namespaces"]),
+        Given(["restore_objects"], ["kubeops_namespace"], alone=False),
+        Given(["restore_objects"], inventory=["kubeops_namespace"]),
+    ],
+)
+def test_a_misspelled_input_is_not_refused_if_it_may_have_another_purpose(given: Given) -> None:
+    assert [finding.level for finding in check(given)] == ["warning"]
