@@ -5,17 +5,10 @@
 
 from __future__ import annotations
 
-from typing import Any
-
-from ansible.plugins.action import ActionBase
-
 from ..plugin_utils._run import several_lines
 
 
-class ActionModule(ActionBase):
+class ActionModule(several_lines.ShownAction):
     """Runs the module on the node, and prints its table."""
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Run the module."""
-        super().run(tmp, task_vars)
-        return several_lines.shown(self._execute_module(module_name="kubeops.cluster.node_verify", task_vars=task_vars))
+    MODULE = "kubeops.cluster.node_verify"

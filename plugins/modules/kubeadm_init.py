@@ -287,7 +287,7 @@ def _act(
         phases += done
     phases += act.init(runner, remaining)
     _share_kubelet_config(runner, documents)
-    return {"phases": act.describe(phases), "kubernetes": act.verify(runner, "control_plane"), "warnings": warnings}
+    return {"phases": command.describe(phases), "kubernetes": act.verify(runner, "control_plane"), "warnings": warnings}
 
 
 def _share_kubelet_config(runner: Runner, documents: first_member.Documents) -> None:

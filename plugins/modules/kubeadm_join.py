@@ -138,6 +138,7 @@ from ..module_utils._kubeadm import (
     act,
     argspec,
     certificates_dir,
+    command,
     component_files,
     config,
     encryption,
@@ -227,7 +228,7 @@ def _act(
     phases += act.join(runner, document, params["role"])
     joined = act.verify(runner, params["role"])
     act.remove_startup_flag()
-    return {"phases": act.describe(phases), "kubernetes": joined}
+    return {"phases": command.describe(phases), "kubernetes": joined}
 
 
 if __name__ == "__main__":

@@ -80,7 +80,7 @@ def test_needrestart_defers_the_services_of_the_cluster(tmp_path: Path) -> None:
         (file,) = step.options(host(step.role, ansible_facts=facts))["files"]
         (tmp_path / file["path"][1:]).write_text(file["content"])
     assert to_restart() == {"etcd-exporter"}
-    assert "needrestart: haproxy uses outdated libraries" in reboot.needrestart_says(run(" ".join(reboot.NEEDRESTART)))
+    assert "needrestart: haproxy uses outdated libraries" in reboot.parse_needrestart(run(" ".join(reboot.NEEDRESTART)))
 
 
 @pytest.mark.parametrize("family", cloud_init.TEMPLATES)

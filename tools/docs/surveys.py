@@ -14,7 +14,8 @@ from tools.docs import markdown
 TYPES = {"int": "integer", "float": "float", "list": "textarea", "dict": "textarea"}
 FORMS = {"list": "Commas or lines between several.", "dict": "One key=value on each line, or JSON."}
 MARKUP = re.compile(r"[`*\\]")
-CREATING = ("add_nodes", "create_cluster", "replace_control_plane", "take_over_cluster")
+DECLARED = collection_data.playbooks().values()
+CREATING = tuple(one.name for one in DECLARED if one.creates_nodes and one.name != "rebuild_cluster")
 UPGRADING = ("plan_upgrade", "upgrade_cluster")  # the upgrade workflow shows the survey of plan_upgrade
 FETCHING = ("drill_restore", "list_backups", "rebuild_cluster", "restore_etcd", "restore_objects")
 # What refusals and guides advise for a single run. tests/unit/tools/test_survey_advice.py finds what is missing.

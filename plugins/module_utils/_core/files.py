@@ -14,6 +14,7 @@ import shutil
 import stat
 import tempfile
 from collections.abc import Callable, Iterable
+from functools import cache
 from pathlib import Path
 
 from . import selinux
@@ -223,3 +224,21 @@ def _set_selinux_label(path: Path, temporary: Path) -> None:
         # New file, no label, or a file system without labels: the directory's default holds.
         if error.errno not in (errno.ENOENT, errno.ENODATA, errno.ENOTSUP, errno.EPERM, errno.EACCES):
             raise
+
+
+@cache
+def user_name(uid: int) -> str:
+    """The number if it has no name."""
+    try:
+        return pwd.getpwuid(uid).pw_name
+    except KeyError:
+        return str(uid)
+
+
+@cache
+def group_name(gid: int) -> str:
+    """The number if it has no name."""
+    try:
+        return grp.getgrgid(gid).gr_name
+    except KeyError:
+        return str(gid)

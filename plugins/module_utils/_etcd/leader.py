@@ -11,7 +11,6 @@ start, and need no certificate.
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Mapping
 from typing import Any
 
@@ -50,12 +49,7 @@ def has_leader(url: str, seconds: float = ELECTION_SECONDS) -> bool | None:
 
     url: of listen-metrics-urls, as http://127.0.0.1:2381.
     """
-    deadline = clock.monotonic() + seconds
-    while True:
-        leader_known = _asked(f"{url}/metrics")
-        if leader_known is not False or clock.monotonic() >= deadline:
-            return leader_known
-        time.sleep(POLL_SECONDS)
+    return clock.watch(lambda: _asked(f"{url}/metrics"), lambda known: known is not False, seconds, POLL_SECONDS)
 
 
 def _asked(url: str) -> bool | None:

@@ -69,10 +69,10 @@ def newer_kernel(running: str, installed: Mapping[str, float], started: float) -
 def _needrestart(runner: Runner) -> list[str]:
     if not runner.which(NEEDRESTART[0]) or Path(DPKG_STATUS).stat().st_mtime < started_at():
         return []
-    return needrestart_says(runner.run(NEEDRESTART, check=False, timeout=TIMEOUT_SECONDS).stdout)
+    return parse_needrestart(runner.run(NEEDRESTART, check=False, timeout=TIMEOUT_SECONDS).stdout)
 
 
-def needrestart_says(output: str) -> list[str]:
+def parse_needrestart(output: str) -> list[str]:
     """Reasons in the output of its batch mode (pure)."""
     return [SAYS[line.strip()] for line in output.splitlines() if line.strip() in SAYS]
 
@@ -80,10 +80,10 @@ def needrestart_says(output: str) -> list[str]:
 def _needs_restarting(runner: Runner) -> list[str]:
     """Ask dnf's needs-restarting plugin, which may not be installed."""
     result = runner.run(["dnf", "needs-restarting", "--reboothint"], check=False, timeout=TIMEOUT_SECONDS)
-    return needs_restarting_says(result.stdout)
+    return parse_needs_restarting(result.stdout)
 
 
-def needs_restarting_says(output: str) -> list[str]:
+def parse_needs_restarting(output: str) -> list[str]:
     """Reasons in the output of dnf needs-restarting --reboothint (pure)."""
     if "Reboot is required" not in output:
         return []

@@ -158,11 +158,6 @@ def set_aside(data: str) -> None:
         shutil.move(str(member), f"{data.rstrip('/')}.{clock.now():%Y%m%dT%H%M%SZ}")
 
 
-def describe(phases: Sequence[output.Phase]) -> list[dict[str, Any]]:
-    """Return phases as plain data for results."""
-    return command.describe(phases)
-
-
 def verify(runner: Runner, role: str) -> dict[str, Any]:
     """Observe until the node is a complete member with its role; raises KubeopsError when it does not become one.
 

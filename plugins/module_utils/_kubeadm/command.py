@@ -88,7 +88,7 @@ def _failure(
     evidence = _evidence(runner, began)
     return KubeopsError(
         f"kubeadm {_label(argv)} failed" + (f", likely because {cause}" if cause else ""),
-        seen=message + _last_words(evidence),
+        seen=message + _last_output(evidence),
         fix=fix,
         details={
             "failed_phase": output.failed_phase(stderr),
@@ -137,7 +137,7 @@ def _label(argv: Sequence[str]) -> str:
     return " ".join(itertools.takewhile(lambda word: not word.startswith("-"), argv))
 
 
-def _last_words(evidence: dict[str, Any]) -> str:
+def _last_output(evidence: dict[str, Any]) -> str:
     dead = evidence["dead_container"]
     if dead and dead["log"]:
         return f"\nLast log of {dead['name']}: {dead['log'][-1]}"

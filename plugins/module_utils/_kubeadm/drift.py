@@ -167,17 +167,12 @@ def _made_with(files: Generated | Live) -> made_with.MadeWith:
     return made_with.observe(pods, files.kubelet.get("config.yaml", ""), configuration)
 
 
-def with_initial_flags(generated: str, live: str) -> str:
-    """Return the generated etcd manifest, changed so that it bootstraps a new cluster only if the live one would."""
-    return initial_flags.kept(generated, live)
-
-
 def initial_flags_patch(generated: str, live: str) -> str:
     """Return kubeadm's strategic patch that gives etcd's generated manifest the initial flags of the live one.
 
     It has the whole command, which such a patch replaces as a whole. Empty where there is nothing to give.
     """
-    wanted = with_initial_flags(generated, live)
+    wanted = initial_flags.kept(generated, live)
     command = _COMMAND.search(wanted)
     if not live or wanted == generated or not command:
         return ""
@@ -307,9 +302,9 @@ def _manifest(wanted: Generated, live: Live, name: str) -> str:
     text, old = wanted.manifests[name], live.manifests.get(name, "")
     if name != "etcd":
         return text
-    # For reordered flags, with_initial_flags would expect a restart, and so change the initial flags.
+    # For reordered flags, initial_flags.kept would expect a restart, and so change the initial flags.
     initial = by_hand.Settings({"initial-cluster": (), "initial-cluster-state": ()})
-    return old if by_hand.same(old, text, initial) else with_initial_flags(text, old)
+    return old if by_hand.same(old, text, initial) else initial_flags.kept(text, old)
 
 
 def _manifests(wanted: Generated, live: Live) -> list[Change]:

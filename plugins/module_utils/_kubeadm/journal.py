@@ -13,7 +13,6 @@ from __future__ import annotations
 import json
 import os
 import signal
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -77,12 +76,7 @@ def running() -> bool:
 
 def settle(timeout: float) -> bool:
     """Wait, at most timeout seconds, until no other process works on this node; return whether none does."""
-    deadline = clock.monotonic() + timeout
-    while running():
-        if clock.monotonic() > deadline:
-            return False
-        time.sleep(POLL_SECONDS)
-    return True
+    return clock.until(lambda: not running(), timeout, POLL_SECONDS)
 
 
 @contextmanager

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import time
 from datetime import timedelta
 from pathlib import Path
 
@@ -94,14 +93,11 @@ def _healthy() -> bool:
 
 
 def _wait_until_healthy() -> None:
-    deadline = clock.monotonic() + START_TIMEOUT
-    while not _healthy():
-        if clock.monotonic() > deadline:
-            raise KubeopsError(
-                f"the kubelet did not become healthy within {START_TIMEOUT:g} s of its restart",
-                fix="check journalctl -u kubelet on this node; the replaced files are under /var/lib/kubeops/backups",
-            )
-        time.sleep(POLL_SECONDS)
+    if not clock.until(_healthy, START_TIMEOUT, POLL_SECONDS):
+        raise KubeopsError(
+            f"the kubelet did not become healthy within {START_TIMEOUT:g} s of its restart",
+            fix="check journalctl -u kubelet on this node; the replaced files are under /var/lib/kubeops/backups",
+        )
 
 
 def _ready() -> bool:

@@ -82,8 +82,8 @@ def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: 
             stored=cluster_configuration.version(configuration),
             kube_proxy=_addon(api, "daemonsets", "kube-proxy"),
             coredns=_addon(api, "deployments", "coredns"),
-            etcd=_brought(listed, "etcd", configuration, "etcd") if settings.etcd_upgrade else "",
-            new_coredns=_brought(listed, "coredns", configuration, "dns"),
+            etcd=_image_version(listed, "etcd", configuration, "etcd") if settings.etcd_upgrade else "",
+            new_coredns=_image_version(listed, "coredns", configuration, "dns"),
             others={node: _oldest(pods.get(node, {})) for node in others},
         )
 
@@ -96,7 +96,7 @@ def _images(runner: Runner, target: str) -> str:
     return runner.run(["kubeadm", "config", "images", "list", "--kubernetes-version", target], timeout=30).stdout
 
 
-def _brought(listed: str, image: str, configuration: str, part: str) -> str:
+def _image_version(listed: str, image: str, configuration: str, part: str) -> str:
     """kubeadm's default tag of an image; empty if the cluster's configuration pins one."""
     return "" if output.pinned(configuration, part) else output.image_tag(listed, image)
 
@@ -207,7 +207,7 @@ def keep_initial_flags(runner: Runner, before: str) -> None:
     bootstrap a new cluster. Nothing is left to do if keeping_initial_flags has applied its patch.
     """
     now = etcd_manifest()
-    text = drift.with_initial_flags(now, before)
+    text = initial_flags.kept(now, before)
     if before and text != now:
         component.StaticPod(runner, local_health.ETCD, alone=True).replace({ETCD_MANIFEST: text})
 

@@ -169,21 +169,18 @@ def issue(
 
 def leaf_of(certificate: bytes) -> Leaf:
     """Return a certificate's subject, SANs and usages, so that a renewal can keep them."""
-    parsed = _certificate(certificate, "the certificate")
-    usages = _extension(parsed, x509.ExtendedKeyUsage) or ()
-    known = {ExtendedKeyUsageOID.SERVER_AUTH: SERVER, ExtendedKeyUsageOID.CLIENT_AUTH: CLIENT}
-    return Leaf(
-        *_names_of(parsed),
-        usages=tuple(known[usage] for usage in usages if usage in known),
-    )
+    return _leaf(_certificate(certificate, "the certificate"))
 
 
 def leaf_of_csr(csr: bytes) -> Leaf:
     """Return what a request asks for; raises Refusal where its signature is wrong."""
-    request = _request(csr)
-    usages = _extension(request, x509.ExtendedKeyUsage) or ()
+    return _leaf(_request(csr))
+
+
+def _leaf(signed: x509.Certificate | x509.CertificateSigningRequest) -> Leaf:
+    usages = load.extension(signed.extensions, x509.ExtendedKeyUsage) or ()
     known = {ExtendedKeyUsageOID.SERVER_AUTH: SERVER, ExtendedKeyUsageOID.CLIENT_AUTH: CLIENT}
-    return Leaf(*_names_of(request), usages=tuple(known[usage] for usage in usages if usage in known))
+    return Leaf(*_names_of(signed), usages=tuple(known[usage] for usage in usages if usage in known))
 
 
 def same_key(key: bytes, signed: bytes) -> bool:
@@ -268,17 +265,10 @@ def _names_of(
     """Common name, organizations, DNS names, addresses."""
     common = [str(entry.value) for entry in signed.subject.get_attributes_for_oid(NameOID.COMMON_NAME)]
     groups = [str(entry.value) for entry in signed.subject.get_attributes_for_oid(NameOID.ORGANIZATION_NAME)]
-    names = _extension(signed, x509.SubjectAlternativeName)
+    names = load.extension(signed.extensions, x509.SubjectAlternativeName)
     dns = names.get_values_for_type(x509.DNSName) if names else []
     addresses = names.get_values_for_type(x509.IPAddress) if names else []
     return "".join(common[:1]), tuple(groups), tuple(dns), tuple(str(address) for address in addresses)
-
-
-def _extension(signed: x509.Certificate | x509.CertificateSigningRequest, kind: Any) -> Any:
-    try:
-        return signed.extensions.get_extension_for_class(kind).value
-    except x509.ExtensionNotFound:
-        return None
 
 
 def _subject(leaf: Leaf) -> x509.Name:
@@ -311,7 +301,7 @@ def _extended_usage(leaf: Leaf) -> x509.ExtendedKeyUsage:
 
 
 def _authority_key(authority: x509.Certificate) -> x509.AuthorityKeyIdentifier:
-    identifier = _extension(authority, x509.SubjectKeyIdentifier)
+    identifier = load.extension(authority.extensions, x509.SubjectKeyIdentifier)
     if identifier is None:
         return x509.AuthorityKeyIdentifier.from_issuer_public_key(authority.public_key())  # type: ignore[arg-type]
     return x509.AuthorityKeyIdentifier.from_issuer_subject_key_identifier(identifier)

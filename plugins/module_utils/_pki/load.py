@@ -149,9 +149,9 @@ def _certificate(der: bytes) -> Certificate:
     public = parsed.public_key()
     key_type, bits = _kind(public)
     begin, end = _validity(parsed)
-    basic = _value(extensions, x509.BasicConstraints)
-    authority_key = _value(extensions, x509.AuthorityKeyIdentifier)
-    subject_key = _value(extensions, x509.SubjectKeyIdentifier)
+    basic = extension(extensions, x509.BasicConstraints)
+    authority_key = extension(extensions, x509.AuthorityKeyIdentifier)
+    subject_key = extension(extensions, x509.SubjectKeyIdentifier)
     return Certificate(
         subject=parsed.subject.rfc4514_string(),
         issuer=parsed.issuer.rfc4514_string(),
@@ -283,7 +283,7 @@ def _text(value: str | bytes) -> str:
 
 
 def _alternative_names(extensions: Any) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    names = _value(extensions, x509.SubjectAlternativeName)
+    names = extension(extensions, x509.SubjectAlternativeName)
     if names is None:
         return (), ()
     dns = names.get_values_for_type(x509.DNSName)
@@ -292,20 +292,20 @@ def _alternative_names(extensions: Any) -> tuple[tuple[str, ...], tuple[str, ...
 
 def _other_names(extensions: Any) -> tuple[str, ...]:
     """Kinds of alternative names besides DNS names and addresses."""
-    names = _value(extensions, x509.SubjectAlternativeName) or ()
+    names = extension(extensions, x509.SubjectAlternativeName) or ()
     kinds = {type(name).__name__ for name in names if not isinstance(name, (x509.DNSName, x509.IPAddress))}
     return tuple(sorted(kinds))
 
 
 def _usages(extensions: Any) -> tuple[str, ...]:
-    usage = _value(extensions, x509.KeyUsage)
-    extended = _value(extensions, x509.ExtendedKeyUsage) or ()
+    usage = extension(extensions, x509.KeyUsage)
+    extended = extension(extensions, x509.ExtendedKeyUsage) or ()
     words = {ExtendedKeyUsageOID.SERVER_AUTH: SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH: CLIENT_AUTH}
     plain = [word for attribute, word in KEY_USAGES.items() if usage is not None and getattr(usage, attribute)]
     return (*plain, *(words.get(oid, oid.dotted_string) for oid in extended))
 
 
-def _value(extensions: Any, kind: Any) -> Any:
+def extension(extensions: Any, kind: Any) -> Any:
     try:
         return extensions.get_extension_for_class(kind).value
     except x509.ExtensionNotFound:

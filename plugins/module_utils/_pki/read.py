@@ -6,12 +6,10 @@
 from __future__ import annotations
 
 import errno
-import grp
 import os
-import pwd
 import stat
-from functools import cache
 
+from .._core.files import group_name, user_name
 from .load import MAX_BYTES
 from .model import File
 
@@ -54,8 +52,8 @@ def _read(path: str, handle: int) -> File:
         real_path=os.path.realpath(path),
         mode=stat.S_IMODE(status.st_mode),
         uid=status.st_uid,
-        owner=_user(status.st_uid),
-        group=_group(status.st_gid),
+        owner=user_name(status.st_uid),
+        group=group_name(status.st_gid),
         modified=status.st_mtime,
         problem=problem,
         seen=seen,
@@ -66,19 +64,3 @@ def _read(path: str, handle: int) -> File:
 def _problem(error: OSError | ValueError) -> tuple[str, str]:
     number = error.errno if isinstance(error, OSError) else None
     return _PROBLEMS.get(number or 0, ("unreadable", str(error)[:200]))
-
-
-@cache
-def _user(uid: int) -> str:
-    try:
-        return pwd.getpwuid(uid).pw_name
-    except KeyError:
-        return str(uid)
-
-
-@cache
-def _group(gid: int) -> str:
-    try:
-        return grp.getgrgid(gid).gr_name
-    except KeyError:
-        return str(gid)

@@ -29,7 +29,7 @@ CGROUP_KEP = "https://kep.k8s.io/5573"
 RUNTIME_KEP = "https://kep.k8s.io/4033"
 
 # Minor of Kubernetes -> version of the etcd that its kubeadm runs.
-Brings = Mapping[Minor, etcd.Version]
+EtcdVersions = Mapping[Minor, etcd.Version]
 ETCD_FIRST = (
     "upgrade_cluster installs it if the image etcd:{tag} is available; with a bundle, run build_bundle again to add it"
 )
@@ -44,13 +44,13 @@ def verdicts(
     catalogue: Catalogue = KNOWN,
     end_of_life: str = WARNING,
     etcd_stays: bool = False,
-    etcd_brought: Brings | None = None,
+    etcd_versions: EtcdVersions | None = None,
     etcd_patches: Collection[etcd.Version] = (),
 ) -> list[Verdict]:
     """One verdict for each rule, about the target version on the running cluster.
 
     end_of_life is the level (warning or error) of a version without support. etcd_stays: a stacked
-    etcd is not upgraded. etcd_brought: what is known better than the catalogue. etcd_patches: intermediate
+    etcd is not upgraded. etcd_versions: what is known better than the catalogue. etcd_patches: intermediate
     releases that the upgrade can install.
     """
     line = target.line
@@ -60,7 +60,7 @@ def verdicts(
             "floor.etcd",
             "etcd can be upgraded, and is new enough",
             ETCD_UPGRADE,
-            _etcd(observed, target, catalogue, etcd_brought or {}, etcd_stays or observed.etcd_pinned, etcd_patches),
+            _etcd(observed, target, catalogue, etcd_versions or {}, etcd_stays or observed.etcd_pinned, etcd_patches),
         ),
         verdict(
             "floor.container_runtime",
@@ -107,7 +107,7 @@ def _etcd(
     observed: Observation,
     target: KubeVersion,
     catalogue: Catalogue,
-    brings: Brings,
+    versions: EtcdVersions,
     stays: bool,
     patches: Collection[etcd.Version],
 ) -> Iterator[Finding]:
@@ -115,19 +115,19 @@ def _etcd(
     least = oldest_external_etcd(target, catalogue)
     for place, version in observed.external_etcd.items():
         yield from _member(place, version, lambda running: too_old(running, least))
-    hops = [] if stays else _etcd_versions_on_path(observed, target.line, catalogue, brings)
+    hops = [] if stays else _etcd_versions_on_path(observed, target.line, catalogue, versions)
     for node, version in observed.running(ETCD):
         yield from _member(node.name, version, lambda running: stops(running, hops, patches))
 
 
 def _etcd_versions_on_path(
-    observed: Observation, line: Minor, catalogue: Catalogue, brings: Brings
+    observed: Observation, line: Minor, catalogue: Catalogue, versions: EtcdVersions
 ) -> list[etcd.Version]:
     """The etcd version that each upgrade step installs, as far as it is known."""
     known = {release.minor: numbers(release.bundled_etcd) for release in catalogue.releases}
     runs = max((version.line for version in observed.versions(APISERVER)), default=line)
     first = min(line, runs.plus(1))
-    return [version for minor, version in sorted({**known, **brings}.items()) if first <= minor <= line and version]
+    return [version for minor, version in sorted({**known, **versions}.items()) if first <= minor <= line and version]
 
 
 def _member(place: str, version: KubeVersion, judge: Callable[[etcd.Version], tuple[str, str]]) -> Iterator[Finding]:
@@ -151,19 +151,19 @@ def too_old(running: etcd.Version, least: etcd.Version) -> tuple[str, str]:
 
 def stops(running: etcd.Version, hops: Iterable[etcd.Version], patches: Collection[etcd.Version]) -> tuple[str, str]:
     """Why etcd cannot be upgraded through these versions, and the fix. patches: those that can be installed first."""
-    for brought in (version for version in hops if version > running):
+    for new in (version for version in hops if version > running):
         seen = f"etcd {etcd.shown(running)}"
-        if etcd.skips_minor(running, brought):
-            message = f"{seen} is more than one minor version behind {etcd.shown(brought)}"
+        if etcd.skips_minor(running, new):
+            message = f"{seen} is more than one minor version behind {etcd.shown(new)}"
             return message, f"upgrade etcd one minor version at a time, through {running[0]}.{running[1] + 1}"
-        needed = etcd.needed_before(running, brought)
+        needed = etcd.needed_before(running, new)
         if needed and needed not in patches:
             message = (
-                f"{seen} cannot be upgraded directly to {etcd.shown(brought)}, which this upgrade installs; it must "
+                f"{seen} cannot be upgraded directly to {etcd.shown(new)}, which this upgrade installs; it must "
                 f"run {etcd.shown(needed)} or newer first"
             )
             return message, ETCD_FIRST.format(tag=etcd.image_tag(needed))
-        running = brought
+        running = new
     return "", ""
 
 

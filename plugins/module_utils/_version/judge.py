@@ -71,9 +71,9 @@ def judge(
     rules = skew.verdicts(observed, catching_up=wanted is not None and wanted == newest, target=wanted)
     if target is not None:
         etcd_stays = wishes is not None and not wishes.etcd
-        brought = _etcd_brought(wishes) if wishes else {}
+        new_etcd = _etcd_versions(wishes) if wishes else {}
         patches = wishes.etcd_patches if wishes else ()
-        rules += floors.verdicts(observed, target, today, catalogue, end_of_life, etcd_stays, brought, patches)
+        rules += floors.verdicts(observed, target, today, catalogue, end_of_life, etcd_stays, new_etcd, patches)
     support = catalogue.support(target.line, today) if target is not None else {}
     if wishes is None:
         return Judgement(tuple(rules), support=support)
@@ -83,7 +83,7 @@ def judge(
     return Judgement((*rules, refused), upgrade_path.build(observed, wishes), support)
 
 
-def _etcd_brought(wishes: upgrade_path.UpgradeRequest) -> floors.Brings:
+def _etcd_versions(wishes: upgrade_path.UpgradeRequest) -> floors.EtcdVersions:
     """The bundled etcd version by minor; the newest patch release wins."""
     known = [(version, bundled.etcd) for version, bundled in sorted(wishes.bundled.items()) if bundled.etcd]
     return {version.line: (etcd.major, etcd.minor, etcd.patch) for version, etcd in known}

@@ -45,12 +45,6 @@ BORROWED = {
 
 
 @cache
-def playbooks() -> frozenset[str]:
-    """Names of the collection's playbooks."""
-    return frozenset(BY_NAME)
-
-
-@cache
 def roles() -> frozenset[str]:
     """Names of the collection's roles."""
     return frozenset(path.name for path in ROLES.iterdir() if not path.name.startswith("_"))

@@ -119,8 +119,8 @@ def _state_file() -> Path:
 class ClusterLock:
     """The lock files of one cluster."""
 
-    def __init__(self, shell: Shell, hosts: Sequence[str], say: Callable[[str], None]) -> None:
-        self._shell, self._hosts, self._say = shell, sorted(hosts), say
+    def __init__(self, shell: Shell, hosts: Sequence[str], display: Callable[[str], None]) -> None:
+        self._shell, self._hosts, self._display = shell, sorted(hosts), display
         self.unreachable: dict[str, str] = {}
         self._used: dict[str, int] = {}
 
@@ -183,7 +183,7 @@ class ClusterLock:
             if verdict == HELD:
                 raise _refusal(host, record)
             if verdict == UNKNOWN and record is first:
-                self._say(
+                self._display(
                     f"The cluster is locked by {lock_record.parse(record.line)}. Waiting up to "
                     f"{lock_record.EXPIRY_SECONDS} s to see whether that run is still alive."
                 )

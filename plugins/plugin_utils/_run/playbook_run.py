@@ -15,6 +15,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.release import __version__
 
 from .._inventory import playbook_inputs
+from .._inventory.playbooks import BY_NAME
 from .._rules.inventory.rules_playbook import Run
 
 PLAYBOOKS = playbook_inputs.PLAYBOOKS
@@ -52,7 +53,7 @@ def started(
 def playbooks(loader: DataLoader) -> tuple[list[str], bool]:
     """The collection's playbooks that the command line names or imports, and whether the run consists only of them."""
     names = [name for given in context.CLIARGS.get("args") or () for name in _playbooks_in(str(given), loader)]
-    ours = [name for name in dict.fromkeys(names) if name in playbook_inputs.playbooks()]
+    ours = [name for name in dict.fromkeys(names) if name in BY_NAME]
     return ours, bool(ours) and {*names} == {*ours}
 
 

@@ -163,8 +163,8 @@
       kubeops.cluster.nodes_ready:
         nodes: ["{{ __upgrade_cluster_node }}"]
         timeout: 300
-      register: __upgrade_cluster_well
-      failed_when: __upgrade_cluster_well.not_ready | default({}) | length > 0
+      register: __upgrade_cluster_readiness
+      failed_when: __upgrade_cluster_readiness.not_ready | default({}) | length > 0
       when: __upgrade_cluster_windows
   rescue:
     - name: Record the failure

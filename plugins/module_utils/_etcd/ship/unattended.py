@@ -67,7 +67,7 @@ def run(settings: Mapping[str, Any], completion: snapshot_store.Completion | Non
         shipped = _ship(path, settings, runner)
     if settings["metric_directory"]:
         with _recording(failed):
-            _tell(settings["metric_directory"], manifest, success=not failed)
+            _write_metrics(settings["metric_directory"], manifest, success=not failed)
     if failed or stayed:
         raise KubeopsError(" ".join(dict.fromkeys(str(error) for error in (*failed, *stayed))))
     postdated = snapshot_store.dated(settings["directory"], settings["cluster_name"])[1]
@@ -95,7 +95,7 @@ def _ship(path: str, settings: Mapping[str, Any], runner: Runner) -> int:
     return len(ship.ship(path, places))
 
 
-def _tell(directory: str, manifest: Mapping[str, Any], *, success: bool) -> None:
+def _write_metrics(directory: str, manifest: Mapping[str, Any], *, success: bool) -> None:
     for path, text in status.files(directory, manifest, success=success).items():
         files.write_atomic(path, text)
 

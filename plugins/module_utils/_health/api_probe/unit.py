@@ -113,7 +113,7 @@ def _wait_for_answer(runner: Runner, server: str, before: int) -> None:
         if alive and clock.monotonic() < deadline:
             time.sleep(POLL_SECONDS)
             continue
-        seen = _last_words(runner)
+        seen = _last_output(runner)
         runner.run(["systemctl", "stop", UNIT], check=False, timeout=60)  # it may have exited
         raise KubeopsError(
             f"the API test client on this control plane node gets no successful response from {server}",
@@ -123,7 +123,7 @@ def _wait_for_answer(runner: Runner, server: str, before: int) -> None:
         )
 
 
-def _last_words(runner: Runner) -> str:
+def _last_output(runner: Runner) -> str:
     failures = account().get("failures")
     if failures:
         return str(failures[-1]["reason"])

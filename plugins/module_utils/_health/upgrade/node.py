@@ -17,9 +17,10 @@ from urllib.parse import urlsplit
 from ..._core import clock, files, paths, selinux
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
+from ..._etcd import initial_flags
 from ..._host import duplicate_manifests
 from ..._kube import kubeconfig, static_pod, upgrade_trial
-from ..._kubeadm import drift, generate, kubelet_drain, kubelet_settings, state
+from ..._kubeadm import generate, kubelet_drain, kubelet_settings, state
 from ..._kubeadm.installation import environment_files
 from ..._pki import check, load
 from ..._version.version import numbers
@@ -303,7 +304,7 @@ def manifest_diffs(live: Mapping[str, str], generated: Sequence[Mapping[str, str
     for name, whole in live.items():
         text = _without_comments(whole)
         texts = [_without_comments(one[name]) for one in generated if name in one]
-        wanted = [drift.with_initial_flags(one, text) if name == ETCD else one for one in texts]
+        wanted = [initial_flags.kept(one, text) if name == ETCD else one for one in texts]
         if text and text not in wanted:
             found[name] = _diff(name, text, wanted[0])
     return found

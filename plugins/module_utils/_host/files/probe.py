@@ -6,14 +6,12 @@
 from __future__ import annotations
 
 import glob
-import grp
-import pwd
 import stat
 from collections.abc import Sequence
 from pathlib import Path
 
 from ..._core.errors import KubeopsError
-from ..._core.files import read_bytes
+from ..._core.files import group_name, read_bytes, user_name
 from .model import ABSENT, MARKER, FileState
 
 
@@ -28,8 +26,8 @@ def read_file(path: str) -> FileState:
     return FileState(
         content=read_bytes(path),
         mode=stat.S_IMODE(status.st_mode),
-        owner=_user(status.st_uid),
-        group=_group(status.st_gid),
+        owner=user_name(status.st_uid),
+        group=group_name(status.st_gid),
         uid=status.st_uid,
         gid=status.st_gid,
         mtime=status.st_mtime,
@@ -45,17 +43,3 @@ def prunable(patterns: Sequence[str], listed: Sequence[str]) -> list[str]:
 def _is_ours(path: str) -> bool:
     first_line = (read_bytes(path) or b"").split(b"\n", 1)[0]
     return MARKER.encode() in first_line
-
-
-def _user(uid: int) -> str:
-    try:
-        return pwd.getpwuid(uid).pw_name
-    except KeyError:
-        return str(uid)
-
-
-def _group(gid: int) -> str:
-    try:
-        return grp.getgrgid(gid).gr_name
-    except KeyError:
-        return str(gid)

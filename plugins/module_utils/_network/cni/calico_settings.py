@@ -53,7 +53,8 @@ class Live:
 def configure(items: Iterable[Mapping[str, Any]], wanted: Settings, live: Live | None) -> list[Document]:
     """Return the manifest with the settings. live: None if Calico is not installed yet."""
     documents = [dict(item) for item in copy.deepcopy(list(items))]
-    daemon_set, config = _find(documents, "DaemonSet", calico.NODE), _find(documents, "ConfigMap", CONFIG)["data"]
+    daemon_set = find_object(documents, "calico", "DaemonSet", calico.NODE)
+    config = find_object(documents, "calico", "ConfigMap", CONFIG)["data"]
     _set_encapsulation(daemon_set, config, wanted, live)
     _set_mtu(daemon_set, config, wanted.mtu, live)
     return [*documents, *_bgp_configuration(wanted.as_number), *map(bgp_peer, wanted.bgp_peers or ())]
@@ -148,11 +149,12 @@ def removed_peers(wanted: Settings, live: Iterable[Mapping[str, Any]]) -> list[D
     ]
 
 
-def _find(documents: Iterable[Document], kind: str, name: str) -> Document:
+def find_object(documents: Iterable[Document], plugin: str, kind: str, name: str) -> Document:
+    """An object that the manifest of this pod network must have."""
     for document in documents:
-        if document.get("kind") == kind and document["metadata"].get("name") == name:
+        if document.get("kind") == kind and document.get("metadata", {}).get("name") == name:
             return document
     raise KubeopsError(
-        f"the pod network manifest has no {kind} {name}, so it cannot be configured as calico",
-        fix="set cni_manifest to calico's upstream manifest, or set kubeops_cni=manifest to apply it unchanged",
+        f"the pod network manifest has no {kind} {name}, so it cannot be configured as {plugin}",
+        fix=f"set cni_manifest to {plugin}'s upstream manifest, or set kubeops_cni=manifest to apply it unchanged",
     )

@@ -80,17 +80,7 @@ def watching() -> Iterator[Watch]:
     """
     text = files.read_text(paths.ADMIN_CONF) or ""
     connected = api.authenticated(kubeconfig.server(text), kubeconfig.identity(text, paths.ADMIN_CONF).pem)
-    with connected as client, _asking(Watch(Reader(client.url, client.identity_file).ask)) as watch:
-        yield watch
-
-
-@contextmanager
-def _asking(watch: Watch) -> Iterator[Watch]:
-    stop = threading.Event()
-    thread = threading.Thread(target=watch.loop, args=(stop,), daemon=True)
-    thread.start()
-    try:
-        yield watch
-    finally:
-        stop.set()
-        thread.join()
+    with connected as client:
+        watch = Watch(Reader(client.url, client.identity_file).ask)
+        with clock.meanwhile(watch.loop, None):
+            yield watch

@@ -14,6 +14,7 @@ from typing import Any, Callable
 
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._network.cni import calico
+from ....module_utils._network.cni.calico_settings import find_object
 from ....module_utils._network.cni.vxlan import BACKEND
 
 Document = dict[str, Any]
@@ -48,7 +49,7 @@ def adapt(
 
 def _flannel(documents: list[Document], subnets: list[str]) -> None:
     """https://github.com/flannel-io/flannel/blob/master/Documentation/configuration.md"""
-    config = _find(documents, "flannel", "ConfigMap", "kube-flannel-cfg")
+    config = find_object(documents, "flannel", "ConfigMap", "kube-flannel-cfg")
     network = json.loads(config["data"]["net-conf.json"])
     for subnet in subnets:
         if _is_ipv6(subnet):
@@ -81,10 +82,10 @@ def _share_vxlan(documents: list[Document]) -> None:
 
     So all flannel pods restart at once. Meanwhile the kernel keeps the old network, and pods can start.
     """
-    config = _find(documents, "flannel", "ConfigMap", "kube-flannel-cfg")
+    config = find_object(documents, "flannel", "ConfigMap", "kube-flannel-cfg")
     network = json.loads(config["data"]["net-conf.json"])
     config["data"]["net-conf.json"] = json.dumps({**network, "Backend": BACKEND}, indent=2) + "\n"
-    spec = _find(documents, "flannel", "DaemonSet", "kube-flannel-ds")["spec"]
+    spec = find_object(documents, "flannel", "DaemonSet", "kube-flannel-ds")["spec"]
     spec["updateStrategy"] = {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": "100%"}}
     annotations = spec["template"]["metadata"].setdefault("annotations", {})
     annotations["kubeops.cluster/vxlan"] = f"{BACKEND['VNI']}:{BACKEND['Port']}"
@@ -99,7 +100,7 @@ def _calico(documents: list[Document], subnets: list[str]) -> None:
             seen=f"kubeops_pod_subnet={','.join(subnets)}",
             fix="set kubeops_cni=manifest, and set cni_manifest to a Calico manifest that is configured for IPv6",
         )
-    for container in _containers([_find(documents, "calico", "DaemonSet", calico.NODE)], calico.NODE):
+    for container in _containers([find_object(documents, "calico", "DaemonSet", calico.NODE)], calico.NODE):
         kept = [entry for entry in container["env"] if entry["name"] != "CALICO_IPV4POOL_CIDR"]
         container["env"] = [*kept, {"name": "CALICO_IPV4POOL_CIDR", "value": by_family[False]}]
         if True in by_family:
@@ -111,7 +112,7 @@ def _calico_ipv6(documents: list[Document], container: Document, subnet: str) ->
     nat = json.dumps(ipaddress.ip_network(subnet, strict=False).is_private)
     pool = {"CALICO_IPV6POOL_CIDR": subnet, "CALICO_IPV6POOL_NAT_OUTGOING": nat}
     calico.set_env(container, {"IP6": "autodetect", "FELIX_IPV6SUPPORT": "true", **pool})
-    data = _find(documents, "calico", "ConfigMap", "calico-config")["data"]
+    data = find_object(documents, "calico", "ConfigMap", "calico-config")["data"]
     # The configuration has placeholders, so it is not JSON.
     if "assign_ipv6" not in data["cni_network_config"]:
         both = r'\g<0>, "assign_ipv4": "true", "assign_ipv6": "true"'
@@ -126,16 +127,6 @@ def _calico_node_ip(documents: list[Document]) -> None:
 
 
 _SET_SUBNETS: dict[str, Callable[[list[Document], list[str]], None]] = {"flannel": _flannel, "calico": _calico}
-
-
-def _find(documents: Iterable[Document], plugin: str, kind: str, name: str) -> Document:
-    for document in documents:
-        if document.get("kind") == kind and document.get("metadata", {}).get("name") == name:
-            return document
-    raise KubeopsError(
-        f"the pod network manifest has no {kind} {name}, so it cannot be configured as {plugin}",
-        fix=f"set cni_manifest to {plugin}'s upstream manifest, or set kubeops_cni=manifest to apply it unchanged",
-    )
 
 
 def _containers(documents: Iterable[Document], name: str) -> list[Document]:

@@ -130,7 +130,9 @@ def node_ports(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     found = re.fullmatch(r"(\d+)([-+])(\d+)", given.strip())
     if not found:
         return
-    first, last = int(found[1]), int(found[3]) + int(found[1]) * (found[2] == "+")
+    first, last = int(found[1]), int(found[3])
+    if found[2] == "+":
+        last += first
     ports = {**OWN_PORTS, as_int(inventory.value("kubeops_api_port"), 6443): "API server"}
     ports.setdefault((inventory.endpoint() or ("", 2379))[1], "endpoint")
     covered = [f"{port} ({purpose})" for port, purpose in sorted(ports.items()) if first <= port <= last]

@@ -41,7 +41,7 @@ def test_kernels(installed: dict[str, float], found: str) -> None:
 )
 def test_needrestart(kernel: int, microcode: int, found: list[str]) -> None:
     output = f"NEEDRESTART-VER: 3.6\nNEEDRESTART-KSTA: {kernel}\nNEEDRESTART-UCSTA: {microcode}\n"
-    assert reboot.needrestart_says(output) == found
+    assert reboot.parse_needrestart(output) == found
 
 
 REQUIRED = """Core libraries or services have been updated since boot-up:
@@ -54,9 +54,9 @@ More information: https://access.redhat.com/solutions/27943
 
 
 def test_needs_restarting() -> None:
-    assert reboot.needs_restarting_says(REQUIRED) == ["updated since the last boot: glibc, kernel"]
-    assert reboot.needs_restarting_says("Reboot should not be necessary.\n") == []
-    assert reboot.needs_restarting_says("") == [], "the plugin is not installed"
+    assert reboot.parse_needs_restarting(REQUIRED) == ["updated since the last boot: glibc, kernel"]
+    assert reboot.parse_needs_restarting("Reboot should not be necessary.\n") == []
+    assert reboot.parse_needs_restarting("") == [], "the plugin is not installed"
 
 
 def test_this_machine_has_started() -> None:

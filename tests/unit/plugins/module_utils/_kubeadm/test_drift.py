@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import initial_flags
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import static_pod
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import drift
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.drift import Live
@@ -21,7 +22,7 @@ GENERATED = (FIXTURES / "etcd.yaml").read_text(encoding="utf-8").replace("192.0.
 def test_how_an_etcd_member_was_born_is_no_difference() -> None:
     assert "--initial-cluster-state=existing" in BORN
     assert "--initial-cluster-state" not in GENERATED
-    assert drift.with_initial_flags(GENERATED, BORN) == BORN
+    assert initial_flags.kept(GENERATED, BORN) == BORN
 
 
 def test_a_patch_makes_kubeadm_keep_the_initial_flags() -> None:
@@ -48,15 +49,15 @@ def test_the_diff_has_the_name_of_each_file() -> None:
 def test_a_member_beside_others_that_is_restarted_anyhow_starts_no_more_without_its_data() -> None:
     """With all members named, it would come back without its votes."""
     newer = GENERATED.replace("etcd:", "etcd:newer-")
-    now = static_pod.parse(drift.with_initial_flags(newer, BORN))
+    now = static_pod.parse(initial_flags.kept(newer, BORN))
     assert len(static_pod.parse(BORN).argument("initial-cluster").split(",")) > 1
     assert now.argument("initial-cluster") == f"cp2=https://{ADDRESS}:2380"
     assert now.argument("initial-cluster-state") == "existing"
 
 
 def test_a_member_that_is_alone_stays_as_kubeadm_makes_it() -> None:
-    assert drift.with_initial_flags(GENERATED, GENERATED) == GENERATED
-    assert drift.with_initial_flags(GENERATED, "") == GENERATED
+    assert initial_flags.kept(GENERATED, GENERATED) == GENERATED
+    assert initial_flags.kept(GENERATED, "") == GENERATED
 
 
 def test_nothing_differs() -> None:

@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import playbook_inputs
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.kubespray import names, table, translation
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model import Inventory, Surroundings
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.playbooks import BY_NAME
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt import (
     fixed_settings,
     from_kubespray,
@@ -88,9 +89,7 @@ def test_dual_stack_takes_the_defaults_of_kubespray() -> None:
 
 def test_the_tables_name_variables_that_exist() -> None:
     words = {word for __, text in names.INSTEAD for word in text.split() if "_" in word}
-    assert {*words, *(one.name for one in table.ENTRIES)} - playbook_inputs.known() - {
-        *playbook_inputs.playbooks()
-    } == {""}
+    assert {*words, *(one.name for one in table.ENTRIES)} - playbook_inputs.known() - {*BY_NAME} == {""}
     assert [name for name in table.SOURCES if not names.is_theirs(name)] == []
 
 

@@ -105,7 +105,7 @@ def test_no_step_depends_on_another_and_all_that_failed_is_told(
     monkeypatch.setattr(snapshot_store, "take", step("take", ("/s/a.db", MANIFEST)))
     monkeypatch.setattr(snapshot_store, "prune", step("prune"))
     monkeypatch.setattr(unattended.ship, "ship", step("ship", [{}]))
-    monkeypatch.setattr(unattended, "_tell", tell)
+    monkeypatch.setattr(unattended, "_write_metrics", tell)
     monkeypatch.setattr(
         snapshot_store, "dated", lambda *_: ([], snapshot_store.named(["/s/etcd-prod-20271120T010000Z-hourly.db"]))
     )

@@ -10,6 +10,7 @@ import pytest
 from ansible import context
 from ansible.parsing.dataloader import DataLoader
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import extra_vars, playbook_inputs
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.playbooks import BY_NAME
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.schema import RESULTS
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory.rules_names import Given, check
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import playbook_run
@@ -85,7 +86,7 @@ def test_shared_files_and_workflows_keep_working(given: Given, levels: list[str]
 
 @pytest.mark.parametrize("name", ["kubeops_report", "kubeops_output_directory", "kubeops_environment"])
 def test_what_every_playbook_reads(name: str) -> None:
-    assert [playbook for playbook in playbook_inputs.playbooks() if list(check(Given([playbook], [name])))] == []
+    assert [playbook for playbook in BY_NAME if list(check(Given([playbook], [name])))] == []
 
 
 def test_every_option_of_every_role_is_known() -> None:
