@@ -18,7 +18,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._kube.drain.model 
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue, load
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki.model import Certificate
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import Minor
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.playbook_inputs import playbooks
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.playbooks import BY_NAME
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.fleet import distributions, document, saved
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.fleet.model import (
     UNREACHABLE,
@@ -107,7 +107,7 @@ def test_a_distribution_gets_its_own_dates_and_advice(name: str, seen: Seen) -> 
     nodes = [{**one, "ready": False, "version": "v1.36.0"} for one in seen.nodes]
     context = replace(seen.context, login=Login("certificate", certificate(1)))
     sick = result(replace(seen, context=context, parts={**seen.parts, "nodes": nodes, "served": certificate(-1)}))
-    named = set(re.findall(r"\w+", json.dumps([one["findings"] for one in sick["checks"].values()]))) & playbooks()
+    named = set(re.findall(r"\w+", json.dumps([one["findings"] for one in sick["checks"].values()]))) & {*BY_NAME}
     assert sick["status"] == "error" and bool(named) == (name == "kubeadm")
 
 
