@@ -138,8 +138,26 @@
         - name: Stop if too many requests failed
           ansible.builtin.include_tasks: check_error_budget.yml
       always:
-        - name: Stop measuring API availability, and report it
-          ansible.builtin.import_tasks: stop_measuring.yml
+        - name: Stop measuring API availability
+          kubeops.cluster.api_probe:
+            state: stopped
+          delegate_to: "{{ __upgrade_cluster_run.probe_host | default(omit) }}"
+          run_once: true
+          register: __upgrade_cluster_probe
+
+        - name: Summarize the measurement
+          kubeops.cluster.role_plan:
+            function: upgrade/upgrade.py:api_seen
+            inputs:
+              probe: "{{ __upgrade_cluster_probe }}"
+              run: "{{ __upgrade_cluster_run }}"
+          run_once: true
+          register: __upgrade_cluster_clients
+
+        - name: Report API availability
+          ansible.builtin.debug:
+            msg: "{{ __upgrade_cluster_clients.text }}"
+          run_once: true
 
     # An earlier run may have ended after its last node, before it verified the cluster.
     - name: Verify the cluster if nothing is left to upgrade

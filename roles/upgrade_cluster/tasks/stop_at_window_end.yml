@@ -20,8 +20,26 @@
   when: upgrade_cluster_fail_after_window | bool
 
 # end_play skips the `always` sections of main.yml, so their tasks are repeated here.
-- name: Stop measuring API availability, and report it
-  ansible.builtin.import_tasks: stop_measuring.yml
+- name: Stop measuring API availability
+  kubeops.cluster.api_probe:
+    state: stopped
+  delegate_to: "{{ __upgrade_cluster_run.probe_host }}"
+  run_once: true
+  register: __upgrade_cluster_probe
+
+- name: Summarize the measurement
+  kubeops.cluster.role_plan:
+    function: upgrade/upgrade.py:api_seen
+    inputs:
+      probe: "{{ __upgrade_cluster_probe }}"
+      run: "{{ __upgrade_cluster_run }}"
+  run_once: true
+  register: __upgrade_cluster_clients
+
+- name: Report API availability
+  ansible.builtin.debug:
+    msg: "{{ __upgrade_cluster_clients.text }}"
+  run_once: true
 
 - name: Release the cluster lock
   kubeops.cluster.node_step: {function: "nodes/maintenance.py:unlock"}
