@@ -183,6 +183,8 @@ class HolderOfTheVirtualAddress:
 
     def test_power_cut_moves_the_virtual_address(self, cluster: Cluster, api: Probe) -> None:
         assert holds_address(cluster, "v1")
+        # The worst case: all pods have just started, and their CNI results have not reached the disk.
+        cluster.sh("v1", "truncate --size=0 /var/lib/cni/results/* && sync /var/lib/cni/results/*")
         cluster.lab("stop", "--id", cluster.lab_id, "v1")
         eventually(lambda: api.once() is None, 60)
         assert len(self.holders(cluster)) == 1

@@ -54,5 +54,8 @@ RELEASES = f"{STATE}/releases"
 API_SERVER_FILES = f"{KUBEOPS}/api-server"
 ENCRYPTION = f"{API_SERVER_FILES}/encryption.json"
 AUDIT_LOG = "/var/log/kubernetes/audit"
+# A power cut can leave empty files here. Before libcni 1.2, their pods can then neither restart nor be deleted:
+# cacheAdd and DelNetworkList in libcni/api.go of https://github.com/containernetworking/cni
+CNI_RESULTS = "/var/lib/cni/results"
 LOGIND = "/etc/systemd/logind.conf.d/zz-kubeops.conf"
 NETWORK_MANAGER = "/etc/NetworkManager/conf.d/99-kubeops.conf"

@@ -36,7 +36,7 @@
     __node_prep_options: "{{ lookup('kubeops.cluster.module_options', 'create/node_prep.py:network_manager') }}"
   when: __node_prep_options | length > 0
 
-- name: Configure needrestart and logind for the kubelet and the container runtime
+- name: Configure needrestart and systemd for the kubelet and the container runtime
   kubeops.cluster.managed_files:
     files: "{{ __node_prep_options.files }}"
   vars:

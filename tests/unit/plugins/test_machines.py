@@ -114,10 +114,16 @@ def test_entries_go_into_the_template_until_a_reset() -> None:
 )
 def test_service_policies(step: str, name: str, expected: list[str]) -> None:
     found = service_policy.STEPS[step]
-    facts = {"kubeops_node": stamped({"automation": {"needrestart": True}, "selinux": True})}
+    joined = {"kubernetes": {"state": "complete"}}
+    facts = {"kubeops_node": stamped({**joined, "automation": {"needrestart": True}, "selinux": True})}
     options = found.options(host(found.role, name, ansible_facts=facts)) or {"files": []}
     assert [Path(one["path"]).name for one in options["files"]] == expected
-    assert found.options(host(found.role, name)) is None
+    assert found.options(host(found.role, name, ansible_facts={"kubeops_node": stamped(joined)})) is None
+
+
+def test_a_new_node_deletes_empty_cni_results() -> None:
+    facts = {"kubeops_node": stamped({"kubernetes": {"state": "absent"}})}
+    assert service_policy.CNI_CLEANUP in service_policy.of_node(host("node_prep", "w1", ansible_facts=facts))["files"]
 
 
 @pytest.mark.parametrize(

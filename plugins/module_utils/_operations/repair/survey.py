@@ -83,6 +83,7 @@ def collect(runner: Runner, group: str, endpoint: str) -> dict[str, Any]:
         *_kubeadm_files(pods),
         *_duplicates(pods),
         *_masks(),
+        *_empty_cni_results(),
         *credentials.damage(group, endpoint),
         *(Difference(name, "was not restarted after an interrupted repair", name, RESTART) for name in pending()),
     ]
@@ -248,6 +249,19 @@ def _masks() -> Iterator[Difference]:
         for path in (Path(root, f"{name}.service") for name in names for root in (UNITS, "/run/systemd/system")):
             if str(path.resolve()) == os.devnull:
                 yield Difference(str(path), "masks the unit", component, REMOVE)
+
+
+def _empty_cni_results() -> Iterator[Difference]:
+    """Their names are NETWORK-SANDBOX-INTERFACE. Those without a sandbox do no harm."""
+    found = filter(Path.is_file, Path(paths.CNI_RESULTS).glob("*"))
+    empty = [path for path in found if files.read_bytes(str(path)) == b""]
+    try:
+        sandboxes = {sandbox.id for sandbox in cri.local(5.0).sandboxes()} if empty else set()
+    except KubeopsError:
+        return  # `failing` reports the runtime
+    for path in sorted(empty):
+        if sandboxes.intersection(path.name.split("-")):
+            yield Difference(str(path), "is empty, so its pod can neither restart nor be deleted", NETWORK, REMOVE)
 
 
 def _inventory(pods: Iterable[str]) -> dict[str, dict[str, Any]]:

@@ -1,12 +1,13 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Files that tell needrestart, logind and SELinux how to treat the cluster's services. None restarts anything."""
+"""Files that tell needrestart, systemd and SELinux how to treat the cluster's services. None restarts anything."""
 
 from __future__ import annotations
 
 from typing import Any
 
+from ....module_utils._core.paths import CNI_RESULTS
 from ....module_utils._host.files.model import MARKER
 from ....module_utils._host.reboot import NEEDRESTART_DROP_INS
 from ..._run.host import Host
@@ -19,6 +20,12 @@ from . import load_balancer, node_shutdown
 ETCD_LABEL = {
     "path": "/etc/systemd/system/etcd.service.d/20-kubeops-selinux.conf",
     "content": f"# {MARKER}\n[Service]\nExecStartPre=-+/usr/bin/chcon --recursive --type=bin_t /usr/local/lib/etcd\n",
+}
+# It is needed only at a boot, so systemd is not reloaded for it.
+CNI_CLEANUP = {
+    "path": "/etc/systemd/system/kubelet.service.d/15-kubeops-cni.conf",
+    "content": f"# {MARKER}\n[Service]\n"
+    f"ExecStartPre=-/bin/sh -c 'find {CNI_RESULTS} -type f -empty -delete 2>/dev/null || true'\n",
 }
 
 
@@ -35,6 +42,8 @@ def _needrestart(host: Host, name: str, *units: str) -> list[dict[str, str]]:
 def of_node(host: Host) -> dict[str, Any] | None:
     """needrestart's own configuration already excludes Docker Engine."""
     files = _needrestart(host, "node", "containerd", "crio", "cri-docker", "kubelet") + node_shutdown.logind_files(host)
+    if not host.member:  # on a node that joined without it, it would be drift
+        files.append(CNI_CLEANUP)
     return {"files": files} if files else None
 
 
