@@ -69,7 +69,8 @@ def check(given: Given) -> Iterator[Finding]:
 def _fact(name: str, given: Given) -> Iterator[Finding]:
     """kubeops_node looks like an input, but selects no host."""
     if name in given.extra and (instead := _instead(name, given)):
-        yield Finding(UNUSED, WARNING, "is a fact that the collection sets", f"use {instead}", variable=name)
+        level = ERROR if _is_omitted("node", given) else WARNING
+        yield Finding(UNUSED, level, "is a fact that the collection sets", f"use {instead}", variable=name)
 
 
 def _is_read(name: str, given: Given) -> bool:
@@ -86,13 +87,19 @@ def _unknown(name: str, given: Given) -> Iterator[Finding]:
 
 def _misspells_input(name: str, given: Given) -> bool:
     """Without a selector or a canary, the run would change more than was meant. A bare word may be for other tools."""
-    if not given.alone or name not in given.extra:
+    if name not in given.extra:
         return False
-    meant = _without_prefix(name, given) if name.startswith(PREFIX) else _typo_of(name)
+    ours = name.startswith(PREFIX)
+    meant = (_option(name, given) if ours else "") or _typo_of(name)
+    # Such as Kubespray's kube_version, or k3s_etcd_backup_schedule.
+    foreign = not ours and (meant.startswith(PREFIX) or name.endswith(meant) or not inputs.prefix_of(meant))
+    return not foreign and _is_omitted(meant, given)
+
+
+def _is_omitted(name: str, given: Given) -> bool:
+    """Whether the run changes the cluster, and was not given this input."""
     changing = (BY_NAME[one] for one in given.playbooks if BY_NAME[one].effect != READS)
-    return meant not in {*given.extra, *given.inventory} and any(
-        meant in one.inputs and inputs.prefix_of(meant) in one.prefixes for one in changing
-    )
+    return given.alone and name not in given.extra and any(name in one.inputs for one in changing)
 
 
 def _level(name: str, given: Given) -> str:
@@ -137,6 +144,9 @@ def _option(name: str, given: Given) -> str:
     """The input of this playbook that a name with a wrong prefix, or none, stands for."""
     if name not in given.extra:
         return ""
+    verb, __, rest = name.partition("_")  # upgrade_canary
+    if any(playbook.startswith(f"{verb}_") for playbook in given.playbooks) and (meant := _without_prefix(rest, given)):
+        return meant
     names_host = name.startswith(PREFIX) and name.rpartition("_")[2] in HOST_WORDS and not _typo_of(name)
     return _without_prefix(name, given) or ("node" if names_host and _is_read("node", given) else "")
 
