@@ -118,9 +118,9 @@ BUILTIN = re.compile(r"ansible\.builtin\.(?!include_|import_|(?:assert|debug|fai
 
 
 def play(hosts: str, *tasks: Mapping[str, Any]) -> dict[str, Any]:
-    """The filter makes Ansible load the collection's filters once, as the playbooks do, and not for every task."""
+    """The template makes Ansible load the collection's and its own filters and tests once, and not for every task."""
     return {
-        "hosts": f"{{{{ ['{hosts}'] | kubeops.cluster.group_pattern(groups) }}}}",
+        "hosts": f"{{{{ ['{hosts}'] | flatten | select('truthy') | list | kubeops.cluster.group_pattern(groups) }}}}",
         "gather_facts": False,
         "tasks": tasks,
     }
@@ -170,7 +170,7 @@ class Rehearsal:
     def run(self, tasks: Sequence[Mapping[str, Any]], **variables: Any) -> subprocess.CompletedProcess[str]:
         """A play with these tasks on control planes and workers."""
         hosts = ":".join(name for name in ("control_plane", "workers", "windows_workers") if name in self.groups)
-        return self.run_plays([{"hosts": hosts, "gather_facts": False, "tasks": tasks}], **variables)
+        return self.run_plays([play(hosts, *tasks)], **variables)
 
     def run_plays(
         self, plays: Sequence[Mapping[str, Any]], *options: str, **variables: Any

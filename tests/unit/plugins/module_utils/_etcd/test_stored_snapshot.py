@@ -19,6 +19,12 @@ DATABASE = bytes(range(256)) * 16
 NAME = "etcd-prod-20261121T010000Z-daily.db"
 
 
+@pytest.fixture(autouse=True)
+def _quick_key_derivation(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The real one takes a second for each call. test_packing.py uses it."""
+    monkeypatch.setattr(packing, "_OPENSSL", (*packing._OPENSSL, "-iter", "10"))
+
+
 def kept(folder: Path, runner: Runner, how: Packing) -> str:
     """A packed snapshot with its manifest, and two passphrases beside it."""
     for program in (how.compression, how.encryption):
