@@ -25,7 +25,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model i
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.schema import GROUPS, PREFIX
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory import rules
 
-from tests.e2e.cluster import merged
+from tests.e2e.cluster import FULL_ONLY, merged
 from tools import paths
 
 BLOCK = re.compile(r"^( *)```yaml\n(.*?)^\1```", re.MULTILINE | re.DOTALL)
@@ -145,7 +145,7 @@ def preflight(inventory: Path, directory: Path) -> None:
     assert "variables.unknown" not in done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("name", DIRECTORIES)
+@pytest.mark.parametrize("name", [one if one == "ha" else pytest.param(one, marks=FULL_ONLY) for one in DIRECTORIES])
 def test_inventory_of_the_repository(name: str, tmp_path: Path):
     preflight(paths.ROOT / "inventory" / name, tmp_path)
 

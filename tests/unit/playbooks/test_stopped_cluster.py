@@ -13,6 +13,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.power import machines
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal, playbook
 
 STEP = "power/machines.py:refuse_stopped"
@@ -92,7 +93,12 @@ def test_only_a_restore_continues_a_restore(tmp_path: Path, states: str, name: s
 
 @pytest.mark.parametrize(
     ("name", "refused"),
-    [("rotate_ca", True), ("create_cluster", True), ("start_cluster", False), ("list_backups", False)],
+    [
+        pytest.param("rotate_ca", True, marks=FULL_ONLY),
+        ("create_cluster", True),
+        ("start_cluster", False),
+        pytest.param("list_backups", False, marks=FULL_ONLY),
+    ],
 )
 def test_the_refusal_ends_the_run_before_the_lock(tmp_path: Path, name: str, refused: bool) -> None:
     answers: Any = {"nodes/connections.py:keepalive": {"hosts": []}, STEP: {"failed": True}}

@@ -208,6 +208,7 @@ def course(calls: Sequence[Call]) -> str:
     return " ".join(f"{hosts}: {', '.join(steps)}" for hosts, steps in turns)
 
 
+@FULL_ONLY
 def test_the_order_of_an_upgrade_step(tmp_path: Path) -> None:
     """With all that may be done on the way, but a reboot. Options are texts, as -e name=value gives them."""
     for host in ("cp1", "w1"):

@@ -18,6 +18,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.r
     compare,
 )
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal
 from tests.role_variables import host
 from tools import paths
@@ -37,11 +38,18 @@ def tasks_up_to(role: str, function: str, count: int) -> list[dict[str, Any]]:
 @pytest.mark.parametrize(
     ("manifest", "answers", "nodes", "calls", "warning"),
     [
-        (FLANNEL, {}, ["cp1"], ["pod_network", "cluster_dns"] * 2, ""),
+        pytest.param(FLANNEL, {}, ["cp1"], ["pod_network", "cluster_dns"] * 2, "", marks=FULL_ONLY),
         (FLANNEL, {"pod_network": {"changed": True}}, ["cp1"], ["pod_network", *["cluster_dns"] * 2], "it differed"),
-        ("/missing.yml", {}, ["cp1"], ["cluster_dns"] * 2, "the manifest /missing.yml cannot be read"),
+        pytest.param(
+            "/missing.yml",
+            {},
+            ["cp1"],
+            ["cluster_dns"] * 2,
+            "the manifest /missing.yml cannot be read",
+            marks=FULL_ONLY,
+        ),
         ("odd.yml", {}, ["cp1"], ["cluster_dns"] * 2, "of an unexpected error"),
-        (FLANNEL, {}, [], [], ""),
+        pytest.param(FLANNEL, {}, [], [], "", marks=FULL_ONLY),
     ],
     ids=["matching", "pending change", "no manifest", "odd manifest", "no API"],
 )
