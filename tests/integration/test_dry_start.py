@@ -17,7 +17,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import co
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.kubelet_settings import Settings
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create.patch_files import patch_files
 
-from tests.integration.test_kubeadm_documents import ADDRESS, ARCHITECTURE, BUNDLE, PROGRAMS, SOCKET, Kubeadm
+from tests.integration.test_kubeadm_documents import ADDRESS, ARCHITECTURE, BUNDLE, PROGRAMS, SOCKET, VERSIONS, Kubeadm
 
 pytestmark = pytest.mark.skipif(not PROGRAMS or os.geteuid() != 0, reason=f"needs root, and Kubernetes in {BUNDLE}")
 
@@ -26,7 +26,7 @@ ETCD = sorted(BUNDLE.glob(f"tools/etcd/*/{ARCHITECTURE}/etcd"))
 RUNNER = Runner(Programs())
 
 
-@pytest.fixture(params=sorted({*PROGRAMS[:1], *PROGRAMS[-1:]}), ids=lambda path: path.parents[1].name)
+@pytest.fixture(params=VERSIONS, ids=lambda path: path.parents[1].name)
 def installed(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.setenv("PATH", str(request.param.parent), prepend=os.pathsep)
     monkeypatch.setattr(paths, "RUN", str(tmp_path))

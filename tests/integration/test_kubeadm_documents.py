@@ -86,12 +86,12 @@ class Kubeadm:
         )
 
 
-@pytest.fixture(
-    params=[pytest.param(one, marks=FULL_ONLY) if one in PROGRAMS[1:-1] else one for one in PROGRAMS],
-    ids=lambda path: path.parents[1].name,
-)
+VERSIONS = [*(pytest.param(one, marks=FULL_ONLY) for one in PROGRAMS[:-1]), *PROGRAMS[-1:]]
+
+
+@pytest.fixture(params=VERSIONS, ids=lambda path: path.parents[1].name)
 def program(request: pytest.FixtureRequest) -> Path:
-    """Every run has the oldest and the newest version."""
+    """Every run has the newest version."""
     return Path(request.param)
 
 
