@@ -118,7 +118,7 @@ def _unset(runner: Runner, name: str) -> None:
 
 def _remove(path: Path) -> None:
     """The kubelet generates its serving certificate only if the key is missing too."""
-    pair = path.is_relative_to(paths.KUBELET_PKI)
+    pair = path.is_relative_to(paths.KUBELET_PKI) and path.suffix != ".pem"
     for one in (path.with_suffix(".crt"), path.with_suffix(".key")) if pair else (path,):
         files.remove(str(one), backup=True)
 

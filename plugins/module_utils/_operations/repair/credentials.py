@@ -17,7 +17,7 @@ from ..._core import clock, files, paths
 from ..._core.errors import Unreadable
 from ..._pki import check, expected_certificates, load, observe, policy
 from ..._pki.expected_certificates import CA, KUBECONFIG, Entry
-from ..ca_rotation.model import KEY_PLACE, PLACES
+from ..ca_rotation.model import KEY_PLACE, KUBELET_SERVER, PLACES
 from .model import CONTROLLER_MANAGER, COPY, GENERATE, ISSUE, KUBELET, NEEDS, REMOVE, TOOLS, Difference, lost
 
 # The private key of each file that all control plane nodes share.
@@ -111,6 +111,9 @@ def judge(found: Sequence[observe.Found], broken: Mapping[str, Sequence[policy.R
         elif path == paths.KUBELET_CONF and not (one.server and broken.get(paths.KUBELET_CLIENT)):
             yield _difference(one, reasons[0], GENERATE)
         elif path == KUBELET_SERVING and (not one.certificates or policy.made_by_kubelet(one.certificates)):
+            yield _difference(one, reasons[0], REMOVE)
+        elif path == KUBELET_SERVER and one.file.problem != "missing" and not one.certificates:
+            # As after a power cut. The kubelet exits: Current in client-go's util/certificate/certificate_store.go.
             yield _difference(one, reasons[0], REMOVE)
 
 

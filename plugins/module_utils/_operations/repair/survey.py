@@ -261,7 +261,7 @@ def _empty_cni_results() -> Iterator[Difference]:
         return  # `failing` reports the runtime
     for path in sorted(empty):
         if sandboxes.intersection(path.name.split("-")):
-            yield Difference(str(path), "is empty, so its pod can neither restart nor be deleted", NETWORK, REMOVE)
+            yield Difference(str(path), "is empty, which can keep its pod from restarting or ending", NETWORK, REMOVE)
 
 
 def _inventory(pods: Iterable[str]) -> dict[str, dict[str, Any]]:
