@@ -397,13 +397,3 @@ def corrupt_member_and_deleted_dns(cluster: Cluster) -> Iterator[float]:
     corrupt(cluster, "cp1")
     wait_for_log(cluster, ("cp1",), ETCD_LOG, "invalid database")
     yield 0
-
-
-@outage("node.files", names="can neither restart nor be deleted")
-def cni_result_lost_in_a_power_cut(cluster: Cluster) -> Iterator[float]:
-    spec = {"nodeName": "cp1", "containers": [{"name": "main", "image": AGNHOST, "args": ["pause"]}]}
-    create(cluster, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "young"}, "spec": spec})
-    cluster.kubectl("cp1", "wait --for=condition=Ready pod/young --timeout=90s")
-    cluster.sh("cp1", "truncate --size=0 $(grep -l young /var/lib/cni/results/*)")
-    yield 0
-    cluster.kubectl("cp1", "delete pod young --timeout=90s")

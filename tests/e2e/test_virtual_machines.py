@@ -162,6 +162,8 @@ class HolderOfTheVirtualAddress:
 
     def assert_node_works(self, cluster: Cluster) -> None:
         assert_in_service(cluster)
+        eventually(lambda: cluster.sh("v1", "systemctl is-active keepalived").strip() == "active", 60)
+        assert "kubeops" not in cluster.sh("v1", "systemctl --failed")
         assert len(self.holders(cluster)) + holds_address(cluster, "v1") == 1
         assert_tunnel_at_node_ip(cluster)
 

@@ -75,7 +75,8 @@ def test_needrestart_defers_the_services_of_the_cluster(tmp_path: Path) -> None:
 
     unpack(tmp_path, "needrestart", *(f"lib{name}-perl" for name in PERL))
     assert to_restart() == UNITS
-    facts = {"kubeops_node": stamped({"automation": {"needrestart": True}, "kubernetes": {"state": "complete"}})}
+    existing = {"kubernetes": {"state": "complete"}, "load_balancer": "central"}
+    facts = {"kubeops_node": stamped({"automation": {"needrestart": True}, **existing})}
     for step in service_policy.STEPS.values():
         (file,) = step.options(host(step.role, ansible_facts=facts))["files"]
         (tmp_path / file["path"][1:]).write_text(file["content"])

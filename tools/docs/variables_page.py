@@ -76,7 +76,7 @@ repeated at the end of the run.
 | variable | example | result |
 | --- | --- | --- |
 | unknown extra variable with the playbook's own prefix | -e renew_certificates_force=true | error |
-| input of a playbook that changes the cluster, with a typing error or a wrong `kubeops_` | -e kubeops_canary=1 | error |
+| input of a playbook that changes the cluster, misspelled or wrongly with `kubeops_` | -e kubeops_canary=1 | error |
 | unknown `kubeops_*` variable | kubeops_pod_cidr | error when nodes are added, otherwise a warning |
 | any other near miss, in the inventory or with `-e` | etcd_backup_retension | warning |
 | extra variable that this playbook does not read | `patch_nodes -e upgrade_cluster_reboot=true` | warning |

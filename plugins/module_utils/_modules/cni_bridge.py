@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from .._core.errors import KubeopsError
+from .._core.files import read_text
 from .._core.module_call import Call
 from .._core.plan import Plan
 from .._core.runner import Runner
@@ -54,7 +55,7 @@ def run(module: Call) -> dict[str, Any]:
     # Write the CNI configuration last: once it exists, the kubelet reports the node as Ready.
     contents = {
         bridge.ROUTES: bridge.routes_file(routes),
-        bridge.UNIT: bridge.unit(runner.which("ip") or "/sbin/ip"),
+        bridge.UNIT: bridge.unit(runner.which("ip") or "/sbin/ip", read_text(bridge.UNIT)),
         bridge.CONFLIST: bridge.conflist(own, params["mtu"]),
     }
 

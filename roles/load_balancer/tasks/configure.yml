@@ -35,7 +35,7 @@
     - load_balancer_type != 'local'
     - __load_balancer_options | length > 0
 
-- name: Exclude haproxy and keepalived from needrestart
+- name: Configure needrestart and systemd for haproxy and keepalived
   kubeops.cluster.managed_files:
     files: "{{ __load_balancer_options.files }}"
   vars:

@@ -114,7 +114,7 @@ def test_entries_go_into_the_template_until_a_reset() -> None:
 )
 def test_service_policies(step: str, name: str, expected: list[str]) -> None:
     found = service_policy.STEPS[step]
-    joined = {"kubernetes": {"state": "complete"}}
+    joined = {"kubernetes": {"state": "complete"}, "load_balancer": "central"}
     facts = {"kubeops_node": stamped({**joined, "automation": {"needrestart": True}, "selinux": True})}
     options = found.options(host(found.role, name, ansible_facts=facts)) or {"files": []}
     assert [Path(one["path"]).name for one in options["files"]] == expected
@@ -153,3 +153,12 @@ def test_an_endpoint_that_cilium_uses(server: Any, old: list[str], named: bool, 
             endpoint.refuse_dropping(node, balancers=balancers, config_maps=config_maps)
     else:
         endpoint.refuse_dropping(node, balancers=balancers, config_maps=config_maps)
+
+
+@pytest.mark.parametrize(
+    ("found", "vip", "retries"), [("", "10.0.0.9", True), ("central", "10.0.0.9", False), ("", "", False)]
+)
+def test_keepalived_retries_on_new_load_balancers(found: str, vip: str, retries: bool) -> None:
+    facts = {"kubeops_node": stamped({"load_balancer": found})}
+    options = service_policy.of_load_balancer(host("load_balancer", "cp1", ansible_facts=facts, load_balancer_vip=vip))
+    assert options == ({"files": [service_policy.KEEPALIVED_RETRY]} if retries else None)

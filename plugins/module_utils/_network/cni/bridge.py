@@ -16,6 +16,7 @@ from typing import Any
 
 from ..._core import paths
 from ..._core.errors import KubeopsError
+from ..._host.systemd.unit import RETRY
 from ..._kube import api_object
 
 CNI_VERSION = "1.0.0"
@@ -42,7 +43,7 @@ PartOf=systemd-networkd.service NetworkManager.service
 Type=oneshot
 RemainAfterExit=yes
 ExecStart={{ip}} -force -batch {ROUTES}
-
+{RETRY}
 [Install]
 WantedBy=multi-user.target
 """
@@ -123,9 +124,14 @@ def routes_file(wanted: Iterable[Route]) -> str:
     return "".join(lines)
 
 
-def unit(ip: str) -> str:
-    """The service that sets the routes at boot; ip is the absolute path of the program."""
-    return _UNIT.format(ip=ip)
+def unit(ip: str, installed: str | None = None) -> str:
+    """The service that sets the routes at boot; ip is the absolute path of the program.
+
+    The installed unit of an earlier release is kept, as a change would be drift.
+    """
+    text = _UNIT.format(ip=ip)
+    earlier = text.replace(RETRY, "")
+    return earlier if installed == earlier else text
 
 
 def from_kernel(shown: Iterable[Mapping[str, Any]]) -> tuple[Route, ...]:

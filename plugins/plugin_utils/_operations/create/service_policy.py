@@ -10,6 +10,7 @@ from typing import Any
 from ....module_utils._core.paths import CNI_RESULTS
 from ....module_utils._host.files.model import MARKER
 from ....module_utils._host.reboot import NEEDRESTART_DROP_INS
+from ....module_utils._host.systemd.unit import RETRY
 from ..._run.host import Host
 from ..._run.step import RoleStep, Steps
 from . import load_balancer, node_shutdown
@@ -21,7 +22,11 @@ ETCD_LABEL = {
     "path": "/etc/systemd/system/etcd.service.d/20-kubeops-selinux.conf",
     "content": f"# {MARKER}\n[Service]\nExecStartPre=-+/usr/bin/chcon --recursive --type=bin_t /usr/local/lib/etcd\n",
 }
-# It is needed only at a boot, so systemd is not reloaded for it.
+# The next two are needed only at a boot, so systemd is not reloaded for them.
+KEEPALIVED_RETRY = {
+    "path": "/etc/systemd/system/keepalived.service.d/20-kubeops-retry.conf",
+    "content": f"# {MARKER}\n[Service]\n{RETRY}",
+}
 CNI_CLEANUP = {
     "path": "/etc/systemd/system/kubelet.service.d/15-kubeops-cni.conf",
     "content": f"# {MARKER}\n[Service]\n"
@@ -50,6 +55,8 @@ def of_node(host: Host) -> dict[str, Any] | None:
 def of_load_balancer(host: Host) -> dict[str, Any] | None:
     """Only where the collection runs haproxy."""
     files = _needrestart(host, "load-balancer", "haproxy", "keepalived")
+    if host["load_balancer_vip"] and not host.node.get("load_balancer"):  # on an existing one, it would be drift
+        files.append(KEEPALIVED_RETRY)
     return {"files": files} if files and load_balancer.here(host) else None
 
 

@@ -135,3 +135,10 @@ def test_kernel_routes_read_back_as_planned() -> None:
 def test_check_mode_foretells_a_node_that_has_not_joined(nodes: list[dict[str, Any]]) -> None:
     module = SimpleNamespace(params={"node_name": "w2", "nodes": nodes, "mtu": 0}, check_mode=True)
     assert cni_bridge.run(cast(Any, module))["changed"]
+
+
+def test_the_unit_retries_unless_an_earlier_release_wrote_it() -> None:
+    new = bridge.unit("/sbin/ip")
+    earlier = new.replace("Restart=on-failure\nRestartSec=5\n", "")
+    assert earlier != new
+    assert [bridge.unit("/sbin/ip", text) for text in (earlier, new, "", "edited")] == [earlier, new, new, new]
