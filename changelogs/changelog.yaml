@@ -275,6 +275,8 @@ releases:
         - Drift - the first ``create_cluster`` writes a file for needrestart, and
           one more if CoreDNS or kube-proxy has a kubeadm patch. It also applies such
           patches that have not taken effect. Read its dry run first.
+        - Playbooks that change the cluster refuse an extra variable that is a misspelled
+          input, such as ``kubeops_verison``. They used to warn, and run without it.
         - Proxies - a new cluster's control plane no longer inherits a proxy from
           ``/etc/environment``. If its API server needs one, see ``docs/preparing_nodes.md``.
           Existing clusters keep theirs.
@@ -314,6 +316,8 @@ releases:
         - Backups - manifests record the UID of kube-system, so that clusters with
           the same name no longer prune each other's snapshots. ``list_backups``,
           ``newest`` and ``before:`` warn about them.
+        - Boots - keepalived and the routes of the pod network ``bridge`` start again
+          if their network interface appears late. For existing hosts, see ``docs/power.md``.
         - Certificates - no longer need the module ``dsa`` of ``cryptography``, which
           is deprecated.
         - Checks no longer leave directories of kubeadm's dry runs in ``/etc/kubernetes/tmp``.
@@ -371,6 +375,8 @@ releases:
           longer shown as ``$REDACTED$``.
         - Pod network - a changed ``kubeops_cni`` no longer installs a second pod
           network by accident. To migrate, add ``network.second`` to ``preflight_ignore``.
+        - Power cuts - new nodes delete empty files in ``/var/lib/cni/results``, which
+          kept pods from restarting. On other nodes, ``repair_cluster`` removes them.
         - Preflight - accepts a small pod subnet if nodes get no pod CIDRs.
         - Rehearsals and drills - start dynamically linked binaries, and no longer
           take the device ``tunl0`` for a network leak.
@@ -642,6 +648,7 @@ releases:
           snapshot is not encrypted, if the backup holds the cluster's keys, or if
           the controller can decrypt it with age.
     fragments:
+      - boot.yml
       - controller.yml
       - diagnosis.yml
       - earlier-builds.yml
