@@ -40,7 +40,7 @@ MINUTES = 80  # for everything: a net under a slow machine, not the time it shou
 INTERRUPT_GRACE = 60  # seconds that a suite gets to remove its machines after its time is over
 FULL = "KUBEOPS_E2E_FULL"  # set for what takes too long for every run
 QUICK_SCENARIOS = ("default",)  # the Molecule scenarios of every run
-LONG_CHECKS = ("sanity-oldest", "artifact-oldest")
+LONG_CHECKS = ("sanity-oldest", "artifact-oldest", "antsibull-docs")
 # Tests of ansible-test. Every run has quicker ones instead: ruff, yamllint, artifact-newest, test_oldest_python.py.
 LONG_SANITY_TESTS = ("pylint", "pep8", "yamllint", "ansible-doc", "import")
 SETUP_LIMIT = 300  # seconds for the lab's packages
@@ -92,7 +92,7 @@ def run_checks(checks: list[lint.Check], limit: float) -> Result:
 
 
 def run_default_lint(suite: Suite, limit: float) -> Result:
-    """Only a long run has the slow tests of ansible-test, and the checks under the oldest ansible-core."""
+    """Only a long run has the slow tests of ansible-test, and LONG_CHECKS."""
     if os.environ.get(FULL):
         return run_lint(suite, limit)
     options = [f"--skip-test={name}" for name in LONG_SANITY_TESTS]

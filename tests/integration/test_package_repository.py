@@ -130,6 +130,7 @@ def test_a_wrong_signature_is_refused(node: Node, keys: Keys) -> None:
     node.shell("rm -f /etc/apt/keyrings/kubeops-kubernetes.asc")
 
 
+@FULL_ONLY
 def test_check_mode_on_a_bare_node_installs_nothing(node: Node) -> None:
     done = node.run("--check", "--diff", kubeops_version="1.36.2", kubeops_repository_key=node.key("good"))
     assert done.returncode == 0, done.stdout

@@ -43,6 +43,7 @@ def names(result: dict[str, Any]) -> list[str]:
     return [f"{step['action']} {step['target']}" for step in result["plan"]]
 
 
+@FULL_ONLY
 def test_a_member_comes_and_goes(make_cluster: Callable[..., EtcdCluster]) -> None:
     cluster = make_cluster(3)
     listed = ask(cluster)

@@ -21,6 +21,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.programs imp
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import unattended
 
 from tests import ansible_module
+from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster, binaries
 
 BUMP = 1_000_000
@@ -74,6 +75,7 @@ def content(directory: str) -> list[str]:
 
 
 @pytest.mark.usefixtures("bump")
+@FULL_ONLY
 def test_three_members_from_one_snapshot(
     taken: str, single: EtcdCluster, make_cluster: Callable[..., EtcdCluster]
 ) -> None:

@@ -10,6 +10,7 @@ import pytest
 import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.finding import ERROR, Finding
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.unit.docs import written_metrics as written
 from tests.unit.docs.promtool import RULES, promtool, run, with_promtool
 from tests.unit.docs.written_metrics import DAY, STEP, History, daily
@@ -57,6 +58,7 @@ def test_no_alert_for_a_new_cluster_nor_for_one_that_is_well(tmp_path: Path) -> 
 
 
 @with_promtool
+@FULL_ONLY
 def test_no_alert_while_the_host_with_the_last_backup_is_down(tmp_path: Path) -> None:
     history = well(4)
     for at in daily(4):
@@ -115,6 +117,7 @@ def test_backups_that_fail(tmp_path: Path) -> None:
 
 
 @with_promtool
+@FULL_ONLY
 def test_drift_counts_when_a_second_check_sees_it(tmp_path: Path) -> None:
     history = well(8)
     history.write(1.5 * DAY, "controller", written.drift(1.5 * DAY, 40))  # a run that adds nodes
@@ -124,6 +127,7 @@ def test_drift_counts_when_a_second_check_sees_it(tmp_path: Path) -> None:
 
 
 @with_promtool
+@FULL_ONLY
 def test_regular_checks(tmp_path: Path) -> None:
     history = well(12)
     history.write(DAY, "controller", written.regular_check(DAY, 20, Finding("x", ERROR, "it is wrong", "mend it")))
@@ -132,12 +136,14 @@ def test_regular_checks(tmp_path: Path) -> None:
 
 
 @with_promtool
+@FULL_ONLY
 def test_checks_that_run_no_more(tmp_path: Path) -> None:
     stopped = ["KubeopsCertificatesNotChecked", "KubeopsDriftNotChecked", "KubeopsEtcdBackupOld"]
     firing(tmp_path, well(1), {2: [], 2.2: stopped, 6: stopped})
 
 
 @with_promtool
+@FULL_ONLY
 def test_metrics_that_are_gone(tmp_path: Path) -> None:
     """As after a new directory of the node exporter, or the end of the cluster; the controller keeps its file."""
     history = well(5)

@@ -150,7 +150,7 @@ def test_inventory_of_the_repository(name: str, tmp_path: Path):
     preflight(paths.ROOT / "inventory" / name, tmp_path)
 
 
-@pytest.mark.parametrize("where", COMPLETE)
+@pytest.mark.parametrize("where", [one if "README" in one else pytest.param(one, marks=FULL_ONLY) for one in COMPLETE])
 def test_inventory_in_the_manual(where: str, tmp_path: Path):
     (tmp_path / "hosts.yml").write_text(COMPLETE[where])
     preflight(tmp_path / "hosts.yml", tmp_path)

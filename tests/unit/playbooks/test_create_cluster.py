@@ -71,6 +71,7 @@ def test_an_invalid_argument_of_any_host_is_refused(tmp_path: Path) -> None:
     assert "Read the settings of the live cluster" not in said
 
 
+@FULL_ONLY
 def test_an_invalid_argument_of_a_later_role_is_refused_before_the_first_change(tmp_path: Path) -> None:
     inventory = scale.inventory(5, new=True)
     inventory["all"]["vars"].update(kubeops_on_partial=None, kubeops_cni=None, kubeops_node_name=None)

@@ -31,6 +31,7 @@ def test_bad_inputs_stop_the_run_at_its_first_task(tmp_path: Path) -> None:
     assert done.returncode and not (tmp_path / "calls").exists()
 
 
+@FULL_ONLY
 def test_node_and_report_count_only_if_the_run_was_given_them(tmp_path: Path) -> None:
     inventory = {"node": "cp1", "kubeops_approval_scope": "all", "kubeops_report": str(tmp_path / "cluster.html")}
     scene = stage(tmp_path, "check_fleet", **inventory)

@@ -6,8 +6,6 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal, role
 
@@ -22,7 +20,6 @@ def test_hosts_may_skip_the_role(tmp_path: Path) -> None:
     assert done.stdout.count("the play goes on") == 2, done.stdout + done.stderr
 
 
-@pytest.mark.oldest_core
 def test_one_node_initialises_and_the_others_join_in_order(tmp_path: Path) -> None:
     node = {"run": "THIS RUN", "kubernetes": {"state": "absent", "evidence": []}}
     answers: dict[str, Any] = {

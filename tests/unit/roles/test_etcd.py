@@ -166,6 +166,7 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
 
 
 @pytest.mark.parametrize(("name", "tasks"), [("etcd_rescue", "survivor"), ("etcd_restore", "main")])
+@FULL_ONLY
 def test_hosts_that_do_not_answer_are_named(tmp_path: Path, name: str, tasks: str) -> None:
     """The plays have any_errors_fatal, and would end with UNREACHABLE and no fix."""
     scene = Rehearsal(tmp_path, {"control_plane": ["cp1", "cp2"]}, ["cp2"], ANSWERS, roles=ROLES, builtins=STAND_IN)

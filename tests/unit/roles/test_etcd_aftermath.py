@@ -8,9 +8,11 @@ import subprocess
 import sys
 from pathlib import Path
 
+from tests.e2e.cluster import FULL_ONLY
 from tools import paths
 
 
+@FULL_ONLY
 def test_a_check_run_passes_over_it(tmp_path: Path) -> None:
     """Ansible asks where a task runs before it skips the task."""
     hosts = {"cp1": {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}}

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import IN_PROCESS, STAND_IN, Rehearsal, play, role
 
 NAME = "etcd-kubernetes-20260102T030405Z.db"
@@ -74,6 +75,7 @@ def test_a_failed_transfer_leaves_no_copy_and_forced_become_logs_no_content(tmp_
     assert not (tmp_path / "controller" / NAME).exists()
 
 
+@FULL_ONLY
 def test_the_backup_continues_if_age_cannot_be_installed(tmp_path: Path) -> None:
     answers = {"command": {"rc": 2}, "packages": {"failed": True, "msg": "Unable to locate package age"}}
     scene = Rehearsal(

@@ -42,6 +42,7 @@ def test_a_start_renews_and_verifies_without_the_missing_machine(tmp_path: Path)
     assert {call.host for call in stage.calls if call.module == "renew_certificates"} == {"cp2", "cp3"}
 
 
+@FULL_ONLY
 def test_workers_stop_too_if_age_cannot_be_installed(tmp_path: Path) -> None:
     no_mirror = {"failed": True, "msg": "apt-get failed", "seen": "Unable to locate package age"}
     groups, answers = {"control_plane": ["cp1"], "workers": ["w1"]}, {"command": {"rc": 2}, "packages": no_mirror}

@@ -106,7 +106,6 @@ TWO = [
     ],
     ids=["alive", "dead, and a worker"],
 )
-@pytest.mark.oldest_core
 def test_a_removal(tmp_path: Path, names: str, off: list[str], calls: list[str], said: str) -> None:
     scene = stage(tmp_path, off)
     run = removed(scene, names)

@@ -36,6 +36,7 @@ def test_the_budget_is_checked_before_and_after_each_batch(tmp_path: Path) -> No
     assert [call.asked["capacity"] for call in stage.calls if call.module == "upgrade_cluster_facts"] == [True]
 
 
+@FULL_ONLY
 def test_automatic_batches_need_drains(tmp_path: Path) -> None:
     run = patching(tmp_path).run(PATCH, upgrade_cluster_at_once="auto", upgrade_cluster_drain=False)
     assert run.returncode != 0 and "batches.drain" in run.stdout

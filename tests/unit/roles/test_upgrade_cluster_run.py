@@ -344,6 +344,7 @@ def test_the_end_of_the_maintenance_window(tmp_path: Path, fails: bool, code: in
     assert stage.calls[-1] == ("cluster_lock", "controller", {"state": "released"})
 
 
+@FULL_ONLY
 def test_a_worker_that_is_a_load_balancer_hands_over_the_virtual_address_before_it_reboots(tmp_path: Path) -> None:
     stage = Rehearsal(tmp_path, {"workers": ["lb1", "w1"]}, builtins=STAND_IN)
     known = {**KNOWN, "plan_upgrade_result": {"road": {"hops": [PATCH_HOP]}}, "__upgrade_cluster_version": "1.36.3"}

@@ -12,8 +12,6 @@ import pytest
 from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal, play, role
 
-pytestmark = pytest.mark.oldest_core
-
 GROUPS = {"control_plane": ["cp1"], "workers": ["w1"]}
 PATCH = '{"kind": "KubeletConfiguration", "providerID": "{{ 6 * 7 }}"}'
 VARIABLES = """
@@ -43,6 +41,7 @@ def encrypted(text: str, password_file: Path) -> str:
     return subprocess.run(argv, capture_output=True, text=True, check=True).stdout
 
 
+@pytest.mark.oldest_core
 def test_values_reach_the_module_unchanged(tmp_path: Path) -> None:
     (tmp_path / "files/patches").mkdir(parents=True)
     (tmp_path / "files/patches/kubeletconfiguration.json").write_text(PATCH)
@@ -87,6 +86,7 @@ def test_workers_are_drained_one_at_a_time_until_one_fails(tmp_path: Path, block
     assert [call.host for call in calls] in turns
 
 
+@pytest.mark.oldest_core
 def test_an_error_of_the_function_fails_the_task_with_its_fix(tmp_path: Path) -> None:
     done = rehearsal(tmp_path, "complete").run_plays([play("workers", role("worker"))], kubeops_hardening="hard")
     assert done.returncode != 0

@@ -84,7 +84,9 @@ def test_lint_names_the_checks_that_failed(monkeypatch: pytest.MonkeyPatch):
     assert result.failed == ["sanity-newest: plugins/a.py:1:1: bad", "sanity-oldest: no output"]
 
 
-@pytest.mark.parametrize(("full", "left_out"), [("", ["sanity-oldest", "artifact-oldest", *SANITY]), ("1", [])])
+@pytest.mark.parametrize(
+    ("full", "left_out"), [("", ["sanity-oldest", "artifact-oldest", "antsibull-docs", *SANITY]), ("1", [])]
+)
 def test_a_check_that_is_left_out_counts_as_skipped(monkeypatch: pytest.MonkeyPatch, full: str, left_out: list[str]):
     monkeypatch.setenv(run_tests.FULL, full)
     monkeypatch.setattr(lint, "run_all", lambda checks, *_rest: [lint.Outcome(one, "ok", 1.0, "") for one in checks])
