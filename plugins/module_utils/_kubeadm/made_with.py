@@ -100,11 +100,17 @@ def observe(manifests: Mapping[str, StaticPod], kubelet_config: str, configurati
 
 def _etcd(apiserver: StaticPod, has_manifest: bool, configuration: str) -> str:
     """Without its manifest, a stacked etcd looks like an external one on this host that has kubeadm's file names."""
-    if not uses_local_etcd(apiserver) or "\n  external:" in configuration:
+    if not uses_local_etcd(apiserver):
+        return EXTERNAL
+    # A take-over stores the configuration last, so that still has the endpoints that the API server has left.
+    stored = any(f"- {url}" in configuration for url in apiserver.argument("etcd-servers").split(","))
+    if "\n  external:" in configuration and (stored or not has_manifest):
         return EXTERNAL
     if has_manifest:
         return STACKED
-    return "" if apiserver.argument("etcd-cafile") == paths.ETCD_CA else EXTERNAL
+    # certificatesDir may differ from the default, as in Kubespray's clusters.
+    directory = apiserver.argument("client-ca-file").rpartition("/")[0]
+    return "" if apiserver.argument("etcd-cafile") in (paths.ETCD_CA, f"{directory}/etcd/ca.crt") else EXTERNAL
 
 
 def _endpoint(configuration: str, apiserver: StaticPod) -> str:

@@ -116,3 +116,21 @@ def test_files_that_kubeadm_would_write_are_judged_by_the_same_rule() -> None:
     assert drift.refuse_remaking(Generated(manifests=manifests()), live) == ()
     refused = drift.refuse_remaking(Generated(manifests=manifests("192.0.2.31", more="")), live)
     assert [entry.variable for entry in refused] == ["kubeops_external_etcd", "kubeops_encryption_at_rest"]
+
+
+@pytest.mark.parametrize(
+    ("endpoint", "has_manifest", "ca", "expected"),
+    [
+        pytest.param("10.0.0.11", True, "/etc/kubernetes/ssl/etcd/ca.crt", STACKED, id="the end of a take-over"),
+        pytest.param("", False, "/etc/kubernetes/ssl/etcd/ca.crt", "", id="a lost manifest after a take-over"),
+        pytest.param("", False, "/etc/kubernetes/pki/etcd/ca.crt", "", id="a lost manifest"),
+        pytest.param("127.0.0.1", True, "/etc/kubernetes/pki/etcd/ca.crt", EXTERNAL, id="an external static pod"),
+        pytest.param("10.0.0.11", False, "/etc/kubernetes/pki/etcd/ca.crt", EXTERNAL, id="a service, stored"),
+        pytest.param("", False, "/etc/ssl/etcd/ssl/ca.pem", EXTERNAL, id="a service with other file names"),
+    ],
+)
+def test_an_etcd_on_the_loopback_address(endpoint: str, has_manifest: bool, ca: str, expected: str) -> None:
+    texts = manifests(more=f"    - --client-ca-file=/etc/kubernetes/ssl/ca.crt\n    - --etcd-cafile={ca}\n")
+    pods = {name: static_pod.parse(text) for name, text in texts.items() if has_manifest or name != "etcd"}
+    configuration = endpoint and f"etcd:\n  external:\n    endpoints:\n    - https://{endpoint}:2379\n"
+    assert made_with.observe(pods, KUBELET, configuration).etcd == expected
