@@ -22,8 +22,8 @@ UNKNOWN, UNUSED = "variables.unknown", "variables.unused"
 # Other tools and users' own inventories have variables with these prefixes too.
 COMMON_PREFIXES = ("addons", "bundle", "cni", "container_runtime", "control_plane", "etcd", "load_balancer", "worker")
 OF_OTHERS = ("ansible_", "awx_", "tower_", "_")
-# Ratios of difflib: a typing error, and a name that is merely worth a suggestion.
-TYPO, SIMILAR = 0.88, 0.75
+# Ratios of difflib: a typing error in a name or in its prefix alone, and a name that is merely worth a suggestion.
+TYPO, TYPO_IN_PREFIX, SIMILAR = 0.88, 0.85, 0.75
 # Suggestions that name similarity would not find, by playbook and by the variable's name or last word.
 INSTEAD = {
     ("renew_certificates", "force"): "renew_certificates_select=all",
@@ -34,6 +34,8 @@ INSTEAD = {
     ("patch_nodes", "upgrade_cluster_runtime"): "patch_nodes_only=runtime",
 }
 HOST_WORDS = ("node", "nodes", "host", "hosts")
+# What to do for one host, by playbook that takes the whole cluster down.
+FOR_ONE_HOST = {"reset_cluster": "run remove_node or reset_node", "stop_cluster": "drain it with kubectl"}
 
 
 @dataclass(frozen=True)
@@ -57,13 +59,26 @@ def check(given: Given) -> Iterator[Finding]:
     for name in sorted({*given.extra, *given.inventory}):
         if name.startswith(OF_OTHERS) or name in given.referenced:
             continue
-        if name in FACTS:
+        if refusal := _ignored_host(name, given):
+            yield refusal
+        elif name in FACTS:
             yield from _fact(name, given)
         elif name not in inputs.known():
             yield from _unknown(name, given)
         elif name in given.extra and given.alone and not _is_read(name, given):
             unread.append(name)
     yield from _unread(unread, given)
+
+
+def _ignored_host(name: str, given: Given) -> Finding | None:
+    """Other playbooks act on the host in `node`, so a user may expect that of these too."""
+    if not given.alone or name not in given.extra or name.removeprefix(PREFIX) not in HOST_WORDS:
+        return None
+    playbook = next((one for one in given.playbooks if one in FOR_ONE_HOST), "")
+    if not playbook or _is_read("node", given):
+        return None
+    fix = f"remove it if you mean the whole cluster; for one node, {FOR_ONE_HOST[playbook]}"
+    return Finding(UNUSED, ERROR, f"selects nothing: {playbook} acts on all nodes", fix, variable=name)
 
 
 def _fact(name: str, given: Given) -> Iterator[Finding]:
@@ -89,17 +104,24 @@ def _misspells_input(name: str, given: Given) -> bool:
     """Without a selector or a canary, the run would change more than was meant. A bare word may be for other tools."""
     if name not in given.extra:
         return False
-    ours = name.startswith(PREFIX)
+    first, __, rest = name.lower().partition("_")
+    ours = bool(difflib.get_close_matches(f"{first}_", [PREFIX], cutoff=TYPO_IN_PREFIX))
     meant = (_option(name, given) if ours else "") or _typo_of(name)
+    if meant == "node" and rest not in HOST_WORDS:  # only a guess, as for kubeops_bastion_host
+        return False
     # Such as Kubespray's kube_version, or k3s_etcd_backup_schedule.
     foreign = not ours and (meant.startswith(PREFIX) or name.endswith(meant) or not inputs.prefix_of(meant))
     return not foreign and _is_omitted(meant, given)
 
 
 def _is_omitted(name: str, given: Given) -> bool:
-    """Whether the run changes the cluster, and was not given this input."""
+    """Whether the run changes the cluster, and was not given this input under any of its names."""
     changing = (BY_NAME[one] for one in given.playbooks if BY_NAME[one].effect != READS)
-    return given.alone and name not in given.extra and any(name in one.inputs for one in changing)
+    return given.alone and any(
+        (name in one.all_inputs or inputs.prefix_of(name) in one.prefixes)
+        and one.shared_name(name) not in map(one.shared_name, given.extra)
+        for one in changing
+    )
 
 
 def _level(name: str, given: Given) -> str:

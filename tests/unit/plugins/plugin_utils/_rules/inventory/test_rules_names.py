@@ -40,6 +40,11 @@ from tools import paths
         ("rotate_ca", "kubeops_until", "error", "unknown", "rotate_ca_until?"),
         ("check_cluster", "kubeops_fail_on", "warning", "unknown", "check_cluster_fail_on?"),
         ("upgrade_cluster", "kubeops_verison", "error", "unknown", "kubeops_version?"),
+        ("upgrade_cluster", "kubeop_version", "error", "unknown", "kubeops_version?"),
+        ("upgrade_cluster", "KUBEOPS_VERSION", "error", "unknown", "kubeops_version?"),
+        ("upgrade_cluster", "kubeops_mode", "error", "unknown", "upgrade_cluster_mode?"),
+        ("reset_cluster", "node", "error", "unused", "reset_node"),
+        ("stop_cluster", "kubeops_nodes", "error", "unused", "drain"),
         ("upgrade_cluster", "kube_version", "warning", "unknown", "kubeops_version?"),
         ("upgrade_cluster", "upgrade_canary", "warning", "unknown", "upgrade_cluster_canary?"),
         ("patch_nodes", "patch_only", "warning", "unknown", "patch_nodes_only?"),
@@ -133,6 +138,9 @@ def test_playbooks_that_a_user_imports(
         Given(["restore_objects"], ["kubeops_namespace", "restore_objects_namespaces"]),
         Given(["restore_objects"], ["kubeops_namespace"], alone=False),
         Given(["restore_objects"], inventory=["kubeops_namespace"]),
+        Given(["rescue_etcd"], ["kubeops_bastion_host"]),
+        Given(["restore_etcd"], ["etcd_restore_snapshot", "kubeops_snapshot_dir"]),
+        Given(["remove_node", "reset_cluster"], ["node", "kubeops_hosts"]),
     ],
 )
 def test_a_misspelled_input_is_not_refused_if_it_may_have_another_purpose(given: Given) -> None:
