@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from . import repairs
-from .cluster import FULL_ONLY, Cluster
+from .cluster import FULL_ONLY, REPO, Cluster
 from .conftest import own_lab
 from .faults import KUBECTL
 from .outages import AGNHOST, Outage, create, until
@@ -24,6 +24,17 @@ def signed(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cl
     address = f"{cluster.address('cp1').rpartition('.')[0]}.100"
     cluster.extra_vars.update(kubeops_cni="bridge", kubeops_vip=address, kubeops_endpoint=f"{address}:8443")
     return cluster.created(kubeops_kubelet_serving_certificates=True)
+
+
+def test_the_guide_adds_the_retries_of_a_new_host(signed: Cluster) -> None:
+    section = (REPO / "docs/power.md").read_text().partition("## Network interfaces that appear late")[2]
+    show = "systemctl cat keepalived kubeops-pod-routes"
+    signed.sh("w1", "systemctl daemon-reload")
+    new = signed.sh("w1", show)
+    signed.sh("w1", "cd /etc/systemd/system; rm keepalived*/*-retry.conf; sed -i /^Restart/d kubeops-pod-routes.*")
+    assert "Restart" not in signed.sh("w1", f"systemctl daemon-reload; {show}")
+    signed.sh("w1", section.split("```")[1].removeprefix("sh"))
+    assert signed.sh("w1", show) == new
 
 
 def test_services_start_when_their_interface_appears(signed: Cluster) -> None:

@@ -13,9 +13,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-# For services that need a network interface. network-online.target does not wait for one whose driver loads late.
-# The pause keeps them below the start limit. Type=oneshot allows this since systemd 244: systemd.service(5).
-RETRY = "Restart=on-failure\nRestartSec=5\n"
 PROPERTIES = (
     "Id",
     "LoadState",

@@ -16,10 +16,12 @@ from typing import Any
 
 from ..._core import paths
 from ..._core.errors import KubeopsError
-from ..._host.systemd.unit import RETRY
 from ..._kube import api_object
 
 CNI_VERSION = "1.0.0"
+# network-online.target does not wait for an interface whose driver loads late.
+# The pause keeps the unit below the start limit. Type=oneshot allows this since systemd 244: systemd.service(5).
+RETRY = "Restart=on-failure\nRestartSec=5\n"
 NETWORK = "kubeops-bridge"
 INTERFACE = "kubeops0"
 CONFLIST = f"/etc/cni/net.d/10-{NETWORK}.conflist"

@@ -10,7 +10,6 @@ from typing import Any
 from ....module_utils._core.paths import CNI_RESULTS
 from ....module_utils._host.files.model import MARKER
 from ....module_utils._host.reboot import NEEDRESTART_DROP_INS
-from ....module_utils._host.systemd.unit import RETRY
 from ..._run.host import Host
 from ..._run.step import RoleStep, Steps
 from . import load_balancer, node_shutdown
@@ -25,7 +24,8 @@ ETCD_LABEL = {
 # The next two are needed only at a boot, so systemd is not reloaded for them.
 KEEPALIVED_RETRY = {
     "path": "/etc/systemd/system/keepalived.service.d/20-kubeops-retry.conf",
-    "content": f"# {MARKER}\n[Service]\n{RETRY}",
+    # keepalived 2.2.4 exits with status 0 if its interface is missing.
+    "content": f"# {MARKER}\n[Service]\nRestart=always\nRestartSec=5\n",
 }
 CNI_CLEANUP = {
     "path": "/etc/systemd/system/kubelet.service.d/15-kubeops-cni.conf",
