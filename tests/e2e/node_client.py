@@ -15,10 +15,13 @@ from .pod_client import Counted
 ENDPOINT, SERVICE = "endpoint", "service"
 # Runs on the node, with the kubelet's current identity and CA.
 # Each request has a new connection, and fails after five seconds.
+# It writes an Event, as each change of a Node would wake the pod network and the controllers on all nodes.
 PROGRAM = """
 import functools, http.client, itertools, json, pathlib, re, ssl, sys, time
 node, stop, *fixed = sys.argv[1:]
 FILES = "/etc/kubernetes/pki/ca.crt", "/var/lib/kubelet/pki/kubelet-client-current.pem"
+NAME = f"api-client-{len(fixed)}"
+EVENT = f"/api/v1/namespaces/default/events/{NAME}?fieldManager=e2e"
 @functools.lru_cache(1)
 def load(*_contents):
     context = ssl.create_default_context(cafile=FILES[0])
@@ -27,15 +30,16 @@ def load(*_contents):
 for number in itertools.takewhile(lambda _number: not pathlib.Path(stop).exists(), itertools.count()):
     started, conf = time.monotonic(), pathlib.Path("/etc/kubernetes/kubelet.conf").read_text()
     server = fixed[0] if fixed else re.search(r"https://([\\w.:]+)", conf)[1]
-    body = None if number % 5 else json.dumps({"metadata": {"annotations": {"e2e/client": str(number)}}})
+    event = {"apiVersion": "v1", "kind": "Event", "metadata": {"name": NAME}, "message": str(number)}
+    body = None if number % 5 else json.dumps(event)
     context = load(*(pathlib.Path(path).read_bytes() for path in FILES))
     connection = http.client.HTTPSConnection(server, timeout=5, context=context)
     try:
-        headers = {"Content-Type": "application/merge-patch+json"}
-        connection.request("PATCH" if body else "GET", f"/api/v1/nodes/{node}", body, headers)
+        headers = {"Content-Type": "application/apply-patch+yaml"}
+        connection.request("PATCH" if body else "GET", EVENT if body else f"/api/v1/nodes/{node}", body, headers)
         answer = connection.getresponse()
         text = answer.read()
-        failure = "" if answer.status == 200 else f"HTTP {answer.status} {text[:200]}"
+        failure = "" if answer.status in (200, 201) else f"HTTP {answer.status} {text[:200]}"
     except (OSError, http.client.HTTPException) as error:
         failure = type(error).__name__
     connection.close()

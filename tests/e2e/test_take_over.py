@@ -52,6 +52,7 @@ print(urllib.request.urlopen("https://127.0.0.1:2379/v3/cluster/member/list", b"
 '"""
 # Settings that Kubespray gives each kubelet, and that the cluster does not store.
 KUBELET_FIELDS = ("clusterDNS", "cgroupDriver", "kubeReserved", "systemReserved", "evictionHard", "maxPods")
+HEALTHY = "Nothing wrong was found"
 NAMESERVERS = ["10.233.0.11", "10.233.0.10"]
 
 
@@ -127,7 +128,7 @@ def test_the_read_only_playbooks_work_with_kubesprays_inventory(theirs: PlainClu
     source = {name: theirs.inventory_vars()[name] for name in ("kubeops_package_source", "kubeops_bundle")}
     report = tmp_path / "check.json"
     with without_loss(theirs, "read-only playbooks"):
-        passed(theirs, "diagnose_cluster")
+        diagnosis = passed(theirs, "diagnose_cluster")
         passed(theirs, "check_certificates")
         passed(theirs, "backup_etcd", etcd_backup_controller_directory=str(tmp_path), etcd_backup_prove=True)
         passed(theirs, "check_cluster", check_cluster_dest=str(report), check_cluster_fail_on="never")
@@ -136,7 +137,8 @@ def test_the_read_only_playbooks_work_with_kubesprays_inventory(theirs: PlainClu
     assert {*re.findall(r"^ERROR +(\S+)", plan.output, re.MULTILINE)} <= {"floor.etcd"}, plan.tail()
     assert re.search(r"^ok +gate.observed", plan.output, re.MULTILINE), plan.tail()
     status = {one["name"]: one["status"] for one in json.loads(report.read_text())["checks"]}
-    assert {status[name] for name in ("nodes", "certificates", "backups", "drift", "network")} == {"ok"}
+    assert {status[name] for name in ("nodes", "certificates", "backups", "drift", "network", "function")} == {"ok"}
+    assert HEALTHY in diagnosis.output, diagnosis.tail()
     assert "unknown" not in status.values()
 
 
@@ -193,6 +195,13 @@ def test_the_cluster_is_taken_over(adopted: PlainCluster) -> None:
 
 def test_a_second_run_changes_nothing(adopted: PlainCluster) -> None:
     assert passed(adopted, TAKE_OVER).changed_tasks == set()
+
+
+def test_what_kubespray_left_is_not_taken_for_damage(adopted: PlainCluster) -> None:
+    diagnosis = passed(adopted, "diagnose_cluster")
+    assert HEALTHY in diagnosis.output, diagnosis.tail()
+    repair = passed(adopted, "repair_cluster", "--check")
+    assert repair.changed_tasks == set(), repair.tail()
 
 
 def test_a_new_worker_reaches_services(adopted: PlainCluster) -> None:
