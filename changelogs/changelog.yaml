@@ -277,6 +277,7 @@ releases:
           patches that have not taken effect. Read its dry run first.
         - Playbooks that change the cluster refuse an extra variable that is a misspelled
           input, such as ``kubeops_verison``. They used to warn, and run without it.
+          ``reset_cluster`` and ``stop_cluster`` refuse ``node``, which they ignored.
         - Proxies - a new cluster's control plane no longer inherits a proxy from
           ``/etc/environment``. If its API server needs one, see ``docs/preparing_nodes.md``.
           Existing clusters keep theirs.
@@ -493,6 +494,8 @@ releases:
           one at a time. They used to keep the old CA and lose their access to the
           API. If a PodDisruptionBudget never allows that, the run stops before the
           new CA signs.
+        - take_over_cluster - no longer stops with the rule ``made_with`` after it has
+          moved etcd. Run it again to complete a take-over that stopped there.
         - take_over_cluster - keeps every previous version of ``group_vars/all.yml``.
         - verify_pods - reports a change when it removes the taint ``kubeops.io/unverified``.
       major_changes:

@@ -254,7 +254,7 @@ def due(host: Host, *, decided: Result, read: PerHost, parts: PerHost) -> dict[s
     planned = any(parts[name].get("plan") for name in found)
     if not (planned or decided["moves"] or decided["runtimes"] or decided["variables"]):
         return {"hosts": [], "changes": []}
-    last = {"change": "run create_cluster", "reason": "it applies the inventory, and verifies the cluster"}
+    last = {"change": "run create_cluster", "reason": "as the last step, it applies the inventory and verifies"}
     return {
         "hosts": sorted(found, key=lambda name: not (found[name].get("etcd") or {}).get("interrupted")),
         "changes": [{"stage": "cluster_verify", "host": name, **last} for name in found],
