@@ -200,8 +200,14 @@ def test_a_second_run_changes_nothing(adopted: PlainCluster) -> None:
 def test_what_kubespray_left_is_not_taken_for_damage(adopted: PlainCluster) -> None:
     diagnosis = passed(adopted, "diagnose_cluster")
     assert HEALTHY in diagnosis.output, diagnosis.tail()
-    repair = passed(adopted, "repair_cluster", "--check")
-    assert repair.changed_tasks == set(), repair.tail()
+
+
+def test_certificates_in_kubesprays_directory_are_repaired(adopted: PlainCluster) -> None:
+    adopted.sh("cp3", "cd /etc/kubernetes/ssl && rm front-proxy-client.crt sa.pub")
+    repair = passed(adopted, "repair_cluster")
+    assert {host for __, host in repair.changed_tasks} == {"cp3"}, repair.tail()
+    adopted.sh("cp3", "cd /etc/kubernetes/ssl && openssl verify -CAfile front-proxy-ca.crt front-proxy-client.crt")
+    assert len({adopted.sh(node, f"sha256sum {PKI}/sa.pub") for node in CONTROL_PLANES}) == 1
 
 
 def test_a_new_worker_reaches_services(adopted: PlainCluster) -> None:

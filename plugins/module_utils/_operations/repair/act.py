@@ -124,7 +124,7 @@ def _remove(path: Path) -> None:
 
 
 def _write(path: str, content: bytes, mode: int) -> None:
-    Path(path).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
+    Path(path).parent.resolve().mkdir(mode=0o755, parents=True, exist_ok=True)  # a link may have lost its target
     if Path(path).is_dir():
         Path(path).rmdir()  # a runtime creates an empty directory for a missing file that it mounts
     if files.read_bytes(path) != content or stat.S_IMODE(Path(path).stat().st_mode) != mode:

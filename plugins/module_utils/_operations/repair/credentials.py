@@ -61,7 +61,11 @@ def damage(group: str, endpoint: str) -> Iterator[Difference]:
     host = urlsplit(f"//{endpoint}").hostname or ""
     signing = layout.controller_manager.argument("cluster-signing-key-file") if layout.controller_manager else ""
     names = (host,) if host in layout.endpoint_hosts else ()
-    found = observe.observe([_expected(one, names, signing) for one in expected_certificates.certificates(layout)])
+    entries: dict[str, Entry] = {}
+    for listed in expected_certificates.certificates(layout):
+        entry = replace(listed, path=_usual_path(listed.path), key_path=_usual_path(listed.key_path))
+        entries.setdefault(entry.path, _expected(entry, names, _usual_path(signing)))
+    found = observe.observe(list(entries.values()))
     never = policy.Threshold(timedelta(0))
     standard = policy.Standard(clock.now(), never, never, check.authorities(found))
     broken = {
@@ -75,6 +79,12 @@ def damage(group: str, endpoint: str) -> Iterator[Difference]:
     servers = (endpoint, f"{own}:{port}", f"[{own}]:{port}") if endpoint and (own or not layout.api_server) else ()
     yield from judge(found, broken)
     yield from (one for one in _wrong_servers(found, servers) if not broken[one.path])
+
+
+def _usual_path(path: str) -> str:
+    """On Kubespray's nodes, pki is a link to the directory that the manifests name."""
+    target = Path(paths.PKI).resolve()
+    return str(paths.PKI / Path(path).relative_to(target)) if Path(path).is_relative_to(target) else path
 
 
 def _expected(entry: Entry, names: tuple[str, ...], signing_key: str) -> Entry:
