@@ -102,7 +102,7 @@ def _etcd(apiserver: StaticPod, has_manifest: bool, configuration: str) -> str:
     """Without its manifest, a stacked etcd looks like an external one on this host that has kubeadm's file names."""
     if not uses_local_etcd(apiserver):
         return EXTERNAL
-    # A take-over stores the configuration last, so that still has the endpoints that the API server has left.
+    # A take-over updates kubeadm-config last. Until then, it lists etcd endpoints that the API server no longer uses.
     stored = any(f"- {url}" in configuration for url in apiserver.argument("etcd-servers").split(","))
     if "\n  external:" in configuration and (stored or not has_manifest):
         return EXTERNAL
