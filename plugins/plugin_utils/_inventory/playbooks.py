@@ -33,6 +33,7 @@ class Playbook:
     ignores: patterns for variables of those roles that have no effect on it. awx: it has a job template.
     while_stopped: it may change a cluster that stop_cluster has stopped.
     while_restoring: it may change one whose API servers an interrupted restore or rescue has stopped.
+    for_one_node: what to do instead, if it takes the whole cluster down. It then refuses `node`.
 
     A playbook passes playbook_id to its first play if it has shared inputs, or may run on a stopped cluster.
     """
@@ -51,6 +52,7 @@ class Playbook:
     awx: bool = True
     while_stopped: bool = False
     while_restoring: bool = False
+    for_one_node: str = ""
 
     @property
     def prefixes(self) -> tuple[str, ...]:
@@ -285,6 +287,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         ),
         role="reset_node",
         while_stopped=True,
+        for_one_node="run remove_node or reset_node",
     ),
     Playbook(
         "reset_node", DESTROYS, STANDARD, windows=HANDLES, unmanaged_windows=HANDLES,
@@ -335,6 +338,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             "stop_cluster_grace_period", "etcd_backup_controller_directory",
         ),
         while_stopped=True,
+        for_one_node="drain it with kubectl",
     ),
     Playbook(
         "take_over_cluster", CHANGES, STANDARD, windows=REFUSES, unmanaged_windows=REFUSES,

@@ -34,8 +34,6 @@ INSTEAD = {
     ("patch_nodes", "upgrade_cluster_runtime"): "patch_nodes_only=runtime",
 }
 HOST_WORDS = ("node", "nodes", "host", "hosts")
-# What to do for one host, by playbook that takes the whole cluster down.
-FOR_ONE_HOST = {"reset_cluster": "run remove_node or reset_node", "stop_cluster": "drain it with kubectl"}
 
 
 @dataclass(frozen=True)
@@ -74,10 +72,10 @@ def _ignored_host(name: str, given: Given) -> Finding | None:
     """Other playbooks act on the host in `node`, so a user may expect that of these too."""
     if not given.alone or name not in given.extra or name.removeprefix(PREFIX) not in HOST_WORDS:
         return None
-    playbook = next((one for one in given.playbooks if one in FOR_ONE_HOST), "")
+    playbook = next((one for one in given.playbooks if BY_NAME[one].for_one_node), "")
     if not playbook or _is_read("node", given):
         return None
-    fix = f"remove it if you mean the whole cluster; for one node, {FOR_ONE_HOST[playbook]}"
+    fix = f"remove it if you mean the whole cluster; for one node, {BY_NAME[playbook].for_one_node}"
     return Finding(UNUSED, ERROR, f"selects nothing: {playbook} acts on all nodes", fix, variable=name)
 
 
