@@ -30,6 +30,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import (
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.config import Cluster, Component, Node
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.drift import Live
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.generate import Generated
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.repair.wanted import Wanted
 
 from tests.e2e.cluster import FULL_ONLY
 
@@ -254,3 +255,17 @@ def test_kube_proxy_keeps_a_server_on_loopback(tmp_path: Path, monkeypatch: pyte
     changed = drift.plan(wanted, Live(config_maps={"kube-proxy": {**live, "config.conf": "mode: ipvs"}}))
     reconfigure.act(Mock(), changed, documents, "")
     assert written == [live]
+
+
+@pytest.mark.parametrize("directory", ["", "/etc/kubernetes/ssl"])
+def test_a_repair_without_a_peer_keeps_the_kubelets_client_ca(
+    program: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, directory: str
+) -> None:
+    def run(argv: list[str], env: Mapping[str, str], **_: Any) -> str:
+        return Kubeadm(program, Path(env["KUBEADM_INIT_DRYRUN_DIR"])).run(*argv[1:])
+
+    monkeypatch.setattr(paths, "RUN", str(tmp_path))
+    extra = {"ClusterConfiguration": {"certificatesDir": directory}} if directory else {}
+    cluster = Cluster(version=program.parents[1].name, extra=extra)
+    wanted = Wanted(Mock(run=run), cluster, Node("w1", ADDRESS, cri_socket=SOCKET), {}, False)
+    assert f"clientCAFile: {directory or paths.PKI}/ca.crt" in wanted.text(paths.KUBELET_CONFIG)

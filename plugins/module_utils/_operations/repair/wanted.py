@@ -102,8 +102,9 @@ class Wanted:
             settings, flags = (Path(scratch, name).read_text(encoding="utf-8") for name in generate.KUBELET_FILES)
         live = files.read_text(paths.KUBELET_FLAGS) or ""
         same = live.startswith('KUBELET_KUBEADM_ARGS="') and drift.with_join_flags(flags, live) == live
+        certificates = config.cluster_documents(self.cluster)[0].get("certificatesDir") or paths.PKI
         return {
-            paths.KUBELET_CONFIG: settings.replace(scratch, paths.PKI),
+            paths.KUBELET_CONFIG: settings.replace(scratch, certificates),
             paths.KUBELET_FLAGS: live if same else with_identity(flags, live),
         }
 
