@@ -343,8 +343,8 @@ def _restart(found: Found, standard: Standard) -> Iterator[Reason]:
         if began is not None and not found.file.problem and missed(found, component, began):
             written = datetime.fromtimestamp(_written(found, component), timezone.utc)
             text = (
-                f"{component} started before this file was written ({written:%Y-%m-%d %H:%M:%S} UTC), so it still "
-                "uses the old content"
+                f"{component} started before this file was written ({written:%Y-%m-%d %H:%M:%S} UTC), so it may "
+                "still use the old content"
             )
             yield Reason("not_restarted", CRITICAL, text, f"restart {component}")
 
