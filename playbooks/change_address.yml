@@ -38,8 +38,8 @@
     - name: Report the plan
       kubeops.cluster.submit_plan:
         playbook: change_address
-        results: {node_address: __node_address}
         changes: "{{ __node_address_balancers.changes }}"
+        results: {node_address: __node_address}
       run_once: true
 
 - name: Nodes - use the new address

@@ -157,6 +157,7 @@
     - name: Report the plan
       kubeops.cluster.submit_plan:
         playbook: take_over_cluster
+        changes: "{{ __take_over_due.changes }}"
         results:
           inventory: __take_over_inventory
           take_over_cluster: __take_over_parts
@@ -164,7 +165,6 @@
           load_balancer: __take_over_balancer
           nodes: __take_over_kubeconfigs
           cluster: __take_over_endpoint
-        changes: "{{ __take_over_due.changes }}"
       run_once: true
       when: __take_over_due.hosts | length > 0
 

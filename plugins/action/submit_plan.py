@@ -62,16 +62,14 @@ class ActionModule(OnceForAllHosts):
 
 
 def changes_of(here: host.Host, options: Mapping[str, Any]) -> Iterator[Change]:
-    """The plan in whichever form it was given, in the order of the task's options."""
-    for option, given in options.items():
-        if option == "changes" and given:
-            yield from (Change(**{"seconds": typical.seconds(change["stage"]), **change}) for change in given)
-        elif option == "upgrade" and given:
-            yield from sources.of_upgrade(given)
-        elif option == "results" and given:
-            for stage, name in given.items():
-                seen = {one: observed.raw(here.hostvars, one).get(name) or {} for one in here["ansible_play_hosts"]}
-                yield from sources.of_results(stage, seen)
+    """The plan in whichever form it was given."""
+    for change in options["changes"] or ():
+        yield Change(**{"seconds": typical.seconds(change["stage"]), **change})
+    if options["upgrade"]:
+        yield from sources.of_upgrade(options["upgrade"])
+    for stage, name in (options["results"] or {}).items():
+        seen = {one: observed.raw(here.hostvars, one).get(name) or {} for one in here["ansible_play_hosts"]}
+        yield from sources.of_results(stage, seen)
 
 
 def planned(here: host.Host, playbook: str, changes: Iterable[Change]) -> document.Document:

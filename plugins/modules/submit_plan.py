@@ -12,7 +12,6 @@ short_description: Report the plan of a playbook, and require its approval (inte
 version_added: 1.0.0
 description:
   - Run it between planning and the first change. With C(--check), the plan is printed at the end of the run.
-  - The plan lists O(changes) and O(results) in the order in which the task has them.
   - C(kubeops_plan_file) sets where the plan is written, and C(kubeops_fail_on_drift) whether drift fails the run.
     C(kubeops_metrics) is written only by C(create_cluster) with C(--check).
   - With C(kubeops_approvers), a plan with changes must match the one in C(kubeops_approved_plan), which must be less

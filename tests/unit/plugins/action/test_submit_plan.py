@@ -6,7 +6,6 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.kubeops.cluster.plugins.action import submit_plan
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan.decide import Change
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan.document import Document
@@ -41,15 +40,3 @@ def test_a_drift_check_keeps_a_signed_plan_at_its_own_path(tmp_path: Path, own_p
     path.unlink()
     submit_plan.write(here, plan)
     assert path.exists()
-
-
-@pytest.mark.parametrize("order", [("changes", "results"), ("results", "changes")])
-def test_the_plan_has_the_order_of_the_options(order: tuple[str, str]) -> None:
-    seen = {"plan": [{"action": "write", "target": "/etc/a", "reason": "results"}]}
-    here = Host({"ansible_play_hosts": ["w1"], "hostvars": {"w1": {"seen": seen}}})
-    given = {
-        "changes": [{"stage": "worker", "host": "w1", "change": "join", "reason": "changes"}],
-        "results": {"worker": "seen"},
-    }
-    options = ArgumentSpecValidator(submit_plan.OPTIONS).validate({name: given[name] for name in order})
-    assert tuple(one.reason for one in submit_plan.changes_of(here, options.validated_parameters)) == order
