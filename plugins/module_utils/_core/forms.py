@@ -10,11 +10,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from ipaddress import ip_address
 from typing import Any
 from urllib.parse import urlsplit
 
 from . import duration
+from .ip import as_address, bracket
 
 # Cluster names are restricted because they are part of backup file names.
 CLUSTER_NAME = re.compile(r"[A-Za-z0-9._-]+")
@@ -58,18 +58,15 @@ def host_and_port(text: str) -> str:
         host, port = parts.hostname or "", parts.port
     except ValueError:
         return ""
-    host = f"[{host}]" if ":" in host else host
-    return f"{host}:{port}" if port else host
+    return f"{bracket(host)}:{port}" if port else bracket(host)
 
 
 def bare_host(text: str) -> str:
     """Return a name or address without scheme, port, path, quotes or surrounding punctuation."""
     plain = text.strip().strip(",;\"'").strip()
-    try:
-        return str(ip_address(plain.strip("[]")))
-    except ValueError:
-        host = host_and_port(plain)
-    return re.sub(r":\d+$", "", host).strip("[]").rstrip(".")
+    if address := as_address(plain.strip("[]")):
+        return str(address)
+    return re.sub(r":\d+$", "", host_and_port(plain)).strip("[]").rstrip(".")
 
 
 def plain(text: str) -> str:

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from .._core.ip import bracket
 from .._version.version import numbers
 from .model import Member
 
@@ -116,8 +117,7 @@ def why_not_stop(members: Sequence[Member], name: str) -> str:
 
 def find(members: Sequence[Member], name: str, address: str) -> Member | None:
     """Return the member of a node: by name, or by peer address while it has no name yet."""
-    host = f"[{address}]" if ":" in address else address
-    peer = f"//{host}:"
+    peer = f"//{bracket(address)}:"
     for member in members:
         if member.name == name or any(peer in url for url in member.peer_urls):
             return member

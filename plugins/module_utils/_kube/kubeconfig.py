@@ -21,6 +21,7 @@ from urllib.parse import urlsplit
 
 from .._core import saved_text, simple_yaml
 from .._core.errors import KubeopsError, Unreadable
+from .._core.ip import bracket
 from . import kubeconfig_schema
 
 # Authentication methods without a certificate. The first group keeps its secret in the kubeconfig itself.
@@ -217,8 +218,7 @@ def kubelet_health_url(kubelet_config: str) -> str:
     """Return the kubelet's health URL from its configuration file."""
     values = {match["key"]: match["value"].strip("\"'") for match in _HEALTHZ.finditer(kubelet_config)}
     address = values.get("BindAddress", "127.0.0.1")
-    host = f"[{address}]" if ":" in address else address
-    return f"http://{host}:{values.get('Port', '10248')}/healthz"
+    return f"http://{bracket(address)}:{values.get('Port', '10248')}/healthz"
 
 
 def _document(text: str, resolve: simple_yaml.Resolver = simple_yaml.as_string) -> dict[str, Any]:

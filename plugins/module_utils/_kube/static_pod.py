@@ -14,6 +14,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from .._core.ip import bracket
+
 _ARGUMENT = re.compile(r"^\s*-\s+(['\"]?)--(?P<name>[A-Za-z0-9-]+)(?:=(?P<value>.*))?\1\s*$")
 # A list item and its trailing comment. Quotes protect a # only if they enclose the whole item.
 _COMMENTED = re.compile(r"""^(\s*-\s+(?:'(?:[^']|'')*'|"(?:[^"\\]|\\.)*"|--.*?))[ \t]+#.*""")
@@ -69,8 +71,7 @@ def etcd_urls(etcd: StaticPod, others: Sequence[str]) -> list[str]:
     """Client URLs of this node's member, and of members at other addresses on the same port."""
     own = etcd.argument("advertise-client-urls")
     port = own.rpartition(":")[2]
-    hosts = [f"[{address}]" if ":" in address else address for address in others]
-    return [own, *(f"https://{host}:{port}" for host in hosts)]
+    return [own, *(f"https://{bracket(address)}:{port}" for address in others)]
 
 
 def lists_member(etcd: StaticPod, members: Sequence[Mapping[str, Any]]) -> bool:
@@ -84,16 +85,14 @@ def local_url(apiserver: StaticPod) -> str:
     address = apiserver.argument("advertise-address")
     if not address:
         return ""
-    host = f"[{address}]" if ":" in address else address
-    return f"https://{host}:{apiserver.argument('secure-port', '6443')}"
+    return f"https://{bracket(address)}:{apiserver.argument('secure-port', '6443')}"
 
 
 def health_url(pod: StaticPod, port: str) -> str:
     """Return the local health URL of a component in LOCAL_PORTS, from its flags."""
     address = pod.argument("bind-address", "127.0.0.1")
     local = {"0.0.0.0": "127.0.0.1", "::": "::1"}.get(address, address)
-    host = f"[{local}]" if ":" in local else local
-    return f"https://{host}:{pod.argument('secure-port', port)}/healthz"
+    return f"https://{bracket(local)}:{pod.argument('secure-port', port)}/healthz"
 
 
 def etcd_health_url(etcd: StaticPod) -> str:

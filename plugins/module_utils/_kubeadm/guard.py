@@ -22,6 +22,7 @@ from urllib.parse import urlsplit
 
 from .._core import clock
 from .._core.errors import Refusal
+from .._core.ip import bracket
 from .._kube import api_object, static_pod
 from .._kube.api import ApiClient, admin, object_path
 from . import cluster_probe, local_health, own_etcd, probe
@@ -148,8 +149,7 @@ def _leases_blocked(api: ApiClient, own: str, peers: Sequence[Peer]) -> bool:
 def api_server_urls(node: Mapping[str, Any], pod: Mapping[str, Any] | None, port: int | None) -> list[str]:
     """By its mirror pod, which may be missing or outdated, then by the Node's addresses (pure)."""
     advertised = (pod or {}).get("metadata", {}).get("annotations", {}).get(ENDPOINT)
-    hosts = [f"[{address}]" if ":" in address else address for address in api_object.internal_ips(node)]
-    places = dict.fromkeys([advertised, *(f"{host}:{port}" for host in hosts)])
+    places = dict.fromkeys([advertised, *(f"{bracket(address)}:{port}" for address in api_object.internal_ips(node))])
     return [f"https://{place}" for place in places if place]
 
 

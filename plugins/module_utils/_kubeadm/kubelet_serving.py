@@ -13,11 +13,11 @@ from __future__ import annotations
 
 import base64
 import binascii
-import ipaddress
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from .._core.ip import as_address
 from .._pki import load
 from .._pki.model import Request, Unreadable
 
@@ -112,10 +112,7 @@ def _of_names(asked: Request, wanted: Wanted, node: Mapping[str, Any]) -> Iterat
 
 
 def _canonical(text: str) -> str:
-    try:
-        return str(ipaddress.ip_address(text))
-    except ValueError:
-        return text.lower().rstrip(".")
+    return str(as_address(text) or text.lower().rstrip("."))
 
 
 def _listed(values: Iterable[str] | Sequence[str]) -> str:

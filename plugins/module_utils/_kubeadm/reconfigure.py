@@ -10,13 +10,13 @@ import ssl
 import tempfile
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
-from ipaddress import ip_address
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
 from .._core import clock, files, http, paths
 from .._core.errors import KubeopsError
+from .._core.ip import as_address
 from .._core.plan import Plan, Step, refuse
 from .._core.runner import Runner
 from .._etcd import change
@@ -121,15 +121,8 @@ def served_names(url: str, context: ssl.SSLContext | None = None) -> frozenset[s
             seen=str(error),
             fix="check that it is running, then run again",
         ) from error
-    return frozenset(_written(str(entry[1])) for entry in names)
-
-
-def _written(name: str) -> str:
-    """OpenSSL writes every part of an IPv6 address, and in capitals."""
-    try:
-        return str(ip_address(name))
-    except ValueError:
-        return name
+    # OpenSSL writes every part of an IPv6 address, and in capitals.
+    return frozenset(str(as_address(str(entry[1])) or entry[1]) for entry in names)
 
 
 def restarted(planned: Plan) -> list[str]:

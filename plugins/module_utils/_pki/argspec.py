@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
-import ipaddress
 from collections.abc import Mapping
 from typing import Any
 
 from .._core.errors import KubeopsError
+from .._core.ip import as_address
 from . import issue
 
 LEAF: dict[str, Any] = {
@@ -23,7 +23,7 @@ LEAF: dict[str, Any] = {
 
 def leaf(params: Mapping[str, Any]) -> issue.Leaf:
     """Build the model from these options; raises KubeopsError for an invalid IP address."""
-    wrong = [address for address in params["ip_addresses"] if not _is_address(address)]
+    wrong = [address for address in params["ip_addresses"] if not as_address(address)]
     if wrong:
         raise KubeopsError(
             f"ip_addresses of {params['common_name']} contains an invalid IP address",
@@ -37,11 +37,3 @@ def leaf(params: Mapping[str, Any]) -> issue.Leaf:
         ip_addresses=tuple(params["ip_addresses"]),
         usages=tuple(params["usages"]),
     )
-
-
-def _is_address(text: str) -> bool:
-    try:
-        ipaddress.ip_address(text)
-    except ValueError:
-        return False
-    return True

@@ -16,6 +16,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from urllib.parse import urlsplit
 
+from .._core.ip import as_address
 from .._core.paths import ETCD_ROLE_PKI, KUBELET_PKI, KUBERNETES
 from .._kube.static_pod import StaticPod
 
@@ -614,7 +615,7 @@ def _kubelet_server(kubelet: Kubelet, base: Entry) -> Entry:
             serving,
             path=f"{kubelet.cert_dir}/kubelet-server-current.pem",
             authority=CLUSTER_CA,
-            wanted_names=(*serving.wanted_names, *filter(_is_address, kubelet.node_addresses)),
+            wanted_names=(*serving.wanted_names, *filter(as_address, kubelet.node_addresses)),
         )
     # Signed by a CA that the kubelet generated and stores in the same file.
     path = kubelet.own_serving
@@ -653,13 +654,6 @@ def _key_beside(certificate: str) -> str:
 def _reachable(host: str) -> str:
     """The address to connect to for a given listen address."""
     return host if _specific(host) else "::1" if ":" in host else "127.0.0.1"
-
-
-def _is_address(text: str) -> bool:
-    try:
-        return bool(ipaddress.ip_address(text))
-    except ValueError:
-        return False
 
 
 def _specific(host: str) -> bool:

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import ipaddress
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -14,6 +13,7 @@ from typing import Any
 
 from .._core import duration
 from .._core.errors import KubeopsError
+from .._core.ip import as_address
 from .._kube.kubeconfig import SECRET_WAYS
 from .expected_certificates import (
     API_SERVER,
@@ -396,10 +396,8 @@ def lacking(leaf: Certificate, names: Sequence[str]) -> Iterator[Reason]:
 
 
 def _covers(leaf: Certificate, name: str) -> bool:
-    try:
-        return str(ipaddress.ip_address(name)) in leaf.ip_addresses
-    except ValueError:
-        pass
+    if address := as_address(name):
+        return str(address) in leaf.ip_addresses
     wanted = name.lower().rstrip(".")
     wildcard = f"*.{wanted.partition('.')[2]}"
     return any(has.lower() in (wanted, wildcard) for has in leaf.dns_names)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from ipaddress import IPv4Network, IPv6Network, collapse_addresses
 
-from .model import as_address
+from ...module_utils._core.ip import as_address
 
 
 def host_networks(addresses: Iterable[str]) -> list[str]:

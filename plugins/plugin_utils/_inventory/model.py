@@ -9,12 +9,11 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import date
 from functools import cached_property
-from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
+from ipaddress import IPv4Network, IPv6Network, ip_network
 from typing import Any, Union
 
 from .schema import BY_NAME, CONTROL_PLANE, GROUPS, WORKERS
 
-Address = Union[IPv4Address, IPv6Address]
 Network = Union[IPv4Network, IPv6Network]
 
 # load_balancer_monitor_port
@@ -184,14 +183,6 @@ def parse_endpoint(text: str) -> tuple[str, int] | None:
     if "/" in host or (":" in host and not bracketed):
         return None
     return (host[1:-1] if bracketed else host), int(port)
-
-
-def as_address(text: str) -> Address | None:
-    """The IP address, or None if the text is not one."""
-    try:
-        return ip_address(text)
-    except ValueError:
-        return None
 
 
 def as_networks(text: Any) -> list[Network]:

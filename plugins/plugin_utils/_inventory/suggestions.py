@@ -13,7 +13,8 @@ from typing import Any
 
 import yaml
 
-from .model import Inventory, Network, as_address, as_int, networks_or_none, overlap
+from ...module_utils._core.ip import as_address
+from .model import Inventory, Network, as_int, networks_or_none, overlap
 
 POD_SUBNET, SERVICE_SUBNET = "kubeops_pod_subnet", "kubeops_service_subnet"
 # By default, kube-controller-manager assigns each node a /24 (IPv4) or a /64 (IPv6).

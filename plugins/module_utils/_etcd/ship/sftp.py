@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ..._core.errors import KubeopsError
+from ..._core.ip import bracket
 from ..._core.one_line import one_line, one_word
 from ..._core.runner import Runner
 from .. import snapshot_store
@@ -124,17 +125,13 @@ class Account:
             argv = ["sftp", "-b", "-", "-i", self.key_file, "-P", str(self.port), "-F", "/dev/null"]
             for option in (*_OPTIONS, f"UserKnownHostsFile={known.name}"):
                 argv += ["-o", option]
-            argv += ["--", f"{self.user}@{self._bracketed}"]
+            argv += ["--", f"{self.user}@{bracket(self.host)}"]
             try:
                 done = self.runner.run(argv, stdin="\n".join(commands) + "\n", timeout=TIMEOUT_SECONDS)
             except KubeopsError as error:
                 fix = "check host, user, key_file, host_key, directory, and the free space on the target"
                 raise KubeopsError(f"sftp to {self.label} failed", seen=error.seen, fix=fix) from error
         return [line.strip() for line in done.stdout.splitlines() if line.strip() and not line.startswith("sftp>")]
-
-    @property
-    def _bracketed(self) -> str:
-        return f"[{self.host}]" if ":" in self.host else self.host
 
 
 def _size(listing: Sequence[str]) -> int:

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 
 from ..._core.errors import KubeopsError
 from ..._core.finding import ERROR, WARNING, Finding, table
+from ..._core.ip import bracket
 from ..._etcd.model import Member
 from .model import ETCD, Expected, Node, Observed, SeenNode
 
@@ -188,8 +189,3 @@ def _addresses(expected: Expected, observed: Observed) -> Iterator[Finding]:
         )
         fix = "delete them, so that they are recreated: kubectl delete pod --namespace NAMESPACE NAME"
         yield finding("pod_address", nodes.get(name, Node(name, "", required=False)), message, fix)
-
-
-def bracket(address: str) -> str:
-    """IPv6 addresses stand in brackets where a port follows."""
-    return f"[{address}]" if ":" in address else address

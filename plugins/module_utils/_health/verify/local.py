@@ -12,11 +12,12 @@ from functools import partial
 from ..._core import files, http, paths
 from ..._core.errors import KubeopsError
 from ..._core.finding import Finding
+from ..._core.ip import bracket
 from ..._kube import kubeconfig, static_pod
 from ..._network.reachability import OPEN, try_tcp
 from . import dns
 from . import paths as pod_paths
-from .judge import bracket, finding
+from .judge import finding
 from .model import THREADS, Node
 from .pods import PORT
 

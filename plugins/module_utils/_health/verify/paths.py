@@ -24,8 +24,8 @@ from typing import Any
 
 from ..._core import clock, files, http
 from ..._core.errors import KubeopsError
+from ..._core.ip import bracket
 from . import dns
-from .judge import bracket
 
 THREADS = 16
 SECONDS = 2.0

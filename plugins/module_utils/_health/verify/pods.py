@@ -12,10 +12,11 @@ from typing import Any
 from ..._core import clock
 from ..._core.errors import KubeopsError
 from ..._core.finding import Finding
+from ..._core.ip import bracket
 from ..._kube import startup_taint
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
 from ..state import get
-from .judge import bracket, finding
+from .judge import finding
 from .model import THREADS, VERIFIED_NETWORK, Condition, Node, pod_condition
 
 NAMESPACE = "kubeops-verify"

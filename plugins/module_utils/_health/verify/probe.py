@@ -13,12 +13,12 @@ from urllib.parse import quote
 
 from ..._core import paths
 from ..._core.errors import KubeopsError
+from ..._core.ip import bracket
 from ..._etcd.gateway import Gateway, loopback_url
 from ..._etcd.model import Member
 from ..._kube.api import ApiClient, object_path
 from ..state import ClusterState, get
 from . import addresses
-from .judge import bracket
 from .model import THREADS, Api, Condition, Expected, Observed, SeenNode, nodes_from_api, static_pods_from_api
 
 DNS_SERVICE = "kube-dns"  # its name for compatibility, whatever serves it

@@ -12,6 +12,7 @@ import hashlib
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from ..._core.ip import bracket
 from .kind import LOCAL_HEADER
 from .model import ADMIN_SOCKET, BACKEND, FIRST_STATES, MANAGED, Backend, Haproxy
 
@@ -174,11 +175,6 @@ def fingerprint(config: str) -> str:
         if len(words) == 2 and words[0].lower() == "description":
             return words[1]
     return ""
-
-
-def bracket(address: str) -> str:
-    """Put an IPv6 address in brackets, for use with a port."""
-    return f"[{address}]" if ":" in address else address
 
 
 def _with_data(servers: Sequence[Backend]) -> Iterator[str]:

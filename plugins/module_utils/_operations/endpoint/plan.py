@@ -10,13 +10,13 @@ controller-manager.conf and scheduler.conf point to their own node's API server,
 
 from __future__ import annotations
 
-import ipaddress
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
 
 from ..._core import paths
+from ..._core.ip import as_address
 from ..._core.plan import Plan, Refused, Step
 from ..._kubeadm import cluster_configuration
 
@@ -198,10 +198,8 @@ def _unknown(wanted: Wanted, server: str) -> bool:
 def _is_loopback(server: str) -> bool:
     """A node-local proxy, as other installers set up, is left alone."""
     name = urlsplit(server).hostname or ""
-    try:
-        return ipaddress.ip_address(name).is_loopback
-    except ValueError:
-        return name == "localhost"
+    address = as_address(name)
+    return address.is_loopback if address else name == "localhost"
 
 
 def _not_named(places: Mapping[str, str]) -> Refused:
@@ -217,7 +215,4 @@ def _not_named(places: Mapping[str, str]) -> Refused:
 
 def _same(name: str) -> str:
     """Normalize an address or a name for comparison."""
-    try:
-        return str(ipaddress.ip_address(name))
-    except ValueError:
-        return name.lower()
+    return str(as_address(name) or name.lower())

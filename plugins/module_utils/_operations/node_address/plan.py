@@ -12,13 +12,13 @@ the node's own API server, and to the kubelet flag --node-ip.
 
 from __future__ import annotations
 
-import ipaddress
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
 from ..._core import paths
+from ..._core.ip import as_address, bracket
 from ..._core.plan import Plan, Refused, Step
 from ..._kube import static_pod
 
@@ -116,12 +116,12 @@ def own_addresses(manifests: Mapping[str, str]) -> dict[str, str]:
 def peer_url(address: str, manifest: str) -> str:
     """The peer URL of this node's etcd member at the new address, with its current port."""
     port = urlsplit(static_pod.parse(manifest).argument("initial-advertise-peer-urls")).port
-    return f"https://{_bracket(address)}:{port}"
+    return f"https://{bracket(address)}:{port}"
 
 
 def server(address: str, url: str) -> str:
     """The same URL at another address."""
-    return f"https://{_bracket(address)}:{urlsplit(url).port}"
+    return f"https://{bracket(address)}:{urlsplit(url).port}"
 
 
 def _control_plane(address: str, endpoint: str, seen: Node) -> list[Step]:
@@ -271,12 +271,5 @@ def _shown(addresses: Sequence[str], steps: Sequence[Step]) -> dict[str, list[st
     return {"addresses": list(addresses)} if steps else {}
 
 
-def _bracket(address: str) -> str:
-    return f"[{address}]" if ":" in address else address
-
-
 def _same(one: str, other: str) -> bool:
-    try:
-        return ipaddress.ip_address(one) == ipaddress.ip_address(other)
-    except ValueError:
-        return one == other
+    return (as_address(one) or one) == (as_address(other) or other)

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import ipaddress
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import PurePosixPath
@@ -13,6 +12,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ..._core import simple_yaml
+from ..._core.ip import as_address
 
 # Flags that contain listen or advertise addresses.
 ADDRESSES = (
@@ -93,10 +93,7 @@ def addresses(containers: Sequence[Container]) -> list[str]:
     for one in containers:
         for text in ",".join(one.value(name) for name in ADDRESSES).split(","):
             host = (urlsplit(text).hostname or "") if "//" in text else text
-            try:
-                address = ipaddress.ip_address(host)
-            except ValueError:
-                continue
-            if not (address.is_loopback or address.is_unspecified):
+            address = as_address(host)
+            if address and not (address.is_loopback or address.is_unspecified):
                 found[str(address)] = None
     return list(found)

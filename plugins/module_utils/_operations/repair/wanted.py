@@ -18,9 +18,9 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ..._core import files, paths, simple_yaml
 from ..._core.errors import KubeopsError, Unreadable
+from ..._core.ip import bracket
 from ..._core.runner import Runner
 from ..._etcd import initial_flags
-from ..._health.verify.judge import bracket
 from ..._host import static_pods
 from ..._kube import static_pod, upgrade_trial
 from ..._kubeadm import (

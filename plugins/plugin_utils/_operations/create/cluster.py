@@ -9,8 +9,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
+from ....module_utils._core.ip import bracket
 from ....module_utils._health.verify.inbound import KUBELET_PORT
-from ....module_utils._health.verify.judge import bracket
 from ....module_utils._network.cni import vxlan
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.node_metadata import node_metadata

@@ -16,7 +16,7 @@ from ansible.utils.display import Display
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
-from ....module_utils._health.verify.judge import bracket
+from ....module_utils._core.ip import bracket
 from ....module_utils._health.verify.local import neighbours
 from ....module_utils._kubeadm.config import merge
 from ....module_utils._network.proxy_mode import DEFAULT_MODE

@@ -10,8 +10,8 @@ from typing import Any
 
 from ....module_utils._core import clock
 from ....module_utils._core.finding import some
+from ....module_utils._core.ip import bracket
 from ....module_utils._etcd import access
-from ....module_utils._health.verify.judge import bracket
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._rules.diagnosis import rank

@@ -11,9 +11,10 @@ from collections.abc import Iterator, Mapping
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, shown, some
 from ....module_utils._core.forms import bare_host, is_dns_name
+from ....module_utils._core.ip import as_address
 from ....module_utils._core.paths import ETCD_DATA
 from ..._inventory.groups import ETCD_BESIDE, meant_group, names_kubernetes, translation, without_role
-from ..._inventory.model import Inventory, Surroundings, as_address
+from ..._inventory.model import Inventory, Surroundings
 from ..._inventory.schema import CONTROL_PLANE, GROUPS, WORKERS
 from ..._inventory.suggestions import as_yaml
 

@@ -14,8 +14,9 @@ from typing import Any
 from ....module_utils._core.duration import for_go
 from ....module_utils._core.finding import ERROR, Finding, shown
 from ....module_utils._core.forms import CLUSTER_NAME, bare_host, is_dns_name
+from ....module_utils._core.ip import as_address
 from ..._inventory import audit_policy
-from ..._inventory.model import Inventory, Surroundings, as_address, networks_or_none, parse_endpoint
+from ..._inventory.model import Inventory, Surroundings, networks_or_none, parse_endpoint
 from ..._inventory.suggestions import write
 from .rules_network import other_subnet
 from .rules_variables import AUDIT_POLICIES

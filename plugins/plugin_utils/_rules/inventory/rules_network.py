@@ -11,6 +11,7 @@ from ipaddress import ip_network
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import ERROR, WARNING, Finding, shown
 from ....module_utils._core.forms import bare_host, host_and_port, is_dns_name
+from ....module_utils._core.ip import as_address
 from ....module_utils._host.firewall import model as firewall
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ..._inventory import suggestions
@@ -18,7 +19,6 @@ from ..._inventory.model import (
     Inventory,
     Network,
     Surroundings,
-    as_address,
     as_int,
     as_networks,
     each_value,

@@ -13,8 +13,9 @@ from urllib.parse import urlsplit
 
 from ....module_utils._core.finding import WARNING, Finding, shown
 from ....module_utils._core.forms import is_url
+from ....module_utils._core.ip import as_address
 from ....module_utils._host.runtime.mirrors import DOCKER_HUB, DOCKER_HUB_HOST
-from ..._inventory.model import Inventory, Surroundings, as_address, each_value, hosts_to_name
+from ..._inventory.model import Inventory, Surroundings, each_value, hosts_to_name
 from ..._inventory.schema import BY_NAME, CONTROL_PLANE, NODE_KUBELET, VARIABLES
 from .rules_variables import shared_part
 

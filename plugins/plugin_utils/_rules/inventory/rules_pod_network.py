@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from ....module_utils._core.finding import ERROR, Finding
+from ....module_utils._core.ip import as_address
 from ....module_utils._network.cni import vxlan
 from ....module_utils._network.proxy_mode import MODES as PROXY_MODES
-from ..._inventory.model import Inventory, Surroundings, as_address, as_int, networks_or_none
+from ..._inventory.model import Inventory, Surroundings, as_int, networks_or_none
 
 PUBLISHED = ("flannel", "calico")
 MANIFEST_PLUGINS = (*PUBLISHED, "cilium", "manifest")

@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
+from ....module_utils._core.ip import as_address
 from ....module_utils._kubeadm.state import ABSENT
 from ....module_utils._version.version import numbers
-from ..._inventory.model import as_address, networks_or_none
+from ..._inventory.model import networks_or_none
 from ..._inventory.schema import BY_NAME
 from .model import Facts, Observed, Thresholds, section
 from .targets import calico_uses_bgp

@@ -14,13 +14,14 @@ from typing import Any
 
 from ....module_utils._core import paths
 from ....module_utils._core.finding import ERROR, WARNING, Finding, shown
+from ....module_utils._core.ip import as_address
 from ....module_utils._etcd import access
 from ....module_utils._host.hardening import profiles
 from ....module_utils._kubeadm import made_with
 from ....module_utils._kubeadm.state import ABSENT, COMPLETE, PARTIAL, WAY_OUT, goes_on, was_member, works
 from ....module_utils._version.version import KubeVersion
 from ..._inventory import suggestions
-from ..._inventory.model import Inventory, Network, as_address, as_int, networks_or_none, overlap, parse_endpoint
+from ..._inventory.model import Inventory, Network, as_int, networks_or_none, overlap, parse_endpoint
 from ..inventory.rules_version import bundle_architectures, wanted
 from . import rules_kernel, rules_local_balancer, rules_runtime
 from .model import Facts, Observed, Thresholds, section

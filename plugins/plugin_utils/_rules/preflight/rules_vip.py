@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 
 from ....module_utils._core.finding import ERROR, Finding, some
-from ..._inventory.model import as_address
+from ....module_utils._core.ip import as_address
 from .model import Facts, Observed, Thresholds, section
 
 IN_USE = "vip.in_use"

@@ -15,11 +15,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
+from ....module_utils._core.ip import as_address
 from ....module_utils._etcd import access
 from ....module_utils._host.runtime import mirrors
 from ....module_utils._network.cni import calico, vxlan
 from ..._inventory.bundled_runtime import SOURCES
-from ..._inventory.model import Inventory, as_address, as_int
+from ..._inventory.model import Inventory, as_int
 from .. import runtime_upstream
 
 Port = tuple[int, str]
