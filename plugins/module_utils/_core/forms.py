@@ -9,7 +9,7 @@ Each function returns the normalized text, or "" if the input is ambiguous.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -31,11 +31,11 @@ def is_dns_name(text: str) -> bool:
     return bool(DNS_NAME.fullmatch(text))
 
 
-def is_url(value: Any) -> bool:
-    """http or https, with a host and a valid port."""
+def is_url(value: Any, schemes: Sequence[str] = ("http", "https")) -> bool:
+    """Whether it has one of the schemes, a host, and a valid port if any."""
     try:
         parts = urlsplit(str(value))
-        return parts.scheme in ("http", "https") and bool(parts.hostname) and parts.port != 0
+        return parts.scheme in schemes and bool(parts.hostname) and parts.port != 0
     except ValueError:
         return False
 

@@ -12,6 +12,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ..._core import http
+from ..._core.forms import is_url
 
 DIRECT = ""
 LOOPBACK = ("127.0.0.1", "::1", "localhost")
@@ -39,16 +40,7 @@ class Proxy:
             return [_with_scheme(own)]
         parts, proxy = urlsplit(url), _with_scheme(self.url)
         bypassed = http.bypasses(",".join((*LOOPBACK, self.bypass)), parts.hostname or "", parts.port or 443)
-        return [proxy, DIRECT] if is_url(proxy, "http") and not bypassed else [DIRECT]
-
-
-def is_url(url: str, *schemes: str) -> bool:
-    """Whether it has one of the schemes, a host, and a valid port if any."""
-    try:
-        parts = urlsplit(url)
-        return parts.scheme in schemes and bool(parts.hostname) and parts.port != 0
-    except ValueError:
-        return False
+        return [proxy, DIRECT] if is_url(proxy, ["http"]) and not bypassed else [DIRECT]
 
 
 def shown(route: str) -> str:

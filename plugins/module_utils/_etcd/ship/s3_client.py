@@ -17,6 +17,7 @@ from urllib.parse import quote, urlsplit
 
 from ..._core import clock, http
 from ..._core.errors import KubeopsError, LastingError, Refusal
+from ..._core.forms import is_url
 from ..._core.one_line import one_word
 from . import proxy
 from .sigv4 import Credentials, query_string, signed_headers
@@ -77,15 +78,15 @@ class Client:
         one_word(f"region of {label}", self.credentials.region)
         if self.credentials.session_token:
             one_word(f"session_token of {label}", self.credentials.session_token)
-        local = proxy.is_url(self.url, "http") and urlsplit(self.url).hostname in proxy.LOOPBACK
-        if not proxy.is_url(one_word(f"endpoint of {label}", self.endpoint), "https") and not local:
+        local = is_url(self.url, ["http"]) and urlsplit(self.url).hostname in proxy.LOOPBACK
+        if not is_url(one_word(f"endpoint of {label}", self.endpoint), ["https"]) and not local:
             raise Refusal(
                 "the S3 endpoint must use TLS, because a snapshot contains every Secret in the cluster",
                 seen=f"endpoint {self.endpoint}",
                 fix="write it as https://HOST or https://HOST:PORT, and set ca or ca_file if it has a private CA",
                 rule="plain_s3",
             )
-        if not all(proxy.is_url(route, "http") for route in self._routes() if route):
+        if not all(is_url(route, ["http"]) for route in self._routes() if route):
             fix = "write it as http://HOST:PORT or http://USER:PASSWORD@HOST:PORT, with the password percent-encoded"
             raise Refusal(f"proxy of {label} is not an http URL", fix=fix)
         if self.ca and "-----BEGIN CERTIFICATE-----" not in self.ca:
