@@ -19,7 +19,7 @@ from ..plugin_utils._operations.registry import fits, step_of
 from ..plugin_utils._operations.released_names import STEPS
 from ..plugin_utils._run import host, inputs, several_lines
 from ..plugin_utils._run.control_plane import ControlPlanes
-from ..plugin_utils._run.maintenance import Maintenance, error_of
+from ..plugin_utils._run.maintenance import Maintenance, succeeded
 from ..plugin_utils._run.step import COLLECTION, RoleStep
 
 
@@ -81,12 +81,9 @@ class ActionModule(ActionBase):
         """Raises KubeopsError if the module refuses: the real run must not follow without maintenance."""
         self._task.check_mode = True
         try:
-            answer = call()
+            return succeeded(call())
         finally:
             self._task.check_mode = False
-        if answer.get("failed"):
-            raise error_of(answer)
-        return answer
 
     def _call(self, step: RoleStep, options: Mapping[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
         name = step.module if "." in step.module else COLLECTION + step.module

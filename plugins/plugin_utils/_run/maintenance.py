@@ -269,10 +269,7 @@ class Maintenance:
         return self.nodes.run_on(host, f"kubeops.cluster.{module}", options)
 
     def _require(self, host: str, module: str, **options: Any) -> Result:
-        result = self._call(host, module, **options)
-        if result.get("failed"):
-            raise error_of(result, host)
-        return result
+        return succeeded(self._call(host, module, **options), host)
 
 
 def is_fatal(rule: str, disruption: Disruption) -> bool:
@@ -324,3 +321,10 @@ def error_of(result: Mapping[str, Any], host: str = "") -> KubeopsError:
     details = {key: result[key] for key in result if key not in ("invocation", "exception") and not is_internal(key)}
     parts = (what, result.get("seen", ""), result.get("fix", ""), details)
     return Refusal(*parts, rule=rule) if rule else KubeopsError(*parts)
+
+
+def succeeded(result: Result, host: str = "") -> Result:
+    """Return a module's result, or raise its failure as an error."""
+    if result.get("failed"):
+        raise error_of(result, host)
+    return result

@@ -24,7 +24,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.control_plane import PATIENCE_SECONDS, ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.inputs import Result
-from ..._run.maintenance import error_of
+from ..._run.maintenance import succeeded
 from ..._run.step import COLLECTION, Steps, cluster_step, cluster_step_on_demand
 from . import cluster
 
@@ -75,9 +75,7 @@ class Rollout:
 
     def on_node(self, node: str, module: str, **options: Any) -> None:
         """Run a module on a node."""
-        answer = self.control_planes.run_on(self.hosts[node], COLLECTION + module, options)
-        if answer.get("failed"):
-            raise error_of(answer)
+        succeeded(self.control_planes.run_on(self.hosts[node], COLLECTION + module, options))
 
     @contextmanager
     def test_pods(self, found: Mapping[str, Any]) -> Iterator[None]:
@@ -121,9 +119,7 @@ def _has_joined(host: Host, name: str) -> bool:
 
 def _call(control_planes: ControlPlanes, module: str, options: Mapping[str, Any]) -> dict[str, Any]:
     asked, answer = control_planes.run(COLLECTION + module, options, patience=PATIENCE_SECONDS)
-    if answer.get("failed"):
-        raise error_of(answer)
-    return {**answer, "control_plane": asked}
+    return {**succeeded(answer), "control_plane": asked}
 
 
 def _cause(error: KubeopsError) -> str:

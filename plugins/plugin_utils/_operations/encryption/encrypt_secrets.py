@@ -24,7 +24,7 @@ from ..._inventory import reading
 from ..._run import cluster_lock
 from ..._run.control_plane import GROUP, ControlPlanes
 from ..._run.host import Host, unique
-from ..._run.maintenance import API_SERVER, Disruption, Maintenance, error_of, lock_of
+from ..._run.maintenance import API_SERVER, Disruption, Maintenance, error_of, lock_of, succeeded
 from ..._run.output_path import output_path
 from ..._run.step import COLLECTION, Steps, procedure
 from ..etcd import etcd
@@ -115,10 +115,7 @@ class Run:
 
     def call(self, name: str, **options: Any) -> dict[str, Any]:
         """Run the module on a control plane; raises KubeopsError if it fails."""
-        result = self._try(name, **options)
-        if result.get("failed"):
-            raise error_of(result, name)
-        return result
+        return succeeded(self._try(name, **options), name)
 
     def _try(self, name: str, **options: Any) -> dict[str, Any]:
         result = self.nodes.run_on(name, f"{COLLECTION}secrets_encryption", options)

@@ -23,7 +23,7 @@ from ..._run import commands
 from ..._run.control_plane import GROUP, PATIENCE_SECONDS, ControlPlanes
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
-from ..._run.maintenance import error_of
+from ..._run.maintenance import succeeded
 from ..._run.step import COLLECTION, Steps, procedure
 from ..create import dns, network_rollout
 
@@ -125,9 +125,7 @@ def _apply(nodes: ControlPlanes, host: Host, part: str) -> Result:
 
 def _run(nodes: ControlPlanes, module: str, options: Result, patience: float) -> Result:
     __, answer = nodes.run(COLLECTION + module, options, patience=patience)
-    if answer.get("failed"):
-        raise error_of(answer)
-    return answer
+    return succeeded(answer)
 
 
 def _reason(error: Exception) -> str:
