@@ -44,6 +44,11 @@ class KubeopsError(Exception):
             parts.append(f"Fix: {self.fix}")
         return " ".join(_sentence(part) for part in parts)
 
+    @property
+    def brief(self) -> str:
+        """What is wrong and the evidence, as a part of another sentence."""
+        return f"{self.what} ({self.seen})" if self.seen else self.what
+
 
 class LastingError(KubeopsError):
     """An error that persists until the request or the server's flags change, so retrying is pointless."""

@@ -178,7 +178,7 @@ def _observe(entry: Entry) -> list[Found]:
         found = Found(entry, file, certificates=load.certificates(file.data))
         return [_with_key(_as_components_read(found, file.data))]
     except Unreadable as error:
-        return [Found(entry, file, problems=((error.problem, _why(error)),))]
+        return [Found(entry, file, problems=((error.problem, error.brief),))]
 
 
 def _public_keys(found: Found) -> Found:
@@ -221,7 +221,7 @@ def _add_key(found: Found, data: bytes) -> Found:
     try:
         return replace(found, key=load.private_key(data))
     except Unreadable as error:
-        return replace(found, problems=(*found.problems, (error.problem, f"private key: {_why(error)}")))
+        return replace(found, problems=(*found.problems, (error.problem, f"private key: {error.brief}")))
 
 
 def _kubeconfig(entry: Entry, file: File) -> list[Found]:
@@ -259,7 +259,7 @@ def _user(entry: Entry, file: File, user: User) -> Found:
         found = replace(found, certificates=load.certificates(data))
         found = _as_components_read(found, data, f"client certificate of {user.name}: ")
     except Unreadable as error:
-        return replace(found, problems=((error.problem, f"client certificate of {user.name}: {_why(error)}"),))
+        return replace(found, problems=((error.problem, f"client certificate of {user.name}: {error.brief}"),))
     if key:
         return _as_components_read(_add_key(found, key), key, f"private key of {user.name}: ")
     return _with_key(
@@ -280,15 +280,11 @@ def _add_authority(found: Found, data: bytes) -> Found:
     try:
         return _as_components_read(replace(found, authority=load.certificates(data)), data, "certificate-authority: ")
     except Unreadable as error:
-        return replace(found, problems=(*found.problems, (error.problem, f"certificate-authority: {_why(error)}")))
+        return replace(found, problems=(*found.problems, (error.problem, f"certificate-authority: {error.brief}")))
 
 
 def _beside(file: File, path: str) -> str:
     return str(Path(file.path).parent / path)
-
-
-def _why(error: Unreadable) -> str:
-    return f"{error.what} ({error.seen})" if error.seen else error.what
 
 
 def _pod(path: str) -> StaticPod | None:

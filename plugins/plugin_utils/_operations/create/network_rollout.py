@@ -122,10 +122,6 @@ def _call(control_planes: ControlPlanes, module: str, options: Mapping[str, Any]
     return {**succeeded(answer), "control_plane": asked}
 
 
-def _cause(error: KubeopsError) -> str:
-    return f"{error.what} ({error.seen})" if error.seen else error.what
-
-
 def pod_network(host: Host) -> dict[str, Any] | None:
     """Options of the module pod_network; None if no manifest is applied."""
     manifest = cluster.pod_network(host)
@@ -177,7 +173,7 @@ def _replace_or_stop(rollout: Rollout, found: Mapping[str, Any], node: str) -> N
     except KubeopsError as error:
         raise KubeopsError(
             f"the rollout of {found['name']} stopped at node {node}; the remaining nodes keep their current pods",
-            seen=_cause(error),
+            seen=error.brief,
             fix="correct the cause, or restore the previous settings of the pod network, then run create_cluster "
             "again. It starts with this node",
         ) from error
@@ -243,7 +239,7 @@ def _switch_or_revert(rollout: Rollout, found: Mapping[str, Any], node: str, mod
         previous = next((one for one in (found["modes"].get(node), found["stored"]) if one and one != mode), "")
         raise KubeopsError(
             f"kube-proxy does not work in {mode} mode on node {node}. {_revert(rollout, found, node, previous)}",
-            seen=_cause(error),
+            seen=error.brief,
             fix="correct the cause, or restore the previous mode in kubeops_kube_proxy_config, then run "
             "create_cluster again. Until then, the other nodes keep the mode that they have now",
         ) from error
@@ -257,7 +253,7 @@ def _revert(rollout: Rollout, found: Mapping[str, Any], node: str, mode: str) ->
     try:
         _switch(rollout, found, node, mode, None)
     except KubeopsError as error:
-        return f"The node needs attention, because the return to {mode} mode failed too: {_cause(error)}"
+        return f"The node needs attention, because the return to {mode} mode failed too: {error.brief}"
     return f"The node is back in {mode} mode, and its Services work"
 
 

@@ -131,7 +131,7 @@ def _run(nodes: ControlPlanes, module: str, options: Result, patience: float) ->
 def _reason(error: Exception) -> str:
     if not isinstance(error, KubeopsError):
         return f"of an unexpected error ({type(error).__name__}: {error})"
-    return f"{error.what} ({error.seen})" if error.seen else error.what
+    return error.brief
 
 
 STEPS: Steps = {
