@@ -151,7 +151,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core import clock, duration, files, timestamps
 from ..module_utils._core.errors import KubeopsError, Refusal
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan, Step, refuse
+from ..module_utils._core.plan import Plan, Step, refuse, require_done
 from ..module_utils._core.runner import Runner
 from ..module_utils._kubeadm import journal
 from ..module_utils._kubeadm import probe as kubernetes
@@ -246,7 +246,11 @@ def _carry_out(module: AnsibleModule, planned: Plan, valid_for: Any) -> None:
         act.restart_together(runner, [name for name in group if name in due])
     if stage == model.MOVED and (incoming := _observe(module).service_account.incoming):
         tokens.wait_for_pods(incoming)
-    _verify(plan.plan(stage, _observe(module)))
+    require_done(
+        plan.plan(stage, _observe(module)),
+        "the node is not in the expected state after this stage of the CA rotation",
+        "run rotate_ca again to resume",
+    )
 
 
 def _wait(module: AnsibleModule) -> None:
@@ -273,15 +277,6 @@ def _restarts(planned: Plan, now: Plan) -> list[Step]:
         if not asked or any(step.target == act.KUBELET for step in due)
         else [*due, Step(plan.RESTART, act.KUBELET, "it requests a certificate when it starts")]
     )
-
-
-def _verify(left: Plan) -> None:
-    if left.changed:
-        raise KubeopsError(
-            "the node is not in the expected state after this stage of the CA rotation",
-            seen="; ".join(f"{step.target}: {step.reason}" for step in left.steps),
-            fix="run rotate_ca again to resume",
-        )
 
 
 def _make(module: AnsibleModule, valid_for: Any) -> tuple[Plan, str]:

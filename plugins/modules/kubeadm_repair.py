@@ -57,9 +57,8 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import refuse
+from ..module_utils._core.plan import refuse, require_done
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._kubeadm import argspec, config, journal, lost_manifests, probe, repair
@@ -78,17 +77,12 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         refuse(planned.refusals)
         if planned.changed and not module.check_mode:
             repair.act(runner, planned, config.init_documents(cluster, node))
-            _verify(repair.observe(runner, node.name).steps)
+            require_done(
+                repair.observe(runner, node.name),
+                "the control plane is still incomplete after the repair",
+                "check journalctl -u kubelet on this node, then run again",
+            )
         return replace(planned, steps=(*manifests.steps, *planned.steps), diffs=manifests.diffs).as_result()
-
-
-def _verify(left: tuple[Any, ...]) -> None:
-    if left:
-        raise KubeopsError(
-            "the control plane is still incomplete after the repair",
-            seen="; ".join(f"{step.target}: {step.reason}" for step in left),
-            fix="check journalctl -u kubelet on this node, then run again",
-        )
 
 
 def main() -> None:

@@ -65,9 +65,8 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import files, paths
-from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan, refuse
+from ..module_utils._core.plan import Plan, refuse, require_done
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube import kubeconfig
 from ..module_utils._kubeadm import journal
@@ -103,17 +102,12 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
             act.require_others(planned, params["others"])
         if planned.changed and not module.check_mode:
             act.carry_out(act.Node(runner, params["addresses"][0], params["others"]), planned)
-            _verify(look())
+            require_done(
+                look(),
+                "the address was changed, but some files or components still use another one",
+                "run again; if the same items remain, check whether another tool changes them back",
+            )
         return planned.as_result()
-
-
-def _verify(left: Plan) -> None:
-    if left.changed:
-        raise KubeopsError(
-            "the address was changed, but some files or components still use another one",
-            seen="; ".join(f"{step.target}: {step.reason}" for step in left.steps),
-            fix="run again; if the same items remain, check whether another tool changes them back",
-        )
 
 
 if __name__ == "__main__":

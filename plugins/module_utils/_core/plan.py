@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any, Union
 
-from .errors import Refusal, way_out
+from .errors import KubeopsError, Refusal, way_out
 
 # What a diff shows: plain text, or a mapping that Ansible renders as JSON.
 DiffSide = Union[str, Mapping[str, Any]]
@@ -85,3 +85,9 @@ def refuse(refusals: Sequence[Refused]) -> None:
     """Raise the first refusal, if there is one."""
     if refusals:
         raise refusals[0].as_error()
+
+
+def require_done(left: Plan, what: str, fix: str = "") -> None:
+    """Verify a change: raise KubeopsError with the steps that a new plan still has."""
+    if left.changed:
+        raise KubeopsError(what, "; ".join(f"{step.target}: {step.reason}" for step in left.steps), fix)

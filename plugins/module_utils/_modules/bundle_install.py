@@ -11,7 +11,7 @@ from typing import Any
 from .._core import paths
 from .._core.errors import KubeopsError
 from .._core.module_call import Call
-from .._core.plan import Plan
+from .._core.plan import Plan, require_done
 from .._core.runner import Runner
 from .._host.bundle.act import Installer
 from .._host.bundle.manifest import BundleFile, bundle_file
@@ -53,7 +53,7 @@ def run(module: Call) -> dict[str, Any]:
         raise plan.refusals[0].as_error()
     if not module.check_mode and plan.changed and params["sources"]:
         installer.apply(plan.steps)
-        _require_nothing_left(_plan(probe, files, True))
+        require_done(_plan(probe, files, True), "files or images from the bundle are still missing after installation")
     if not module.check_mode:
         installer.save_index()
     return {**plan.as_result(), "needed": needed_paths(plan)}
@@ -74,9 +74,3 @@ def _for_node(files: Sequence[BundleFile], arch: str) -> tuple[BundleFile, ...]:
 
 def _plan(probe: Probe, files: tuple[BundleFile, ...], allow_version_change: bool) -> Plan:
     return plan_install(files, probe.observe(files), probe.layout, allow_version_change)
-
-
-def _require_nothing_left(plan: Plan) -> None:
-    if plan.changed:
-        left = "; ".join(f"{step.target}: {step.reason}" for step in plan.steps)
-        raise KubeopsError(what="files or images from the bundle are still missing after installation", seen=left)

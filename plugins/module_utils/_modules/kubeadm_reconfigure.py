@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Any
 
 from .._core import files, paths
-from .._core.errors import KubeopsError, Refusal
+from .._core.errors import Refusal
 from .._core.module_call import Call
-from .._core.plan import Plan, Step, refuse
+from .._core.plan import Plan, Step, refuse, require_done
 from .._core.runner import Runner
 from .._host.parse import runtime_endpoint
 from .._kube import api, static_pod
@@ -235,9 +235,5 @@ def require_safe_etcd_version(live: str, wanted: str) -> None:
 
 
 def _verify(left: Plan) -> None:
-    if left.changed:
-        raise KubeopsError(
-            "settings were applied, but the node still differs",
-            seen="; ".join(f"{step.target}: {step.reason}" for step in left.steps),
-            fix="run again; if the same items remain, check whether another tool changes them back",
-        )
+    fix = "run again; if the same items remain, check whether another tool changes them back"
+    require_done(left, "settings were applied, but the node still differs", fix)
