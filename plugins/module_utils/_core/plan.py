@@ -80,6 +80,11 @@ class Plan:
             "warnings": list(self.warnings),
         }
 
+    @classmethod
+    def listing(cls, *steps: Step) -> Plan:
+        """A plan whose diff is the list of its steps, for changes that have no text to compare."""
+        return cls(steps, after="".join(f"{step.action} {step.target}: {step.reason}\n" for step in steps))
+
 
 def refuse(refusals: Sequence[Refused]) -> None:
     """Raise the first refusal, if there is one."""

@@ -158,7 +158,7 @@ def _learner(wanted: Wanted, seen: Observed) -> Plan:
     if reason:
         return _refused("quorum", reason, "state", "repair the cluster first, or promote or remove the learner")
     urls = ", ".join(wanted.peer_urls)
-    return _steps(Step(ANNOUNCE, urls, "no member has these peer URLs", {"peer_urls": wanted.peer_urls}))
+    return Plan.listing(Step(ANNOUNCE, urls, "no member has these peer URLs", {"peer_urls": wanted.peer_urls}))
 
 
 def _voter(wanted: Wanted, seen: Observed) -> Plan:
@@ -167,7 +167,7 @@ def _voter(wanted: Wanted, seen: Observed) -> Plan:
         return _unknown(wanted, seen)
     if not member.is_learner:
         return Plan()
-    return _steps(Step(PROMOTE, label(member), "it is a learner", {"id": member.id}))
+    return Plan.listing(Step(PROMOTE, label(member), "it is a learner", {"id": member.id}))
 
 
 def _absent(wanted: Wanted, seen: Observed) -> Plan:
@@ -177,7 +177,7 @@ def _absent(wanted: Wanted, seen: Observed) -> Plan:
     reason = "" if member.is_learner else why_not_remove(seen.with_health(), member.id)
     if reason:
         return _refused("quorum", reason, "name", "start the other members first")
-    return _steps(
+    return Plan.listing(
         *_leader_transfer(member, seen), Step(REMOVE, label(member), "it is a member of the cluster", {"id": member.id})
     )
 
@@ -203,7 +203,7 @@ def _leader(wanted: Wanted, seen: Observed) -> Plan:
     leads = next((label(other.member) for other in seen.statuses if other.is_leader), "")
     if not leads:
         return _refused("quorum", "etcd has no leader", "state", "start enough members to restore quorum first")
-    return _steps(Step(MOVE_LEADER, label(member), f"{leads} is the current leader", {"id": member.id}))
+    return Plan.listing(Step(MOVE_LEADER, label(member), f"{leads} is the current leader", {"id": member.id}))
 
 
 def _defragmented(wanted: Wanted, seen: Observed) -> Plan:
@@ -229,7 +229,7 @@ def _defragmented(wanted: Wanted, seen: Observed) -> Plan:
         return _refused("quorum", evidence, "state", "start all voting members first")
     # The leader is last: it can stall the cluster, and by then the others are done.
     ordered = sorted(due, key=lambda status: (status.is_leader, label(status.member)))
-    return _steps(*compaction, *(_defragment(status, seen) for status in ordered))
+    return Plan.listing(*compaction, *(_defragment(status, seen) for status in ordered))
 
 
 def _is_fragmented(wanted: Wanted, status: Status) -> bool:
@@ -289,7 +289,7 @@ def _disarmed(wanted: Wanted, seen: Observed) -> Plan:
     if full and any(alarm == FULL for __, alarm in due):
         evidence = f"the next write would raise {FULL} again: the database of {'; that of '.join(full)}"
         return _refused(STILL_FULL, evidence, "", "run maintain_etcd for all members, or state=defragmented first")
-    return _steps(
+    return Plan.listing(
         *(
             Step(DISARM, names.get(owner, owner), f"it has the alarm {alarm}", {"id": owner, "alarm": alarm})
             for owner, alarm in due
@@ -315,8 +315,3 @@ def _unknown(wanted: Wanted, seen: Observed) -> Plan:
 
 def _refused(rule: str, evidence: str, variable: str, fix: str) -> Plan:
     return Plan(refusals=(Refused(rule, evidence, variable, fix),))
-
-
-def _steps(*steps: Step) -> Plan:
-    lines = "".join(f"{step.action} {step.target}: {step.reason}\n" for step in steps)
-    return Plan(steps=steps, before="", after=lines)

@@ -5,12 +5,11 @@
 
 from __future__ import annotations
 
-import fcntl
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-from .._core import files
+from .._core import files, locks
 from .._core.errors import KubeopsError
 from .._host import static_pods
 from .._kube import static_pod
@@ -118,11 +117,7 @@ def observe(data_dir: str, *, identify: bool = True, metrics_url: str = "") -> O
 def is_open(database: Path) -> bool:
     """Return whether an etcd process holds the database lock. Also works on a read-only disk."""
     with database.open("rb") as file:
-        try:
-            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            return True
-    return False
+        return not locks.acquire(file.fileno())
 
 
 def newest(directory: str, cluster_name: str) -> tuple[dict[str, Any], list[dict[str, Any]]]:

@@ -186,22 +186,17 @@ def plan(layout: Layout, seen: Observed) -> Plan:
     """Return what is left to do (pure)."""
     if seen.current:
         clean = Step(CLEAN, str(layout.ready), "left by an interrupted run")
-        return _as_plan(layout, [clean] if seen.leftovers else [])
+        return Plan.listing(clean) if seen.leftovers else Plan()
     finish = Step(FINISH, str(layout.mark), "records which snapshot the data came from")
     if seen.unfinished:
-        return _as_plan(layout, [finish])
+        return Plan.listing(finish)
     steps = []
     if not seen.ready:
         steps.append(Step(RESTORE, str(layout.ready), "the snapshot has not been restored on this member"))
     if seen.has_data:
         steps.append(Step(KEEP_ASIDE, str(layout.member), "the old data is moved aside and kept"))
     steps.append(Step(PLACE, str(layout.member), "etcd starts from the restored data"))
-    return _as_plan(layout, [*steps, finish])
-
-
-def _as_plan(layout: Layout, steps: list[Step]) -> Plan:
-    lines = "".join(f"{step.action} {step.target}: {step.reason}\n" for step in steps)
-    return Plan(steps=tuple(steps), before="", after=lines)
+    return Plan.listing(*steps, finish)
 
 
 def _has(decided: Plan, action: str) -> bool:
