@@ -149,7 +149,7 @@ def _settings(raw: Mapping[str, Any]) -> list[str]:
     """The variables whose values may be found in the cluster. Other templates could have side effects."""
     templated = {*_names("ansible_host"), *BY_NAME, *table.SOURCES}
     others = (name for name in raw if kubespray_variables.is_theirs(name) or name.startswith("vault_"))
-    return [*templated.intersection(raw), *(name for name in others if not templating.has_template(raw[name]))]
+    return [*templated.intersection(raw), *(name for name in others if not templating.templates_in(raw[name]))]
 
 
 def translated(variables: Mapping[str, Any], reader: kubespray_variables.Reader) -> dict[str, str]:

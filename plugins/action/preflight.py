@@ -66,6 +66,7 @@ from ..plugin_utils._run import (
 from ..plugin_utils._run.host import OnceForAllHosts, named, of_task
 from ..plugin_utils._run.output_path import output_path, warn_if_lost
 from ..plugin_utils._run.playbook_run import inventories, playbooks, started
+from ..plugin_utils._run.templating import templates_in
 from ..plugin_utils._run.vault import Vault
 
 PHASES = ("playbook", "arguments", "given", "inventory", "nodes", "reminder")
@@ -343,15 +344,6 @@ def ignored_variables(variables: Mapping[str, Any], loader: DataLoader) -> list[
     given = rules_names.Given(ours, frozenset(extra), names, referenced, alone)
     split = rules_inputs.split_values(extra_vars.typed_words(), referenced)
     return [*split, *rules_names.check(given), *rules_names.blank(sorted(overridden))]
-
-
-def templates_in(value: Any) -> Iterator[str]:
-    """The strings with Jinja in a value that was not templated."""
-    if isinstance(value, str):
-        yield from [value] if "{{" in value or "{%" in value else []
-    elif isinstance(value, (dict, list)):
-        for inner in value.values() if isinstance(value, dict) else value:
-            yield from templates_in(inner)
 
 
 def environments(variables: Mapping[str, Any], new: list[Joining], *, drill: bool) -> dict[str, str]:

@@ -37,7 +37,7 @@ class Reader:
         """A variable as plain data, Encrypted or Unreadable. raw: its value before templating."""
         encrypted = name in self._vault
         try:
-            given = self._templating.value(host, name) if encrypted or templating.has_template(raw) else raw
+            given = self._templating.value(host, name) if encrypted or templating.templates_in(raw) else raw
             plain = json.loads(json.dumps(given, default=str))
         except Exception as error:  # templates and lookups can raise anything
             # The error may quote a value.

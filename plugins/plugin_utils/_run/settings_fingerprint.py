@@ -16,6 +16,7 @@ from ansible.errors import AnsibleError
 
 from .._inventory.schema import FACTS, PLAN_VARIABLES, PREFIX
 from .host import ROLES
+from .templating import leaves
 
 # Variables may contain passwords, so the hash must be slow to brute-force.
 ROUNDS = 600_000
@@ -41,8 +42,8 @@ def fingerprint(hostvars: Mapping[str, Mapping[str, Any]], hosts: Iterable[str],
             hashes = [hashlib.sha256(content).hexdigest() for content in _contents(str(settings[name]), directory)]
             settings[name] = hashes or settings[name]
         digest.update(json.dumps([host, settings], sort_keys=True).encode())
-        texts = (text for name, value in settings.items() if not name.endswith(WRITTEN) for text in _texts(value))
-        paths.update((text, directory) for text in texts)
+        values = [value for name, value in settings.items() if not name.endswith(WRITTEN)]
+        paths.update((one, directory) for one in leaves(values) if isinstance(one, str))
     for path in sorted(paths):
         for content in _contents(*path):
             digest.update(hashlib.sha256(content).digest())
@@ -80,14 +81,6 @@ def _plain(value: Any) -> Any:
     if isinstance(value, (list, tuple)):
         return [_plain(item) for item in value]
     return value if value is None or isinstance(value, (bool, int, float)) else str(value)
-
-
-def _texts(value: Any) -> Iterator[str]:
-    if isinstance(value, str):
-        yield value
-    elif isinstance(value, (dict, list)):
-        for item in value.values() if isinstance(value, dict) else value:
-            yield from _texts(item)
 
 
 def _contents(name: str, directory: str) -> Iterator[bytes]:

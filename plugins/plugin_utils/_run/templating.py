@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ansible.errors import AnsibleError
@@ -32,7 +32,7 @@ class Templating:
             found = (self._variables["hostvars"][host] if own is None else own)[name]
         except AnsibleError:
             return self._strictly(host, name)
-        return self._strictly(host, name) if has_template(found) else found
+        return self._strictly(host, name) if templates_in(found) else found
 
     def _strictly(self, host: str, name: str) -> Any:
         hostvars = self._variables["hostvars"]
@@ -41,11 +41,18 @@ class Templating:
         return self._templar.copy_with_new_env(available_variables={**play, **own}).template(own[name])
 
 
-def has_template(value: Any) -> bool:
-    """Whether a string in the value looks like Jinja. Nothing is decrypted."""
+def leaves(value: Any) -> Iterator[Any]:
+    """The values at any depth that are neither mappings nor lists. Nothing is decrypted."""
     if isinstance(value, (dict, list, tuple)):
-        return any(map(has_template, value.values() if isinstance(value, dict) else value))
-    return isinstance(value, str) and ("{{" in value or "{%" in value)
+        for inner in value.values() if isinstance(value, dict) else value:
+            yield from leaves(inner)
+    else:
+        yield value
+
+
+def templates_in(value: Any) -> list[str]:
+    """The strings with Jinja in a value that was not templated."""
+    return [one for one in leaves(value) if isinstance(one, str) and ("{{" in one or "{%" in one)]
 
 
 def reason(error: Exception) -> str:

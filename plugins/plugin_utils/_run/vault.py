@@ -22,6 +22,7 @@ from ansible.errors import AnsibleError
 from .._inventory.secret_text import strings
 from . import inventory_sources, observed
 from .host import Host
+from .templating import leaves
 
 # The class of a !vault value since ansible-core 2.19, and before.
 INLINE = ("EncryptedString", "AnsibleVaultEncryptedUnicode")
@@ -61,7 +62,7 @@ class Vault:
         found = {*self._host.live.get("encrypted", ())}
         uses: dict[str, set[str]] = {}
         for name, value in self._definitions():
-            code = " ".join(part for one in _leaves(value) if isinstance(one, str) for part in _JINJA.findall(one))
+            code = " ".join(part for one in leaves(value) if isinstance(one, str) for part in _JINJA.findall(one))
             words = set(re.findall(r"\w+", code))
             uses.setdefault(name, set()).update(words)
             if _is_inline(value) or "unvault" in words or (_OPAQUE.search(code) and _has_password()):
@@ -115,12 +116,4 @@ def _defined(text: str, *, has_groups: bool) -> list[str]:
 
 
 def _is_inline(value: Any) -> bool:
-    return any(type(one).__name__ in INLINE for one in _leaves(value))
-
-
-def _leaves(value: Any) -> Iterator[Any]:
-    if isinstance(value, (dict, list, tuple)):
-        for inner in value.values() if isinstance(value, dict) else value:
-            yield from _leaves(inner)
-    else:
-        yield value
+    return any(type(one).__name__ in INLINE for one in leaves(value))
