@@ -298,10 +298,10 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._core import clock, interpreter
+from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
-from ..module_utils._pki import check, load, observe, policy
+from ..module_utils._pki import check, issue, observe, policy
 
 
 def main() -> None:
@@ -326,11 +326,7 @@ def main() -> None:
 
 def examine(module: AnsibleModule) -> dict[str, Any]:
     """Check the certificates, and fail if a verdict reaches fail_on."""
-    if not load.HAS_CRYPTOGRAPHY:
-        raise KubeopsError(
-            "the Python library cryptography is missing on this node",
-            fix=interpreter.cryptography_fix(interpreter.other()),
-        )
+    issue.require_cryptography()
     result = check.check(module.params, clock.now())
     level = module.params["fail_on"]
     if level != "never" and policy.LEVELS.index(result["verdict"]) >= policy.LEVELS.index(level):

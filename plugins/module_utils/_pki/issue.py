@@ -211,10 +211,7 @@ def serial(certificate: bytes) -> str:
 def validity(certificate: bytes | x509.Certificate) -> tuple[datetime, datetime]:
     """Return (not before, not after) in UTC, with the cryptography at hand."""
     parsed = _certificate(certificate, "the certificate") if isinstance(certificate, bytes) else certificate
-    if hasattr(parsed, "not_valid_after_utc"):
-        return parsed.not_valid_before_utc, parsed.not_valid_after_utc
-    # Before cryptography 42 these were naive, and still UTC.
-    return parsed.not_valid_before.replace(tzinfo=UTC), parsed.not_valid_after.replace(tzinfo=UTC)
+    return load.validity(parsed)
 
 
 def require_able(ca_cert: bytes, ca_key: bytes, now: datetime) -> None:

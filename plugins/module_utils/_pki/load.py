@@ -148,10 +148,8 @@ def _certificate(der: bytes) -> Certificate:
     dns_names, addresses = _alternative_names(extensions)
     public = parsed.public_key()
     key_type, bits = _kind(public)
-    begin, end = _validity(parsed)
+    begin, end = validity(parsed)
     basic = extension(extensions, x509.BasicConstraints)
-    authority_key = extension(extensions, x509.AuthorityKeyIdentifier)
-    subject_key = extension(extensions, x509.SubjectKeyIdentifier)
     return Certificate(
         subject=parsed.subject.rfc4514_string(),
         issuer=parsed.issuer.rfc4514_string(),
@@ -168,8 +166,6 @@ def _certificate(der: bytes) -> Certificate:
         key_bits=bits,
         signature_hash=getattr(_signature_hash(parsed), "name", ""),
         fingerprint=parsed.fingerprint(hashes.SHA256()).hex(),
-        subject_key_id=subject_key.digest.hex() if subject_key else "",
-        authority_key_id=(authority_key.key_identifier or b"").hex() if authority_key else "",
         public_key=_spki(public),
         der=der,
     )
@@ -266,7 +262,8 @@ def _signature_hash(parsed: Any) -> Any:
         return None
 
 
-def _validity(parsed: Any) -> tuple[datetime, datetime]:
+def validity(parsed: Any) -> tuple[datetime, datetime]:
+    """Return (not before, not after) of a parsed certificate in UTC."""
     if hasattr(parsed, "not_valid_after_utc"):
         return parsed.not_valid_before_utc, parsed.not_valid_after_utc
     # Before cryptography 42 these were naive, and still UTC.

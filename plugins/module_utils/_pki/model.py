@@ -59,8 +59,6 @@ class Certificate:
     key_bits: int
     signature_hash: str
     fingerprint: str
-    subject_key_id: str = ""
-    authority_key_id: str = ""
     public_key: bytes = field(default=b"", repr=False)
     der: bytes = field(default=b"", repr=False)
 
