@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads lists, Nodes and Pods from the Kubernetes API (pure). None stands for a missing object.
+"""Reads lists, Nodes, Pods and workloads from the Kubernetes API (pure). None stands for a missing object.
 
 https://kubernetes.io/docs/reference/node/node-status/
 """
@@ -17,6 +17,17 @@ def items(listing: Mapping[str, Any] | None) -> list[dict[str, Any]]:
     return list((listing or {}).get("items") or ())
 
 
+def annotation(item: Mapping[str, Any], name: str) -> str:
+    """An annotation of an object or of a pod template; empty if it is not set."""
+    return str(((item.get("metadata") or {}).get("annotations") or {}).get(name, ""))
+
+
+def containers(workload: Mapping[str, Any]) -> list[dict[str, Any]]:
+    """The containers of a workload's pod template, init containers first."""
+    pod = workload["spec"]["template"]["spec"]
+    return [*pod.get("initContainers", ()), *pod["containers"]]
+
+
 def internal_ips(node: Mapping[str, Any] | None) -> list[str]:
     """Addresses of a Node in the cluster's network, the primary one first."""
     return [entry["address"] for entry in _status(node, "addresses") if entry["type"] == "InternalIP"]
@@ -30,6 +41,14 @@ def ready_condition(found: Mapping[str, Any] | None) -> Mapping[str, Any]:
 def is_ready(found: Mapping[str, Any] | None) -> bool:
     """Whether a Node or Pod is Ready."""
     return ready_condition(found).get("status") == "True"
+
+
+def is_lost(node: Mapping[str, Any] | None) -> bool:
+    """Whether a Node's kubelet has stopped reporting, so that waiting for it is pointless.
+
+    A Node that is only not Ready may be waiting for its pod network.
+    """
+    return ready_condition(node).get("status") == "Unknown"
 
 
 def _status(found: Mapping[str, Any] | None, name: str) -> list[Mapping[str, Any]]:

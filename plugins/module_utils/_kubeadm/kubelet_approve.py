@@ -92,18 +92,10 @@ def fault(outcomes: Sequence[Outcome]) -> KubeopsError | None:
     return None
 
 
-def is_lost(node: Mapping[str, Any] | None) -> bool:
-    """Whether this node's kubelet has stopped reporting, so that waiting for it is pointless.
-
-    https://kubernetes.io/docs/reference/node/node-status/#condition
-    """
-    return api_object.ready_condition(node).get("status") == "Unknown"
-
-
 def _node(api: ApiClient, wanted: kubelet_serving.Wanted, timeout: float, act: bool) -> Outcome:
     node = api.get(object_path("nodes", wanted.name))
     endpoint = _endpoint(wanted, node or {})
-    patience = 0.0 if is_lost(node) or not act else timeout
+    patience = 0.0 if api_object.is_lost(node) or not act else timeout
     settled, request = _wait_for_request(api, wanted, endpoint, patience)
     if request is None:
         if patience and not settled:  # it may have stopped reporting meanwhile
@@ -146,7 +138,7 @@ def _wait_for_request(
 
 def _silent(wanted: kubelet_serving.Wanted, node: Mapping[str, Any] | None, patience: float) -> str:
     text = f"the kubelet does not serve a certificate signed by the cluster CA, and sent no CSR as {wanted.user}"
-    if is_lost(node):
+    if api_object.is_lost(node):
         return f"{text}; it has stopped posting status (Ready is Unknown): bring the node back online"
     return (
         f"{text} within {patience:g} s: set kubeops_kubelet_serving_certificates and run create_cluster to enable "

@@ -141,7 +141,7 @@ def _wait_for_pods(client: ApiClient, timeout: float) -> None:
         found = client.get(CACHE_PODS)
         if found is None or cache.rolled_out(found, 0):
             return found is not None
-        down = [node for node in client.items(object_path("nodes", "")) if _is_down(node)]
+        down = [node for node in client.items(object_path("nodes", "")) if api_object.is_lost(node)]
         return cache.rolled_out(found, len(down))
 
     if not clock.until(done, timeout):
@@ -149,11 +149,6 @@ def _wait_for_pods(client: ApiClient, timeout: float) -> None:
             f"the DNS cache did not become ready on all nodes within {timeout:g} s",
             fix=f"check the pods with the label k8s-app={cache.NAME} in kube-system, then run again",
         )
-
-
-def _is_down(node: Mapping[str, Any]) -> bool:
-    """A node whose kubelet still reports may only be waiting for its pod network."""
-    return api_object.ready_condition(node).get("status") == "Unknown"
 
 
 def _require_answer(address: str, name: str) -> None:

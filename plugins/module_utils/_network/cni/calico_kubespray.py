@@ -11,11 +11,12 @@ cluster. See the templates of Kubespray's role network_plugin/calico.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any
 
 from ..._core.errors import Refusal
+from ..._kube import api_object
 from ..._version.version import numbers
 from . import calico
 from .calico_settings import CONFIG, MTU_ANNOTATION, Document, Live, Settings
@@ -104,8 +105,8 @@ def _inherit_pod(ours: Document, theirs: Mapping[str, Any], mtu: int | None) -> 
     kept = {key: value for key, value in (old["metadata"].get("annotations") or {}).items() if key != MTU_ANNOTATION}
     if kept:
         new["metadata"]["annotations"] = {**kept, **(new["metadata"].get("annotations") or {})}
-    known = {one["name"]: one for one in _containers(theirs)}
-    for container in (one for one in _containers(ours) if one["name"] in known):
+    known = {one["name"]: one for one in api_object.containers(theirs)}
+    for container in (one for one in api_object.containers(ours) if one["name"] in known):
         same = known[container["name"]]
         container.update({"resources": same["resources"]} if same.get("resources") else {})
         container.update({"env": _environment(container.get("env") or (), same["env"], mtu)} if "env" in same else {})
@@ -124,8 +125,3 @@ def _environment(ours: Iterable[Document], theirs: Iterable[Document], mtu: int 
 
 def _workloads(live: Live) -> list[Mapping[str, Any]]:
     return [live.daemon_set, *filter(None, [live.controllers])]
-
-
-def _containers(workload: Mapping[str, Any]) -> Iterator[Document]:
-    pod = workload["spec"]["template"]["spec"]
-    yield from (*pod.get("initContainers", ()), *pod["containers"])

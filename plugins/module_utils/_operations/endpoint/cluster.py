@@ -5,14 +5,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
-
 from ..._core import clock
 from ..._core.errors import KubeopsError
 from ..._core.plan import Plan
 from ..._core.runner import Runner
-from ..._kube import kubeconfig
+from ..._kube import api_object, kubeconfig
 from ..._kube.api import MERGE_PATCH, ApiClient, admin, object_path
 from ..._kube.workload import rolled_out
 from ..._kubeadm import command, stored_configuration
@@ -35,12 +32,13 @@ def observe(wanted: plan.Wanted) -> Plan:
     with admin() as api:
         api.require_healthy()
         proxy, pods, info = api.get(PROXY_CONFIG) or {}, api.get(PROXY) or {}, api.get(CLUSTER_INFO) or {}
-        annotation = _annotation(proxy.get("metadata", {}))
+        annotation = api_object.annotation(proxy, ANNOTATION)
         seen = plan.Cluster(
             configuration=stored_configuration.read(api),
             proxy=kubeconfig.server(proxy.get("data", {}).get(PROXY_KEY, "")),
             info=kubeconfig.server(info.get("data", {}).get("kubeconfig", "")),
-            proxy_behind=bool(pods and annotation) and _annotation(pods["spec"]["template"]["metadata"]) != annotation,
+            proxy_behind=bool(pods and annotation)
+            and api_object.annotation(pods["spec"]["template"], ANNOTATION) != annotation,
         )
     return plan.cluster(wanted, seen)
 
@@ -82,10 +80,6 @@ def _update(api: ApiClient, path: str, key: str, wanted: plan.Wanted) -> None:
         "data": {key: kubeconfig.with_server(text, wanted.url)},
     }
     api.patch(path, body, MERGE_PATCH)
-
-
-def _annotation(metadata: Mapping[str, Any]) -> str:
-    return str((metadata.get("annotations") or {}).get(ANNOTATION, ""))
 
 
 def _replaced(api: ApiClient) -> bool:

@@ -14,7 +14,7 @@ from ..._core import clock, files
 from ..._core.errors import KubeopsError
 from ..._core.plan import Plan, Refused, Step
 from ..._core.runner import Runner
-from ..._kube import workload
+from ..._kube import api_object, workload
 from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, admin, object_path
 from ..._kubeadm import cluster_configuration, command, config, output, reconfigure, stored_configuration
 from ..._kubeadm.live_settings_probe import FIELD_MANAGER
@@ -107,13 +107,13 @@ def _plan_clients(request: Request) -> Plan:
     server = f"https://{data.get(plan.HOST)}:{data.get(plan.PORT)}"
     update = Step("update", f"ConfigMap {plan.SERVICES_ENDPOINT}", f"it points to {server}")
     steps = [update] if wanted.left(server) else []
-    if steps or _annotation(found) == wanted.url:
+    if steps or api_object.annotation(found, ANNOTATION) == wanted.url:
         steps += [
             Step("roll out", _label(path), "its pods use nginx-proxy", {"path": path})
             for path, item in workloads.items()
             if item["metadata"]["namespace"] == NAMESPACE
             and plan.reads_services_endpoint(item)
-            and _annotation(item["spec"]["template"]) != wanted.url
+            and api_object.annotation(item["spec"]["template"], ANNOTATION) != wanted.url
         ]
     fix = f"remove {plan.HOST} and {plan.PORT} there, or set them to an address that does not depend on one node"
     refusals = [
@@ -123,10 +123,6 @@ def _plan_clients(request: Request) -> Plan:
         if wanted.left(f"https://{place}")
     ]
     return Plan(tuple(steps), tuple(refusals))
-
-
-def _annotation(item: dict[str, Any]) -> str:
-    return str((item["metadata"].get("annotations") or {}).get(ANNOTATION, ""))
 
 
 def _move_clients(request: Request, planned: Plan) -> None:

@@ -18,6 +18,7 @@ from ..._core.errors import Refusal
 from ..._core.finding import some
 from ..._core.plan import Refused
 from ..._etcd import access
+from ..._kube import api_object
 from ..._kubeadm import kubelet_flags
 from ..._network.dns import corefile
 from ..._version.version import numbers
@@ -133,19 +134,16 @@ def proxy_clients(sockets: str, configurations: Mapping[str, str], port: int) ->
 
 def reads_services_endpoint(workload: Object) -> bool:
     """Whether its pods get the API server's address from Calico's ConfigMap."""
-    sources = (source for container in _containers(workload) for source in container.get("envFrom") or ())
+    sources = (source for container in api_object.containers(workload) for source in container.get("envFrom") or ())
     return any(source.get("configMapRef", {}).get("name") == SERVICES_ENDPOINT for source in sources)
 
 
 def fixed_endpoints(workload: Object) -> list[str]:
     """The API server addresses in its pod template, as host:port."""
-    found = [{one["name"]: one.get("value") for one in each.get("env") or ()} for each in _containers(workload)]
+    found = [
+        {one["name"]: one.get("value") for one in each.get("env") or ()} for each in api_object.containers(workload)
+    ]
     return sorted({f"{env[HOST]}:{env[PORT]}" for env in found if env.get(HOST) and env.get(PORT)})
-
-
-def _containers(workload: Object) -> list[Object]:
-    pod = workload["spec"]["template"]["spec"]
-    return [*pod.get("initContainers", ()), *pod["containers"]]
 
 
 def is_kubesprays(deployment: Object) -> bool:

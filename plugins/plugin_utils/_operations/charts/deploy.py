@@ -12,6 +12,7 @@ from typing import Any
 
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._core.plan import Plan, Step, named_diff
+from ....module_utils._kube import api_object
 from ....module_utils._kube.api import METADATA, object_path
 from ....module_utils._kube.apply.objects import Object, key
 from ..._run import api_session
@@ -118,7 +119,7 @@ class Deployment:
         kept = [
             one
             for one in helm.objects(self._chart, live.manifest)
-            if _annotation(one, "helm.sh/resource-policy") == "keep"
+            if api_object.annotation(one, "helm.sh/resource-policy") == "keep"
         ]
         diffs = diff.between(self._chart.release, helm.objects(self._chart, live.manifest), kept, self._redact)
         return Plan((Step("uninstall", self._chart.release, "its state is absent"),), diffs=tuple(diffs))
@@ -201,10 +202,6 @@ def _restarted(before: list[Object], after: list[Object]) -> set[str]:
         for objects in (before, after)
     )
     return {one.name for one in old.keys() & new.keys() if old[one] != new[one]}
-
-
-def _annotation(item: Object, name: str) -> str:
-    return str(((item.get("metadata") or {}).get("annotations") or {}).get(name, ""))
 
 
 def _with_fix(error: KubeopsError, default: str) -> KubeopsError:

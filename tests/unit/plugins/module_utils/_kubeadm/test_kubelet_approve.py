@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube import api_object
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import kubelet_approve
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.kubelet_approve import Outcome
 
@@ -43,4 +44,4 @@ def test_what_is_wrong_is_said_of_every_node(outcomes: list[Outcome], refusal: b
     ],
 )
 def test_only_a_kubelet_that_reports_nothing_is_not_waited_for(node: dict[str, Any] | None, lost: bool) -> None:
-    assert kubelet_approve.is_lost(node) is lost
+    assert api_object.is_lost(node) is lost
