@@ -94,6 +94,11 @@ class Inventory:
         found = self.variables.get(host, {}).get(name) if host else self._first_values.get(name)
         return BY_NAME[name].default if found is None else found
 
+    def mapping(self, name: str) -> Mapping[Any, Any]:
+        """A variable of the cluster that should be a mapping; empty if it is not, which another rule reports."""
+        value = self.value(name)
+        return value if isinstance(value, Mapping) else {}
+
     def is_given(self, name: str) -> bool:
         """Whether any host sets the variable."""
         return name in self._first_values

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from ipaddress import ip_network
 from itertools import islice
 from typing import Any
@@ -81,8 +81,7 @@ def _other(variable: str) -> str:
 
 
 def _node_prefix(inventory: Inventory, family: int) -> int:
-    flags = inventory.value("kubeops_controller_manager_extra_args")
-    given = flags if isinstance(flags, Mapping) else {}
+    given = inventory.mapping("kubeops_controller_manager_extra_args")
     return as_int(given.get(f"node-cidr-mask-size-ipv{family}", given.get("node-cidr-mask-size")), NODE_PREFIX[family])
 
 

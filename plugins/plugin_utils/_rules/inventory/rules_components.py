@@ -63,9 +63,9 @@ def _not_accepted(inventory: Inventory, minor: Minor) -> Iterator[tuple[str, str
 
 def _gates(inventory: Inventory) -> Iterator[tuple[str, Any]]:
     yield FEATURE_GATES, inventory.value(FEATURE_GATES)
-    yield from ((variable, _mapping(inventory, variable).get("featureGates")) for variable in (KUBELET, KUBE_PROXY))
+    yield from ((variable, inventory.mapping(variable).get("featureGates")) for variable in (KUBELET, KUBE_PROXY))
     for variable in FLAGS:
-        yield variable, dict(re.findall(r"(\w+) *= *(\w+)", str(_mapping(inventory, variable).get("feature-gates"))))
+        yield variable, dict(re.findall(r"(\w+) *= *(\w+)", str(inventory.mapping(variable).get("feature-gates"))))
 
 
 def kubelet(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
@@ -90,7 +90,7 @@ def eviction(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
 
 def max_pods(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """The scheduler does not count addresses, so further pods are placed on the node and never start."""
-    flags, pods = _mapping(inventory, CONTROLLER_MANAGER), as_int(_kubelet(inventory).get("maxPods"), 110)
+    flags, pods = inventory.mapping(CONTROLLER_MANAGER), as_int(_kubelet(inventory).get("maxPods"), 110)
     own_pools = "ipam" in str(inventory.value("kubeops_cilium")) and inventory.value("kubeops_cni") == "cilium"
     if inventory.value("kubeops_cni") not in FROM_POD_CIDR or own_pools:
         return
@@ -109,7 +109,7 @@ def max_pods(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
 
 def etcd_timing(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """etcd compares the two flags, also if one has its default."""
-    given = {name: str(_mapping(inventory, ETCD_FLAGS).get(name, usual)) for name, usual in ETCD_TIMING.items()}
+    given = {name: str(inventory.mapping(ETCD_FLAGS).get(name, usual)) for name, usual in ETCD_TIMING.items()}
     wrong = [name for name, text in given.items() if not (text.isdecimal() and int(text))]
     heartbeat, election = (as_int(text, 0) for text in given.values())
     if wrong:
@@ -126,7 +126,7 @@ def etcd_timing(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
 
 def node_ports(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """kube-proxy takes a NodePort on every node, whatever listens there."""
-    given = str(_mapping(inventory, API_SERVER).get("service-node-port-range", ""))
+    given = str(inventory.mapping(API_SERVER).get("service-node-port-range", ""))
     found = re.fullmatch(r"(\d+)([-+])(\d+)", given.strip())
     if not found:
         return
@@ -147,7 +147,7 @@ def node_ports(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
 
 def admission_plugins(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """Only a warning, because a running cluster, a patch or an overlay may have the file."""
-    flags = _mapping(inventory, API_SERVER)
+    flags = inventory.mapping(API_SERVER)
     enabled = re.findall(r"\w+", str(flags.get("enable-admission-plugins")))
     configured = CONFIGURED_PLUGINS[:1] if inventory.value("kubeops_hardening") == "cis" else ()
     for name in () if "admission-control-config-file" in flags else CONFIGURED_PLUGINS:
@@ -159,16 +159,11 @@ def admission_plugins(inventory: Inventory, __: Surroundings) -> Iterator[Findin
 
 def _kubelet(inventory: Inventory) -> Mapping[str, Any]:
     """The fields with their own types. Another rule reports those that have none."""
-    extra = _mapping(inventory, EXTRA).get("KubeletConfiguration")
-    given = overlay.laid_over(_mapping(inventory, KUBELET), extra if isinstance(extra, Mapping) else {})
+    extra = inventory.mapping(EXTRA).get("KubeletConfiguration")
+    given = overlay.laid_over(inventory.mapping(KUBELET), extra if isinstance(extra, Mapping) else {})
     return {
         name: value for name, value in overlay.read("KubeletConfiguration", given).fields.items() if value is not None
     }
-
-
-def _mapping(inventory: Inventory, name: str) -> Mapping[str, Any]:
-    value = inventory.value(name)
-    return value if isinstance(value, Mapping) else {}
 
 
 def _of_host(inventory: Inventory, name: str, host: str) -> Mapping[str, Any]:

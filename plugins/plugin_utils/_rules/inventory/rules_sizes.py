@@ -30,8 +30,7 @@ def flags_in_bytes(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
 
 def quantities(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """The kubelet parses these as Kubernetes resource quantities."""
-    given = inventory.value(KUBELET)
-    config = given if isinstance(given, Mapping) else {}
+    config = inventory.mapping(KUBELET)
     parts = {name: config[name] for name in ONE if name in config}
     for name in MANY:
         values = config.get(name)

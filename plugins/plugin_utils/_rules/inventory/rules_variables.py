@@ -176,7 +176,7 @@ def shared_part(variable: Variable, value: Any) -> str:
 
 def feature_gates(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """A feature gate must be true or false."""
-    for name, value in _mapping(inventory, "kubeops_feature_gates").items():
+    for name, value in inventory.mapping("kubeops_feature_gates").items():
         if not isinstance(value, bool):
             yield Finding(
                 "variables.feature_gate",
@@ -191,7 +191,7 @@ def feature_gates(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
 def extra_args(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """Flag names have no leading dashes, and their values are not mappings."""
     for variable in EXTRA_ARGS:
-        for name, value in _mapping(inventory, variable).items():
+        for name, value in inventory.mapping(variable).items():
             if str(name).startswith("-"):
                 plain = str(name).lstrip("-")
                 message, fix = (
@@ -288,7 +288,7 @@ def _meant_label(key: Any, value: Any) -> tuple[str, str]:
 
 def pod_security(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """https://kubernetes.io/docs/concepts/security/pod-security-standards/"""
-    for mode, level in _mapping(inventory, "kubeops_pod_security").items():
+    for mode, level in inventory.mapping("kubeops_pod_security").items():
         plain = str(mode)
         if plain in POD_SECURITY_MODES and level not in POD_SECURITY_LEVELS:
             message, fix = (
@@ -320,7 +320,7 @@ def addons(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
 
 def kubelet_overlay(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """kubeops_kubelet_config must not contradict the dedicated variables."""
-    overlay = _mapping(inventory, "kubeops_kubelet_config")
+    overlay = inventory.mapping("kubeops_kubelet_config")
     driver = inventory.value("kubeops_cgroup_driver")
     if overlay.get("cgroupDriver", driver) != driver:
         yield Finding(
@@ -344,7 +344,7 @@ def kubelet_overlay(inventory: Inventory, __: Surroundings) -> Iterator[Finding]
 
 def files_on_controller(inventory: Inventory, around: Surroundings) -> Iterator[Finding]:
     """Files that variables name must exist on the controller."""
-    given = _mapping(inventory, "kubeops_external_etcd")
+    given = inventory.mapping("kubeops_external_etcd")
     etcd = {} if given.get("on_nodes") else given
     named: list[tuple[str, tuple[str, ...], Any]] = [
         *(
@@ -384,7 +384,7 @@ def files_on_controller(inventory: Inventory, around: Surroundings) -> Iterator[
 
 def external_etcd(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """An externally managed etcd needs endpoints and, with TLS, all three files."""
-    given = _mapping(inventory, "kubeops_external_etcd")
+    given = inventory.mapping("kubeops_external_etcd")
     if not given:
         return
     endpoints = given.get("endpoints")
@@ -446,11 +446,6 @@ def ignored_preflight(inventory: Inventory, __: Surroundings) -> Iterator[Findin
                 variable="kubeops_ignore_preflight",
                 value=shown(given),
             )
-
-
-def _mapping(inventory: Inventory, name: str) -> Mapping[Any, Any]:
-    value = inventory.value(name)
-    return value if isinstance(value, Mapping) else {}
 
 
 RULES = (
