@@ -45,7 +45,7 @@ def observe(
     kubeconfigs: additional ones on a control plane that are rotated with kubeadm's.
     """
     found = renew.observe(runner, kubeconfigs).found if control_plane() else []
-    odd = {each.entry.path: why for each in found if is_owned(each) and (why := _odd(each))}
+    odd = {each.entry.path: why for each in found if each.is_owned and (why := _odd(each))}
     kept = [each for each in found if each.certificate and each.entry.path not in odd]
     here = [place for place in places() if place.name in names]
     authorities = {place.name: authority(place, incoming.get(place.name, "")) for place in here}
@@ -54,7 +54,7 @@ def observe(
     kubelets = kubelet_ca()
     return model.Node(
         authorities=authorities,
-        trust=_trust([each.entry.path for each in kept if is_owned(each)]),
+        trust=_trust([each.entry.path for each in kept if each.is_owned]),
         leaves=leaves,
         passed_over=odd,
         manager=files.read_text(plan.CONTROLLER_MANAGER_MANIFEST) or "",
@@ -98,11 +98,6 @@ def began(runner: Runner) -> dict[str, float]:
         newest = containers.newest()
         found.update({name: one.began for name, one in newest.items() if one.running and name in plan.READ_ONCE})
     return found
-
-
-def is_owned(found: Found) -> bool:
-    """Whether this is an additional kubeconfig, and not one of kubeadm's."""
-    return found.entry.name == found.entry.path
 
 
 def _odd(found: Found) -> str:

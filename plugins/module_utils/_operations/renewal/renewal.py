@@ -68,6 +68,11 @@ class Found:
     ca_key_path: str = ""
     links: tuple[str, ...] = ()
 
+    @property
+    def is_owned(self) -> bool:
+        """Whether this is an additional kubeconfig, and not one of kubeadm's."""
+        return self.entry.name == self.entry.path
+
 
 @dataclass(frozen=True)
 class RenewalRequest:
@@ -161,12 +166,8 @@ def passed_over(found: Sequence[Found]) -> tuple[str, ...]:
         "JSON, refers to a certificate file, or uses other credentials. Fix: rewrite it in kubeadm's format, or "
         "remove it from renew_certificates_kubeconfigs."
         for each in found
-        if _is_owned(each) and each.certificate == b"" and not each.defect
+        if each.is_owned and each.certificate == b"" and not each.defect
     )
-
-
-def _is_owned(found: Found) -> bool:
-    return found.entry.name == found.entry.path
 
 
 def _end_of_ca(found: Found) -> datetime:
