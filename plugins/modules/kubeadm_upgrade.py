@@ -105,6 +105,7 @@ from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan, Step, refuse
 from ..module_utils._core.runner import Runner
+from ..module_utils._host import static_pods
 from ..module_utils._kube import api
 from ..module_utils._kubeadm import (
     command,
@@ -194,7 +195,7 @@ def _upgrade(runner: Runner, settings: upgrade.Settings, step: Step, name: str, 
 
 def _why_no_rollback(*, addons_moved: bool) -> str:
     """Empty if a rollback helps. kubeadm itself rolls back only while it waits for static pods."""
-    if not upgrade_act.static_pods():
+    if not static_pods.active():
         return "the kubelet was not changed"
     if addons_moved:
         return "it was not rolled back: kubeadm has upgraded kube-proxy, which must not be newer than an API server"

@@ -78,6 +78,7 @@ from ..module_utils._core.errors import VERBOSE, KubeopsError
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan, Step, refuse
 from ..module_utils._core.runner import Runner
+from ..module_utils._host import static_pods
 from ..module_utils._host.runtime import cri
 from ..module_utils._kubeadm import component, containers, failure, journal, kubelet, upgrade_act
 from ..module_utils._kubeadm.local_health import KUBELET
@@ -143,16 +144,16 @@ def running(module: AnsibleModule, runner: Runner, target: str) -> dict[str, Any
     refuse(planned.refusals)
     if module.check_mode:
         return planned.as_result()
-    before = _static_pods(runner) if planned.changed and kubelet.replaces_static_pods(seen.running, target) else {}
+    before = _static_pods() if planned.changed and kubelet.replaces_static_pods(seen.running, target) else {}
     if planned.changed:
         _restart(runner)
     _verify(runner, target, module.params["timeout"], before)
     return planned.as_result()
 
 
-def _static_pods(runner: Runner) -> dict[str, cri.Container]:
+def _static_pods() -> dict[str, cri.Container]:
     """Containers of kubeadm's static pods; none on a worker."""
-    own = upgrade_act.static_pods()
+    own = static_pods.active()
     return {name: one for name, one in containers.newest().items() if name in own} if own else {}
 
 

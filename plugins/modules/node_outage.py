@@ -64,7 +64,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core import clock
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import guard, probe, upgrade_act
+from ..module_utils._host import static_pods
+from ..module_utils._kubeadm import guard, probe
 from ..module_utils._operations.drill import outage
 
 OPTIONS: dict[str, Any] = {
@@ -86,7 +87,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
         return {"changed": there, "at": at.isoformat()}
     name = probe.own_node_name()
     outage.require_left(list(options["nodes"]), [one for one, ready in options["nodes"].items() if ready], name)
-    if upgrade_act.static_pods():
+    if static_pods.active():
         guard.require_spare(guard.WHOLE_NODE)
     if module.check_mode:
         return {"changed": True}

@@ -15,6 +15,7 @@ from pathlib import Path
 from .._core import clock, files, paths
 from .._core.errors import KubeopsError
 from .._core.processes import running
+from .._kube import static_pod
 from .runtime import cri
 
 STOPPED = f"{paths.KUBEOPS}/stopped"
@@ -33,9 +34,20 @@ def stopped_manifest(name: str) -> Path:
     return Path(STOPPED, f"{name}.yaml")
 
 
+def active_text(name: str) -> str:
+    """The manifest that the kubelet reads; empty if there is none."""
+    return files.read_text(str(manifest(name))) or ""
+
+
+def active() -> dict[str, static_pod.StaticPod]:
+    """kubeadm's static pods of this node by name; none on a worker."""
+    texts = {name: files.read_text(str(manifest(name))) for name in ("etcd", *static_pod.KUBERNETES)}
+    return {name: static_pod.parse(text) for name, text in texts.items() if text is not None}
+
+
 def manifest_text(name: str) -> str:
     """The active or moved-aside manifest; empty if there is none."""
-    return files.read_text(str(manifest(name))) or files.read_text(str(stopped_manifest(name))) or ""
+    return active_text(name) or files.read_text(str(stopped_manifest(name))) or ""
 
 
 def set_aside(names: Sequence[str]) -> list[str]:

@@ -18,6 +18,7 @@ from .._core import clock, files, paths
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
 from .._etcd import initial_flags, quorum
+from .._host import static_pods
 from .._host.runtime import cri
 from .._kube import static_pod, upgrade_trial
 from .._kube.api import ApiClient, admin, object_path
@@ -60,7 +61,7 @@ INITIAL_FLAGS_PATCH = "etcd~birth+strategic.yaml"
 def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: str) -> upgrade.Observed:
     """Inspect this node and, on a control plane, the cluster."""
     kubeadm = runner.run(["kubeadm", "version", "--output", "short"], timeout=30).stdout.strip()
-    components = {name: _committed_version(name) for name in static_pods()}
+    components = {name: _committed_version(name) for name in static_pods.active()}
     flags = files.read_text(paths.KUBELET_FLAGS) or ""
     unknown = tuple(kubelet_flags.unknown(flags, KubeVersion.parse(target).line))
     seen: dict[str, Any] = {"kubeadm": kubeadm, "components": components, "unknown_flags": unknown}
@@ -89,7 +90,7 @@ def observe(runner: Runner, target: str, settings: upgrade.Settings, node_name: 
 
 
 def _committed_version(name: str) -> str:
-    return upgrade_trial.committed(files.read_text(f"{paths.MANIFESTS}/{name}.yaml") or "")
+    return upgrade_trial.committed(static_pods.active_text(name))
 
 
 def _images(runner: Runner, target: str) -> str:
@@ -101,15 +102,9 @@ def _image_version(listed: str, image: str, configuration: str, part: str) -> st
     return "" if output.pinned(configuration, part) else output.image_tag(listed, image)
 
 
-def static_pods() -> dict[str, static_pod.StaticPod]:
-    """kubeadm's static pods of this node by name; none on a worker."""
-    texts = {name: files.read_text(f"{paths.MANIFESTS}/{name}.yaml") for name in generate.MANIFESTS}
-    return {name: static_pod.parse(text) for name, text in texts.items() if text is not None}
-
-
 def prepare() -> str:
     """Before a control plane restarts: ask the guard, and transfer etcd leadership. Returns the new leader's name."""
-    if not static_pods():
+    if not static_pods.active():
         return ""
     guard.require_spare(guard.WHOLE_NODE)
     return component.transfer_leadership()
@@ -122,7 +117,7 @@ def act(runner: Runner, target: str, action: str, settings: upgrade.Settings) ->
             await_leaders(api, LEADER_SECONDS)
     with command.config_file(config.dump([upgrade.document(target, settings, addons=not _others_in_trial())])) as path:
         argv = ["upgrade", action, "--config", path, *(["--yes"] if action == upgrade.APPLY else [])]
-        with mirror_pods.synced_promptly(static_pods()):
+        with mirror_pods.synced_promptly(static_pods.active()):
             return command.run(runner, argv, TIMEOUT_SECONDS)
 
 
@@ -146,7 +141,7 @@ def _others_in_trial() -> bool:
 
     See UnupgradedControlPlaneInstances in cmd/kubeadm/app/phases/upgrade/postupgrade.go.
     """
-    if not static_pods():
+    if not static_pods.active():
         return False
     with admin() as api:
         pods = _control_plane_pods(api)
@@ -196,7 +191,9 @@ def keeping_initial_flags(
 
 
 def _initial_flags_patch(runner: Runner, target: str, settings: upgrade.Settings, before: str) -> str:
-    manifests = generate.from_cluster(runner, "kubeadm", target, static_pods()["kube-apiserver"], settings.patches)
+    manifests = generate.from_cluster(
+        runner, "kubeadm", target, static_pods.active()["kube-apiserver"], settings.patches
+    )
     return drift.initial_flags_patch(manifests["etcd"], before)
 
 
@@ -214,7 +211,7 @@ def keep_initial_flags(runner: Runner, before: str) -> None:
 
 def verify(target: str, seconds: float = VERIFY_SECONDS) -> None:
     """Wait until this node's control plane runs the target and is ready; raises KubeopsError where it does not."""
-    problems = remaining_problems(target, seconds) if static_pods() else []
+    problems = remaining_problems(target, seconds) if static_pods.active() else []
     if problems:
         raise KubeopsError(
             f"the control plane of this node does not run {target} after {seconds:g} s",
@@ -234,7 +231,7 @@ def wrong(target: str) -> list[str]:
     Containers and components are queried directly. A kubelet of a new minor version deletes the mirror pods, and may
     take a minute and a half to recreate them while everything is running.
     """
-    pods = static_pods()
+    pods = static_pods.active()
     found = [_wrong_manifest(name, pods.get(name), target) for name in static_pod.KUBERNETES]
     try:
         found += [_wrong_container(name, pod) or _unhealthy(name) for name, pod in pods.items()]

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from .._core import files, paths
 from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step, named_diff
 from .._core.runner import Runner
+from .._host import static_pods
 from .._kube import static_pod, upgrade_trial
 from .._kube.api import admin, object_path
 from .._version.model import component_version
@@ -24,7 +24,7 @@ KUBEADM_CONFIG = object_path("configmaps", "kubeadm-config", "kube-system")
 
 def observe() -> dict[str, Any]:
     """The versions in this node's manifests and in the cluster's ClusterConfiguration."""
-    texts = {name: _manifest(name) for name in static_pod.KUBERNETES}
+    texts = {name: static_pods.active_text(name) for name in static_pod.KUBERNETES}
     ready = bool(texts[API_SERVER]) and local_health.healthy(API_SERVER)
     return {
         "components": {name: upgrade_trial.versions(text) for name, text in texts.items() if text},
@@ -82,12 +82,12 @@ def act(runner: Runner, planned: Plan, *, roll_back: bool) -> None:
 def _plan(names: Iterable[str], change: Callable[[str, str], str]) -> Plan:
     steps, diffs = [], []
     for name in names:
-        old = _manifest(name)
+        path, old = str(static_pods.manifest(name)), static_pods.active_text(name)
         new = change(name, old) if old else old
         if new != old:
             reason = f"{name} {static_pod.parse(old).version} -> {static_pod.parse(new).version}"
-            steps.append(Step(MANIFEST, _path(name), reason, {"name": name, "text": new}))
-            diffs.append(named_diff(_path(name), old, new))
+            steps.append(Step(MANIFEST, path, reason, {"name": name, "text": new}))
+            diffs.append(named_diff(path, old, new))
     return Plan(steps=tuple(steps), diffs=tuple(diffs))
 
 
@@ -97,11 +97,3 @@ def _configured() -> str:
             return cluster_configuration.version(stored_configuration.read(api))
     except KubeopsError:
         return ""  # a rollback must work without the API
-
-
-def _path(name: str) -> str:
-    return f"{paths.MANIFESTS}/{name}.yaml"
-
-
-def _manifest(name: str) -> str:
-    return files.read_text(_path(name)) or ""

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from .._core import files, paths
 from .._core.errors import KubeopsError
+from .._host import static_pods
 from .._kube import static_pod
 from .._kube.api import admin, object_path
 from . import generate, upgrade_act
@@ -83,7 +84,7 @@ def restore_kubelet_files(before: Mapping[str, str | None]) -> None:
 
 def socket_annotation(node: str) -> str:
     """The runtime's socket as kubeadm up to 1.33 records it; empty if there is none, and on a worker."""
-    if not upgrade_act.static_pods():
+    if not static_pods.active():
         return ""
     with admin() as api:
         metadata = (api.get(object_path("nodes", node)) or {}).get("metadata", {})

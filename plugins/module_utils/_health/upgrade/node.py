@@ -18,7 +18,7 @@ from ..._core import clock, files, paths, selinux
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._etcd import initial_flags
-from ..._host import duplicate_manifests
+from ..._host import duplicate_manifests, static_pods
 from ..._kube import kubeconfig, static_pod, upgrade_trial
 from ..._kubeadm import generate, kubelet_drain, kubelet_settings, state
 from ..._kubeadm.installation import environment_files
@@ -67,7 +67,7 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
     """
     seen = probe_node(runner, SECTIONS)
     kubernetes = seen.get("kubernetes") or {}
-    pods = _static_pods()
+    pods = static_pods.active()
     kubelet = files.read_text(paths.KUBELET_CONFIG) or ""
     options = _kubelet_options(runner)
     wanted, kubelet_note = _kubelet_config(runner, patches, kubelet if kubernetes.get("kubelet_healthy") else "")
@@ -84,7 +84,7 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
         "etcd_data_mib": _size_mib(pods["etcd"].argument("data-dir", paths.ETCD_DATA)) if "etcd" in pods else 0,
         **_certificates(),
         **_drift(runner, {name: static_pod.parse(_committed(name)) for name in pods}, patches),
-        "manifests": {name: upgrade_trial.versions(_manifest(name)) for name in pods},
+        "manifests": {name: upgrade_trial.versions(static_pods.active_text(name)) for name in pods},
         "selinux": selinux.enforcing() is not None,
         "subordinate_ids": _subordinate_ids(runner),
         "kubelet_drift": kubelet_diff(kubelet, wanted),
@@ -97,7 +97,7 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
 
 def running(runner: Runner, seen: Mapping[str, Any]) -> dict[str, Any]:
     """Return the versions, flags and feature gates in use. seen: the facts binaries, runtime and cgroup."""
-    return _running(seen, _static_pods(), kubelet_settings.config(), _kubelet_options(runner))
+    return _running(seen, static_pods.active(), kubelet_settings.config(), _kubelet_options(runner))
 
 
 def _running(
@@ -118,18 +118,9 @@ def _running(
     }
 
 
-def _static_pods() -> dict[str, static_pod.StaticPod]:
-    texts = {name: files.read_text(f"{paths.MANIFESTS}/{name}.yaml") for name in generate.MANIFESTS}
-    return {name: static_pod.parse(text) for name, text in texts.items() if text is not None}
-
-
-def _manifest(name: str) -> str:
-    return files.read_text(f"{paths.MANIFESTS}/{name}.yaml") or ""
-
-
 def _committed(name: str) -> str:
     """The manifest without the changes of a trial, which are not drift."""
-    return upgrade_trial.rolled_back(_manifest(name))
+    return upgrade_trial.rolled_back(static_pods.active_text(name))
 
 
 def _kubelet_options(runner: Runner) -> str:
@@ -215,7 +206,7 @@ def etcd_left_behind(
     runner: Runner, known: Collection[str], generate_by: Callable[[str, str], Mapping[str, str]]
 ) -> bool:
     """Whether an older kubeadm, kept by an upgrade that skipped etcd, generated the etcd manifest."""
-    live = {ETCD: files.read_text(f"{paths.MANIFESTS}/{ETCD}.yaml") or ""}
+    live = {ETCD: static_pods.active_text(ETCD)}
     for version in sorted(path.name for path in Path(paths.RELEASES).glob("v*") if path.name not in known):
         program = _kept(runner, version)
         with contextlib.suppress(KubeopsError):  # a kubeadm too old for the configuration generates nothing

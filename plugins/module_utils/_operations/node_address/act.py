@@ -14,6 +14,7 @@ from ..._core import clock, files, paths
 from ..._core.errors import KubeopsError
 from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
+from ..._host import static_pods
 from ..._host.runtime import cri
 from ..._kube import api_object, kubeconfig
 from ..._kubeadm import component, guard, kubelet_server, local_health, own_etcd, probe
@@ -51,7 +52,7 @@ class Node:
         """Update the member's peer URL; it keeps its ID and data."""
 
         def moved() -> bool:
-            found = member(_manifest(plan.ETCD), self.others)
+            found = member(static_pods.active_text(plan.ETCD), self.others)
             if found is None:
                 return False
             gateway, own = found
@@ -69,7 +70,7 @@ class Node:
     def manifest(self, step: Step) -> None:
         """For etcd, do not wait for the API server, which may still be down because of the old address."""
         name, old = step.data["name"], step.data["old"]
-        text = plan.moved(_manifest(name), old, self.address)
+        text = plan.moved(static_pods.active_text(name), old, self.address)
         pod = component.StaticPod(self.runner, name, alone=name == plan.ETCD)
         if step.data["away"]:
             # The kubelet uses this node's API server, at an address that is gone.
@@ -147,7 +148,3 @@ def carry_out(node: Node, planned: Plan) -> None:
     """All steps, in their order."""
     for step in planned.steps:
         ACTIONS[step.action](node, step)
-
-
-def _manifest(name: str) -> str:
-    return files.read_text(f"{paths.MANIFESTS}/{name}.yaml") or ""

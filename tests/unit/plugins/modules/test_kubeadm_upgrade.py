@@ -45,7 +45,7 @@ def test_the_way_back(
     monkeypatch.setattr(rollback, "restore_socket_annotation", lambda *_: annotated)
     for name, answer in {"etcd_with_initial_flags": "", "act": [], "keep_initial_flags": None, "verify": None}.items():
         monkeypatch.setattr(act, name, fail if name == fails_in else lambda *_, answer=answer: answer)
-    monkeypatch.setattr(act, "static_pods", lambda: {"kube-apiserver": "v1.35.6"} if static_pods else {})
+    monkeypatch.setattr(act.static_pods, "active", lambda: {"kube-apiserver": "v1.35.6"} if static_pods else {})
     monkeypatch.setattr(act, "kube_proxy_is", lambda version: moved and version == "v1.36.3")
     monkeypatch.setattr(rollback, "restore_manifests", lambda *_: "it was rolled back to v1.35.6 and is ready")
     restored: dict[str, str | None] = {}

@@ -59,7 +59,7 @@ def test_kubeadm_is_told_the_initial_flags_of_etcd(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, born: str, etcd_upgrade: bool, given: bool
 ) -> None:
     monkeypatch.setattr(upgrade_act.paths, "RUN", str(tmp_path))
-    monkeypatch.setattr(upgrade_act, "static_pods", lambda: {"kube-apiserver": StaticPod()})
+    monkeypatch.setattr(upgrade_act.static_pods, "active", lambda: {"kube-apiserver": StaticPod()})
     monkeypatch.setattr(upgrade_act.generate, "from_cluster", lambda *_arguments: {"etcd": SECOND})
     own = tmp_path / "own"
     own.mkdir()

@@ -74,7 +74,7 @@ def test_a_trial_is_refused(manifest: str, target: str, reason: str) -> None:
 @pytest.fixture
 def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A control plane in a trial of 1.34.3, with etcd 3.6.8."""
-    monkeypatch.setattr(upgrade_manifests.paths, "MANIFESTS", str(tmp_path))
+    monkeypatch.setattr(paths, "MANIFESTS", str(tmp_path))
     for name, text in MANIFESTS.items():
         (tmp_path / f"{name}.yaml").write_text(upgrade_trial.started(text, name, "v1.34.3"))
     (tmp_path / "etcd.yaml").write_text(ETCD)

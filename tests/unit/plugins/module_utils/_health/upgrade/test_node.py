@@ -48,7 +48,7 @@ def test_gates_of_a_kubelet_are_those_it_will_have(
     monkeypatch.setattr(node.paths, "RUN", str(tmp_path / "run"))
     monkeypatch.setattr(node, "probe_node", lambda *_given: {"kubernetes": {"kubelet_healthy": healthy}})
     monkeypatch.setattr(node, "_kubelet_options", lambda _runner: f"--config-dir={drop_in.parent}")
-    monkeypatch.setattr(node, "_static_pods", dict)
+    monkeypatch.setattr(node.static_pods, "active", dict)
     monkeypatch.setattr(node, "_certificates", dict)
     monkeypatch.setattr(node.generate, "worker", worker)
     runner: Any = None
