@@ -221,6 +221,21 @@ def kubelet_health_url(kubelet_config: str) -> str:
     return f"http://{bracket(address)}:{values.get('Port', '10248')}/healthz"
 
 
+def with_one_context(
+    cluster_name: str, cluster: Mapping[str, Any], user: str, credentials: Mapping[str, Any], namespace: str = ""
+) -> dict[str, Any]:
+    """Return a new kubeconfig. Its context has the user's name."""
+    context = {"cluster": cluster_name, "user": user, **({"namespace": namespace} if namespace else {})}
+    return {
+        "apiVersion": "v1",
+        "kind": "Config",
+        "clusters": [{"name": cluster_name, "cluster": dict(cluster)}],
+        "users": [{"name": user, "user": dict(credentials)}],
+        "contexts": [{"name": user, "context": context}],
+        "current-context": user,
+    }
+
+
 def _document(text: str, resolve: simple_yaml.Resolver = simple_yaml.as_string) -> dict[str, Any]:
     """Empty if the text is not a YAML mapping; parse() reports why."""
     with suppress(simple_yaml.NotRead):

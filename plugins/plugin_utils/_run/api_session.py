@@ -15,6 +15,7 @@ from urllib.parse import urlsplit
 
 from ...module_utils._core.errors import KubeopsError
 from ...module_utils._kube import api
+from ...module_utils._kube.kubeconfig import with_one_context
 from ...module_utils._pki import issue
 from ...module_utils._pki.access.helm_user import HELM_USER
 from . import relay
@@ -52,14 +53,8 @@ class Session:
     def kubeconfig(self) -> Path:
         """Write a kubeconfig for this session, and return its path."""
         cluster = {"server": self.url, "tls-server-name": SERVER_NAME, "certificate-authority": CA}
-        document = {
-            "apiVersion": "v1",
-            "kind": "Config",
-            "current-context": "kubeops",
-            "contexts": [{"name": "kubeops", "context": {"cluster": "kubeops", "user": "kubeops"}}],
-            "clusters": [{"name": "kubeops", "cluster": cluster}],
-            "users": [{"name": "kubeops", "user": {"client-certificate": IDENTITY, "client-key": IDENTITY}}],
-        }
+        credentials = {"client-certificate": IDENTITY, "client-key": IDENTITY}
+        document = with_one_context("kubeops", cluster, "kubeops", credentials)
         return write_private(self.directory / "kubeconfig", json.dumps(document))
 
 

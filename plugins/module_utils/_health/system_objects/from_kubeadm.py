@@ -61,13 +61,5 @@ def _init_document(url: str) -> config.Document:
 
 def _kubeconfig() -> str:
     authority = base64.b64encode(files.read_bytes(paths.CA_CERT) or b"").decode("ascii")
-    return json.dumps(
-        {
-            "apiVersion": "v1",
-            "kind": "Config",
-            "current-context": "none",
-            "contexts": [{"name": "none", "context": {"cluster": "none", "user": "none"}}],
-            "users": [{"name": "none", "user": {}}],
-            "clusters": [{"name": "none", "cluster": {"server": NO_SERVER, "certificate-authority-data": authority}}],
-        }
-    )
+    cluster = {"server": NO_SERVER, "certificate-authority-data": authority}
+    return json.dumps(kubeconfig.with_one_context("none", cluster, "none", {}))

@@ -14,6 +14,7 @@ from typing import Any
 from ..._core import duration
 from ..._core.errors import Refusal
 from ..._kube import kubeconfig
+from ..._kube.kubeconfig import with_one_context
 from .. import load
 from ..model import Unreadable
 
@@ -86,19 +87,9 @@ def lifetime(text: str) -> timedelta:
 
 def document(cluster: Cluster, user: str, credentials: Mapping[str, Any], namespace: str) -> dict[str, Any]:
     """Return a kubeconfig with one user. https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/"""
-    name = _name(user, cluster)
-    context = {"cluster": cluster.name, "user": name, **({"namespace": namespace} if namespace else {})}
     authority = base64.b64encode(cluster.ca.encode()).decode("ascii")
-    return {
-        "apiVersion": "v1",
-        "kind": "Config",
-        "clusters": [
-            {"name": cluster.name, "cluster": {"server": cluster.server, "certificate-authority-data": authority}}
-        ],
-        "users": [{"name": name, "user": dict(credentials)}],
-        "contexts": [{"name": name, "context": context}],
-        "current-context": name,
-    }
+    access = {"server": cluster.server, "certificate-authority-data": authority}
+    return with_one_context(cluster.name, access, _name(user, cluster), credentials, namespace)
 
 
 def _name(user: str, cluster: Cluster) -> str:
