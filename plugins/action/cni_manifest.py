@@ -38,11 +38,8 @@ class ActionModule(ActionBase):
             manifest = fitted(options)
         except KubeopsError as error:
             raise AnsibleActionFail(str(error)) from error
-        result.update(self._apply(manifest, options["force_conflicts"], task_vars or {}))
+        src = actions.upload_text(self, manifest, "manifest.json")
+        arguments = {"src": src, "force_conflicts": options["force_conflicts"]}
+        result.update(self._execute_module("kubeops.cluster.kube_apply", arguments, task_vars=task_vars or {}))
         self.cleanup(force=True)
         return result
-
-    def _apply(self, manifest: str, force: bool, task_vars: dict[str, Any]) -> dict[str, Any]:
-        arguments = {"src": actions.upload_text(self, manifest, "manifest.json"), "force_conflicts": force}
-        applied: dict[str, Any] = self._execute_module("kubeops.cluster.kube_apply", arguments, task_vars=task_vars)
-        return applied

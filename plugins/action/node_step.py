@@ -48,11 +48,9 @@ class ActionModule(ActionBase):
             step = STEPS[given["name"]] if given["name"] else step_of(given["function"])
             step = step.given(inputs.of_task(here, given["inputs"], given["per_host"]))
             options = step.options(here) if fits(step, here) else None
-        except KubeopsError as error:
-            return several_lines.shown({**result, "failed": True, **failure(error)})
-        if options is None:
-            return {**result, "changed": False, "skipped": True, "skip_reason": "The step does not apply to this host"}
-        try:
+            if options is None:
+                reason = "The step does not apply to this host"
+                return {**result, "changed": False, "skipped": True, "skip_reason": reason}
             answer = self._carry_out(step, here, {**options, **given["options"]}, task_vars or {})
         except KubeopsError as error:
             return several_lines.shown({**result, "failed": True, **failure(error)})
