@@ -43,10 +43,11 @@ def awaits_network(expected: Expected, observed: Observed) -> bool:
     # Without a cloud controller manager, CoreDNS cannot be scheduled either.
     if observed.nodes and all(seen.uninitialized for seen in observed.nodes.values()):
         return True
-    return not expected.pod_network and any(_lacks_network(seen) for seen in observed.nodes.values())
+    return not expected.pod_network and any(lacks_network(seen) for seen in observed.nodes.values())
 
 
-def _lacks_network(seen: SeenNode) -> bool:
+def lacks_network(seen: SeenNode) -> bool:
+    """Whether the node is not Ready because it has no pod network."""
     return not seen.ready.ready and seen.ready.reason.startswith(NO_NETWORK)
 
 
@@ -89,7 +90,7 @@ def _node(node: Node, seen: SeenNode | None, expected: Expected) -> Iterator[Fin
         fix = f"run add_nodes -e node={node.name}, or remove it from the inventory"
         yield finding(MISSING, node, "the host is in the inventory, but has not joined the cluster", fix)
         return
-    if _lacks_network(seen) and not expected.pod_network and not seen.tainted:
+    if lacks_network(seen) and not expected.pod_network and not seen.tainted:
         message = "the node is not Ready: it has no pod network yet, and kubeops_cni is none"
         yield Finding("node_not_ready", WARNING, message, "install a CNI plugin", (node.name,))
     elif not seen.ready.ready:

@@ -87,7 +87,7 @@ def _node(name: str, item: Object | None, version: str, needs_network: bool) -> 
         return Check(name, NODE, f"the kubelet reports version {node.version}, expected {version}", fix)
     if node.ready.ready:
         return Check(name, NODE, f"Ready, kubelet {node.version}")
-    if _lacks_network(node):
+    if judge.lacks_network(node):
         fix = f"get the pod {FLANNEL} running first" if needs_network else ""
     return Check(name, NODE, f"the Node is not Ready: {node.ready.reason}", fix)
 
@@ -132,12 +132,8 @@ def _time(text: str) -> datetime:
     return datetime.fromisoformat(text.replace("Z", "+00:00"))
 
 
-def _lacks_network(node: model.SeenNode) -> bool:
-    return not node.ready.ready and node.ready.reason.startswith(judge.NO_NETWORK)
-
-
 def unfinished(nodes: Mapping[str, model.SeenNode], now: datetime) -> list[str]:
     """Windows nodes that an interrupted run may have left: never verified, and either new or without a pod network."""
     recent = model.unfinished({name: replace(node, testable=True) for name, node in nodes.items()}, now)
     never = [name for name, node in nodes.items() if not node.testable and not node.verified_network]
-    return [name for name in never if name in recent or _lacks_network(nodes[name])]
+    return [name for name in never if name in recent or judge.lacks_network(nodes[name])]
