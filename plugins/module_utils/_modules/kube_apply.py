@@ -59,6 +59,14 @@ def apply(kubectl: Kubectl, items: list[Object]) -> None:
         )
 
 
+def ensure(kubectl: Kubectl, items: list[Object], check_mode: bool) -> Plan:
+    """Apply the objects if any of them differs."""
+    decided = observed_plan(kubectl, items)
+    if decided.changed and not check_mode:
+        apply(kubectl, items)
+    return decided
+
+
 def remove(kubectl: Kubectl, items: list[Object], check_mode: bool) -> Plan:
     """Delete those that exist."""
     decided = plan.make_removal(items, kubectl.live(items))
@@ -79,7 +87,4 @@ def run(module: Call) -> dict[str, Any]:
         return {**remove(kubectl, items, module.check_mode).as_result(), "objects": len(items)}
     if module.check_mode and not Path(kubectl.kubeconfig).exists():
         return {**plan.make(items, {}, {}).as_result(), "objects": len(items)}
-    decided = observed_plan(kubectl, items)
-    if decided.changed and not module.check_mode:
-        apply(kubectl, items)
-    return {**decided.as_result(), "objects": len(items)}
+    return {**ensure(kubectl, items, module.check_mode).as_result(), "objects": len(items)}

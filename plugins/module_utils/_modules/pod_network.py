@@ -11,7 +11,6 @@ from typing import Any
 
 from .._core import paths
 from .._core.module_call import Call
-from .._core.plan import Plan
 from .._core.runner import Runner
 from .._kube import daemon_set
 from .._kube.api import admin, object_path, ready_url
@@ -50,7 +49,7 @@ def run(module: Call) -> dict[str, Any]:
     kubectl = Kubectl(Runner(module), paths.ADMIN_CONF, force_conflicts=params["force_conflicts"], server=ready_url())
     agent = _agent(items, params["plugin"])
     if agent is None:
-        return _apply(kubectl, items, module.check_mode).as_result()
+        return kube_apply.ensure(kubectl, items, module.check_mode).as_result()
     with admin() as api:
         agents, removed = DaemonSet(api, key(agent).namespace, key(agent).name), list[Object]()
         if params["plugin"] == "calico":
@@ -69,13 +68,6 @@ def run(module: Call) -> dict[str, Any]:
 def _agent(items: list[Object], plugin: str) -> Object | None:
     daemon_sets = (item for item in items if key(item).kind == "DaemonSet")
     return next((item for item in daemon_sets if key(item).name == AGENTS.get(plugin)), None)
-
-
-def _apply(kubectl: Kubectl, items: list[Object], check_mode: bool) -> Plan:
-    decided = kube_apply.observed_plan(kubectl, items)
-    if decided.changed and not check_mode:
-        kube_apply.apply(kubectl, items)
-    return decided
 
 
 def _calico(items: list[Object], wanted: calico_settings.Settings, live: calico_settings.Live | None) -> list[Object]:
