@@ -298,14 +298,14 @@ def _has_kubelet(kubernetes: str, groups: Collection[str]) -> bool:
     return bool({CONTROL_PLANE, WORKERS}.intersection(groups)) or any(os.path.lexists(path) for path in known)
 
 
-def own_kubelet(node_addresses: Collection[str] = ()) -> Kubelet:
+def own_kubelet() -> Kubelet:
     """This node's kubelet settings: flags override drop-ins, which override the configuration file."""
     flags = _kubelet_flags()
     files = [read(path) for path in _kubelet_configs(flags)]
     unread = {file.path: why for file in files if (why := _why_unread(file))}
     text, *drop_ins = [file.data.decode("utf-8", "replace") for file in files]
     configured = kubelet(text, flags, drop_ins)
-    return replace(configured, node_name=kubelet_name(), node_addresses=tuple(node_addresses), unread=unread)
+    return replace(configured, node_name=kubelet_name(), unread=unread)
 
 
 def _kubelet_configs(flags: str) -> list[str]:

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass
 from typing import Any
 
 from ...module_utils._core.finding import some
@@ -78,7 +78,6 @@ class Plan:
     changes: tuple[Change, ...] = ()
     due: tuple[str, ...] = ()
     whole: bool = False
-    roles: Mapping[str, str] = field(default_factory=dict)
     setup: tuple[str, ...] = ()
 
 
@@ -106,7 +105,7 @@ def decide(
         changes.append(Change(VERIFY, CLUSTER, "verify the cluster", reason, typical.seconds(VERIFY), drift=False))
     whole = bool(changes)
     changes = sorted([*changes, *membership], key=lambda change: typical.place(change.stage))
-    return Plan(tuple(changes), tuple(node.host for node in nodes if node.host in due), whole, setup=setup)
+    return Plan(tuple(changes), tuple(node.host for node in nodes if node.host in due), whole, setup)
 
 
 def refusals(nodes: Sequence[Node]) -> list[str]:

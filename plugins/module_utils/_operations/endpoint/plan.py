@@ -137,7 +137,7 @@ def certificate(wanted: Wanted, served: frozenset[str], *, can_sign: bool) -> Pl
 
 def node(wanted: Wanted, seen: Node) -> Plan:
     """Point a node's kubeconfigs to the endpoint, and restart the components that read them."""
-    strange = {name: server for name, server in seen.servers.items() if _strange(wanted, seen, name, server)}
+    strange = {name: server for name, server in seen.servers.items() if _strange(wanted, seen, server)}
     if strange:
         return Plan(refusals=(_not_named(strange),))
     moved = [name for name, server in seen.servers.items() if _moves(wanted, seen, name, server)]
@@ -186,7 +186,7 @@ def _moves(wanted: Wanted, seen: Node, name: str, server: str) -> bool:
     return wanted.left(server) and not (name in OF_THE_NODE and server == seen.own_url)
 
 
-def _strange(wanted: Wanted, seen: Node, name: str, server: str) -> bool:
+def _strange(wanted: Wanted, seen: Node, server: str) -> bool:
     """Whether the server is not the new endpoint, a listed old one, or this node."""
     return server != seen.own_url and _unknown(wanted, server)
 

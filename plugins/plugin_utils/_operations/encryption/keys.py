@@ -27,7 +27,7 @@ from ....module_utils._core.finding import some
 from ....module_utils._etcd.envelope import IDENTITY
 from ....module_utils._kubeadm.encryption import NAMED
 
-ADD, RECORD, SWITCH, REWRITE, REMOVE = STAGES = ("add", "record", "switch", "rewrite", "remove")
+ADD, RECORD, SWITCH, REWRITE, REMOVE = ("add", "record", "switch", "rewrite", "remove")
 # Stands for a key that is yet to be generated.
 NEW = "a new key"
 UNDATED = datetime.min.replace(tzinfo=timezone.utc)

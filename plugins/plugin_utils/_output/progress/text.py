@@ -11,7 +11,6 @@ from collections.abc import Iterable
 
 # Escape sequences, and control characters except tabs and line breaks.
 _STEERING = re.compile("\x1b\\[[0-?]*[ -/]*[@-~]|\x1b\\][^\x07\x1b]*(?:\x07|\x1b\\\\)?|[\x00-\x08\x0b-\x1f\x7f-\x9f]")
-_NUMBER = re.compile(r"(\d+)")
 _LEFT_OUT = "..."
 
 
