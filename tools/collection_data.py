@@ -34,6 +34,11 @@ def playbooks() -> Mapping[str, Any]:
     return dict(_table("plugin_utils._inventory.playbooks").BY_NAME)
 
 
+def step_of(reference: str) -> Any:
+    """The step with the function that a task names."""
+    return _table("plugin_utils._operations.registry").step_of(reference)
+
+
 def facts() -> tuple[str, ...]:
     """Names with the same prefix that modules set."""
     return tuple(_table("plugin_utils._inventory.schema").FACTS)

@@ -3,11 +3,9 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cache
-from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -85,10 +83,3 @@ def lookups(task: Task) -> Iterator[Lookup]:
                     given = {keyword.key: keyword.value for keyword in call.kwargs}
                     per_host = given.pop("per_host").as_const() if "per_host" in given else {}
                     yield Lookup(variable, call.args[1].as_const(), frozenset(given), per_host)
-
-
-def registry() -> Any:
-    """The collection's functions and steps."""
-    if str(paths.COLLECTIONS) not in sys.path:
-        sys.path.insert(0, str(paths.COLLECTIONS))
-    return import_module("ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.registry")

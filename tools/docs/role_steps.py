@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from tools import role_tasks, roles
+from tools import collection_data, role_tasks, roles
 from tools.docs import markdown
 from tools.role_tasks import COLLECTION, Task
 
@@ -33,7 +33,7 @@ def _where(step: Any) -> str:
 
 def _row(task: Task) -> tuple[str, ...]:
     reference = task.options["function"]
-    step = role_tasks.registry().step_of(reference)
+    step = collection_data.step_of(reference)
     link = f"[{markdown.escape(task.name)}]({'/'.join(task.file.parts[2:])})"
     source = f"[`{reference}`](../../plugins/plugin_utils/_operations/{reference.partition(':')[0]})"
     return link, _module(step.module), _where(step), source
