@@ -190,19 +190,12 @@ def _target(path: Path, follow: bool) -> Path:
 
 def _own(handle: int, replaced: Path, owner: str | int | None, group: str | int | None) -> None:
     before = replaced.stat() if replaced.exists() else None
-    uid, gid = _uid(owner), _gid(group)
+    uid = _number(owner, "user", lambda name: pwd.getpwnam(name).pw_uid)
+    gid = _number(group, "group", lambda name: grp.getgrnam(name).gr_gid)
     if before is not None:
         uid = before.st_uid if uid == -1 else uid
         gid = before.st_gid if gid == -1 else gid
     os.fchown(handle, uid, gid)
-
-
-def _uid(owner: str | int | None) -> int:
-    return _number(owner, "user", lambda name: pwd.getpwnam(name).pw_uid)
-
-
-def _gid(group: str | int | None) -> int:
-    return _number(group, "group", lambda name: grp.getgrnam(name).gr_gid)
 
 
 def _number(given: str | int | None, kind: str, look_up: Callable[[str], int]) -> int:

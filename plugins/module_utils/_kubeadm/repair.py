@@ -16,7 +16,7 @@ from .._core import clock, paths
 from .._core.errors import KubeopsError
 from .._core.plan import Plan, Refused, Step
 from .._core.runner import Runner
-from .._kube.api import ApiClient, admin, object_path
+from .._kube.api import admin, object_path
 from . import command, config, kubelet_unit, probe, state
 
 KUBECONFIG = "kubeconfig"
@@ -101,16 +101,12 @@ def _register(runner: Runner, name: str) -> None:
     """A kubelet registers its Node when it starts, but not again after the Node is deleted."""
     kubelet_unit.restart(runner)
     with admin() as api:
-        if not clock.until(lambda: _knows(api, name), REGISTER_SECONDS):
+        if not clock.until(lambda: api.get(object_path("nodes", name)) is not None, REGISTER_SECONDS):
             raise KubeopsError(
                 f"the kubelet did not register its Node {name} within {REGISTER_SECONDS:g} s",
                 seen="this node's API server has no such Node",
                 fix="check journalctl -u kubelet on this node, then run again",
             )
-
-
-def _knows(api: ApiClient, name: str) -> bool:
-    return api.get(object_path("nodes", name)) is not None
 
 
 def _phase(runner: Runner, *words: str) -> None:

@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 
 from ....module_utils._etcd.retention import is_unproven
 from ..._plan import sources
-from ..._plan.decide import Change
 
 Plain = dict[str, Any]
 CONTROLLER = "controller"
@@ -78,12 +77,8 @@ def _road(found: Gathered, event: TaskResult) -> None:
         "allowed": planned["allowed"],
         "findings": findings,
         "disruption": planned["disruption"],
-        "changes": [change.as_dict() for change in _merged(list(sources.of_upgrade(planned)))],
+        "changes": [change.as_dict() for change in dict.fromkeys(sources.of_upgrade(planned))],
     }
-
-
-def _merged(changes: list[Change]) -> list[Change]:
-    return list(dict.fromkeys(changes))
 
 
 def _reached(found: Gathered, event: TaskResult) -> None:
