@@ -42,6 +42,11 @@ def read_text(path: str) -> str | None:
     return None if data is None else data.decode("utf-8", "replace")
 
 
+def read_named(directory: str, names: Iterable[str], suffix: str = "") -> dict[str, str]:
+    """The texts of a directory's files, by name without the suffix. Missing files are left out."""
+    return {name: text for name in names if (text := read_text(f"{directory}/{name}{suffix}")) is not None}
+
+
 def sha256(path: str) -> str | None:
     """Hex digest of the file, or None if it does not exist."""
     digest = hashlib.sha256()

@@ -111,7 +111,7 @@ def static_pods(runner: Runner, text: str, kubeadm: str = "kubeadm") -> dict[str
         for phase in (["control-plane", "all"], ["etcd", "local"]):
             argv = [kubeadm, "init", "phase", *phase, "--dry-run", "--config", path]
             runner.run(argv, env={"KUBEADM_INIT_DRYRUN_DIR": scratch}, timeout=TIMEOUT_SECONDS)
-        return _texts(scratch, {name: f"{name}.yaml" for name in MANIFESTS})
+        return files.read_named(scratch, MANIFESTS, ".yaml")
 
 
 def worker_flags(runner: Runner, node: config.Node, extra: Mapping[str, Mapping[str, Any]]) -> str:
@@ -153,8 +153,8 @@ def _init(runner: Runner, documents: Sequence[config.Document], skipped: Sequenc
         text = _dry_run(runner, argv, {"KUBEADM_INIT_DRYRUN_DIR": scratch})
         config_maps = shared(output.dry_run_config_maps(text), documents)
         return Generated(
-            manifests=_texts(scratch, {name: f"{name}.yaml" for name in MANIFESTS}),
-            kubelet=_texts(scratch, {name: name for name in KUBELET_FILES}),
+            manifests=files.read_named(scratch, MANIFESTS, ".yaml"),
+            kubelet=files.read_named(scratch, KUBELET_FILES),
             # The Corefile is printed only if it is missing, and is then recreated by addons.py.
             config_maps={name: data for name, data in config_maps.items() if name != "coredns"},
         )
@@ -198,8 +198,3 @@ def _dry_run(runner: Runner, argv: Sequence[str], environment: Mapping[str, str]
             details={"failed_phase": output.failed_phase(result.stderr)},
         )
     return result.stdout
-
-
-def _texts(directory: str, names: Mapping[str, str]) -> dict[str, str]:
-    texts = {key: files.read_text(str(Path(directory, name))) for key, name in names.items()}
-    return {key: text for key, text in texts.items() if text is not None}

@@ -59,10 +59,9 @@ def observe_control_plane(api: ApiClient) -> drift.Live:
 
 
 def _own_files() -> drift.Live:
-    manifests = _read(paths.MANIFESTS, {name: f"{name}.yaml" for name in generate.MANIFESTS})
     return drift.Live(
-        manifests=manifests,
-        kubelet=_read(paths.KUBELET, {name: name for name in generate.KUBELET_FILES}),
+        manifests=files.read_named(paths.MANIFESTS, generate.MANIFESTS, ".yaml"),
+        kubelet=files.read_named(paths.KUBELET, generate.KUBELET_FILES),
     )
 
 
@@ -80,7 +79,7 @@ def found_addresses(live: drift.Live) -> list[str]:
 
 def observe_worker() -> drift.Live:
     """Read what the kubelet of a worker runs with."""
-    return drift.Live(kubelet=_read(paths.KUBELET, {name: name for name in generate.KUBELET_FILES}))
+    return drift.Live(kubelet=files.read_named(paths.KUBELET, generate.KUBELET_FILES))
 
 
 def plan_worker(
@@ -284,8 +283,3 @@ def _wait_until_served(names: Collection[str], url: str) -> None:
 def _config_map(api: ApiClient, name: str) -> dict[str, str]:
     found = api.get(object_path("configmaps", name, NAMESPACE))
     return dict(found.get("data", {})) if found else {}
-
-
-def _read(directory: str, names: dict[str, str]) -> dict[str, str]:
-    texts = {key: files.read_text(f"{directory}/{name}") for key, name in names.items()}
-    return {key: text for key, text in texts.items() if text is not None}

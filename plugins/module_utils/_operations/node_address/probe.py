@@ -36,8 +36,8 @@ MANIFESTS = (plan.ETCD, plan.API_SERVER)
 def observe(runner: Runner, others: Sequence[str]) -> plan.Node:
     """Inspect this node. others: addresses of the other control planes, whose etcd may be queried."""
     node = probe.own_node() or {}
-    manifests = _texts({name: f"{paths.MANIFESTS}/{name}.yaml" for name in MANIFESTS})
-    kubeconfigs = _texts({name: f"{paths.KUBERNETES}/{name}.conf" for name in KUBECONFIGS})
+    manifests = files.read_named(paths.MANIFESTS, MANIFESTS, ".yaml")
+    kubeconfigs = files.read_named(paths.KUBERNETES, KUBECONFIGS, ".conf")
     return plan.Node(
         present=frozenset(addresses(runner)),
         registered=tuple(api_object.internal_ips(node)),
@@ -77,8 +77,3 @@ def _peer_urls(manifests: dict[str, str], others: Sequence[str]) -> Sequence[str
 
 def _names(name: str) -> Sequence[str]:
     return issue.leaf_of(files.read_bytes(certificate(name)) or b"").ip_addresses
-
-
-def _texts(places: dict[str, str]) -> dict[str, str]:
-    texts = {name: files.read_text(path) for name, path in places.items()}
-    return {name: text for name, text in texts.items() if text is not None}
