@@ -14,6 +14,11 @@ def cluster_nodes(hosts: Iterable[str], hostvars: Mapping[str, Mapping[str, Any]
     return [_node(host, hostvars[host]) for host in hosts]
 
 
+def node_names(hosts: Iterable[str], hostvars: Mapping[str, Mapping[str, Any]]) -> list[str]:
+    """The names of these hosts as nodes."""
+    return [node["name"] for node in cluster_nodes(hosts, hostvars)]
+
+
 def _node(host: str, variables: Mapping[str, Any]) -> dict[str, Any]:
     written = variables.get("kubeops_node_ip") or variables.get("ansible_host") or host
     addresses = [address.strip() for address in str(written).split(",")]

@@ -17,7 +17,7 @@ from ....module_utils._network.cni import calico_kubespray
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._operations.take_over.model import BIN_DIR, KEPT
 from ..._inventory import adoption, extra_vars, secret_text
-from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.schema import BY_NAME, CONTROL_PLANE, WORKERS
 from ..._rules.installation import PACKAGES_BIN_DIR
 from ..._run import local_balancers
@@ -90,7 +90,7 @@ def _variants(host: Host) -> Iterator[tuple[Any, str, str]]:
 def _cluster_problems(host: Host, found: Mapping[str, Mapping[str, Any]]) -> Iterator[tuple[Any, str, str]]:
     cluster = found[host.group(CONTROL_PLANE)[0]]["cluster"]
     yield not any(one["kubespray"] for one in found.values()), "Kubespray installed no node", "run create_cluster"
-    unknown = sorted({*cluster["nodes"]} - {node["name"] for node in cluster_nodes(_nodes(host), host.hostvars)})
+    unknown = sorted({*cluster["nodes"]} - set(node_names(_nodes(host), host.hostvars)))
     yield unknown, f"{some(unknown)} would lose the API", "add every node of the cluster to the inventory"
     yield cluster["calico_uses_etcd"], "Calico stores its data in etcd", "migrate it to the Kubernetes datastore first"
     patched = [name for name, one in found.items() if one["patches"] and one["kubelet"]]

@@ -12,7 +12,7 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._core.ip import bracket
 from ....module_utils._health.verify.inbound import KUBELET_PORT
 from ....module_utils._network.cni import vxlan
-from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.node_metadata import node_metadata
 from ..._rules.preflight.rules_cni import other_family_first
 from ..._run.host import WINDOWS, Host, unique
@@ -190,7 +190,7 @@ def dns(host: Host) -> dict[str, Any] | None:
         return None
     if not _routed(host, [*host.group("control_plane"), *host.group("workers")]):
         return None
-    return {"nodes": [node["name"] for node in cluster_nodes(linux(host, in_run(host)), host.hostvars)]}
+    return {"nodes": node_names(linux(host, in_run(host)), host.hostvars)}
 
 
 def dns_after_drains(host: Host) -> dict[str, Any] | None:
@@ -219,7 +219,7 @@ def verification(host: Host) -> dict[str, Any]:
 
 def pod_subnets(host: Host) -> dict[str, Any]:
     """Nodes that the controller manager has to have given their ranges of addresses."""
-    return {"wait_for": [node["name"] for node in cluster_nodes(in_run(host), host.hostvars)]}
+    return {"wait_for": node_names(in_run(host), host.hostvars)}
 
 
 def bridge(host: Host, *, subnets: PerHost = NO_RESULTS) -> dict[str, Any] | None:

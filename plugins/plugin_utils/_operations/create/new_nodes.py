@@ -10,7 +10,7 @@ from typing import Any
 
 from ....module_utils._kube import startup_taint
 from ....module_utils._kubeadm.state import ABSENT, COMPLETE
-from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.cluster_nodes import node_names
 from ..._run.host import Host
 
 OWN_TAINTS = (startup_taint.FLAG, "registerWithTaints", "'taints'")
@@ -49,4 +49,4 @@ def unverified(host: Host, names: Sequence[str], verified_later: bool) -> list[s
     if not are_tainted(host, verified_later) or host.get("ansible_check_mode"):
         return []
     joined = [name for name in names if host.node_of(name).get("kubernetes", {}).get("state", COMPLETE) != COMPLETE]
-    return [node["name"] for node in cluster_nodes(joined, host.hostvars)]
+    return node_names(joined, host.hostvars)

@@ -10,7 +10,7 @@ from typing import Any
 
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._version.version import KubeVersion
-from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.cluster_nodes import node_names
 from ..._inventory.schema import LEFT_ALONE
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.inputs import PerHost, Result
@@ -28,8 +28,8 @@ def awaited(host: Host) -> dict[str, Any]:
     here = host["ansible_play_hosts"]
     back = unique(here, windows if host.get("ansible_limit") is None else [])
     return {
-        "names": _names(host, unique(control_planes, host.group("workers"), windows)),
-        "awaited": _names(host, back),
+        "names": node_names(unique(control_planes, host.group("workers"), windows), host.hostvars),
+        "awaited": node_names(back, host.hostvars),
         "asked": next((name for name in control_planes if name in here), control_planes[0]),
     }
 
@@ -88,10 +88,6 @@ def version_warning(data: str, running: str, *, planned: bool = False) -> list[s
             f"  Restore a newer snapshot, or create the cluster with {old} and restore this one there.",
         ]
     return [found] if planned else [found, f"  After the restore, run: upgrade_cluster -e kubeops_version={new}"]
-
-
-def _names(host: Host, hosts: list[str]) -> list[str]:
-    return [node["name"] for node in cluster_nodes(hosts, host.hostvars)]
 
 
 STEPS: Steps = {

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.schema import LEFT_ALONE
 from ..._plan import decide
 from ..._plan.decide import Change
@@ -32,7 +32,7 @@ def unknown(host: Host, registered: Mapping[str, str]) -> list[str]:
     hosts = unique(*map(host.group, (*NODES, LEFT_ALONE)))
     left = set(registered) - {name.lower() for name in hosts}
     renamed = [name for name in hosts if name.lower() not in registered] if left else []
-    return sorted(left - {node["name"] for node in cluster_nodes(renamed, host.hostvars)})
+    return sorted(left - set(node_names(renamed, host.hostvars)))
 
 
 def chosen(host: Host, *, registered: Result) -> dict[str, list[str]]:

@@ -13,7 +13,7 @@ from ....module_utils._core import paths
 from ....module_utils._etcd import access, sealed
 from ....module_utils._etcd.restore_mark import BUMP
 from ....module_utils._operations.rebuild.probe import MARK
-from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.live_settings import ETCD_FILES
 from ..._rules.preflight.rules_node import KUBELET_PORT
 from ..._run.host import Host, named, unique
@@ -106,6 +106,6 @@ def first_node(host: Host, *, backup: Result, plan: Result) -> dict[str, Any]:
             "revision": backup["revision"],
             "bin_dir": host.get("etcd_restore_bin_dir") or "",
         },
-        "staying": [node["name"] for node in cluster_nodes(joining, host.hostvars)],
+        "staying": node_names(joining, host.hostvars),
         "wait_for_network": not (host.in_inventory("kubeops_cni") or host.in_inventory("cni_plugin")),
     }

@@ -17,7 +17,7 @@ from ....module_utils._etcd import access
 from ....module_utils._host.hardening import profiles
 from ....module_utils._kubeadm import backup_traits, cluster_configuration, encryption
 from ....module_utils._kubeadm.plan import INIT
-from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.live_settings import arguments, canonical
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.inputs import PerHost, Result
@@ -265,7 +265,7 @@ def _changes(
     host: Host, backup: Result, first: str, members: list[str], retired: list[str]
 ) -> Iterator[dict[str, str]]:
     nodes, source = host.group("control_plane"), f"{PurePosixPath(backup['path']).name}, SHA-256 {backup['sha256']}"
-    gone = sorted({*backup["nodes"]} - {node["name"] for node in cluster_nodes(nodes, host.hostvars)})
+    gone = sorted({*backup["nodes"]} - set(node_names(nodes, host.hostvars)))
     rows = [("etcd_restore", name, f"restore {source}", "the old data is lost") for name in members]
     rows += [("control_plane", "cluster", "trust retired keys again", reason) for reason in retired]
     if first:

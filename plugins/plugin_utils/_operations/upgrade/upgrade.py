@@ -12,7 +12,7 @@ from typing import Any
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import WARNING, some
-from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.etcd_pin import etcd_pin
 from ..._rules.upgrade import installed, network
 from ..._run.host import Host, unique
@@ -29,11 +29,6 @@ COUNTED = {"requests": "requests", "failed_requests": "failed", "longest_outage"
 OTHER_HOST = "another host failed"
 MODES = ("upgrade", "trial", "rollback")
 GO_ON = "then run the same playbook again to resume."
-
-
-def names(hosts: Sequence[str], host: Host) -> list[str]:
-    """Their names as nodes."""
-    return [node["name"] for node in cluster_nodes(hosts, host.hostvars)]
 
 
 def hops(host: Host) -> list[dict[str, Any]]:
@@ -129,7 +124,7 @@ def participants(host: Host, *, seen: Result) -> dict[str, Any]:
     return {
         "absent": [name for name in host["ansible_play_hosts_all"] if name not in (*present, *control_planes)],
         "unjoined_hosts": unjoined_hosts,
-        "nodes": names(members, host),
+        "nodes": node_names(members, host.hostvars),
         "probe_host": probe_host(host, members),
         "load_balancers": load_balancers(host, seen),
         "stops": stops(host),

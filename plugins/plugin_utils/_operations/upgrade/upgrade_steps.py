@@ -19,6 +19,7 @@ from ....module_utils._etcd.choice import taker
 from ....module_utils._host.runtime.model import PAUSE, RUNTIMES, merge, sandbox_image
 from ....module_utils._host.runtime.ownership import WRITTEN
 from ....module_utils._kube.static_pod import KUBERNETES
+from ..._inventory.cluster_nodes import node_names
 from ..._inventory.kubespray import names as kubespray
 from ..._rules.installation import PACKAGES_BIN_DIR
 from ..._run.host import Host
@@ -29,7 +30,7 @@ from ..._run.run_result import reported
 from ..._run.step import Steps, cluster_step_on_demand, on_demand
 from ..create.control_plane import client_files, patches, patches_directory
 from ..create.images import configuration
-from .upgrade import hops, mode, names, order, skipped, unpins_etcd
+from .upgrade import hops, mode, order, skipped, unpins_etcd
 
 ON_WORKERS = ("kube-proxy", "coredns", "pause")
 # States of the module control_plane_version.
@@ -112,7 +113,7 @@ def _content(host: Host, path: str, parse: Callable[[str], Any]) -> Any:
 
 def readiness(host: Host) -> dict[str, Any] | None:
     """Nodes may fail after their upgrade, so readiness is checked throughout the run."""
-    return None if "gate.nodes" in skipped(host) else {"nodes": names(host["ansible_play_hosts"], host)}
+    return None if "gate.nodes" in skipped(host) else {"nodes": node_names(host["ansible_play_hosts"], host.hostvars)}
 
 
 def drainable(host: Host) -> dict[str, Any] | None:
@@ -125,7 +126,7 @@ def drainable(host: Host) -> dict[str, Any] | None:
 
 def drain(host: Host, *, batch: Sequence[str]) -> dict[str, Any]:
     """This node, while others of its batch are drained too."""
-    return {"batches": [names([host.name], host)], "beside": names(batch, host)}
+    return {"batches": [node_names([host.name], host.hostvars)], "beside": node_names(batch, host.hostvars)}
 
 
 def kubeadm_patches(host: Host) -> dict[str, Any] | None:
@@ -247,7 +248,7 @@ def etcd_client(host: Host) -> dict[str, Any]:
 def snapshot_host(host: Host, *, choice: Result) -> dict[str, str]:
     """The member's own host, whichever is there where that is not part of the run."""
     hosts = etcd_hosts(host)
-    known = hosts if host.group("etcd") else names(hosts, host)
+    known = hosts if host.group("etcd") else node_names(hosts, host.hostvars)
     return {"host": taker(choice["member"]["name"], choice.get("leader", ""), dict(zip(hosts, known)))}
 
 

@@ -13,7 +13,7 @@ from ansible.release import __version__ as ansible_version
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
-from ..._inventory.cluster_nodes import cluster_nodes
+from ..._inventory.cluster_nodes import node_names
 from ..._run.host import ROLES, WINDOWS, Host
 from ..._run.inputs import PerHost, Result
 from ..._run.step import SHOWN, WINDOWS_ROLE, WRITTEN, Steps, cluster_step, cluster_step_on_demand
@@ -29,7 +29,7 @@ def _hosts(host: Host) -> list[str]:
 
 
 def _node_names(host: Host, hosts: Sequence[str]) -> list[str]:
-    names = (node["name"] for node in cluster_nodes(hosts, host.hostvars))
+    names = node_names(hosts, host.hostvars)
     return [str(host.hostvars[one].get("windows_worker_node_name") or name) for one, name in zip(hosts, names)]
 
 
