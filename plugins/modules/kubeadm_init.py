@@ -209,7 +209,7 @@ from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._host.hardening.probe import recorded
 from ..module_utils._host.hardening.profiles import CIS
-from ..module_utils._kube.api import admin, object_path
+from ..module_utils._kube.api import admin, config_map_data
 from ..module_utils._kubeadm import (
     act,
     argspec,
@@ -293,8 +293,7 @@ def _act(
 def _share_kubelet_config(runner: Runner, documents: first_member.Documents) -> None:
     """Remove this host's resolvConf from the kubelet configuration for joining nodes."""
     with admin() as api:
-        stored = api.get(object_path("configmaps", "kubelet-config", "kube-system")) or {}
-    live = {"kubelet-config": stored.get("data", {})}
+        live = {"kubelet-config": config_map_data(api, "kubelet-config")}
     if generate.shared(live, documents) != live:
         with command.config_file(config.dump(documents)) as path:
             command.run(runner, ["init", "phase", "upload-config", "kubelet", "--config", path], act.TIMEOUT_SECONDS)

@@ -257,6 +257,11 @@ def approve_csr(client: ApiClient, path: str, reason: str, message: str) -> None
     client.patch(f"{path}/approval", {"status": {"conditions": [condition]}}, MERGE_PATCH)
 
 
+def config_map_data(client: ApiClient, name: str, namespace: str = "kube-system") -> dict[str, str]:
+    """Return the data of a ConfigMap; empty where it does not exist."""
+    return dict((client.get(object_path("configmaps", name, namespace)) or {}).get("data") or {})
+
+
 def own_url() -> str:
     """Return the URL of this node's API server from its current manifest; empty if that has no address."""
     return static_pod.local_url(static_pod.parse(files.read_text(API_SERVER_MANIFEST) or ""))

@@ -17,7 +17,7 @@ from .._host.files.model import MARKER
 from .._host.hardening import probe as hardening
 from .._host.packages.repositories import of_apt
 from .._kube import api_object, kubeconfig, static_pod
-from .._kube.api import ApiClient, admin, object_path
+from .._kube.api import admin, config_map_data, object_path
 from .._network.cni import bridge, calico, installed, vxlan, windows_manifest
 from . import by_hand, cluster_configuration, generate, journal
 from .cluster_probe import STATIC_PODS, node_summary
@@ -43,12 +43,14 @@ def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
         api.require_healthy()
         if journal.unfinished():  # admin.conf may have no permissions yet
             return {}
-        texts = {name: _config_map(api, name) for name in ("kubeadm-config", "kubelet-config", "kube-proxy", "coredns")}
+        texts = {
+            name: config_map_data(api, name) for name in ("kubeadm-config", "kubelet-config", "kube-proxy", "coredns")
+        }
         items = api.items(object_path("nodes", ""))
         daemon_sets = api.items(DAEMON_SETS)
         pods = api.items(STATIC_PODS)
         windows = windows_manifest.windows_nodes(items, api.items(windows_manifest.FLANNEL_PODS))
-        flannel = _config_map(api, "kube-flannel-cfg", "kube-flannel")
+        flannel = config_map_data(api, "kube-flannel-cfg", "kube-flannel")
         coredns = api.get(object_path("deployments", "coredns", NAMESPACE, "apps/v1"))
     if not texts["kubeadm-config"]:
         return {}
@@ -172,8 +174,3 @@ def _defaults(runner: Runner) -> str:
     """What kubeadm writes where nothing is set; empty where it does not tell."""
     argv = ["kubeadm", "config", "print", "init-defaults", "--component-configs", KINDS]
     return runner.run(argv, timeout=TIMEOUT_SECONDS, check=False).stdout if runner.which("kubeadm") else ""
-
-
-def _config_map(api: ApiClient, name: str, namespace: str = NAMESPACE) -> dict[str, str]:
-    found = api.get(object_path("configmaps", name, namespace))
-    return dict(found.get("data", {})) if found else {}

@@ -21,7 +21,7 @@ from .._core.plan import Plan, Step, refuse
 from .._core.runner import Runner
 from .._etcd import change
 from .._kube import api_object, static_pod
-from .._kube.api import AS_KUBEADM, ApiClient, admin, object_path
+from .._kube.api import AS_KUBEADM, ApiClient, admin, config_map_data, object_path
 from . import (
     command,
     component,
@@ -53,7 +53,7 @@ def observe_control_plane(api: ApiClient) -> drift.Live:
     """Read the files and ConfigMaps that kubeadm generated from its settings."""
     return replace(
         _own_files(),
-        config_maps={name: _config_map(api, name) for name in ("kubeadm-config", "kubelet-config", "kube-proxy")},
+        config_maps={name: config_map_data(api, name) for name in ("kubeadm-config", "kubelet-config", "kube-proxy")},
         served_names=served_names(api.url),
     )
 
@@ -278,8 +278,3 @@ def _wait_until_served(names: Collection[str], url: str) -> None:
             seen=f"the certificate at {url} lacks the SANs {', '.join(sorted(missing))}",
             fix="check its log, then run again; the replaced files are in /var/lib/kubeops/backups",
         )
-
-
-def _config_map(api: ApiClient, name: str) -> dict[str, str]:
-    found = api.get(object_path("configmaps", name, NAMESPACE))
-    return dict(found.get("data", {})) if found else {}

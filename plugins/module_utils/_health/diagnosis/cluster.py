@@ -12,7 +12,7 @@ from typing import Any
 
 from ..._core import clock, files, side_by_side
 from ..._core.errors import KubeopsError
-from ..._kube.api import API_SERVER_MANIFEST, ApiClient, object_path
+from ..._kube.api import API_SERVER_MANIFEST, ApiClient, config_map_data, object_path
 from ..._kubeadm import addons, cluster_configuration, config, logs
 from ..._kubeadm.privileged import privileged
 from ..._kubeadm.probe import READY_SECONDS, own_node_name
@@ -151,8 +151,7 @@ def request_summary(item: Mapping[str, Any], now: datetime) -> dict[str, Any]:
 
 def _tokens(api: ApiClient) -> int:
     """The number of valid bootstrap tokens. Each signs the public ConfigMap cluster-info."""
-    found = api.get(object_path("configmaps", "cluster-info", "kube-public")) or {}
-    return sum(name.startswith(SIGNED_TOKEN) for name in found.get("data") or ())
+    return sum(name.startswith(SIGNED_TOKEN) for name in config_map_data(api, "cluster-info", "kube-public"))
 
 
 def _kubeadm(api: ApiClient) -> dict[str, Any]:

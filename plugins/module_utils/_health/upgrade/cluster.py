@@ -15,7 +15,7 @@ from typing import Any
 from ..._core.errors import KubeopsError
 from ..._etcd.choice import Status, with_health
 from ..._kube import kubeconfig, upgrade_trial
-from ..._kube.api import ApiClient, object_path
+from ..._kube.api import ApiClient, config_map_data, object_path
 from ..._kube.drain import capacity
 from ..._kube.drain import facts as drain_facts
 from ..._kube.drain.act import BUDGETS
@@ -152,8 +152,7 @@ def _selinux_conflicts(api: ApiClient, pods: list[dict[str, Any]]) -> dict[str, 
 
 
 def _proxy_gates(api: ApiClient) -> dict[str, bool]:
-    found = api.get(object_path("configmaps", "kube-proxy", "kube-system")) or {}
-    return yaml_gates((found.get("data") or {}).get("config.conf", ""))
+    return yaml_gates(config_map_data(api, "kube-proxy").get("config.conf", ""))
 
 
 def _proxy_mode(api: ApiClient) -> dict[str, Any]:

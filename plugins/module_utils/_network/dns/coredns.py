@@ -13,7 +13,7 @@ from typing import Any
 from ..._core import clock
 from ..._core.errors import KubeopsError
 from ..._core.plan import Plan, Step, named_diff
-from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, object_path
+from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, config_map_data, object_path
 from . import corefile
 from .cache import NAMESPACE
 from .corefile import Record, Settings
@@ -38,7 +38,7 @@ class Observed:
 def observe(client: ApiClient) -> Observed:
     """The Corefile, and the record of earlier runs."""
     config = client.get(CONFIG) or {"metadata": {"resourceVersion": ""}}
-    data = (client.get(object_path("configmaps", RECORD, NAMESPACE)) or {}).get("data") or {}
+    data = config_map_data(client, RECORD, NAMESPACE)
     record = Record(**json.loads(data.get("record", "{}")))
     text = (config.get("data") or {}).get("Corefile", "")
     return Observed(text, config["metadata"]["resourceVersion"], record, data.get("pending") == "true")

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..._host import static_pods
-from ..._kube.api import object_path
+from ..._kube.api import config_map_data
 from ..._kubeadm.privileged import privileged
 from ..._kubeadm.probe import own_node_name
 from .model import STATIC_PODS
@@ -18,7 +18,7 @@ def read() -> dict[str, Any]:
     """On a healthy control plane node: the cluster's settings, and this node's manifests. They may contain secrets."""
     with privileged() as api:
         stored = {
-            key: ((api.get(object_path("configmaps", name, "kube-system")) or {}).get("data") or {}).get(key, "")
+            key: config_map_data(api, name).get(key, "")
             for name, key in (("kubeadm-config", "ClusterConfiguration"), ("kubelet-config", "kubelet"))
         }
     return {
