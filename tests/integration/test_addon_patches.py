@@ -10,7 +10,7 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import mappings, paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import addon_patches, addons, config
@@ -30,10 +30,10 @@ class Api:
 
     def __init__(self, item: dict[str, Any]) -> None:
         status = {"updatedReplicas": 5, "readyReplicas": 5}
-        self.item = config.merge(item, {"spec": {"replicas": 5}, "status": status})
+        self.item = mappings.merge(item, {"spec": {"replicas": 5}, "status": status})
 
     def get(self, _path: str) -> dict[str, Any]:
-        return config.merge(self.item, {"metadata": {"managedFields": [{"manager": "kubeadm"}]}})
+        return mappings.merge(self.item, {"metadata": {"managedFields": [{"manager": "kubeadm"}]}})
 
     def request(self, path: str, _method: str, item: dict[str, Any]) -> Mock:
         self.item = self.item if "dryRun" in path else item

@@ -15,7 +15,7 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from .._core import clock
+from .._core import clock, mappings
 from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step, named_diff
 from .._core.runner import Runner
@@ -100,7 +100,7 @@ def replacement(patched: Item, live: Item, *, scales: bool) -> Item:
     kept: dict[str, Any] = {"template": {"metadata": {"annotations": restarts}}} if restarts else {}
     if "replicas" in live["spec"] and not scales:
         kept["replicas"] = live["spec"]["replicas"]
-    return config.merge(patched, {"spec": kept})
+    return mappings.merge(patched, {"spec": kept})
 
 
 def apply(api: ApiClient, step: Step) -> None:

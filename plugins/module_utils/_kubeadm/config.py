@@ -219,15 +219,6 @@ def arguments(values: Mapping[str, Any]) -> list[dict[str, str]]:
     ]
 
 
-def merge(base: Mapping[str, Any], overlay: Mapping[str, Any]) -> Document:
-    """Merge one mapping into another: mappings are merged, everything else is replaced."""
-    merged = dict(base)
-    for key, value in overlay.items():
-        old = merged.get(key)
-        merged[key] = merge(old, value) if isinstance(old, Mapping) and isinstance(value, Mapping) else value
-    return merged
-
-
 def _init(cluster: Cluster, node: Node) -> Document:
     document: Document = {
         **_head("InitConfiguration"),

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from .._core import clock, files, http, paths
+from .._core import clock, files, http, mappings, paths
 from .._core.errors import KubeopsError
 from .._core.ip import as_address
 from .._core.plan import Plan, Step, refuse
@@ -218,7 +218,7 @@ def _config_maps(runner: Runner, steps: Sequence[Step], documents: Sequence[conf
         server = urlsplit(by_name["kube-proxy"].data.get("server", "")).netloc
         own = {"ClusterConfiguration": {"controlPlaneEndpoint": server}} if server else {}
         with command.config_file(
-            config.dump([config.merge(one, own.get(one["kind"], {})) for one in documents])
+            config.dump([mappings.merge(one, own.get(one["kind"], {})) for one in documents])
         ) as path:
             command.run(runner, ["init", "phase", "addon", "kube-proxy", "--config", path], PHASE_TIMEOUT)
         _restart_kube_proxy()
@@ -237,7 +237,7 @@ def _restart_kube_proxy() -> None:
 def _renew_certificate(runner: Runner, step: Step, documents: Sequence[config.Document], url: str) -> None:
     def configuration(directory: str) -> str:
         elsewhere = {"ClusterConfiguration": {"certificatesDir": directory}}
-        return config.dump([config.merge(document, elsewhere.get(document["kind"], {})) for document in documents])
+        return config.dump([mappings.merge(document, elsewhere.get(document["kind"], {})) for document in documents])
 
     renew_certificate(runner, configuration, step.data["names"], url)
 

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ...module_utils._core import mappings
 from ...module_utils._core.finding import URL_LOGIN, some
 from ...module_utils._kubeadm import by_hand, config
 from ...module_utils._network.load_balancer.model import LOOPBACK
@@ -115,7 +116,7 @@ def taints(node: Values) -> list[dict[str, str]] | None:
 def settings(seen: Values, live: LiveCluster) -> Iterator[Setting]:
     """Return the variables that all hosts share, in the order of the documentation."""
     found = {**live_settings.kept(live, {}), "kubeops_version": seen["version"], **_balancer(seen, live)}
-    found = with_gates(config.merge({**found, **_binaries(seen)}, _for_new_nodes(seen)))
+    found = with_gates(mappings.merge({**found, **_binaries(seen)}, _for_new_nodes(seen)))
     if seen.get("coredns") and "coredns" not in live.addons:
         found["cluster_verify_dns"] = True
     yield from (Setting("", None, comment) for comment in _remarks(seen, live))

@@ -14,10 +14,11 @@ from ipaddress import ip_network
 from typing import Any
 
 from ...module_utils._core import paths
+from ...module_utils._core.mappings import merge
 from ...module_utils._host.hardening import profiles
 from ...module_utils._kubeadm import graceful_shutdown
 from ...module_utils._kubeadm.by_hand import Settings
-from ...module_utils._kubeadm.config import ADDONS, ADMISSION, API_SERVER_VOLUME, NODE_RESTRICTION, Document, merge
+from ...module_utils._kubeadm.config import ADDONS, ADMISSION, API_SERVER_VOLUME, NODE_RESTRICTION, Document
 from ...module_utils._network.dns.cache import nameservers
 from .schema import BY_NAME
 

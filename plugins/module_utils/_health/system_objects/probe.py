@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from urllib.parse import urlsplit
 
-from ..._core import paths
+from ..._core import mappings, paths
 from ..._core.runner import Runner
 from ..._kube.api import ApiClient
 from ..._kubeadm import cluster_configuration, config
@@ -59,4 +59,4 @@ def _substitute(api: ApiClient, documents: Sequence[config.Document]) -> str:
         "kubernetesVersion": (api.get("/version") or {})["gitVersion"],
         **{part: {"disabled": True} for part, phase in parts.items() if phase in skipped},
     }
-    return config.dump([config.merge(by_kind.get(CLUSTER, {}), known)])
+    return config.dump([mappings.merge(by_kind.get(CLUSTER, {}), known)])

@@ -11,12 +11,13 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from ..._core import paths
+from ..._core.mappings import merge
 from ..._version.version import numbers
 from ..files.model import MARKER
 from ..systemd.quoting import argument
 from . import mirrors
 from .mirrors import Mirror
-from .model import DROP_INS, RUNTIMES, Settings, merge
+from .model import DROP_INS, RUNTIMES, Settings
 from .proxy import proxy_files
 from .toml import dumps
 

@@ -93,16 +93,6 @@ def parse_version(output: str) -> str:
     return found.group(1) if found else ""
 
 
-def merge(base: Mapping[str, Any], overlay: Mapping[str, Any]) -> dict[str, Any]:
-    """Deep merge; mappings are merged, everything else is replaced by the overlay."""
-    merged = dict(base)
-    for key, value in overlay.items():
-        old = merged.get(key)
-        both = isinstance(old, Mapping) and isinstance(value, Mapping)
-        merged[key] = merge(old, value) if both and old is not None else value
-    return merged
-
-
 def conflicting_drop_ins(runtime: Mapping[str, Any], version: str, *, joined: bool) -> list[str]:
     """The drop-in files that keep this version of containerd from importing DROP_INS. runtime: the node's fact.
 

@@ -16,7 +16,7 @@ from typing import Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
-from ..._core import files, paths, simple_yaml
+from ..._core import files, mappings, paths, simple_yaml
 from ..._core.errors import KubeopsError, Unreadable
 from ..._core.ip import bracket
 from ..._core.runner import Runner
@@ -73,7 +73,7 @@ class Wanted:
         init, *shared = config.init_documents(self.cluster, self.node)
         if not self.peer.get("documents"):
             own = {"ClusterConfiguration": {"certificatesDir": certificates}} if certificates else {}
-            return config.dump([init, *(config.merge(one, own.get(one["kind"], {})) for one in shared)])
+            return config.dump([init, *(mappings.merge(one, own.get(one["kind"], {})) for one in shared)])
         cluster, kubelet = self.peer["documents"]
         # In the middle of an upgrade, the cluster's version is not this node's.
         cluster = generate.with_version(cluster, _own_version() or cluster_configuration.version(cluster))

@@ -15,7 +15,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, files, http, paths
+from ..._core import clock, files, http, mappings, paths
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.plan import Plan, Refused, Step, named_diff
 from ..._core.runner import Runner
@@ -130,7 +130,7 @@ def _issue(request: Request) -> None:
         for name, source in (("ca.crt", flags["trusted-ca-file"]), ("ca.key", _ca_key(flags))):
             files.write_atomic(f"{scratch}/etcd/{name}", Path(source).read_bytes(), mode=0o600)
         elsewhere = {"ClusterConfiguration": {"certificatesDir": scratch}}
-        documents = [config.merge(one, elsewhere.get(one["kind"], {})) for one in request.documents]
+        documents = [mappings.merge(one, elsewhere.get(one["kind"], {})) for one in request.documents]
         with command.config_file(config.dump(documents)) as path:
             for phase in CERTIFICATES:
                 command.run(

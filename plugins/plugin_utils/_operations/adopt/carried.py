@@ -18,8 +18,8 @@ import yaml
 from ....module_utils._core import paths
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
+from ....module_utils._core.mappings import merge
 from ....module_utils._host.runtime import mirrors
-from ....module_utils._kubeadm.config import merge
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._version.version import numbers
 from ..._inventory.etcd_pin import etcd_pin

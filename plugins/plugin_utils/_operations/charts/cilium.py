@@ -10,9 +10,9 @@ from dataclasses import replace
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
+from ....module_utils._core.mappings import merge
 from ....module_utils._health.verify.model import UNINITIALIZED
 from ....module_utils._kube import startup_taint
-from ....module_utils._kubeadm.config import merge
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.model import networks_or_none, parse_endpoint
 from ..._rules.preflight.rules_cni import cilium_exits

@@ -15,10 +15,10 @@ from functools import partial
 from typing import Any
 
 from ....module_utils._core.errors import KubeopsError
+from ....module_utils._core.mappings import merge
 from ....module_utils._core.module_call import failure
 from ....module_utils._core.plan import Plan
 from ....module_utils._kube.daemon_set import ON_DELETE, replacement
-from ....module_utils._kubeadm.config import merge
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.step import RoleStep, Steps

@@ -14,8 +14,8 @@ from typing import Any
 
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError
+from ....module_utils._core.mappings import merge
 from ....module_utils._host.hardening import profiles
-from ....module_utils._host.runtime.model import merge
 from ....module_utils._kubeadm.lost_manifests import established
 from ....module_utils._operations.endpoint.plan import with_hosts
 from ..._inventory.cluster_nodes import cluster_nodes

@@ -17,8 +17,8 @@ from ansible.utils.display import Display
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._core.ip import bracket
+from ....module_utils._core.mappings import merge
 from ....module_utils._health.verify.local import neighbours
-from ....module_utils._kubeadm.config import merge
 from ....module_utils._network.proxy_mode import DEFAULT_MODE
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._run.control_plane import PATIENCE_SECONDS, ControlPlanes

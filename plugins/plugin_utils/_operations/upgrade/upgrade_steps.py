@@ -14,9 +14,10 @@ import yaml
 from ansible.errors import AnsibleActionFail
 
 from ....module_utils._core.errors import Refusal
+from ....module_utils._core.mappings import merge
 from ....module_utils._etcd.access import EXTERNAL
 from ....module_utils._etcd.choice import taker
-from ....module_utils._host.runtime.model import PAUSE, RUNTIMES, merge, sandbox_image
+from ....module_utils._host.runtime.model import PAUSE, RUNTIMES, sandbox_image
 from ....module_utils._host.runtime.ownership import WRITTEN
 from ....module_utils._kube.static_pod import KUBERNETES
 from ..._inventory.cluster_nodes import node_names

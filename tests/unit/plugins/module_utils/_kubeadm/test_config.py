@@ -35,18 +35,6 @@ def test_arguments(values: dict[str, Any], expected: list[dict[str, str]]) -> No
     assert config.arguments(values) == expected
 
 
-@pytest.mark.parametrize(
-    ("base", "overlay", "expected"),
-    [
-        ({"a": {"b": 1, "c": 2}}, {"a": {"b": 3}}, {"a": {"b": 3, "c": 2}}),
-        ({"a": [1]}, {"a": [2]}, {"a": [2]}),
-        ({"a": {"b": 1}}, {"a": None}, {"a": None}),
-    ],
-)
-def test_merge(base: dict[str, Any], overlay: dict[str, Any], expected: dict[str, Any]) -> None:
-    assert config.merge(base, overlay) == expected
-
-
 def test_minimal_cluster_leaves_kubeadms_defaults_alone() -> None:
     found = document(Cluster(version="v1.36.3"))
     assert found == {

@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 import yaml
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import mappings
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import (
     adoption_probe,
     argspec,
@@ -87,8 +88,8 @@ def made_of(variables: Mapping[str, Any], live: LiveCluster) -> LiveCluster:
     cidr = live.kube_proxy.get("clusterCIDR")
     return replace(
         live,
-        cluster=config.merge(DOCUMENTS["ClusterConfiguration"], found["ClusterConfiguration"]),
-        kubelet=config.merge(DOCUMENTS["KubeletConfiguration"], found["KubeletConfiguration"]),
+        cluster=mappings.merge(DOCUMENTS["ClusterConfiguration"], found["ClusterConfiguration"]),
+        kubelet=mappings.merge(DOCUMENTS["KubeletConfiguration"], found["KubeletConfiguration"]),
         kube_proxy={**DOCUMENTS["KubeProxyConfiguration"], "clusterCIDR": cidr, **found["KubeProxyConfiguration"]},
     )
 
@@ -222,7 +223,7 @@ def test_balancers_by_their_pods_and_units() -> None:
 def with_cluster(**fields: Any) -> Recorded:
     recorded = Recorded.of("defaults")
     stored = yaml.safe_load(recorded.seen["live"]["cluster"])
-    recorded.seen["live"]["cluster"] = yaml.safe_dump(config.merge(stored, fields))
+    recorded.seen["live"]["cluster"] = yaml.safe_dump(mappings.merge(stored, fields))
     return recorded
 
 

@@ -13,7 +13,6 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime.files import config_files, containerd_config
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime.model import (
     Settings,
-    merge,
     parse_version,
     sandbox_image,
 )
@@ -127,9 +126,3 @@ def test_docker_keeps_containers_and_names_the_sandbox():
     unit = files["/etc/systemd/system/cri-docker.service.d/10-kubeops.conf"]["file"]["content"]
     assert f"--pod-infra-container-image={CONTAINERD.sandbox_image}" in unit
     assert json.loads(files["/var/lib/kubelet/config.json"]["file"]["content"])["auths"] == {"r": {"auth": "dTpw"}}
-
-
-def test_merge_leaves_its_inputs_alone():
-    base = {"a": {"b": 1}, "l": [1]}
-    assert merge(base, {"a": {"c": 2}, "l": [2]}) == {"a": {"b": 1, "c": 2}, "l": [2]}
-    assert base == {"a": {"b": 1}, "l": [1]}
