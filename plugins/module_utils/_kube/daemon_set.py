@@ -123,7 +123,7 @@ def strategy(item: Object) -> str:
 
 def last_node(item: Object) -> str:
     """The node that an unfinished rollout updated last; empty without one."""
-    return str((item["metadata"].get("annotations") or {}).get(LAST_NODE, ""))
+    return api_object.annotation(item, LAST_NODE)
 
 
 def replacement(name: str) -> Step:

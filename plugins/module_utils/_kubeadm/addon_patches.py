@@ -19,7 +19,7 @@ from .._core import clock, mappings
 from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step, named_diff
 from .._core.runner import Runner
-from .._kube import workload
+from .._kube import api_object, workload
 from .._kube.api import AS_KUBEADM, ApiClient, decoded
 from . import addons, config
 
@@ -135,7 +135,7 @@ def _of_target(files: Sequence[Item], target: str) -> dict[str, str]:
 
 
 def _mark(item: Item) -> str:
-    return str((item.get("metadata", {}).get("annotations") or {}).get(ANNOTATION, ""))
+    return api_object.annotation(item, ANNOTATION)
 
 
 def _shown(item: Item) -> str:

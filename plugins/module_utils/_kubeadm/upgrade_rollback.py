@@ -14,7 +14,7 @@ from pathlib import Path
 from .._core import files, paths
 from .._core.errors import KubeopsError
 from .._host import static_pods
-from .._kube import static_pod
+from .._kube import api_object, static_pod
 from .._kube.api import admin, object_path
 from . import generate, upgrade_act
 
@@ -87,8 +87,7 @@ def socket_annotation(node: str) -> str:
     if not static_pods.active():
         return ""
     with admin() as api:
-        metadata = (api.get(object_path("nodes", node)) or {}).get("metadata", {})
-    return str(metadata.get("annotations", {}).get(SOCKET_ANNOTATION, ""))
+        return api_object.annotation(api.get(object_path("nodes", node)) or {}, SOCKET_ANNOTATION)
 
 
 def restore_socket_annotation(node: str, socket: str) -> bool:

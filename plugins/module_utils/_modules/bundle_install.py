@@ -11,7 +11,7 @@ from typing import Any
 from .._core import paths
 from .._core.errors import KubeopsError
 from .._core.module_call import Call
-from .._core.plan import Plan, require_done
+from .._core.plan import Plan, refuse, require_done
 from .._core.runner import Runner
 from .._host.bundle.act import Installer
 from .._host.bundle.manifest import BundleFile, bundle_file
@@ -49,8 +49,7 @@ def run(module: Call) -> dict[str, Any]:
     installer = Installer(runner, probe, params["sources"], params["runtime"], params["socket"])
 
     plan = _plan(probe, files, params["allow_version_change"])
-    if plan.refusals:
-        raise plan.refusals[0].as_error()
+    refuse(plan.refusals)
     if not module.check_mode and plan.changed and params["sources"]:
         installer.apply(plan.steps)
         require_done(_plan(probe, files, True), "files or images from the bundle are still missing after installation")

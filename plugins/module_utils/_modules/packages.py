@@ -10,6 +10,7 @@ from typing import Any
 
 from .._core.errors import KubeopsError
 from .._core.module_call import Call
+from .._core.plan import refuse
 from .._core.runner import Runner
 from .._host.packages import refresh
 from .._host.packages.configure import Configuration
@@ -75,8 +76,7 @@ def run(module: Call) -> dict[str, Any]:
         configuration = Configuration(runner, manager, lists)
         installation = Installation(manager, _wanted(params, manager.deb))
         plan = installation.plan()
-        if plan.refusals:
-            raise plan.refusals[0].as_error()
+        refuse(plan.refusals)
         due = installation.due
         results = list(configuration.apply(installation.wanted, due)) if params["read_lists"] else []
         if installation.needs_fallback():
@@ -85,8 +85,7 @@ def run(module: Call) -> dict[str, Any]:
                 results += configuration.apply(installation.wanted, due=True)
         if due:
             plan = installation.resolve_newest()
-        if plan.refusals:
-            raise plan.refusals[0].as_error()
+        refuse(plan.refusals)
         if not module.check_mode:
             installation.apply()
             if params["program"]:

@@ -13,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from ...module_utils._core.ip import as_address
+from ...module_utils._core.ip import as_address, bracket
 from .model import Inventory, Network, as_int, networks_or_none, overlap
 
 POD_SUBNET, SERVICE_SUBNET = "kubeops_pod_subnet", "kubeops_service_subnet"
@@ -45,7 +45,7 @@ def write(name: Any, value: Any) -> str:
 
 def endpoint(host: str, port: int) -> str:
     """host:port, with brackets around an IPv6 address."""
-    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+    return f"{bracket(host)}:{port}"
 
 
 def subnets(

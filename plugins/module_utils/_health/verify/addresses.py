@@ -14,6 +14,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..._core.ip import as_address
 from .model import SeenNode, pod_condition
 
 # The annotation that the kubelet sets on mirror pods.
@@ -55,9 +56,8 @@ def pods_from_api(answer: Mapping[str, Any]) -> list[Pod]:
 
 def is_outside(address: str, ranges: Sequence[str]) -> bool:
     """Whether an address is outside all of these CIDRs; False if either is unknown."""
-    try:
-        found = ipaddress.ip_address(address)
-    except ValueError:
+    found = as_address(address)
+    if found is None:
         return False
     own = [network for network in map(ipaddress.ip_network, ranges) if network.version == found.version]
     return bool(own) and not any(found in network for network in own)

@@ -20,7 +20,7 @@ from typing import Any, NamedTuple
 from ..._core import clock, files, paths
 from ..._core.errors import KubeopsError
 from ..._core.plan import Refused, Step
-from ..._kube import kubeconfig
+from ..._kube import api_object, kubeconfig
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
 from ..._kube.workload import APPS, KINDS, on_delete, partition, rolled_out
 from ..._pki import load
@@ -94,7 +94,7 @@ class Workload:
     @property
     def mark(self) -> str:
         """The new CA that its pods have read; empty if they have no annotation."""
-        return str((self.item["spec"]["template"]["metadata"].get("annotations") or {}).get(ANNOTATION, ""))
+        return api_object.annotation(self.item["spec"]["template"], ANNOTATION)
 
     def was_unready(self, mark: str) -> bool:
         """Whether it was not ready before its pods were restarted for this CA."""

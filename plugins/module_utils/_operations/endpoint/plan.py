@@ -16,7 +16,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ..._core import paths
-from ..._core.ip import as_address
+from ..._core.ip import as_address, bracket
 from ..._core.plan import Plan, Refused, Step
 from ..._kubeadm import cluster_configuration
 
@@ -109,7 +109,7 @@ def direct_endpoints(pods: Sequence[Mapping[str, Any]]) -> list[str]:
         given = {entry["name"]: entry.get("value") for entry in container.get("env") or ()}
         name, port = given.get("KUBERNETES_SERVICE_HOST"), given.get("KUBERNETES_SERVICE_PORT") or HTTPS_PORT
         if name:
-            found.add(f"[{name}]:{port}" if ":" in name else f"{name}:{port}")
+            found.add(f"{bracket(name)}:{port}")
     return sorted(found)
 
 

@@ -41,7 +41,7 @@ def observe(runner: Runner, others: Sequence[str]) -> plan.Node:
     return plan.Node(
         present=frozenset(addresses(runner)),
         registered=tuple(api_object.internal_ips(node)),
-        flannel=str((node.get("metadata", {}).get("annotations") or {}).get(PUBLIC_IP, "")),
+        flannel=api_object.annotation(node, PUBLIC_IP),
         kubelet_flags=files.read_text(paths.KUBELET_FLAGS) or "",
         other_node_ip=installation.observe(runner)["node_ip"],
         manifests=manifests,

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from ..._core import clock, files, paths, simple_yaml
 from ..._core.errors import KubeopsError
-from ..._core.plan import Plan, Refused, Step
+from ..._core.plan import Plan, Refused, Step, refuse
 from ..._core.runner import Runner
 from ..._health.system_objects import addon_probe, default_roles, model, probe
 from ..._health.system_objects.model import Fault, Item
@@ -79,8 +79,7 @@ def _refusals(api: ApiClient, faults: Sequence[Fault], documents: Sequence[confi
 
 def act(runner: Runner, planned: Plan) -> None:
     """Carry out the plan, and wait until its faults are gone and the affected add-ons have working pods."""
-    if planned.refusals:
-        raise planned.refusals[0].as_error()
+    refuse(planned.refusals)
     faults: list[Fault] = [step.data["fault"] for step in planned.steps if step.action == RESTORE]
     if not faults:
         return

@@ -14,7 +14,6 @@ from typing import Any
 from ..._core import duration
 from ..._core.errors import Refusal
 from ..._kube import kubeconfig
-from ..._kube.kubeconfig import with_one_context
 from .. import load
 from ..model import Unreadable
 
@@ -89,7 +88,7 @@ def document(cluster: Cluster, user: str, credentials: Mapping[str, Any], namesp
     """Return a kubeconfig with one user. https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/"""
     authority = base64.b64encode(cluster.ca.encode()).decode("ascii")
     access = {"server": cluster.server, "certificate-authority-data": authority}
-    return with_one_context(cluster.name, access, _name(user, cluster), credentials, namespace)
+    return kubeconfig.with_one_context(cluster.name, access, _name(user, cluster), credentials, namespace)
 
 
 def _name(user: str, cluster: Cluster) -> str:
