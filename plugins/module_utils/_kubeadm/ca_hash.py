@@ -26,6 +26,12 @@ def ca_cert_hashes(pem: str) -> list[str]:
     ]
 
 
+def cluster_ca(pem: str) -> str:
+    """Return the hash of a bundle's first certificate without its prefix; empty if there is no certificate."""
+    hashes = ca_cert_hashes(pem)
+    return hashes[0].partition(":")[2] if hashes else ""
+
+
 def _public_key_info(certificate: bytes) -> bytes:
     """Cut subjectPublicKeyInfo out of a DER certificate."""
     body, _end = _content(certificate, 0)

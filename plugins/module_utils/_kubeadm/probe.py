@@ -66,7 +66,7 @@ def probe_kubernetes(runner: Runner) -> dict[str, Any]:
         "evidence": list(concluded.evidence),
         "node_name": name,
         "server": kubeconfig.server(kubelet_conf),
-        "cluster_ca": _cluster_ca(),
+        "cluster_ca": ca_hash.cluster_ca(files.read_text(paths.CA_CERT) or ""),
         "markers": markers.as_dict(),
         "api_ready": api_ready,
         "kubelet_healthy": _kubelet_healthy(),
@@ -130,11 +130,6 @@ def api_server_files(apiserver: static_pod.StaticPod) -> dict[str, str]:
     ours = [path for path in named if path.startswith(f"{paths.API_SERVER_FILES}/") and Path(path).is_file()]
     intact = [path for path in ours if (files.sha256(path) or "")[:8] == Path(path).stem.rpartition("-")[2]]
     return {path: key_order.fingerprint(files.read_text(path) or "") for path in intact}
-
-
-def _cluster_ca() -> str:
-    hashes = ca_hash.ca_cert_hashes(files.read_text(paths.CA_CERT) or "")
-    return hashes[0].partition(":")[2] if hashes else ""
 
 
 def _manifests() -> dict[str, static_pod.StaticPod]:

@@ -73,23 +73,18 @@ def kubernetes(facts: Facts) -> dict[str, Any]:
     left = [path for path in LEFT_BEHIND if facts["files"].get(path)] or ([layout.KUBELET_CLIENT] if node else [])
     state = COMPLETE if node and facts["files"].get(layout.KUBELET_CONF) else PARTIAL if left else ABSENT
     missing = layout.KUBELET_CONF if node else "the kubelet's client certificate"
+    authority = (facts.get("certificates") or {}).get(layout.CA_CERT) or {}
     return {
         "state": state,
         "role": "" if state == ABSENT else "worker",
         "node_name": node,
         "server": str((facts.get("kubelet") or {}).get("server") or ""),
-        "cluster_ca": _cluster_ca(facts),
+        "cluster_ca": ca_hash.cluster_ca(authority.get("pem", "")),
         "evidence": [f"{path} exists, but {missing} is missing" for path in left] if state == PARTIAL else [],
         "kubelet_healthy": running(facts, "kubelet"),
         # A worker has no etcd, and only the API server knows whether its Node is registered.
         "markers": {"node_registered": False, "etcd_member": False, "etcd_data": False},
     }
-
-
-def _cluster_ca(facts: Facts) -> str:
-    certificate = (facts.get("certificates") or {}).get(layout.CA_CERT) or {}
-    hashes = ca_hash.ca_cert_hashes(certificate.get("pem", ""))
-    return hashes[0].partition(":")[2] if hashes else ""
 
 
 def running(facts: Facts, service: str) -> bool:
