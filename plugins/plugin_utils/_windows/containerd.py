@@ -12,10 +12,10 @@ import subprocess
 from collections.abc import Mapping
 from typing import Any
 
+from ...module_utils._core.mappings import merge
 from ...module_utils._host.files.model import MARKER
 from ...module_utils._host.runtime import mirrors
 from ...module_utils._host.runtime.files import registry
-from ...module_utils._host.runtime.model import merge
 from ...module_utils._host.runtime.toml import dumps
 from . import layout
 from .model import Service, Worker

@@ -14,7 +14,7 @@ import subprocess
 from collections.abc import Mapping
 from typing import Any
 
-from ...module_utils._host.runtime.model import merge
+from ...module_utils._core.mappings import merge
 from ...module_utils._network.cni.windows_manifest import MANAGED, TAINT
 from . import layout
 from .model import Service, Worker
