@@ -403,6 +403,8 @@ releases:
         - Upgrades - a control plane node that is rolled back gets its kubelet's files
           back, and the ``cri-socket`` annotation that kubeadm 1.33 needs. ``create_cluster``
           then reinstalls the cluster's kubeadm, instead of refusing.
+        - Upgrades - a run whose error budget is spent during the downloads stops
+          before the first control plane node, and not after it.
         - Upgrades - the gates read kubelet and kube-proxy settings that are JSON
           or flow mappings. A webhook behind an ``ExternalName`` Service no longer
           counts as having no endpoints.

@@ -17,6 +17,9 @@
   ansible.builtin.include_tasks: snapshot_etcd.yml
   when: upgrade_cluster_snapshot | bool
 
+- name: Stop if too many requests failed
+  ansible.builtin.include_tasks: check_error_budget.yml
+
 - name: Start the trial on one control plane at a time
   ansible.builtin.include_tasks: start_trial_on_node.yml
   loop: "{{ plan_upgrade_result.order.control_planes }}"

@@ -82,6 +82,10 @@
       ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.before_group }}"
       when: upgrade_cluster_hooks.before_group is defined
 
+    # Downloads, the snapshot and hooks load the disks that etcd uses, so the budget may be spent already.
+    - name: Stop if too many requests failed
+      ansible.builtin.include_tasks: check_error_budget.yml
+
     - name: Install the etcd patch release that the next etcd requires, one member at a time
       ansible.builtin.include_tasks: patch_etcd.yml
       loop: "{{ plan_upgrade_result.order.control_planes }}"

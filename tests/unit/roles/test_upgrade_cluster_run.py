@@ -178,8 +178,8 @@ cp1 w1: hook before_hop of a hop, bundle_install, container_runtime download
 cp1: nodes_ready
 cp1 cp1: etcd_snapshot taken
 cp1 w1: hook before_group control_plane
-cp1: nodes_ready, bundle_install, kubeadm_upgrade, hook before_node control_plane, static_pods prepared,
-  static_pods withdrawn, kubeadm_upgrade, static_pods verified,
+cp1: api_probe asked, nodes_ready, bundle_install, kubeadm_upgrade, hook before_node control_plane,
+  static_pods prepared, static_pods withdrawn, kubeadm_upgrade, static_pods verified,
   hook after_node control_plane, api_probe asked, nodes_ready,
   hook before_node control_plane,
   static_pods prepared, static_pods withdrawn, node_drain, static_pods prepared,
@@ -280,8 +280,8 @@ cp1 w1: patch_facts
 cp1: upgrade_plan, submit_plan, node_drain schedulable, api_probe stopped, api_probe started,
   nodes_ready, node_drain drainable
 w1: container_runtime download
-cp1 cp1: nodes_ready
-cp1: static_pods prepared, static_pods withdrawn, node_drain, static_pods prepared,
+cp1: nodes_ready, api_probe asked, nodes_ready,
+  static_pods prepared, static_pods withdrawn, node_drain, static_pods prepared,
   newest_packages, node_hardening, patch_facts, kubelet_upgrade running,
   static_pods verified, node_drain schedulable, api_probe asked, nodes_ready
 w1: node_drain, container_runtime install, node_hardening, patch_facts, kubelet_upgrade running, node_drain schedulable
