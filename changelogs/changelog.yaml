@@ -278,6 +278,8 @@ releases:
         - Playbooks that change the cluster refuse an extra variable that is a misspelled
           input, such as ``kubeops_verison``. They used to warn, and run without it.
           ``reset_cluster`` and ``stop_cluster`` refuse ``node``, which they ignored.
+          A variable such as ``dry_run=true`` is refused without ``--check``; the
+          run used to change the cluster.
         - Proxies - a new cluster's control plane no longer inherits a proxy from
           ``/etc/environment``. If its API server needs one, see ``docs/preparing_nodes.md``.
           Existing clusters keep theirs.

@@ -192,7 +192,7 @@ class ActionModule(OnceForAllHosts):
         found += self._differing(variables, samples, options["variables"]) if run.selected else []
         for host in samples.variables if run.selected else ():
             found += extra_vars.wrong_types(host, variables["hostvars"][host])
-        found += ignored_variables(variables, self._loader) if run.selected else []
+        found += ignored_variables(variables, self._loader, check_mode=self._task.check_mode) if run.selected else []
         if not variables["groups"].get("all"):
             found = [*not_plain(inventories(), self._loader)] or found
         declared, here = BY_NAME.get(options["playbook"]) if run.selected else None, of_task(self, variables)
@@ -327,7 +327,7 @@ def errors_left(found: list[Finding], ignore: Mapping[str, str]) -> list[Finding
     return [finding for finding in findings_of.without_ignored(found, ignore)[0] if finding.level == ERROR]
 
 
-def ignored_variables(variables: Mapping[str, Any], loader: DataLoader) -> list[Finding]:
+def ignored_variables(variables: Mapping[str, Any], loader: DataLoader, *, check_mode: bool) -> list[Finding]:
     """Findings about variables that would have no effect on this run."""
     extra = extra_vars.current()
     names: set[str] = set()
@@ -343,7 +343,9 @@ def ignored_variables(variables: Mapping[str, Any], loader: DataLoader) -> list[
     referenced = {word for text in templates for word in re.findall(r"\w+", " ".join(TEMPLATE.findall(text)))}
     given = rules_names.Given(ours, frozenset(extra), names, referenced, alone)
     split = rules_inputs.split_values(extra_vars.typed_words(), referenced)
-    return [*split, *rules_names.check(given), *rules_names.blank(sorted(overridden))]
+    switches = [] if check_mode else [*rules_inputs.dry_run_switches(given, extra)]
+    others = (one for one in rules_names.check(given) if one.variable not in {switch.variable for switch in switches})
+    return [*split, *switches, *others, *rules_names.blank(sorted(overridden))]
 
 
 def environments(variables: Mapping[str, Any], new: list[Joining], *, drill: bool) -> dict[str, str]:

@@ -413,6 +413,21 @@ def test_an_unknown_variable_of_the_playbook_is_refused(door: Door, tmp_path: Pa
     assert door.knocks == 0
 
 
+@pytest.mark.parametrize("name", ["dry_run", pytest.param("ansible_check_mode", marks=FULL_ONLY)])
+def test_a_dry_run_by_variable_is_refused(name: str, door: Door, tmp_path: Path) -> None:
+    given = ("-e", "kubeops_confirm=kubernetes", "-e", f"{name}=true")
+    result = run(right(door.port), tmp_path, *given, playbook="reset_cluster")
+    assert result.returncode != 0 and "variables.dry_run" in said(result) and "add --check" in said(result)
+    assert door.knocks == 0
+
+
+@FULL_ONLY
+def test_check_mode_accepts_a_dry_run_variable(door: Door, tmp_path: Path) -> None:
+    result = run(right(door.port), tmp_path, "--check", "-e", "dry_run=true", playbook="patch_nodes")
+    assert "variables.dry_run" not in said(result)
+    assert door.knocks > 0
+
+
 @FULL_ONLY
 def test_an_unused_variable_is_reported_at_the_start_and_the_end(door: Door, tmp_path: Path) -> None:
     inventory = right(door.port)

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules about the inputs of a run: values that were cut at a space, and the names that playbooks share (pure)."""
+"""Rules about the inputs of a run: values cut at a space, ineffective dry run switches, shared names (pure)."""
 
 from __future__ import annotations
 
@@ -12,14 +12,18 @@ from pathlib import PurePosixPath
 from shlex import quote
 
 from ....module_utils._core.finding import ERROR, Finding
-from ..._inventory import playbook_inputs
+from ..._inventory import playbook_inputs, playbooks
 from ..._inventory.playbooks import BACKUP_KEY, ENCRYPTION_CONFIG, JSON, METRICS, NODE, PLAYBOOKS, SNAPSHOT, Playbook
+from ..._inventory.reading import SWITCHES
 from ..._inventory.schema import BY_NAME
-from .rules_names import OF_OTHERS
+from .rules_names import OF_OTHERS, Given
 
 SPLIT = "variables.split"
 KEY_FILES = (BACKUP_KEY, ENCRYPTION_CONFIG)
 _KEY = re.compile(r"AGE-SECRET-KEY-|secret[\"']?:|PRIVATE KEY-----")
+# What other tools call a dry run. Ansible only reports its mode in ansible_check_mode; setting it skips no module.
+_DRY_RUN = re.compile(r"dry_?(run)?|(check|plan|test)_?(mode|only)|check|no_?op|preview|simulate|what_?if")
+_OFF = (*SWITCHES[False], "0", "n", "none", "")
 # What would happen if the inventory could set these.
 FOR_ONE_RUN = {
     SNAPSHOT: "a snapshot that was meant for a drill could replace the cluster's data",
@@ -73,6 +77,22 @@ def _cut(name: str, value: str) -> Finding:
     shown = value if not secret and any(name in playbook.all_inputs for playbook in PLAYBOOKS) else ""
     fix = f"pass it as JSON: -e {quote(json.dumps({name: shown or 'VALUE'}, ensure_ascii=False))}"
     return Finding(SPLIT, ERROR, "Ansible cuts this value at the first space", fix, variable=name, value=shown)
+
+
+def dry_run_switches(given: Given, values: Mapping[str, object]) -> Iterator[Finding]:
+    """Extra variables that ask for a dry run, in a run without --check. values: the extra variables."""
+    changing = [one for one in PLAYBOOKS if one.name in given.playbooks and one.effect != playbooks.READS]
+    if not changing or not given.alone:
+        return
+    prefixes = ("", "ansible_", "kubeops_", *(f"{prefix}_" for one in changing for prefix in one.prefixes))
+    for name, value in values.items():
+        word = name.lower().replace("-", "_")
+        has_purpose = name in playbook_inputs.known() or (name in given.referenced and not name.startswith(OF_OTHERS))
+        asks = any(_DRY_RUN.fullmatch(word.removeprefix(prefix)) for prefix in prefixes)
+        if asks and not has_purpose and str(value).strip().lower() not in _OFF:
+            message = f"does not start a dry run: {changing[0].name} would change the cluster"
+            fix = "remove it, and add --check for a dry run (in AWX, the job type Check)"
+            yield Finding("variables.dry_run", ERROR, message, fix, variable=name)
 
 
 def shared_names(playbook: Playbook, values: Mapping[str, str], from_inventory: Collection[str]) -> Iterator[Finding]:

@@ -11,6 +11,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.finding impo
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import extra_vars
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.playbooks import BY_NAME
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory import rules_inputs
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.inventory.rules_names import Given
 
 
 def split(monkeypatch: pytest.MonkeyPatch, *options: str) -> list[Finding]:
@@ -71,3 +72,39 @@ def test_shared_names(values: dict[str, str], from_inventory: list[str], rule: s
     found = list(rules_inputs.shared_names(BY_NAME["drill_restore"], values, from_inventory))
     assert [one.rule for one in found] == ([f"variables.{rule}"] if rule else [])
     assert "s3cret" not in repr(found)
+
+
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("dry_run", "true"),
+        ("DRY_RUN", 1),
+        ("dry-run", "server"),
+        ("dryrun", "yes"),
+        ("check", True),
+        ("check_mode", "on"),
+        ("ansible_check_mode", "true"),
+        ("kubeops_plan_only", "y"),
+        ("etcd_restore_dry_run", "true"),
+        ("restore_etcd_check", "true"),
+    ],
+)
+def test_a_variable_cannot_start_a_dry_run(name: str, value: object) -> None:
+    given = Given(["list_backups", "restore_etcd"], referenced=["ansible_check_mode"])
+    (found,) = rules_inputs.dry_run_switches(given, {name: value, "kubeops_confirm": "a"})
+    assert (found.variable, found.level) == (name, "error")
+    assert "restore_etcd would change" in found.message and "--check" in found.fix
+
+
+@pytest.mark.parametrize(
+    ("given", "values"),
+    [
+        (Given(["reset_cluster"]), {"dry_run": False, "check": "No", "noop": "0", "dryrun": None, "preview": ""}),
+        (Given(["reset_cluster"]), {"helm_dry_run": True, "health_check": True, "ansible_host_key_checking": True}),
+        (Given(["reset_cluster"], referenced=["dry_run"]), {"dry_run": True}),
+        (Given(["reset_cluster"], alone=False), {"dry_run": True}),
+        (Given(["check_cluster"]), {"dry_run": True}),
+    ],
+)
+def test_a_switch_that_is_off_or_has_a_purpose_is_accepted(given: Given, values: dict[str, object]) -> None:
+    assert list(rules_inputs.dry_run_switches(given, values)) == []
