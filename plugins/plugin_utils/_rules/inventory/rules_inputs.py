@@ -14,16 +14,21 @@ from shlex import quote
 from ....module_utils._core.finding import ERROR, Finding
 from ..._inventory import playbook_inputs, playbooks
 from ..._inventory.playbooks import BACKUP_KEY, ENCRYPTION_CONFIG, JSON, METRICS, NODE, PLAYBOOKS, SNAPSHOT, Playbook
-from ..._inventory.reading import SWITCHES
 from ..._inventory.schema import BY_NAME
 from .rules_names import OF_OTHERS, Given
 
 SPLIT = "variables.split"
 KEY_FILES = (BACKUP_KEY, ENCRYPTION_CONFIG)
 _KEY = re.compile(r"AGE-SECRET-KEY-|secret[\"']?:|PRIVATE KEY-----")
-# What other tools call a dry run. Ansible only reports its mode in ansible_check_mode; setting it skips no module.
-_DRY_RUN = re.compile(r"dry_?(run)?|(check|plan|test)_?(mode|only)|check|no_?op|preview|simulate|what_?if")
-_OFF = (*SWITCHES[False], "0", "n", "none", "")
+_DRY = r"dry(_?run)?|check(_?mode)?|no_?op|what_?if|simulate|preview|(check|plan|preview|test)_?only|test_?mode"
+_OFF = r"false|no|n|off|0"
+# How other tools ask for a dry run: patterns of a name and its value. Setting ansible_check_mode skips no module.
+DRY_RUN_SWITCHES = (
+    (_DRY, rf"(?!({_OFF}|none)$).+"),
+    (r"plan|test", r"true|yes|y|on|1"),
+    (r"apply|execute", _OFF),
+    (r"action|(run_)?mode", rf"{_DRY}|plan"),
+)
 # What would happen if the inventory could set these.
 FOR_ONE_RUN = {
     SNAPSHOT: "a snapshot that was meant for a drill could replace the cluster's data",
@@ -86,13 +91,16 @@ def dry_run_switches(given: Given, values: Mapping[str, object]) -> Iterator[Fin
         return
     prefixes = ("", "ansible_", "kubeops_", *(f"{prefix}_" for one in changing for prefix in one.prefixes))
     for name, value in values.items():
-        word = name.lower().replace("-", "_")
+        word, setting = (re.sub(r"[-\s]+", "_", str(one).strip().lower()) for one in (name, value))
         has_purpose = name in playbook_inputs.known() or (name in given.referenced and not name.startswith(OF_OTHERS))
-        asks = any(_DRY_RUN.fullmatch(word.removeprefix(prefix)) for prefix in prefixes)
-        if asks and not has_purpose and str(value).strip().lower() not in _OFF:
+        if not has_purpose and any(_asks_for_dry_run(word.removeprefix(prefix), setting) for prefix in prefixes):
             message = f"does not start a dry run: {changing[0].name} would change the cluster"
             fix = "remove it, and add --check for a dry run (in AWX, the job type Check)"
             yield Finding("variables.dry_run", ERROR, message, fix, variable=name)
+
+
+def _asks_for_dry_run(name: str, value: str) -> bool:
+    return any(re.fullmatch(names, name) and re.fullmatch(values, value) for names, values in DRY_RUN_SWITCHES)
 
 
 def shared_names(playbook: Playbook, values: Mapping[str, str], from_inventory: Collection[str]) -> Iterator[Finding]:

@@ -87,6 +87,10 @@ def test_shared_names(values: dict[str, str], from_inventory: list[str], rule: s
         ("kubeops_plan_only", "y"),
         ("etcd_restore_dry_run", "true"),
         ("restore_etcd_check", "true"),
+        ("test", True),
+        ("apply", False),
+        ("action", "plan"),
+        ("run_mode", "Preview only"),
     ],
 )
 def test_a_variable_cannot_start_a_dry_run(name: str, value: object) -> None:
@@ -101,6 +105,8 @@ def test_a_variable_cannot_start_a_dry_run(name: str, value: object) -> None:
     [
         (Given(["reset_cluster"]), {"dry_run": False, "check": "No", "noop": "0", "dryrun": None, "preview": ""}),
         (Given(["reset_cluster"]), {"helm_dry_run": True, "health_check": True, "ansible_host_key_checking": True}),
+        (Given(["reset_cluster"]), {"action": "apply", "apply": True, "plan": "large", "test": "smoke", "env": "test"}),
+        (Given(["reset_cluster"]), {"skip_dry_run": True, "dry_run_job_id": 7, "node": "preview", "mode": "0644"}),
         (Given(["reset_cluster"], referenced=["dry_run"]), {"dry_run": True}),
         (Given(["reset_cluster"], alone=False), {"dry_run": True}),
         (Given(["check_cluster"]), {"dry_run": True}),
