@@ -359,6 +359,9 @@ releases:
           as ``~/.kube/config``, instead of replacing it. The previous file is copied
           to ``.kubeops-backups``, a symbolic link is followed, and a file that is
           not a kubeconfig is refused.
+        - Kubespray - ``take_over_cluster`` warns if nodelocaldns would forward to
+          itself after its next restart. The guide removes that nameserver before
+          any reboot.
         - Maintenance - a full etcd, or a webhook that rejects Leases, no longer blocks
           the restart of a control plane component. etcd's leadership is also transferred
           during a ``NOSPACE`` alarm.

@@ -27,6 +27,8 @@ from .model import Part, Request
 NAMESPACE = "kube-system"
 SERVICES_ENDPOINT = object_path("configmaps", plan.SERVICES_ENDPOINT, NAMESPACE)
 DNS_SERVICE = "kube-dns"
+# The kubelet gives one of these to pods with dnsPolicy Default.
+RESOLV_CONFS = ("/etc/resolv.conf", "/run/systemd/resolve/resolv.conf")
 JSON_PATCH = "application/json-patch+json"
 ROLLOUT_SECONDS, SECONDS_FOR_EACH_POD = 300.0, 30.0
 
@@ -66,14 +68,15 @@ def _dns_cache(api: ApiClient, service_subnet: str) -> dict[str, str] | None:
     theirs = api.get(object_path("configmaps", plan.DNS_CACHE, NAMESPACE))
     if not theirs or not api.get(object_path("daemonsets", plan.DNS_CACHE, NAMESPACE, workload.APPS)):
         return None
-    address = cache.nameservers(service_subnet)[0]
+    address, text = cache.nameservers(service_subnet)[0], theirs["data"].get("Corefile", "")
+    found = {"loop": plan.looping_address(text, "\n".join(files.read_text(path) or "" for path in RESOLV_CONFS))}
     if taken := sorted(_services(api, f"spec.clusterIP={address}") - {f"{NAMESPACE}/{cache.NAME}"}):
-        return {"stays": f"the Service {taken[0]} has the new cache's address, {address}"}
+        return {**found, "stays": f"the Service {taken[0]} has the new cache's address, {address}"}
     policies = [
         one for group, kinds in plan.POLICIES.items() for kind in kinds for one in calico_probe.custom(api, kind, group)
     ]
     cluster_dns = (api.get(coredns.CONFIG) or {}).get("data", {}).get("Corefile", "")
-    return {"stays": plan.why_cache_stays(theirs["data"].get("Corefile", ""), cluster_dns, policies)}
+    return {**found, "stays": plan.why_cache_stays(text, cluster_dns, policies)}
 
 
 def _conflicts(api: ApiClient, service_subnet: str) -> list[str]:

@@ -194,6 +194,20 @@ def why_cache_stays(cache: str, cluster_dns: str, policies: Iterable[Object]) ->
     return f"the network policies {some(blocking)} may block another DNS server" if blocking else ""
 
 
+def looping_address(cache: str, resolv_conf: str) -> str:
+    """The cache's own address, if a new pod of it would forward to that and exit (plugin/loop in CoreDNS).
+
+    Kubespray adds the address to the node's resolv.conf after it has started the first pods, which keep their copy.
+    """
+    try:
+        roots = [one for one in corefile.parse(cache).block if _is_root(one) and "/etc/resolv.conf" in _targets(one)]
+    except Refusal:
+        return ""  # why_cache_stays reports it
+    bound = [address for one in roots if (bind := one.find("bind")) for address in bind.words[1:]]
+    nameservers = [line.split()[:2] for line in resolv_conf.splitlines()]
+    return next((address for address in bound if ["nameserver", address] in nameservers), "")
+
+
 def _plugins(servers: Iterable[corefile.Entry]) -> set[str]:
     return {entry.words[0] for server in servers for entry in server.block if entry.words}
 
