@@ -497,6 +497,8 @@ releases:
         - restore_etcd, rescue_etcd - while an interrupted run has the API servers
           stopped, ``create_cluster`` and most other changes are refused, instead
           of offering to reset the nodes.
+        - rotate_ca - a rolling restart that does not finish is reported with a pod
+          that is not ready, and the reason.
         - rotate_ca - evicts the pods that operators such as CloudNativePG create,
           one at a time. They used to keep the old CA and lose their access to the
           API. If a PodDisruptionBudget never allows that, the run stops before the

@@ -51,6 +51,19 @@ def is_lost(node: Mapping[str, Any] | None) -> bool:
     return ready_condition(node).get("status") == "Unknown"
 
 
+def container_statuses(pod: Mapping[str, Any] | None) -> list[Mapping[str, Any]]:
+    """The status of each container of a Pod, init containers first."""
+    return [*_status(pod, "initContainerStatuses"), *_status(pod, "containerStatuses")]
+
+
+def unready_reason(pod: Mapping[str, Any]) -> str:
+    """Why a Pod is not Ready: what its containers wait for, or else the message of the first false condition."""
+    waiting = [(one["name"], one["state"]["waiting"]) for one in container_statuses(pod) if "waiting" in one["state"]]
+    reasons = "; ".join(f"{name}: {state.get('message') or state.get('reason')}" for name, state in waiting)
+    messages = (one["message"] for one in _status(pod, "conditions") if one["status"] != "True" and one.get("message"))
+    return reasons or next(messages, "it has not started")
+
+
 def _status(found: Mapping[str, Any] | None, name: str) -> list[Mapping[str, Any]]:
     return ((found or {}).get("status") or {}).get(name) or []
 

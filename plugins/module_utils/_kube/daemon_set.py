@@ -88,13 +88,13 @@ class DaemonSet:
         if pod is None or not api_object.is_ready(pod):
             raise KubeopsError(
                 f"the new pod of DaemonSet {self.namespace}/{self.name} on {node} is not ready",
-                seen=f"{_reason(pod)}{self.log(pod)}" if pod else "no pod was scheduled",
+                seen=f"{api_object.unready_reason(pod)}{self.log(pod)}" if pod else "no pod was scheduled",
             )
         return pod
 
     def log(self, pod: Object) -> str:
         """The last lines of a container that has exited, as an addition to a message; empty without one."""
-        crashed = next((entry["name"] for entry in _containers(pod) if entry.get("restartCount")), "")
+        crashed = next((one["name"] for one in api_object.container_statuses(pod) if one.get("restartCount")), "")
         path = object_path("pods", pod["metadata"]["name"], self.namespace)
         try:
             answer = self.api.request(f"{path}/log?container={crashed}&previous=true&tailLines=3") if crashed else None
@@ -147,20 +147,9 @@ def _observed(item: Object) -> bool:
     return not item or item.get("status", {}).get("observedGeneration", 0) >= item["metadata"]["generation"]
 
 
-def _containers(pod: Object) -> list[Object]:
-    status = pod.get("status", {})
-    return [*status.get("initContainerStatuses", ()), *status.get("containerStatuses", ())]
-
-
-def _reason(pod: Object) -> str:
-    waiting = [(entry["name"], entry["state"]["waiting"]) for entry in _containers(pod) if "waiting" in entry["state"]]
-    reasons = (f"{name}: {state.get('message') or state.get('reason')}" for name, state in waiting)
-    return "; ".join(reasons) or str(api_object.ready_condition(pod).get("message", "it has not started"))
-
-
 def _settled(pod: Object | None) -> bool:
     """Whether the pod is ready or crash looping."""
-    return pod is not None and (
-        api_object.is_ready(pod)
-        or any(entry.get("restartCount", 0) >= CRASHES and "waiting" in entry["state"] for entry in _containers(pod))
+    return api_object.is_ready(pod) or any(
+        one.get("restartCount", 0) >= CRASHES and "waiting" in one["state"]
+        for one in api_object.container_statuses(pod)
     )

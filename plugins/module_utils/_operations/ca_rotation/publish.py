@@ -22,7 +22,8 @@ from ..._core.errors import KubeopsError
 from ..._core.plan import Refused, Step
 from ..._kube import api_object, kubeconfig
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
-from ..._kube.workload import APPS, KINDS, on_delete, partition, rolled_out
+from ..._kube.drain.model import selected
+from ..._kube.workload import APPS, KINDS, on_delete, partition, pending, rolled_out
 from ..._pki import load
 from ..._pki.model import Certificate, Unreadable
 from . import key_files
@@ -46,12 +47,10 @@ PUBLISH_TIMEOUT = 180.0
 SETTLE_TIMEOUT = 60.0
 POLL_SECONDS = 1.0
 ROOT_CAS = f"/api/v1/configmaps?fieldSelector=metadata.name%3D{ROOT_CA}"
+# An evicted pod stays, with its labels, but does not hold up a rollout.
+NOT_FAILED = "?fieldSelector=status.phase%21%3DFailed"
 VARIABLE = "rotate_ca_restart_workloads"
-BEHIND = "check the logs of kube-controller-manager"
-UNREADY = (
-    "find out why the pods of these workloads do not become ready (kubectl rollout status), or set "
-    "rotate_ca_restart_workloads to system or none and restart them yourself before the stage signed"
-)
+RESUME = "then run rotate_ca again to resume"
 STUCK = (
     "resume the workload, or set its partition to 0, during the rotation; or set rotate_ca_restart_workloads to "
     "system or none and restart its pods yourself before the stage signed"
@@ -78,6 +77,9 @@ class Workload:
 
     kind: str
     item: Mapping[str, Any]
+
+    def __str__(self) -> str:
+        return str(Owner(self.kind, self.namespace, self.name))
 
     @property
     def namespace(self) -> str:
@@ -179,7 +181,30 @@ def restart_workloads(client: ApiClient, steps: Sequence[Step], timeout: float, 
         for step in batch:
             _restart(client, step, unready=step.target in unready)
         awaited = [step.target for step in batch if step.target not in unready]
-        _wait(partial(_not_rolled_out, client, awaited), "the rolling restart has not finished for", timeout, UNREADY)
+        left = clock.watch(partial(_not_rolled_out, client, awaited), operator.not_, timeout, POLL_SECONDS)
+        if stalled := [Workload(item["kind"], item) for item in map(client.get, left) if item and pending(item)]:
+            raise _stalled(client, stalled, timeout)
+
+
+def _stalled(client: ApiClient, stalled: Sequence[Workload], timeout: float) -> KubeopsError:
+    """Name each workload with one of its pods that are not Ready."""
+    seen = []
+    for one in stalled:
+        seen.append(f"{one}: {pending(one.item)}")
+        for pod in client.items(object_path("pods", "", one.namespace) + NOT_FAILED):
+            metadata = pod["metadata"]
+            if selected(one.item["spec"]["selector"], metadata.get("labels") or {}) and not api_object.is_ready(pod):
+                node = pod["spec"].get("nodeName") or "no node"
+                seen.append(f"its pod {metadata['name']} on {node}: {api_object.unready_reason(pod)}")
+                break
+    first = stalled[0]
+    scope = "none" if any(in_scope(one.namespace, "system") for one in stalled) else "system"
+    return KubeopsError(
+        f"the rolling restart of {', '.join(map(str, stalled))} has not finished after {timeout:g} s",
+        seen="; ".join(seen),
+        fix=f"make the pods ready (kubectl -n {first.namespace} describe {first.kind.lower()} {first.name}), or set "
+        f"{VARIABLE} to {scope} and restart the other workloads yourself before the stage signed; {RESUME}",
+    )
 
 
 def unready(client: ApiClient, scope: str) -> list[str]:
@@ -394,11 +419,11 @@ def _controller(metadata: Mapping[str, Any]) -> tuple[str, str] | None:
     return (str(owned[0]["kind"]), str(owned[0]["name"])) if owned else None
 
 
-def _wait(left: Callable[[], Sequence[str]], what: str, timeout: float = PUBLISH_TIMEOUT, fix: str = BEHIND) -> None:
-    behind = clock.watch(left, operator.not_, timeout, POLL_SECONDS)
+def _wait(left: Callable[[], Sequence[str]], what: str) -> None:
+    behind = clock.watch(left, operator.not_, PUBLISH_TIMEOUT, POLL_SECONDS)
     if behind:
         raise KubeopsError(
             f"{what} {', '.join(behind[:10])}",
-            seen=f"waited {timeout:g} s",
-            fix=f"{fix}; then run rotate_ca again to resume",
+            seen=f"waited {PUBLISH_TIMEOUT:g} s",
+            fix=f"check the logs of kube-controller-manager; {RESUME}",
         )

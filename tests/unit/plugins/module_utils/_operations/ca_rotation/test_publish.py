@@ -112,19 +112,13 @@ def test_what_would_never_be_replaced_is_refused_at_once(spec: dict[str, Any], w
     assert all(one.variable == "rotate_ca_restart_workloads" and one.fix for one in refused)
 
 
-def test_a_wait_that_times_out_is_reported_with_a_fix() -> None:
-    with pytest.raises(publish.KubeopsError) as raised:
-        publish._wait(lambda: ["/deployments/web"], "the rolling restart has not finished for", -1.0, publish.UNREADY)
-    assert "/deployments/web" in str(raised.value)
-    assert "rotate_ca_restart_workloads" in raised.value.fix
-
-
 def workload(namespace: str, name: str, mark: str = "", *, ready: int = 1, was_unready: str = "") -> publish.Workload:
     annotations = {publish.UNREADY_ANNOTATION: was_unready} if was_unready else {}
     template = {"metadata": {"annotations": {publish.ANNOTATION: mark}} if mark else {}, "spec": {}}
     item = {
+        "kind": "Deployment",
         "metadata": {"namespace": namespace, "name": name, "annotations": annotations},
-        "spec": {"replicas": 1, "template": template},
+        "spec": {"replicas": 1, "template": template, "selector": {"matchLabels": {"app": name}}},
         "status": {"replicas": 1, "updatedReplicas": 1, "readyReplicas": ready},
     }
     return publish.Workload("Deployment", item)
@@ -134,7 +128,8 @@ class Controllers:
     """Pods of these workloads become ready at once when they are replaced, those of what is broken never."""
 
     def __init__(self, *known: publish.Workload, broken: tuple[str, ...] = ()) -> None:
-        self.items: dict[str, dict[str, Any]] = {one.path: dict(one.item) for one in known}
+        self.pods: list[dict[str, Any]] = []
+        self.known: dict[str, dict[str, Any]] = {one.path: dict(one.item) for one in known}
         self.broken = broken
         self.sent: list[tuple[str, Mapping[str, Any]]] = []
 
@@ -143,12 +138,15 @@ class Controllers:
         publish.restart_workloads(client, [publish.restart_step(one, "new") for one in known], 900, at_once)
 
     def get(self, path: str) -> dict[str, Any] | None:
-        return self.items[path]
+        return self.known[path]
+
+    def items(self, _path: str) -> list[dict[str, Any]]:
+        return self.pods
 
     def patch(self, path: str, body: Mapping[str, Any], kind: str = "") -> dict[str, Any] | None:
         self.sent.append((path.rpartition("/")[2], body))
-        ready = 0 if self.items[path]["metadata"]["name"] in self.broken else 1
-        self.items[path]["status"] = {"replicas": 1, "updatedReplicas": 1, "readyReplicas": ready}
+        ready = 0 if self.known[path]["metadata"]["name"] in self.broken else 1
+        self.known[path]["status"] = {"replicas": 1, "updatedReplicas": 1, "readyReplicas": ready}
         return None
 
 
@@ -195,7 +193,7 @@ def test_what_was_not_ready_before_is_replaced_and_not_waited_for() -> None:
 @pytest.mark.usefixtures("hasty")
 def test_what_its_restart_broke_is_waited_for_in_this_run_and_the_next() -> None:
     for one in (workload("shop", "web"), workload("shop", "web", "new", ready=0)):
-        with pytest.raises(publish.KubeopsError, match="deployments/web"):
+        with pytest.raises(publish.KubeopsError, match="shop/web"):
             Controllers(one, broken=("web",)).restart(one)
 
 
@@ -203,6 +201,33 @@ def test_what_its_restart_broke_is_waited_for_in_this_run_and_the_next() -> None
 def test_a_few_at_a_time() -> None:
     known = [workload("shop", name) for name in ("a", "b", "c")]
     client = Controllers(*known, broken=("b",))
-    with pytest.raises(publish.KubeopsError, match="deployments/b"):
+    with pytest.raises(publish.KubeopsError, match="shop/b"):
         client.restart(*known, at_once=2)
     assert [name for name, __ in client.sent] == ["a", "b"]
+
+
+CRASHES = {"containerStatuses": [{"name": "app", "state": {"waiting": {"reason": "CrashLoopBackOff"}}}]}
+UNSCHEDULED = {"conditions": [{"type": "PodScheduled", "status": "False", "message": "0/2 nodes are available"}]}
+READY = {"conditions": [{"type": "Ready", "status": "True"}]}
+
+
+@pytest.mark.usefixtures("hasty")
+@pytest.mark.parametrize(
+    ("namespace", "spec", "status", "why", "scope"),
+    [
+        ("shop", {"nodeName": "w1"}, CRASHES, "on w1: app: CrashLoopBackOff", "system"),
+        ("kube-system", {}, UNSCHEDULED, "on no node: 0/2 nodes are available", "none"),
+    ],
+)
+def test_a_stalled_restart_names_its_pod(namespace: str, spec: Any, status: Any, why: str, scope: str) -> None:
+    one = workload(namespace, "web")
+    client = Controllers(one, broken=("web",))
+    client.pods = [
+        {"metadata": {"name": name, "labels": {"app": app}}, "spec": spec, "status": own}
+        for name, app, own in (("other", "db", status), ("old", "web", READY), ("new", "web", status))
+    ]
+    with pytest.raises(publish.KubeopsError) as raised:
+        client.restart(one)
+    assert raised.value.seen.endswith(f"1 of 1 pods are up to date, and 0 are ready; its pod new {why}")
+    assert f"kubectl -n {namespace} describe deployment web" in raised.value.fix
+    assert f"rotate_ca_restart_workloads to {scope} " in raised.value.fix
