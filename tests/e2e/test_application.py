@@ -80,11 +80,23 @@ def assert_intact(site: Site, client: Rows) -> None:
     assert not any(one["spec"].get("unschedulable") for one in site.get("nodes")["items"])
 
 
-def assert_no_crash_recovery(site: Site, *pods: str) -> None:
-    """PostgreSQL's first message about its data: StartupXLOG in src/backend/access/transam/xlog.c."""
+def now() -> str:
+    return f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
+
+
+def assert_no_crash_recovery(site: Site, since: str, *pods: str) -> None:
+    """PostgreSQL's first message about its data: StartupXLOG in src/backend/access/transam/xlog.c.
+
+    After a reboot of the operator's node, the database's status can say ready before PostgreSQL has started.
+    """
+
+    def states(pod: str) -> set[str]:
+        log = site.kubectl("cp1", f"-n notes logs {pod} --since-time={since}")
+        return set(re.findall(r"database system was (shut down|interrupted)", log))
+
     for pod in pods or ("notes-db-1", "notes-db-2"):
-        found = re.findall(r"database system was (shut down|interrupted)", site.kubectl("cp1", f"-n notes logs {pod}"))
-        assert set(found) == {"shut down"}, (pod, found)
+        eventually(lambda pod=pod: bool(states(pod)), 180)
+        assert states(pod) == {"shut down"}, pod
 
 
 def assert_no_finding(site: Site) -> None:
@@ -135,6 +147,7 @@ def test_a_deleted_namespace_returns_with_its_rows(site: Site, rows: Rows) -> No
 
 @pytest.mark.parametrize("certificates", ["valid", "expired"])
 def test_stop_power_off_and_start(site: Site, rows: Rows, certificates: str) -> None:
+    began = now()
     with rows.writing():
         site.succeeds("stop_cluster", **CONFIRMED, stop_cluster_power_off=True)
     eventually(lambda: not any(site.sh(node, "echo on", check=False) for node in NODES), 180)
@@ -143,21 +156,22 @@ def test_stop_power_off_and_start(site: Site, rows: Rows, certificates: str) -> 
         power.expire(site, NODES)
     site.succeeds("start_cluster")
     eventually(rows.write, GAP_SECONDS)
-    assert_no_crash_recovery(site)
+    assert_no_crash_recovery(site, began)
 
 
 def test_a_plain_reboot_of_the_primary(site: Site, rows: Rows) -> None:
     primary = site.get(DATABASE)["status"]["currentPrimary"]
     node = site.get(f"-n notes pod {primary}")["spec"]["nodeName"]
+    began = now()
     with rows.writing():
         reboot(lambda command: site.sh(node, command, check=False))
         assert_intact(site, rows)
-    assert_no_crash_recovery(site, primary)
+    assert_no_crash_recovery(site, began, primary)
 
 
 def test_rotate_ca(site: Site, rows: Rows) -> None:
     """Ten workloads that start at once overload two cores, and the API with them."""
-    began = f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
+    began = now()
     with rows.writing():
         site.succeeds("rotate_ca", **CONFIRMED, rotate_ca_made_before=began, rotate_ca_restart_at_once=2)
     assert rows.gap <= GAP_SECONDS
