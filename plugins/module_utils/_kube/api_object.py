@@ -61,7 +61,7 @@ def unready_reason(pod: Mapping[str, Any]) -> str:
     waiting = [(one["name"], one["state"]["waiting"]) for one in container_statuses(pod) if "waiting" in one["state"]]
     reasons = "; ".join(f"{name}: {state.get('message') or state.get('reason')}" for name, state in waiting)
     messages = (one["message"] for one in _status(pod, "conditions") if one["status"] != "True" and one.get("message"))
-    return reasons or next(messages, "it has not started")
+    return reasons or next(messages, "it is not ready")
 
 
 def _status(found: Mapping[str, Any] | None, name: str) -> list[Mapping[str, Any]]:

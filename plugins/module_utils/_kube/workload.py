@@ -5,11 +5,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
+from collections.abc import Iterable, Mapping
+from typing import Any, NamedTuple
+
+from . import api_object
+from .drain.model import FINISHED, selected
 
 APPS = "apps/v1"
 KINDS = {"Deployment": "deployments", "DaemonSet": "daemonsets", "StatefulSet": "statefulsets"}
+
+
+class Holdup(NamedTuple):
+    """Why a rollout is incomplete, and the object whose events say more, as kubectl names it."""
+
+    reason: str
+    target: str
 
 
 def on_delete(item: Mapping[str, Any]) -> bool:
@@ -40,3 +50,22 @@ def pending(item: Mapping[str, Any], outdated: int = 0) -> str:
 def rolled_out(item: Mapping[str, Any] | None) -> bool:
     """Whether every pod is up to date and ready, or the workload is gone."""
     return item is None or not pending(item)
+
+
+def holdup(item: Mapping[str, Any], pods: Iterable[Mapping[str, Any]]) -> Holdup:
+    """Explain an incomplete rollout by its newest pod that is unready or terminating. pods: those of its namespace."""
+    own = [
+        pod
+        for pod in pods
+        if selected(item["spec"]["selector"], pod["metadata"].get("labels") or {})
+        and pod["status"].get("phase") not in FINISHED
+        and (pod["metadata"].get("deletionTimestamp") or not api_object.is_ready(pod))
+    ]
+    conditions = item.get("status", {}).get("conditions") or ()
+    reasons = [pending(item), *(one["message"] for one in conditions if one["type"] == "ReplicaFailure")]
+    if not own:
+        return Holdup(", ".join(reasons), f"{item['kind'].lower()}/{item['metadata']['name']}")
+    pod = max(own, key=lambda one: str(one["metadata"]["creationTimestamp"]))
+    why = "it is terminating" if pod["metadata"].get("deletionTimestamp") else api_object.unready_reason(pod)
+    target = f"pod/{pod['metadata']['name']}"
+    return Holdup(", ".join([*reasons, f"{target} on {pod['spec'].get('nodeName') or 'no node'}: {why}"]), target)

@@ -22,8 +22,7 @@ from ..._core.errors import KubeopsError
 from ..._core.plan import Refused, Step
 from ..._kube import api_object, kubeconfig
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
-from ..._kube.drain.model import selected
-from ..._kube.workload import APPS, KINDS, on_delete, partition, pending, rolled_out
+from ..._kube.workload import APPS, KINDS, holdup, on_delete, partition, pending, rolled_out
 from ..._pki import load
 from ..._pki.model import Certificate, Unreadable
 from . import key_files
@@ -47,14 +46,13 @@ PUBLISH_TIMEOUT = 180.0
 SETTLE_TIMEOUT = 60.0
 POLL_SECONDS = 1.0
 ROOT_CAS = f"/api/v1/configmaps?fieldSelector=metadata.name%3D{ROOT_CA}"
-# An evicted pod stays, with its labels, but does not hold up a rollout.
-NOT_FAILED = "?fieldSelector=status.phase%21%3DFailed"
 VARIABLE = "rotate_ca_restart_workloads"
 RESUME = "then run rotate_ca again to resume"
-STUCK = (
-    "resume the workload, or set its partition to 0, during the rotation; or set rotate_ca_restart_workloads to "
-    "system or none and restart its pods yourself before the stage signed"
+BY_HAND = (
+    f"run with -e {VARIABLE}={{scope}} -e rotate_ca_until=published, restart the pods that it names yourself, and "
+    "repeat it without rotate_ca_until"
 )
+STUCK = "resume the workload, or set its partition to 0, during the rotation; or " + BY_HAND.format(scope="none")
 # The names of legacy service account token Secrets, which also contain the CAs.
 _TOKEN_SECRET = re.compile(r"-token(-[a-z0-9]{5})?$")
 Item = Mapping[str, Any]
@@ -187,23 +185,13 @@ def restart_workloads(client: ApiClient, steps: Sequence[Step], timeout: float, 
 
 
 def _stalled(client: ApiClient, stalled: Sequence[Workload], timeout: float) -> KubeopsError:
-    """Name each workload with one of its pods that are not Ready."""
-    seen = []
-    for one in stalled:
-        seen.append(f"{one}: {pending(one.item)}")
-        for pod in client.items(object_path("pods", "", one.namespace) + NOT_FAILED):
-            metadata = pod["metadata"]
-            if selected(one.item["spec"]["selector"], metadata.get("labels") or {}) and not api_object.is_ready(pod):
-                node = pod["spec"].get("nodeName") or "no node"
-                seen.append(f"its pod {metadata['name']} on {node}: {api_object.unready_reason(pod)}")
-                break
-    first = stalled[0]
+    found = [holdup(one.item, client.items(object_path("pods", "", one.namespace))) for one in stalled]
     scope = "none" if any(in_scope(one.namespace, "system") for one in stalled) else "system"
     return KubeopsError(
         f"the rolling restart of {', '.join(map(str, stalled))} has not finished after {timeout:g} s",
-        seen="; ".join(seen),
-        fix=f"make the pods ready (kubectl -n {first.namespace} describe {first.kind.lower()} {first.name}), or set "
-        f"{VARIABLE} to {scope} and restart the other workloads yourself before the stage signed; {RESUME}",
+        seen="; ".join(f"{one}: {cause.reason}" for one, cause in zip(stalled, found)),
+        fix=f"remove the cause (kubectl -n {stalled[0].namespace} describe {found[0].target}), {RESUME}; or "
+        + BY_HAND.format(scope=scope),
     )
 
 

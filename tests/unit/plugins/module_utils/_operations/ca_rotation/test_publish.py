@@ -209,25 +209,49 @@ def test_a_few_at_a_time() -> None:
 CRASHES = {"containerStatuses": [{"name": "app", "state": {"waiting": {"reason": "CrashLoopBackOff"}}}]}
 UNSCHEDULED = {"conditions": [{"type": "PodScheduled", "status": "False", "message": "0/2 nodes are available"}]}
 READY = {"conditions": [{"type": "Ready", "status": "True"}]}
+ON_A_LOST_NODE = {"phase": "Running", "conditions": [{"type": "Ready", "status": "False"}]}
+
+
+def web_pod(name: str, status: Any, created: str = BEFORE, **metadata: Any) -> dict[str, Any]:
+    metadata = {"name": name, "labels": {"app": "web"}, "creationTimestamp": created, **metadata}
+    return {"metadata": metadata, "spec": {} if status is UNSCHEDULED else {"nodeName": "w1"}, "status": status}
+
+
+def stall(namespace: str, *pods: dict[str, Any]) -> publish.KubeopsError:
+    one = workload(namespace, "web")
+    client = Controllers(one, broken=("web",))
+    unrelated = [web_pod("db", CRASHES, "~", labels={"app": "db"}), web_pod("done", {"phase": "Succeeded"}, "~")]
+    client.pods = [*unrelated, web_pod("ready", READY, "~"), *pods]
+    with pytest.raises(publish.KubeopsError) as raised:
+        client.restart(one)
+    return raised.value
 
 
 @pytest.mark.usefixtures("hasty")
 @pytest.mark.parametrize(
-    ("namespace", "spec", "status", "why", "scope"),
+    ("pods", "why"),
     [
-        ("shop", {"nodeName": "w1"}, CRASHES, "on w1: app: CrashLoopBackOff", "system"),
-        ("kube-system", {}, UNSCHEDULED, "on no node: 0/2 nodes are available", "none"),
+        ([web_pod("lost", ON_A_LOST_NODE), web_pod("a", CRASHES, PUBLISHED)], "on w1: app: CrashLoopBackOff"),
+        ([web_pod("a", UNSCHEDULED)], "on no node: 0/2 nodes are available"),
+        ([web_pod("a", ON_A_LOST_NODE)], "on w1: it is not ready"),
+        ([web_pod("a", READY, deletionTimestamp=PUBLISHED)], "on w1: it is terminating"),
     ],
 )
-def test_a_stalled_restart_names_its_pod(namespace: str, spec: Any, status: Any, why: str, scope: str) -> None:
-    one = workload(namespace, "web")
-    client = Controllers(one, broken=("web",))
-    client.pods = [
-        {"metadata": {"name": name, "labels": {"app": app}}, "spec": spec, "status": own}
-        for name, app, own in (("other", "db", status), ("old", "web", READY), ("new", "web", status))
-    ]
-    with pytest.raises(publish.KubeopsError) as raised:
-        client.restart(one)
-    assert raised.value.seen.endswith(f"1 of 1 pods are up to date, and 0 are ready; its pod new {why}")
-    assert f"kubectl -n {namespace} describe deployment web" in raised.value.fix
-    assert f"rotate_ca_restart_workloads to {scope} " in raised.value.fix
+def test_a_stalled_restart_names_its_pod(pods: list[dict[str, Any]], why: str) -> None:
+    error = stall("shop", *pods)
+    assert error.seen == f"shop/web (Deployment): 1 of 1 pods are up to date, and 0 are ready, pod/a {why}"
+    assert "(kubectl -n shop describe pod/a)" in error.fix
+
+
+@pytest.mark.usefixtures("hasty")
+@pytest.mark.parametrize(("namespace", "scope"), [("shop", "system"), ("kube-system", "none")])
+def test_the_advice_skips_the_stalled_workload_and_stops_before_signing(namespace: str, scope: str) -> None:
+    fix = stall(namespace).fix
+    assert "describe deployment/web" in fix
+    assert f"-e rotate_ca_restart_workloads={scope} -e rotate_ca_until=published" in fix
+
+
+def test_a_refused_pod_is_the_cause() -> None:
+    item = dict(workload("shop", "web", ready=0).item)
+    item["status"]["conditions"] = [{"type": "ReplicaFailure", "status": "True", "message": "exceeded quota"}]
+    assert publish.holdup(item, []).reason.endswith("0 are ready, exceeded quota")
