@@ -497,8 +497,10 @@ releases:
         - restore_etcd, rescue_etcd - while an interrupted run has the API servers
           stopped, ``create_cluster`` and most other changes are refused, instead
           of offering to reset the nodes.
+        - plan_upgrade - during an unfinished CA rotation, the drift check says to
+          finish the rotation, not to copy its temporary flags into the inventory.
         - rotate_ca - a rolling restart that does not finish is reported with a pod
-          that is not ready, and the reason.
+          that is not ready, and the reason. The advice stops before the stage ``signed``.
         - rotate_ca - evicts the pods that operators such as CloudNativePG create,
           one at a time. They used to keep the old CA and lose their access to the
           API. If a PodDisruptionBudget never allows that, the run stops before the

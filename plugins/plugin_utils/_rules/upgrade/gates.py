@@ -16,6 +16,7 @@ from ....module_utils._etcd.quorum import quorum
 from ....module_utils._health.upgrade.assemble import CONTROL_PLANE, Seen
 from ....module_utils._kube.drain import facts as drain_facts
 from ....module_utils._kube.drain import predict
+from ....module_utils._operations.ca_rotation.model import SIGNING
 from ....module_utils._version.verdict import SKIPPED, Verdict, verdict
 from ....module_utils._version.version import Minor
 from . import installed, network
@@ -349,7 +350,7 @@ def _drift(seen: Seen) -> Iterator[Finding]:
                 "this gate with a reason"
             )
             yield Finding("gate.drift", ERROR, message, fix, (name,))
-        for component in facts["drift"]:
+        for component, diff in facts["drift"].items():
             message = (
                 f"{component}.yaml differs from what kubeadm generates; the upgrade would overwrite it (see the diff)"
             )
@@ -357,6 +358,8 @@ def _drift(seen: Seen) -> Iterator[Finding]:
                 "move the change into the inventory, as a setting or a kubeadm patch, and run create_cluster.yml. If "
                 "only the formatting or the order differs, undo that in the file"
             )
+            if SIGNING in diff:  # the rotation removes this file, so it must not get into the inventory
+                message, fix = f"a CA rotation is unfinished, and {message}", "finish it first: run rotate_ca again"
             yield Finding("gate.drift", ERROR, message, fix, (name,))
         for reason in facts.get("kubelet_resets", ()):
             message = f"the kubelet would not start after the upgrade, because {reason}"

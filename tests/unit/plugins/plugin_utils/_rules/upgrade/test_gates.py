@@ -593,6 +593,16 @@ def test_drift_of_etcd_counts_where_it_is_upgraded(component: str, etcd: bool, s
     assert bool(made.diffs) is (status == "error")
 
 
+@pytest.mark.parametrize(("name", "fix"), [("ca-signing", "run rotate_ca again"), ("other", "into the inventory")])
+def test_the_drift_of_a_ca_rotation_is_not_moved_into_the_inventory(name: str, fix: str) -> None:
+    cluster, nodes = everything()
+    nodes["cp1"]["drift"] = {"kube-controller-manager": f"-    - --client-ca-file=/etc/kubernetes/pki/{name}.crt"}
+    wishes = UpgradeRequest(KubeVersion.parse("1.36.3"))
+    made = plan(Seen(cluster, nodes), {}, Options(wishes, Limits(), {}, Pace()), TODAY)
+    (finding,) = next(entry for entry in made.verdicts if entry.rule == "gate.drift").findings
+    assert fix in finding.fix
+
+
 @pytest.mark.parametrize(
     ("api_server", "kubelet", "kubeadm", "compared"),
     [
