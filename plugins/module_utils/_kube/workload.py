@@ -15,7 +15,7 @@ APPS = "apps/v1"
 KINDS = {"Deployment": "deployments", "DaemonSet": "daemonsets", "StatefulSet": "statefulsets"}
 
 
-class Holdup(NamedTuple):
+class Cause(NamedTuple):
     """Why a rollout is incomplete, and the object whose events say more, as kubectl names it."""
 
     reason: str
@@ -52,7 +52,7 @@ def rolled_out(item: Mapping[str, Any] | None) -> bool:
     return item is None or not pending(item)
 
 
-def holdup(item: Mapping[str, Any], pods: Iterable[Mapping[str, Any]]) -> Holdup:
+def stall_cause(item: Mapping[str, Any], pods: Iterable[Mapping[str, Any]]) -> Cause:
     """Explain an incomplete rollout by its newest pod that is unready or terminating. pods: those of its namespace."""
     own = [
         pod
@@ -64,8 +64,8 @@ def holdup(item: Mapping[str, Any], pods: Iterable[Mapping[str, Any]]) -> Holdup
     conditions = item.get("status", {}).get("conditions") or ()
     reasons = [pending(item), *(one["message"] for one in conditions if one["type"] == "ReplicaFailure")]
     if not own:
-        return Holdup(", ".join(reasons), f"{item['kind'].lower()}/{item['metadata']['name']}")
+        return Cause(", ".join(reasons), f"{item['kind'].lower()}/{item['metadata']['name']}")
     pod = max(own, key=lambda one: str(one["metadata"]["creationTimestamp"]))
     why = "it is terminating" if pod["metadata"].get("deletionTimestamp") else api_object.unready_reason(pod)
     target = f"pod/{pod['metadata']['name']}"
-    return Holdup(", ".join([*reasons, f"{target} on {pod['spec'].get('nodeName') or 'no node'}: {why}"]), target)
+    return Cause(", ".join([*reasons, f"{target} on {pod['spec'].get('nodeName') or 'no node'}: {why}"]), target)

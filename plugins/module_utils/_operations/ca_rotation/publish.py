@@ -22,7 +22,7 @@ from ..._core.errors import KubeopsError
 from ..._core.plan import Refused, Step
 from ..._kube import api_object, kubeconfig
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
-from ..._kube.workload import APPS, KINDS, holdup, on_delete, partition, pending, rolled_out
+from ..._kube.workload import APPS, KINDS, on_delete, partition, pending, rolled_out, stall_cause
 from ..._pki import load
 from ..._pki.model import Certificate, Unreadable
 from . import key_files
@@ -185,7 +185,7 @@ def restart_workloads(client: ApiClient, steps: Sequence[Step], timeout: float, 
 
 
 def _stalled(client: ApiClient, stalled: Sequence[Workload], timeout: float) -> KubeopsError:
-    found = [holdup(one.item, client.items(object_path("pods", "", one.namespace))) for one in stalled]
+    found = [stall_cause(one.item, client.items(object_path("pods", "", one.namespace))) for one in stalled]
     scope = "none" if any(in_scope(one.namespace, "system") for one in stalled) else "system"
     return KubeopsError(
         f"the rolling restart of {', '.join(map(str, stalled))} has not finished after {timeout:g} s",

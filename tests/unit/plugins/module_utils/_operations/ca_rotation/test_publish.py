@@ -254,4 +254,4 @@ def test_the_advice_skips_the_stalled_workload_and_stops_before_signing(namespac
 def test_a_refused_pod_is_the_cause() -> None:
     item = dict(workload("shop", "web", ready=0).item)
     item["status"]["conditions"] = [{"type": "ReplicaFailure", "status": "True", "message": "exceeded quota"}]
-    assert publish.holdup(item, []).reason.endswith("0 are ready, exceeded quota")
+    assert publish.stall_cause(item, []).reason.endswith("0 are ready, exceeded quota")
