@@ -94,8 +94,9 @@ def assert_no_crash_recovery(site: Site, since: str, *pods: str) -> None:
         log = site.kubectl("cp1", f"-n notes logs {pod} --since-time={since}")
         return set(re.findall(r"database system was (shut down|interrupted)", log))
 
-    for pod in pods or ("notes-db-1", "notes-db-2"):
-        eventually(lambda pod=pod: bool(states(pod)), 180)
+    pods = pods or ("notes-db-1", "notes-db-2")
+    eventually(lambda: all(states(pod) for pod in pods), 180)
+    for pod in pods:
         assert states(pod) == {"shut down"}, pod
 
 
