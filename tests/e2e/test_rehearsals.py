@@ -142,7 +142,6 @@ def test_a_drill_names_a_missing_key(old: Cluster, tmp_path: Path) -> None:
     assert run.rc == 0, run.tail()
 
 
-@NEEDS_RELEASES
 def test_an_etcd_below_the_minimum(make_cluster: Callable[[str, str, str], Cluster], tmp_path: Path) -> None:
     """The cluster names an image of its own, which an upgrade would keep."""
     if not packaged():
