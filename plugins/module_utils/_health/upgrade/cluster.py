@@ -38,6 +38,8 @@ ADDONS = (
 )
 # These field managers write kubeadm's add-ons, or only their status.
 OWN_MANAGERS = ("kubeadm", "kube-controller-manager", "kubelet")
+# Playbooks such as rotate_ca restart the add-ons with these.
+OWN_ANNOTATIONS = "metadata.annotations.kubeops.io/"
 
 _DEPRECATED = re.compile(r"^apiserver_requested_deprecated_apis\{(?P<labels>[^}]*)\} (?P<value>\S+)", re.MULTILINE)
 _LABEL = re.compile(r'(\w+)="([^"]*)"')
@@ -176,7 +178,9 @@ def _customised(api: ApiClient, resource: str, name: str, group: str) -> list[di
     fields: dict[str, list[str]] = {}
     for entry in item.get("metadata", {}).get("managedFields", []):
         if entry.get("subresource") != "status" and entry.get("manager", "") not in OWN_MANAGERS:
-            fields.setdefault(entry.get("manager", ""), []).extend(written_fields(entry.get("fieldsV1", {})))
+            foreign = [path for path in written_fields(entry.get("fieldsV1", {})) if OWN_ANNOTATIONS not in path]
+            if foreign:
+                fields.setdefault(entry.get("manager", ""), []).extend(foreign)
     return [{"object": f"{resource}/{name}", "manager": manager, "fields": own} for manager, own in fields.items()]
 
 
