@@ -497,8 +497,10 @@ releases:
         - restore_etcd, rescue_etcd - while an interrupted run has the API servers
           stopped, ``create_cluster`` and most other changes are refused, instead
           of offering to reset the nodes.
-        - plan_upgrade - during an unfinished CA rotation, the drift check says to
-          finish the rotation, not to copy its temporary flags into the inventory.
+        - plan_upgrade - the annotations with which playbooks restart CoreDNS and
+          kube-proxy no longer count as manual changes.
+        - rotate_ca - during an unfinished rotation, ``create_cluster`` and upgrades
+          say to finish it. They offered to keep or drop its temporary flags.
         - rotate_ca - a rolling restart that does not finish is reported with a pod
           that is not ready, and the reason. The advice stops before the stage ``signed``.
         - rotate_ca - evicts the pods that operators such as CloudNativePG create,

@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Callable
+from datetime import datetime, timezone
 from pathlib import Path
 
 import pytest
@@ -77,6 +78,24 @@ def test_other_null_strings_keep_the_settings(made: Cluster, tmp_path: Path) -> 
     for mode in ("--check", "--diff"):
         run = made.run(mode, f"--inventory={tmp_path}/blank.yml", extra={"cluster_verify_depth": "full"})
         assert (run.rc, run.changed_hosts) == (0, {}), run.changed_tasks or run.tail()
+
+
+def test_an_unfinished_ca_rotation_is_not_undone(made: Cluster) -> None:
+    made.extra_vars["kubeops_cluster_name"] = "single"
+    now = f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
+    rotation = {"kubeops_confirm": "single", "rotate_ca_made_before": now}
+    run = made.run(playbook="rotate_ca", extra={**rotation, "rotate_ca_until": "published"})
+    assert run.rc == 0, run.tail()
+    for manual in ("refuse", "keep", "drop"):
+        run = made.run(extra={"kubeops_manual_settings": manual})
+        assert "a CA rotation is unfinished" in run.refusals and run.changed_hosts == {}, run.tail()
+
+    run = made.run(playbook="rotate_ca", extra=rotation)
+    assert run.rc == 0, run.tail()
+    run = made.run()
+    assert (run.rc, run.changed_hosts) == (0, {}), run.tail()
+    run = made.run(playbook="plan_upgrade")
+    assert run.rc == 0 and "kubeadm overwrites it" not in run.output, run.tail()
 
 
 def test_backup_restore_and_reset_delete_only_their_own_files(made: Cluster, tmp_path: Path) -> None:

@@ -9,6 +9,8 @@ KUBERNETES = "/etc/kubernetes"
 MANIFESTS = f"{KUBERNETES}/manifests"
 PKI = f"{KUBERNETES}/pki"
 CA_CERT = f"{PKI}/ca.crt"
+# In PKI, during a CA rotation: ca.crt is then a bundle, with which the controller manager cannot sign.
+CA_SIGNING_NAME = "ca-signing.crt"
 CA_KEY = f"{PKI}/ca.key"
 API_SERVER_CERT = f"{PKI}/apiserver.crt"
 ADMIN_CONF = f"{KUBERNETES}/admin.conf"

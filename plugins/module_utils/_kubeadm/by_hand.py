@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from .._core import simple_yaml
+from .._core import paths, simple_yaml
 
 Volume = dict[str, Any]
 
@@ -76,6 +76,11 @@ def _volume(volume: Mapping[str, Any], mount: Mapping[str, Any]) -> Volume:
     }
 
 
+def is_of_rotation(text: str) -> bool:
+    """Whether a flag, manifest or diff names the file that only exists during a CA rotation."""
+    return f"/{paths.CA_SIGNING_NAME}" in text
+
+
 def added(live: Settings, generated: Iterable[Settings]) -> Settings:
     """Return the settings that a pod has and that none of kubeadm's generated variants has."""
     others = list(generated)
@@ -83,7 +88,9 @@ def added(live: Settings, generated: Iterable[Settings]) -> Settings:
         {
             name: values
             for name, values in live.flags.items()
-            if name not in PER_NODE and all(list(values) != list(other.flags.get(name, ())) for other in others)
+            if name not in PER_NODE
+            and not is_of_rotation(" ".join(values))
+            and all(list(values) != list(other.flags.get(name, ())) for other in others)
         },
         {name: volume for name, volume in live.volumes.items() if all(name not in other.volumes for other in others)},
     )

@@ -25,6 +25,7 @@ PATCHES = "patches"
 PROXY_KUBECONFIG = "kubeconfig.conf"
 # Only informs: the steps for the manifest and the ConfigMap carry it out.
 RENAME = "rename"
+ROTATING = "rotation.unfinished"
 
 # In this order a component never starts on what is not there yet.
 MANIFEST_ORDER = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
@@ -123,6 +124,15 @@ def refuse_trial(manifest: str) -> tuple[Refused, ...]:
     found = upgrade_trial.versions(manifest)
     evidence = f"a trial upgrade from {found['previous']} to {found['version']} is in progress"
     return (Refused("version_change", evidence, "kubeops_version", upgrade_trial.FINISH),) if found["previous"] else ()
+
+
+def refuse_rotation(wanted: Generated, live: Live) -> tuple[Refused, ...]:
+    """The controller manager would not start with a generated manifest while ca.crt has two CAs."""
+    runs, gets = (one.manifests.get("kube-controller-manager", "") for one in (live, wanted))
+    if not by_hand.is_of_rotation(runs) or by_hand.is_of_rotation(gets):
+        return ()
+    evidence = f"a CA rotation is unfinished, and kube-controller-manager needs {paths.CA_SIGNING_NAME} until it ends"
+    return (Refused(ROTATING, evidence, "", "finish it first: run rotate_ca again"),)
 
 
 def refuse_remaking(wanted: Generated, live: Live) -> tuple[Refused, ...]:

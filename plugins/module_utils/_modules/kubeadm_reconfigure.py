@@ -194,6 +194,7 @@ def _settings(module: Call, client: api.ApiClient, cluster: config.Cluster, node
     wanted = generate.control_plane(runner, documents, cluster.addons)
     names = reconfigure.wanted_names(cluster, node)
     live = reconfigure.observe_control_plane(client)
+    refuse(drift.refuse_rotation(wanted, live))
     refuse(drift.refuse_remaking(wanted, live))
     manual = by_hand.read(module.params["manual"])
     wanted = drift.leave_manual(wanted, live, manual, node.name)

@@ -18,7 +18,7 @@ CLUSTER = "cluster"
 VERIFY = "cluster_verify"
 NOT_CHECKED = "drift could not be checked"
 # Rules of kubeadm_reconfigure that no earlier step of the run can satisfy.
-REFUSED_SETTINGS = ("kubelet.drain", "settings.rejected", "manual_settings")
+REFUSED_SETTINGS = ("kubelet.drain", "settings.rejected", "manual_settings", "rotation.unfinished")
 # Old copies expire without any change, so their removal is not drift.
 HOUSEKEEPING = ("old_copies",)
 # Nodes that are only in the cluster or only in the inventory. They are reported, but never changed.

@@ -117,7 +117,7 @@ def test_what_needs_a_drain(old: str, new: str, states: dict[str, str], reason: 
     assert [reason in one for one in found.values()] == [True] * bool(reason)
 
 
-@pytest.mark.parametrize("rule", [dry_start.RULE, kubelet_drain.RULE, "manual_settings"])
+@pytest.mark.parametrize("rule", [dry_start.RULE, kubelet_drain.RULE, "manual_settings", "rotation.unfinished"])
 @pytest.mark.parametrize(("pending", "expected"), [(False, ["w1: no"]), (True, [])])
 def test_the_plan_refuses_only_final_settings(rule: str, pending: bool, expected: list[str]) -> None:
     nodes = [

@@ -42,9 +42,7 @@ SWITCHED = "switched"
 KUBELET_LEAVES = ("kubelet-client", "kubelet.conf", "kubelet-server")
 # Only if the cluster signs it (serverTLSBootstrap). The next CSR needs approval.
 KUBELET_SERVER = f"{paths.KUBELET}/pki/kubelet-server-current.pem"
-
-# The controller manager cannot sign with a CA bundle, and ca.crt is a bundle during the rotation.
-SIGNING = f"{paths.PKI}/ca-signing.crt"
+SIGNING = f"{paths.PKI}/{paths.CA_SIGNING_NAME}"
 
 
 @dataclass(frozen=True)

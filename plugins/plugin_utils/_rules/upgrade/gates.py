@@ -16,7 +16,7 @@ from ....module_utils._etcd.quorum import quorum
 from ....module_utils._health.upgrade.assemble import CONTROL_PLANE, Seen
 from ....module_utils._kube.drain import facts as drain_facts
 from ....module_utils._kube.drain import predict
-from ....module_utils._operations.ca_rotation.model import SIGNING
+from ....module_utils._kubeadm.by_hand import is_of_rotation
 from ....module_utils._version.verdict import SKIPPED, Verdict, verdict
 from ....module_utils._version.version import Minor
 from . import installed, network
@@ -358,7 +358,7 @@ def _drift(seen: Seen) -> Iterator[Finding]:
                 "move the change into the inventory, as a setting or a kubeadm patch, and run create_cluster.yml. If "
                 "only the formatting or the order differs, undo that in the file"
             )
-            if SIGNING in diff:  # the rotation removes this file, so it must not get into the inventory
+            if is_of_rotation(diff):  # the rotation removes its file, so that must not get into the inventory
                 message, fix = f"a CA rotation is unfinished, and {message}", "finish it first: run rotate_ca again"
             yield Finding("gate.drift", ERROR, message, fix, (name,))
         for reason in facts.get("kubelet_resets", ()):

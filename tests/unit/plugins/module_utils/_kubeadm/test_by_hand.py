@@ -66,6 +66,7 @@ def found(*live: str, generated: tuple[str, ...] = (manifest(),)) -> dict[str, A
     [
         pytest.param(manifest(), {}, {}, id="as kubeadm writes it"),
         pytest.param(manifest(node=2), {}, {}, id="another node has another address"),
+        pytest.param(manifest("client-ca-file=/etc/kubernetes/ssl/ca-signing.crt"), {}, {}, id="a CA rotation"),
         pytest.param(manifest("event-ttl=3h"), {"event-ttl": ["3h"]}, {}, id="a flag more"),
         pytest.param(
             manifest(plugins="NodeRestriction,AlwaysPullImages"),
@@ -132,3 +133,22 @@ def test_all_control_planes_together() -> None:
     assert by_hand.together({**TTL, **other}) == {
         "kube-apiserver": Settings({"event-ttl": ["3h"], "v": ["2"]}, {"oidc": OIDC})
     }
+
+
+@pytest.mark.parametrize(
+    ("runs", "gets", "refused"),
+    [
+        ("pki/ca-signing", "pki/ca", True),
+        ("ssl/ca-signing", "ssl/ca", True),
+        ("pki/ca-signing", "pki/ca-signing", False),
+        ("pki/own-ca-signing", "pki/ca", False),
+        ("pki/ca", "pki/ca", False),
+    ],
+)
+def test_the_flags_of_an_unfinished_rotation_stay(runs: str, gets: str, refused: bool) -> None:
+    live, wanted = (
+        {"kube-controller-manager": manifest(f"cluster-signing-cert-file=/etc/kubernetes/{name}.crt")}
+        for name in (runs, gets)
+    )
+    found = drift.refuse_rotation(Generated(manifests=wanted), Live(manifests=live))
+    assert [one.rule for one in found] == (["rotation.unfinished"] if refused else [])
