@@ -26,9 +26,6 @@ MODULE = "kubeops.cluster.bundle_install"
 class ActionModule(ActionBase):
     """Asks the node what is missing, transfers only that, lets the node verify and install it."""
 
-    _supports_check_mode = True
-    _requires_connection = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
         arguments = {name: value for name, value in self._task.args.items() if name not in ("files", "sources")}

@@ -25,8 +25,6 @@ READ = 'for file; do echo "<$file $(base64 -w 0 "$file" 2>/dev/null)>"; done'
 class ActionModule(ActionBase):
     """Keys go only to control planes, and certificates to all nodes. Neither appears in a result."""
 
-    _requires_connection = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the module's result."""
         super().run(tmp, task_vars)

@@ -23,8 +23,6 @@ BEGIN = b"-----BEGIN "
 class ActionModule(ActionBase):
     """Writes requests, reads certificates; both are public."""
 
-    _requires_connection = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the module's result and the paths of the CSRs on the controller."""
         super().run(tmp, task_vars)

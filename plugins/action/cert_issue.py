@@ -22,8 +22,6 @@ INTERNAL = ("requests", "invocation")
 class ActionModule(ActionBase):
     """Fetches the CA certificate, gets this host's CSRs, has them signed, and installs the result."""
 
-    _requires_connection = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the module's result with the plan that was carried out."""
         super().run(tmp, task_vars)

@@ -30,7 +30,6 @@ class ActionModule(ActionBase):
     """Runs on the controller, once for all hosts of the play."""
 
     BYPASS_HOST_LOOP = True
-    _supports_check_mode = True
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Compare the cluster as a whole where all hosts are members, and decide."""

@@ -19,7 +19,6 @@ class ActionModule(ActionBase):
     """See the documentation of the module of the same name."""
 
     TRANSFERS_FILES = True
-    _supports_check_mode = True
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Prepare on the controller, then let kube_apply observe, plan and act on the control plane."""

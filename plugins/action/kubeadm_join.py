@@ -35,8 +35,6 @@ INTERNAL = ("needs_control_plane", "forget", "programs", "invocation")
 class ActionModule(ActionBase):
     """Joins one node: observe it, create credentials, join it, revoke the credentials."""
 
-    _requires_connection = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the module's result; no secret is in it."""
         super().run(tmp, task_vars)

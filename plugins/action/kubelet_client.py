@@ -24,8 +24,6 @@ INTERNAL = ("request", "invocation")
 class ActionModule(ActionBase):
     """Fetches the CA certificate, plans on the node, has the CSR signed, and installs the result."""
 
-    _requires_connection = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the module's result and which control plane signed."""
         super().run(tmp, task_vars)

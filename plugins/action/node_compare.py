@@ -21,9 +21,6 @@ MODULE = "kubeops.cluster.node_compare"
 class ActionModule(ActionBase):
     """One call for each node."""
 
-    _supports_check_mode = True
-    _requires_connection = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Run the module with options from the roles' variables."""
         result: dict[str, Any] = super().run(tmp, task_vars)

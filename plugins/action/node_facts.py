@@ -19,8 +19,6 @@ from ..plugin_utils._run import host, observed
 class ActionModule(ActionBase):
     """Adds time.offset to the facts: the node's clock minus the controller's lies between the two numbers (s)."""
 
-    _requires_connection = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Run the module and relate its clock to ours."""
         result: dict[str, Any] = super().run(tmp, task_vars)

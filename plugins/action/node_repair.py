@@ -29,7 +29,6 @@ class ActionModule(live_settings.ActionModule):
     """Runs one stage on the task's host."""
 
     BYPASS_HOST_LOOP = False
-    _supports_check_mode = True
     _requires_connection = True
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:

@@ -26,9 +26,6 @@ from ..plugin_utils._run.step import COLLECTION, RoleStep
 class ActionModule(ActionBase):
     """Runs the step's module, or the action of the same name."""
 
-    _supports_check_mode = True
-    _requires_connection = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the module's result; unchanged if the step does not apply to the host."""
         result: dict[str, Any] = super().run(tmp, task_vars)

@@ -18,9 +18,6 @@ MODULE = "kubeops.cluster.package_lists"
 class ActionModule(ActionBase):
     """Gives the module URLs as they are, and files as their content."""
 
-    _supports_check_mode = True
-    _requires_connection = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         super().run(tmp, task_vars)
         keys = signing_keys.options(self._task.args.get("keys") or {}, lambda file: str(actions.find_file(self, file)))

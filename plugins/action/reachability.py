@@ -16,9 +16,6 @@ from ..plugin_utils._run import host
 class ActionModule(ActionBase):
     """Tests the network paths of one host."""
 
-    _supports_check_mode = True
-    _requires_connection = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the same result for both operating systems."""
         result: dict[str, Any] = super().run(tmp, task_vars)

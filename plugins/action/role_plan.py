@@ -24,7 +24,6 @@ class ActionModule(ActionBase):
     """Nothing runs on the node."""
 
     _requires_connection = False
-    _supports_check_mode = True
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the values, or fail with the refusal."""

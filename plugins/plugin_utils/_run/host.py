@@ -124,7 +124,6 @@ class OnceForAllHosts(ActionBase):
 
     BYPASS_HOST_LOOP = True
     _requires_connection = False
-    _supports_check_mode = True
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Refuse an ansible-core that is not safe. Every playbook starts with such an action, preflight."""

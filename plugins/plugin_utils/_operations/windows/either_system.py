@@ -16,8 +16,6 @@ from . import windows_facts
 class EitherSystem(ActionBase):
     """A subclass names its module and implements on_windows."""
 
-    _supports_check_mode = True
-    _requires_connection = True
     module = ""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
