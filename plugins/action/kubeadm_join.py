@@ -15,7 +15,7 @@ from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..module_utils._kubeadm.plan import NOTHING
-from ..plugin_utils._run.control_plane import PATIENCE_SECONDS, ControlPlanes
+from ..plugin_utils._run.control_plane import NOBODY, PATIENCE_SECONDS, ControlPlanes
 from ..plugin_utils._run.several_lines import shown
 from ..plugin_utils._run.turns import Turns
 
@@ -28,7 +28,6 @@ TURN_SECONDS = 1200.0
 # Earlier hosts were started first. One that has not begun by then is running other tasks, such as a rescue.
 BEGIN_SECONDS = 60.0
 PAUSE_SECONDS = 0.5
-NOBODY = "no_healthy_control_plane"
 INTERNAL = ("needs_control_plane", "forget", "programs", "invocation")
 
 

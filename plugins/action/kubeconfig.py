@@ -8,32 +8,31 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..plugin_utils._run import admin_kubeconfig
-from ..plugin_utils._run.control_plane import run_anywhere
+from ..plugin_utils._run.control_plane import OnAnyControlPlane
 
 
-class ActionModule(ActionBase):
+class ActionModule(OnAnyControlPlane):
     """Reads on a control plane, writes on the controller."""
+
+    MODULE = "kubeops.cluster.kubeconfig"
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return where the file is and whether it changed."""
-        super().run(tmp, task_vars)
-        result = run_anywhere(self, "kubeops.cluster.kubeconfig", task_vars or {})
-        content = result.pop("content", None)
-        dest = Path(str(self._task.args.get("dest", ""))).expanduser()
+        result = super().run(tmp, task_vars)
+        content, dest = result.pop("content", None), self._dest()
         if content is None:
-            return self._without_cluster(result, dest)
+            return result
         try:
             return {**result, **admin_kubeconfig.save(dest, str(content), dry=self._task.check_mode), "dest": str(dest)}
         except KubeopsError as error:
             return {"failed": True, **failure(error)}
 
-    def _without_cluster(self, result: dict[str, Any], dest: Path) -> dict[str, Any]:
-        """In check mode, before the cluster exists, report that the file would be written."""
-        if self._task.check_mode and result.get("rule") == "no_healthy_control_plane":
-            return {"changed": True, "dest": str(dest), "control_plane": ""}
-        return result
+    def before_creation(self) -> dict[str, Any]:
+        """The file would be written."""
+        return {"changed": True, "dest": str(self._dest())}
+
+    def _dest(self) -> Path:
+        return Path(str(self._task.args.get("dest", ""))).expanduser()

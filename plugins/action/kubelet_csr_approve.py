@@ -7,19 +7,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-
-from ..plugin_utils._run.control_plane import run_anywhere
+from ..plugin_utils._run.control_plane import OnAnyControlPlane
 
 
-class ActionModule(ActionBase):
+class ActionModule(OnAnyControlPlane):
     """One call for all nodes, on one control plane."""
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Return the module's result and which control plane gave it."""
-        super().run(tmp, task_vars)
-        result = run_anywhere(self, "kubeops.cluster.kubelet_csr_approve", task_vars or {})
-        if result.get("rule") == "no_healthy_control_plane" and self._task.check_mode:
-            # The cluster does not exist yet, so every node would get a certificate.
-            return {"changed": True, "nodes": [], "control_plane": ""}
-        return result
+    MODULE = "kubeops.cluster.kubelet_csr_approve"
+
+    def before_creation(self) -> dict[str, Any]:
+        """Every node would get a certificate."""
+        return {"changed": True, "nodes": []}

@@ -7,24 +7,15 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-
-from ..plugin_utils._run.control_plane import run_anywhere
+from ..plugin_utils._run.control_plane import OnAnyControlPlane
 
 
-class ActionModule(ActionBase):
+class ActionModule(OnAnyControlPlane):
     """One call for all nodes, on one control plane."""
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Return the module's result and which control plane gave it."""
-        super().run(tmp, task_vars)
-        result = run_anywhere(self, "kubeops.cluster.node_metadata", task_vars or {})
-        nobody = result.get("rule") == "no_healthy_control_plane"
-        if nobody and self._task.check_mode:
-            return {"changed": _wanted(self._task.args.get("nodes", {})), "patched": [], "control_plane": ""}
-        return result
+    MODULE = "kubeops.cluster.node_metadata"
 
-
-def _wanted(nodes: dict[str, Any]) -> bool:
-    """In check mode before the cluster exists, report a change if any labels or taints are set."""
-    return any(entry.get("labels") or entry.get("taints") is not None for entry in nodes.values())
+    def before_creation(self) -> dict[str, Any]:
+        """Report a change if any labels or taints are set."""
+        nodes = self._task.args.get("nodes", {}).values()
+        return {"changed": any(one.get("labels") or one.get("taints") is not None for one in nodes), "patched": []}

@@ -7,18 +7,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-
-from ..plugin_utils._run.control_plane import run_anywhere
+from ..plugin_utils._run.control_plane import OnAnyControlPlane
 
 
-class ActionModule(ActionBase):
+class ActionModule(OnAnyControlPlane):
     """Checks all pods once."""
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Return the module's result and which control plane gave it."""
-        super().run(tmp, task_vars)
-        result = run_anywhere(self, "kubeops.cluster.pod_addresses_info", task_vars or {})
-        if self._task.check_mode and result.get("rule") == "no_healthy_control_plane":
-            return {"changed": False, "pods": {}, "control_plane": ""}
-        return result
+    MODULE = "kubeops.cluster.pod_addresses_info"
+
+    def before_creation(self) -> dict[str, Any]:
+        """There are no pods."""
+        return {"changed": False, "pods": {}}

@@ -26,7 +26,7 @@ GROUP = "control_plane"
 # For an API server that was restarted, or whose etcd waits for a busy disk.
 PATIENCE_SECONDS = 60.0
 PAUSE_SECONDS = 3.0
-NOT_READY = "control_plane_not_healthy"
+NOT_READY, NOBODY = "control_plane_not_healthy", "no_healthy_control_plane"
 # Results that name a control plane which has responded in this run.
 ANSWERED = (observed.LIVE, observed.NODES)
 # After these errors, another control plane may succeed.
@@ -92,7 +92,7 @@ class ControlPlanes:
             soon = soon or rule == NOT_READY or bool(result.get("no_answer"))
             replies.append(f"{host}: {result['msg']}")
         seen = "; ".join(replies) or f"the group {GROUP} has no other host"
-        return "", {"failed": True, "msg": self._nobody(seen), "seen": seen, "rule": "no_healthy_control_plane"}, soon
+        return "", {"failed": True, "msg": self._nobody(seen), "seen": seen, "rule": NOBODY}, soon
 
     def _nobody(self, seen: str) -> str:
         """Without --limit, the control planes are part of the run, and mostly failed earlier in it."""
@@ -152,13 +152,6 @@ class ControlPlanes:
         return {**ours, **theirs, "ansible_facts": variables.get("ansible_facts", {})}
 
 
-def run_anywhere(action: ActionBase, module: str, task_vars: Mapping[str, Any]) -> dict[str, Any]:
-    """Run the task's module on the first healthy control plane; the result names it."""
-    host, result = ControlPlanes(action, task_vars).run(module, actions.task(action).args, patience=PATIENCE_SECONDS)
-    result.pop("invocation", None)
-    return {**result, "control_plane": host}
-
-
 class OnAnyControlPlane(ActionBase):
     """An action that is its module, run on the first control plane that responds."""
 
@@ -167,4 +160,12 @@ class OnAnyControlPlane(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the module's result and which control plane gave it."""
         super().run(tmp, task_vars)
-        return several_lines.shown(run_anywhere(self, self.MODULE, task_vars or {}))
+        host, result = ControlPlanes(self, task_vars or {}).run(self.MODULE, self._task.args, patience=PATIENCE_SECONDS)
+        if self._task.check_mode and result.get("rule") == NOBODY:
+            result = self.before_creation() or result
+        result.pop("invocation", None)
+        return several_lines.shown({**result, "control_plane": host})
+
+    def before_creation(self) -> dict[str, Any]:
+        """The result in check mode if there is no cluster yet. Without one, the task fails."""
+        return {}
