@@ -500,7 +500,8 @@ releases:
         - plan_upgrade - the annotations with which playbooks restart CoreDNS and
           kube-proxy no longer count as manual changes.
         - rotate_ca - during an unfinished rotation, ``create_cluster`` and upgrades
-          say to finish it. They offered to keep or drop its temporary flags.
+          say to finish it. They offered to keep or drop its temporary flags. A new
+          control plane node is refused too.
         - rotate_ca - a rolling restart that does not finish is reported with a pod
           that is not ready, and the reason. The advice stops before the stage ``signed``.
         - rotate_ca - evicts the pods that operators such as CloudNativePG create,

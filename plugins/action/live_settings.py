@@ -49,6 +49,7 @@ LIVE_FACTS = (
     "own_autodetection",
     "proxy_server",
     "networks",
+    "rotating_ca",
 )
 
 display = Display()

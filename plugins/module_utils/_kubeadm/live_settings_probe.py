@@ -86,6 +86,7 @@ def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
         "etcd_servers": apiserver.argument("etcd-servers"),
         "own_autodetection": calico.has_own_autodetection(daemon_sets, FIELD_MANAGER),
         "balanced": MARKER in (files.read_text(HAPROXY_CONFIG) or ""),
+        "rotating_ca": by_hand.is_of_rotation(files.read_text(f"{paths.MANIFESTS}/kube-controller-manager.yaml") or ""),
         "nodes": {
             item["metadata"]["name"]: api_object.internal_ips(item)
             for item in items

@@ -46,6 +46,7 @@ class Observed:
     proxy_server: the API server URL in kube-proxy's kubeconfig.
     taking_over: the run is take_over_cluster, which brings etcd, endpoint and kubelets in line with the inventory.
     rebuilding: the role rebuild_cluster has planned to restore the control plane from a backup.
+    rotating_ca: the cluster has two CAs, because rotate_ca has not finished.
     """
 
     inventory: Inventory
@@ -61,6 +62,7 @@ class Observed:
     taking_over: bool = False
     live_networks: Sequence[str] = ()
     rebuilding: bool = False
+    rotating_ca: bool = False
 
     def nodes(self) -> Iterator[tuple[str, Facts]]:
         """Observed hosts that are, or become, Linux nodes."""

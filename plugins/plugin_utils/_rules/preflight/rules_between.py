@@ -181,6 +181,17 @@ def lost_control_plane(observed: Observed, _limits: Thresholds) -> Iterator[Find
         )
 
 
+def unfinished_rotation(observed: Observed, _limits: Thresholds) -> Iterator[Finding]:
+    """kubeadm join copies ca.crt with both CAs, with which the controller manager does not start."""
+    new = tuple(
+        host for host, _facts in observed.nodes() if observed.is_control_plane(host) and not observed.works(host)
+    )
+    if new and observed.rotating_ca:
+        message = "a control plane node cannot join while a CA rotation is unfinished"
+        fix = "take the host out of the inventory, run rotate_ca again to finish the rotation, then add the host"
+        yield Finding("rotation.unfinished", ERROR, message, fix, hosts=new)
+
+
 def paths(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Every port that will be needed can be reached; refused means that nobody listens yet, which is fine.
 
@@ -312,6 +323,7 @@ RULES = (
     time_offsets,
     one_cluster,
     lost_control_plane,
+    unfinished_rotation,
     paths,
     names,
     vip_name,

@@ -400,6 +400,16 @@ def test_no_new_cluster_is_created_beside_joined_workers(change: Callable[..., N
     assert (("nodes.control_plane_lost", "error", "w1") in found(given)) == refused
 
 
+@pytest.mark.parametrize(
+    ("new", "rotating", "refused"), [("cp3", True, True), ("cp3", False, False), ("w1", True, False)]
+)
+def test_only_workers_join_during_a_ca_rotation(new: str, rotating: bool, refused: bool) -> None:
+    given = {**play(), "rotating_ca": rotating}
+    complete(given)
+    given["facts"][new] = facts(new)
+    assert found(given) == ({("rotation.unfinished", "error", new)} if refused else set())
+
+
 def test_programs_that_others_install_have_to_be_there() -> None:
     given = play(kubeops_package_source="preinstalled")
     for facts in given["facts"].values():
