@@ -497,6 +497,8 @@ releases:
         - restore_etcd, rescue_etcd - while an interrupted run has the API servers
           stopped, ``create_cluster`` and most other changes are refused, instead
           of offering to reset the nodes.
+        - plan_upgrade - after ``encrypt_secrets`` had enabled encryption, upgrades
+          were refused because the API server's flags had another order.
         - plan_upgrade - the annotations with which playbooks restart CoreDNS and
           kube-proxy no longer count as manual changes.
         - rotate_ca - during an unfinished rotation, ``create_cluster`` and upgrades

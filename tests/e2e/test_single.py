@@ -142,3 +142,11 @@ def test_backup_restore_and_reset_delete_only_their_own_files(made: Cluster, tmp
     made.assert_healthy(["cp1"])
     run = made.run(playbook="reset_cluster", extra=given)
     assert run.rc == 0, run.tail()
+
+
+def test_enabling_encryption_does_not_block_upgrades(made: Cluster) -> None:
+    made.created().extra_vars["kubeops_encryption_at_rest"] = True
+    for playbook in ("encrypt_secrets", "plan_upgrade"):
+        run = made.run(playbook=playbook)
+        assert run.rc == 0, run.tail()
+    assert re.search(r"^ok +gate.drift", run.output, re.MULTILINE)

@@ -20,7 +20,7 @@ from ..._core.runner import Runner
 from ..._etcd import initial_flags
 from ..._host import duplicate_manifests, static_pods
 from ..._kube import kubeconfig, static_pod, upgrade_trial
-from ..._kubeadm import generate, kubelet_drain, kubelet_settings, state
+from ..._kubeadm import by_hand, generate, kubelet_drain, kubelet_settings, state
 from ..._kubeadm.installation import environment_files
 from ..._pki import check, load
 from ..._version.version import numbers
@@ -290,15 +290,20 @@ def _as_linked(generated: str, live: str) -> str:
 
 
 def manifest_diffs(live: Mapping[str, str], generated: Sequence[Mapping[str, str]]) -> dict[str, str]:
-    """Return the diffs by component, without comment lines (pure). Other formatting counts: a trial edits the text."""
+    """Return the diffs by component, without comment lines (pure)."""
     found = {}
     for name, whole in live.items():
         text = _without_comments(whole)
         texts = [_without_comments(one[name]) for one in generated if name in one]
         wanted = [initial_flags.kept(one, text) if name == ETCD else one for one in texts]
-        if text and text not in wanted:
+        if text and not any(_has_same_lines(text, one) for one in wanted):
             found[name] = _diff(name, text, wanted[0])
     return found
+
+
+def _has_same_lines(live: str, wanted: str) -> bool:
+    """encrypt_secrets leaves flags and volumes in another order. Other formatting counts: a trial edits the text."""
+    return sorted(live.splitlines()) == sorted(wanted.splitlines()) and by_hand.same(live, wanted, by_hand.Settings())
 
 
 def _without_comments(text: str) -> str:

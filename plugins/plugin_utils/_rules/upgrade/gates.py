@@ -356,7 +356,7 @@ def _drift(seen: Seen) -> Iterator[Finding]:
             )
             fix = (
                 "move the change into the inventory, as a setting or a kubeadm patch, and run create_cluster.yml. If "
-                "only the formatting or the order differs, undo that in the file"
+                "only the formatting differs, undo that in the file"
             )
             if is_of_rotation(diff):  # the rotation removes its file, so that must not get into the inventory
                 message, fix = f"a CA rotation is unfinished, and {message}", "finish it first: run rotate_ca again"

@@ -63,6 +63,28 @@ def test_what_no_kubeadm_wrote(live: dict[str, str], different: list[str]) -> No
     assert all(f"{name} on the node" in diff for name, diff in found.items())
 
 
+ETCD = (Path(__file__).parents[4] / "fixtures/kubeadm/1.36.3/etcd.yaml").read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "different"),
+    [
+        pytest.param("--data-dir", "--snapshot-count", False, id="two flags"),
+        pytest.param("- mountPath: /var", "- mountPath: /etc", True, id="the paths of two volumes"),
+    ],
+)
+def test_exchanged_lines(one: str, other: str, different: bool) -> None:
+    lines = ETCD.splitlines(keepends=True)
+    first, second = (next(at for at, line in enumerate(lines) if part in line) for part in (one, other))
+    lines[first], lines[second] = lines[second], lines[first]
+    assert bool(node.manifest_diffs({"kube-apiserver": "".join(lines)}, [{"kube-apiserver": ETCD}])) is different
+
+
+def test_other_formatting_is_drift() -> None:
+    quoted = ETCD.replace("- --snapshot-count=10000", '- "--snapshot-count=10000"')
+    assert node.manifest_diffs({"kube-apiserver": quoted}, [{"kube-apiserver": ETCD}])
+
+
 @pytest.mark.parametrize(
     ("live", "there", "behind"),
     [
