@@ -499,8 +499,8 @@ releases:
           of offering to reset the nodes.
         - plan_upgrade - after ``encrypt_secrets`` had enabled encryption, upgrades
           were refused because the API server's flags had another order.
-        - plan_upgrade - the annotations with which playbooks restart CoreDNS and
-          kube-proxy no longer count as manual changes.
+        - plan_upgrade - what ``rotate_ca`` and ``move_endpoint`` write to CoreDNS
+          and kube-proxy no longer counts as a manual change.
         - rotate_ca - during an unfinished rotation, ``create_cluster`` and upgrades
           say to finish it. They offered to keep or drop its temporary flags. A new
           control plane node is refused too.

@@ -10,7 +10,7 @@ from ..._core.errors import KubeopsError
 from ..._core.plan import Plan
 from ..._core.runner import Runner
 from ..._kube import api_object, kubeconfig
-from ..._kube.api import MERGE_PATCH, ApiClient, admin, object_path
+from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, admin, object_path
 from ..._kube.workload import rolled_out
 from ..._kubeadm import command, stored_configuration
 from ..ca_rotation.publish import CLUSTER_INFO
@@ -79,7 +79,7 @@ def _update(api: ApiClient, path: str, key: str, wanted: plan.Wanted) -> None:
         "metadata": {"annotations": {ANNOTATION: wanted.url}},
         "data": {key: kubeconfig.with_server(text, wanted.url)},
     }
-    api.patch(path, body, MERGE_PATCH)
+    api.patch(path + AS_KUBEADM, body, MERGE_PATCH)
 
 
 def _replaced(api: ApiClient) -> bool:

@@ -86,6 +86,8 @@ class Api:
 
     def patch(self, path: str, body: Mapping[str, Any], kind: str = "") -> None:
         assert kind == (MERGE_PATCH if "configmaps" in path else "")
+        path, __, query = path.partition("?")
+        assert query == "fieldManager=kubeadm" or "configmaps" not in path
         self.objects[path] = _merged(self.objects[path], body)
 
 
