@@ -88,9 +88,7 @@ def added(live: Settings, generated: Iterable[Settings]) -> Settings:
         {
             name: values
             for name, values in live.flags.items()
-            if name not in PER_NODE
-            and not is_of_rotation(" ".join(values))
-            and all(list(values) != list(other.flags.get(name, ())) for other in others)
+            if name not in PER_NODE and all(list(values) != list(other.flags.get(name, ())) for other in others)
         },
         {name: volume for name, volume in live.volumes.items() if all(name not in other.volumes for other in others)},
     )

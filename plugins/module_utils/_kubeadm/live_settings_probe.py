@@ -150,7 +150,9 @@ def manual_settings(
         others = [variant[component] for variant in variants if component in variant]
         own = static_pod.StaticPod(pod["spec"]["containers"][0]["image"]).version
         if others and (component == "etcd" or own == version):
-            added = by_hand.added(by_hand.settings(pod), others)
+            live = by_hand.settings(pod)
+            lasting = {name: values for name, values in live.flags.items() if not by_hand.is_of_rotation(str(values))}
+            added = by_hand.added(by_hand.Settings(lasting, live.volumes), others)
             if added:
                 found.setdefault(node, {})[component] = added.as_dict()
     return found

@@ -29,8 +29,11 @@ def test_a_differing_line_shows_no_secret(flag):
     assert "hunter2" not in line
 
 
-def test_flags_that_were_added_on_a_healthy_peer_are_kept():
-    own, flag = API_SERVER.replace(ADDRESS, "127.0.0.9"), f"--oidc-issuer-url=https://{ADDRESS}1"
+@pytest.mark.parametrize(
+    "flag", [f"--oidc-issuer-url=https://{ADDRESS}1", "--cluster-signing-cert-file=/etc/kubernetes/pki/ca-signing.crt"]
+)
+def test_flags_that_were_added_on_a_healthy_peer_are_kept(flag):
+    own = API_SERVER.replace(ADDRESS, "127.0.0.9")
     peer = {"name": "cp1", "manifests": {"kube-apiserver": with_flag(API_SERVER, flag)}}
     assert wanted.like_peer("kube-apiserver", own, peer, config.Node(name="cp2", ip="127.0.0.9")) == with_flag(
         own, flag
