@@ -156,6 +156,13 @@ def plan(host: Host, *, queried: Result, kubelets: Result, resets: PerHost) -> d
     balancers. control_planes: how many remain. changes: the steps for display.
     """
     _refuse_failed(host)
+    if host.live.get("rotating_ca") and named(host["remove_node_returning"]):
+        raise Refusal(
+            "the replacement could not join, because a CA rotation is unfinished",
+            "kube-controller-manager uses the rotation's temporary flags",
+            "run rotate_ca again to finish it. If the old node is lost, run remove_node before, and add_nodes after",
+            rule="rotation.unfinished",
+        )
     found = cluster(host, queried, kubelets)
     going, balancers = machines(host), _balancers(host, queried["control_plane"])
     nodes = [_leaving(host, node, resets[name]) for name, node in going.items()]

@@ -188,7 +188,10 @@ def unfinished_rotation(observed: Observed, _limits: Thresholds) -> Iterator[Fin
     )
     if new and observed.rotating_ca:
         message = "a control plane node cannot join while a CA rotation is unfinished"
-        fix = "take the host out of the inventory, run rotate_ca again to finish the rotation, then add the host"
+        fix = (
+            "take the host out of the inventory, run rotate_ca again to finish the rotation, then add the host. If it "
+            "has joined before, run repair_cluster or remove_node first"
+        )
         yield Finding("rotation.unfinished", ERROR, message, fix, hosts=new)
 
 

@@ -103,6 +103,13 @@ def test_a_host_that_failed_meanwhile() -> None:
         plan(host("cp1,cp2", ansible_play_hosts=["cp2", "cp3"]))
 
 
+def test_during_a_ca_rotation_a_node_is_removed_but_not_replaced() -> None:
+    rotating: dict[str, Any] = {observed.LIVE: {"rotating_ca": True}}
+    assert plan(host("cp1", **rotating))["turns"]
+    with pytest.raises(Refusal, match="a CA rotation is unfinished"):
+        plan(host("cp1", remove_node_returning=["cp1"], **rotating))
+
+
 def test_a_live_control_plane() -> None:
     found = plan(host("cp1"))
     (turn,) = found["turns"]
