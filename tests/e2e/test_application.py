@@ -42,6 +42,9 @@ pytestmark = [FULL_ONLY, helm_chart.with_helm, needs(*IMAGES)]
 NODES = ("cp1", "cp2", "cp3", "w1", "w2")
 DATABASE = "-n notes clusters.postgresql.cnpg.io/notes-db"
 GAP_SECONDS = 15
+# Five nodes share two cores. A module on the node of etcd's leader can delay its heartbeats for over a second, and the
+# requests that fail in the election would use up the error budget.
+PATIENT_ETCD = {"heartbeat-interval": "500", "election-timeout": "5000"}
 
 
 @pytest.fixture(scope="module")
@@ -53,6 +56,7 @@ def site(make_cluster: Callable[[str, str, str], Cluster]) -> Iterator[Site]:
             made.configure("version", kubeops_version=made.version)
             made.configure("login", kubeops_api_server_files=dex.api_server_files(made))
             made.configure("monitoring", **test_monitoring.recipe(made))
+            made.configure("etcd", kubeops_etcd_extra_args=PATIENT_ETCD)
             made.succeeds("create_cluster")
         yield made
     if not KEEP:
