@@ -123,7 +123,11 @@ class Transaction:
         left, _due = self._steps({request.path: read_file(request.path) for request in self.files})
         if left:
             names = ", ".join(f"{step.action} {step.target} ({step.reason})" for step in left)
-            raise KubeopsError(what="some files or units still differ after the change", seen=f"remaining: {names}")
+            raise KubeopsError(
+                what="some files or units still differ after the change",
+                seen=f"remaining: {names}",
+                fix="for a unit, systemctl status shows errors in its file; for a file, find what changes it back",
+            )
 
     def result(self, plan: Plan, warnings: Sequence[str] = ()) -> dict[str, Any]:
         """Keys for exit_json."""
