@@ -60,6 +60,8 @@ def install(cluster: Cluster, runtime: str) -> None:
         cluster.sh(runtime, f'python3 -c "{download}"')
     prepare = f"{APT.format(mirror=mirror())} && {PREPARE[runtime]}"
     cluster.sh(runtime, f"{prepare} && apt-get install --yes /root/runtime.deb")
+    if runtime == "docker" and pod_network() == "bridge":  # as in docs/preparing_nodes.md
+        cluster.sh(runtime, "iptables -P FORWARD ACCEPT")
 
 
 @pytest.fixture(scope="module")

@@ -163,7 +163,7 @@ def _proxy_answer(client: ApiClient, pod: str) -> str:
 
 
 def _unproxied(node: Node, seen: str) -> Finding:
-    fix = "check that the control planes have a route to this node's pods, and that no firewall blocks it"
+    fix = "run diagnose_cluster: the control planes may have no route to this node's pods, or a firewall may block it"
     return finding("pod_proxy", node, f"the API server cannot reach the test pod on this node: {seen}", fix)
 
 
