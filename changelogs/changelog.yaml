@@ -343,7 +343,8 @@ releases:
         - Inputs - a blank pod subnet is refused for a new cluster, and a blank DNS
           domain means ``cluster.local``.
         - Inputs - a null string, such as the cluster name or the audit policy, keeps
-          the setting of a live cluster.
+          the setting of a live cluster. A null ``kubeops_plan_file`` no longer writes
+          the plan to a file named ``None``.
         - Inputs - a playbook's option with the prefix ``kubeops_``, or in the singular,
           gets the right suggestion instead of an unrelated one or none.
         - Inputs - a variable whose template fails is reported with the reason, and

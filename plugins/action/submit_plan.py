@@ -103,7 +103,8 @@ def outcome(here: host.Host, plan: document.Document) -> dict[str, Any]:
 def plan_file(here: host.Host, playbook: str) -> str:
     """The plan file's path; empty for none. A drift check must not replace a plan that awaits approval."""
     name = "drift" if here.get(approval.APPROVERS) and checks_drift(here) else playbook
-    return str(here.get("kubeops_plan_file", output_path(here.variables, f"plans/{name}.json")))
+    given = here.get("kubeops_plan_file")
+    return str(output_path(here.variables, f"plans/{name}.json") if given is None else given)
 
 
 def checks_drift(here: host.Host) -> bool:

@@ -40,3 +40,15 @@ def test_a_drift_check_keeps_a_signed_plan_at_its_own_path(tmp_path: Path, own_p
     path.unlink()
     submit_plan.write(here, plan)
     assert path.exists()
+
+
+@pytest.mark.parametrize(
+    ("given", "expected"),
+    [
+        ({"kubeops_plan_file": None}, ""),
+        ({"kubeops_plan_file": None, "kubeops_output_directory": "/out"}, "/out/kubernetes/plans/add_nodes.json"),
+        ({"kubeops_plan_file": "", "kubeops_output_directory": "/out"}, ""),
+    ],
+)
+def test_a_null_plan_file_is_not_set_and_an_empty_one_is_no_file(given: dict[str, str | None], expected: str) -> None:
+    assert submit_plan.plan_file(Host(given), "add_nodes") == expected
