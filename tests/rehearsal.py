@@ -8,14 +8,17 @@ between versions of ansible-core.
 
 from __future__ import annotations
 
+import atexit
 import json
 import os
 import re
 import shutil
 import subprocess
 import sys
+import tempfile
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -111,10 +114,29 @@ class ActionModule(real.ActionModule):
 # A real run imports the lookup's code before Ansible forks. Otherwise each task would compile it again for each host.
 PRELOAD = "import ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.registry\n"
 
+# Ansible compiles a collection's files in every run, which takes over a second. This uses Python's bytecode cache.
+FORWARDER = """
+__file__ = {source!r}
+exec(__import__("importlib.machinery").machinery.SourceFileLoader(__name__, __file__).get_code(__name__))
+"""
+SHARED_CODE = ("module_utils", "plugin_utils")
+
 DECISIONS = ("node_step", "role_plan")
 REHEARSED = ("load_balancer", "patch_nodes", "plan_upgrade", "remove_node", "upgrade_cluster")
 # Every module of Ansible's own, except those that only steer the run.
 BUILTIN = re.compile(r"ansible\.builtin\.(?!include_|import_|(?:assert|debug|fail|meta|set_fact):)(\w+):")
+
+
+@cache
+def forwarders() -> Path:
+    """A directory with a FORWARDER for each file of SHARED_CODE. It lasts as long as this process."""
+    directory, plugins = Path(tempfile.mkdtemp(prefix="forwarders-")), paths.ROOT / "plugins"
+    atexit.register(shutil.rmtree, directory)
+    for source in (source for name in SHARED_CODE for source in (plugins / name).rglob("*.py")):
+        forwarder = directory / source.relative_to(plugins)
+        forwarder.parent.mkdir(parents=True, exist_ok=True)
+        forwarder.write_text(FORWARDER.format(source=str(source)))
+    return directory
 
 
 def play(hosts: str, *tasks: Mapping[str, Any]) -> dict[str, Any]:
@@ -203,8 +225,10 @@ class Rehearsal:
         (plugins / "action").mkdir(parents=True)
         for name in ("galaxy.yml", "meta"):
             (plugins.parent / name).symlink_to(paths.ROOT / name)
-        for name in ("callback", "filter", "lookup", "module_utils", "modules", "plugin_utils"):
+        for name in ("callback", "filter", "lookup", "modules"):
             (plugins / name).symlink_to(paths.ROOT / "plugins" / name)
+        for name in SHARED_CODE:
+            (plugins / name).symlink_to(forwarders() / name)
         for name in self.decisions:
             real, action = paths.ROOT / "plugins/action" / f"{name}.py", plugins / "action" / f"{name}.py"
             action.write_text(NODE_STEP.replace("REAL", repr(str(real))) if name == "node_step" else real.read_text())
