@@ -25,18 +25,20 @@ TOOLS = paths.BUILD / "tools"
 # Program -> its Debian package.
 DEBIAN = {
     "age": "age",
-    "chromium": "chromium",
-    "cpio": "cpio",
-    "createrepo_c": "createrepo-c",
-    "dnf": "dnf",
     "gpg": "gnupg",
     "iptables-nft-restore": "iptables",
     "nft": "nftables",
-    "rpmbuild": "rpm",
     "skopeo": "skopeo",
     "sshd": "openssh-server",
     "tinyproxy": "tinyproxy-bin",
     "zstd": "zstd",
+}
+FOR_LONG_TESTS = {
+    "chromium": "chromium",
+    "cpio": "cpio",
+    "createrepo_c": "createrepo-c",
+    "dnf": "dnf",
+    "rpmbuild": "rpm",
 }
 # While this file exists, Debian's units do not start sshd. The tests start their own, on loopback.
 NO_SSH_SERVICE = Path("/etc/ssh/sshd_not_to_be_run")
@@ -57,9 +59,10 @@ def installed(program: str) -> bool:
     return shutil.which(program, path=os.pathsep.join(directories)) is not None
 
 
-def debian_packages() -> None:
+def debian_packages(long_tests: bool) -> None:
     """Install the packages whose program is missing."""
-    missing = [package for program, package in DEBIAN.items() if not installed(program)]
+    wanted = {**DEBIAN, **FOR_LONG_TESTS} if long_tests else DEBIAN
+    missing = [package for program, package in wanted.items() if not installed(program)]
     if not missing:
         return
     if os.geteuid() != 0 or not shutil.which("apt-get"):
@@ -130,10 +133,10 @@ def local_program(name: str, install: Callable[[Path], Path]) -> None:
     launcher.chmod(0o755)
 
 
-def install_all() -> bool:
+def install_all(long_tests: bool = True) -> bool:
     """Install what is missing, and report what could not be. True if everything is there."""
     steps: dict[str, Callable[[], None]] = {
-        "Debian packages": debian_packages,
+        "Debian packages": partial(debian_packages, long_tests),
         "promtool": lambda: local_program("promtool", promtool),
         "cosign": lambda: local_program("cosign", cosign),
         "pwsh": lambda: local_program("pwsh", pwsh),

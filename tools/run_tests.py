@@ -3,7 +3,7 @@
 
 Arguments select suites by name; `make check` runs the two quick ones.
 What a suite needs and this machine has not makes its tests skip with a reason.
-It first installs the programs that tests need, and assembles the package bundle if there is no other.
+It first installs the programs that tests need, builds the lab's image, and assembles a bundle if there is none.
 Tests on clusters wait a lot, so four lanes run beside them at a lower priority: the unit tests, the integration
 tests, the short suites, and the linters. Their output comes last. Clusters with more than two nodes wait for the end of
 the first three lanes. Tests that measure time or lost requests also pause the linters.
@@ -25,12 +25,16 @@ import threading
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 from xml.etree import ElementTree
 
 from tests import quiet
+from tests.lab import image
+from tests.lab.errors import LabError
+from tests.lab.paths import Paths
 from tools import lint, paths, prerequisites, processes
 from tools.lab_bundle import cache
 from tools.packages import PackageError
@@ -214,16 +218,26 @@ QUICK_SUITES = (
 )
 
 
-def prepare_lab() -> None:
-    """Install what the lab needs. Where that can't be, say so: the tests that need it skip with their reasons."""
+def prepare_lab() -> bool:
+    """Install what the lab needs. False if that is impossible: the tests that need it skip with their reasons."""
     if os.geteuid() != 0 or not shutil.which("apt-get"):
         print("\nNo lab: its machines need root and a Linux of the Debian family. Tests on machines are skipped.")
-        return
+        return False
     # Tests start this program for every command on a node. With PYTHONDONTWRITEBYTECODE, each start would compile it.
     compileall.compile_dir(paths.ROOT / "tests" / "lab", quiet=1)
     process = processes.start([sys.executable, "-m", "tests.lab", "setup"], paths.ROOT, os.environ)
     if processes.wait(process, SETUP_LIMIT) != 0:
         print("\nNo lab: its packages could not be installed (above). Tests on machines are skipped.", flush=True)
+        return False
+    return True
+
+
+def prepare_image() -> None:
+    """Build the base image of the lab's nodes. After a failure, the first test that needs it tries again."""
+    try:
+        image.ensure_base(Paths.from_environment())
+    except LabError as error:
+        print(f"\nThe lab's base image could not be built. {error}", flush=True)
 
 
 def prepare_bundle() -> None:
@@ -240,9 +254,11 @@ def prepare_bundle() -> None:
 
 def prepare() -> None:
     """Install what the tests on machines need."""
-    prerequisites.install_all()
-    prepare_lab()
-    prepare_bundle()
+    prerequisites.install_all(long_tests=bool(os.environ.get(FULL)))
+    steps = [prepare_bundle, prepare_image] if prepare_lab() else [prepare_bundle]
+    with ThreadPoolExecutor() as pool:
+        for step in [pool.submit(step) for step in steps]:
+            step.result()
 
 
 def cpu_seconds() -> float:

@@ -21,6 +21,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import relay
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session import Session
 
 from tests import api_server, helm_chart
+from tests.e2e.cluster import FULL_ONLY
 from tests.image_registry import Images, Registry
 from tests.package_repository import Certificate, Handler, served
 
@@ -101,6 +102,7 @@ def test_install_change_upgrade_repair_and_remove(
     assert not ensure(session, "life", None).changed
 
 
+@FULL_ONLY
 def test_people_can_go_on_using_helm(session: Session, archives: dict[str, Path], tmp_path: Path) -> None:
     old, new = archives.values()
     ensure(session, "shared", old)
@@ -134,6 +136,7 @@ def test_errors_hide_values(session: Session, archives: dict[str, Path]) -> None
         ensure(session, "weak", archives["1.0.0"], login=LOGIN, refuse=True)
 
 
+@FULL_ONLY
 def test_kinds_of_an_earlier_addon_are_predicted(session: Session, archives: dict[str, Path]) -> None:
     pool = {"apiVersion": "example.com/v1", "kind": "Pool", "metadata": {"name": "first"}}
     assert "Pool first" in ensure(session, "early", archives["1.0.0"], check=True, extra=[pool]).diffs[0]["after"]

@@ -151,6 +151,7 @@ def test_the_exact_version_is_installed_and_held(node: Node) -> None:
     assert "enabled" in node.shell("systemctl is-enabled kubelet")
 
 
+@FULL_ONLY
 def test_a_second_run_changes_nothing(node: Node) -> None:
     done = node.run(kubeops_version="1.36.2", kubeops_repository_key=node.key("good"))
     assert done.returncode == 0 and changed(done) == 0, done.stdout

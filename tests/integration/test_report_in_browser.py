@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output.report import page
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.unit.plugins.plugin_utils._output.report.sample import ILL, NOW
 
 CHROMIUM = shutil.which("chromium") or shutil.which("google-chrome")
@@ -51,6 +52,7 @@ def measured(directory: Path, width: int, text: str) -> dict[str, Any]:
 
 @pytest.mark.skipif(not CHROMIUM, reason="no Chromium on this machine")
 @pytest.mark.parametrize("width", [400, 1400])
+@FULL_ONLY
 def test_first_screen(tmp_path: Path, width: int) -> None:
     found = measured(tmp_path, width, page.render("production", ILL, NOW))
     assert found["content"] <= found["width"] == width

@@ -438,7 +438,7 @@ def test_an_unused_variable_is_reported_at_the_start_and_the_end(door: Door, tmp
     assert door.knocks > 0
 
 
-@pytest.mark.parametrize("answers", ["awx-blank-directory.json", "awx-blank-null.json"])
+@pytest.mark.parametrize("answers", ["awx-blank-directory.json", pytest.param("awx-blank-null.json", marks=FULL_ONLY)])
 def test_a_blank_answer_does_not_override_the_inventory(answers: str, door: Door, tmp_path: Path) -> None:
     inventory = right(door.port)
     inventory["vars"]["etcd_backup_controller_directory"] = "/srv/snapshots/production"

@@ -127,6 +127,7 @@ def test_clusters_with_one_name_keep_their_snapshots_and_cause_a_warning(target:
         assert line.startswith(f"Using {made[1].name}")
 
 
+@FULL_ONLY
 def test_list_backups_needs_no_node_and_shows_no_secret(target: Target, tmp_path: Path) -> None:
     path = uploaded(backup(tmp_path, 7, rebuild={"missing": []}, kubernetes_uid="a"), target, "cp1")
     uploaded(backup(tmp_path, 8, kubernetes_uid="b"), target, "cp1")
