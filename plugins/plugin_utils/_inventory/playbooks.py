@@ -27,6 +27,7 @@ class Playbook:
 
     windows, unmanaged_windows: for a Windows worker that this collection installed, or another tool.
     inputs: the usual variables of a single run, in the order of the AWX survey. required: those that need an answer.
+    advised: what its refusals and guides advise for a single run. The survey asks for these last.
     shared: this playbook's own name for each shared input.
     role: the prefix of its own variables, if that is not its name.
     roles: other roles whose variables it reads, apart from playbook_inputs.SETTINGS.
@@ -45,6 +46,7 @@ class Playbook:
     unmanaged_windows: str
     inputs: tuple[str, ...] = ()
     required: tuple[str, ...] = ()
+    advised: tuple[str, ...] = ()
     shared: Mapping[str, str] = field(default_factory=dict)
     role: str = ""
     roles: tuple[str, ...] = ()
@@ -95,15 +97,43 @@ ONLY_UPGRADES = (
     "upgrade_cluster_mode", "upgrade_cluster_unpin_etcd", "upgrade_cluster_ignore_preflight", "kubeops_version",
 )  # fmt: skip
 
+# Advised for several playbooks.
+TO_FETCH = ("etcd_fetch_directory", "etcd_fetch_key_file", "etcd_fetch_ca_file")
+TO_RESTART_ETCD = ("etcd_restore_timeout", "etcd_aftermath_clear")
+TO_JOIN = ("kubeops_on_partial", CONFIRM, "kubeops_kubelet_drain", "kubeops_manual_settings")
+TO_OVERRIDE = ("preflight_ignore", "kubeops_ignore_preflight", "cni_force_conflicts")
+TO_REMOVE = (
+    "remove_node_single_control_plane", "remove_node_abandon_local_volumes", "remove_node_delete_empty_dir",
+    "remove_node_evict_unmanaged", "remove_node_drain_timeout", "remove_node_wait_for", "remove_node_wait_timeout",
+)  # fmt: skip
+TO_DRAIN = (
+    "upgrade_cluster_delete_empty_dir", "upgrade_cluster_evict_unmanaged", "upgrade_cluster_drain_timeout",
+    "upgrade_cluster_wait_for", "upgrade_cluster_wait_timeout",
+)  # fmt: skip
+TO_PACE = (
+    "upgrade_cluster_drain", "upgrade_cluster_max_fail", "upgrade_cluster_max_unavailable",
+    "upgrade_cluster_error_budget", "upgrade_cluster_url_budget", "upgrade_cluster_not_before",
+    "upgrade_cluster_not_after", "upgrade_cluster_time_zone",
+)  # fmt: skip
+TO_PLAN = ("kubeops_package_source", "plan_upgrade_available", "plan_upgrade_release_data", "plan_upgrade_skip")
+# Also for plan_upgrade, whose survey the upgrade workflow shows.
+TO_UPGRADE = (
+    "upgrade_cluster_mode", "upgrade_cluster_unpin_etcd", "upgrade_cluster_etcd", "upgrade_cluster_hops",
+    "upgrade_cluster_runtime", "upgrade_cluster_manifests_timeout", "plan_upgrade_workers", *TO_PLAN, *TO_DRAIN,
+    *TO_PACE,
+)  # fmt: skip
+
 PLAYBOOKS: tuple[Playbook, ...] = (
     Playbook(
         "add_nodes", CHANGES, STANDARD, windows=HANDLES, unmanaged_windows=UNAFFECTED,
         inputs=(NODE,),
         roles=CREATION,
+        advised=(*TO_JOIN, *TO_OVERRIDE),
     ),
     Playbook(
         "adopt_cluster", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("adopt_cluster_dest",),
+        advised=("adopt_cluster_source",),
     ),
     Playbook(
         "approve_kubelet_certificates", CHANGES, NEVER, windows=HANDLES, unmanaged_windows=HANDLES,
@@ -117,6 +147,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             "etcd_backup_prove",
         ),
         role="etcd_backup",
+        advised=("etcd_backup_timer",),
     ),
     Playbook(
         "build_bundle", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -135,17 +166,20 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         "check_certificates", READS, NEVER, windows=HANDLES, unmanaged_windows=HANDLES,
         inputs=("check_certificates_fail_on", JSON),
         shared={JSON: "check_certificates_dest"},
+        advised=(REPORT,),
     ),
     Playbook(
         "check_cluster", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("check_cluster_fail_on", JSON, METRICS),
         shared={JSON: "check_cluster_dest", METRICS: "check_cluster_metrics"},
         roles=("cluster_plan", "control_plane"),
+        advised=(REPORT,),
     ),
     Playbook(
         "check_fleet", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("check_fleet_fail_on", "check_fleet_contexts", REPORT, JSON, METRICS),
         shared={REPORT: "check_fleet_report", JSON: "check_fleet_dest", METRICS: "check_fleet_metrics"},
+        advised=("check_fleet_columns", "check_fleet_end_of_life", "check_fleet_results", "check_fleet_timeout"),
     ),
     Playbook(
         "configure_awx", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -159,6 +193,11 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         inputs=("kubeops_on_partial", "kubeops_fail_on_drift", "kubeops_approved_plan", METRICS),
         shared={METRICS: "kubeops_drift_metrics"},
         roles=CREATION,
+        advised=(
+            *TO_JOIN, "etcd_new_cluster", "etcd_replace", "container_runtime_adopt",
+            "container_runtime_allow_version_change", "kubernetes_packages_allow_version_change",
+            "kubeops_container_runtime_version", "kubeops_etcd_extra_args", *TO_OVERRIDE, *TO_DRAIN,
+        ),
     ),
     Playbook(
         "diagnose_cluster", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -171,6 +210,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         inputs=(NODE, CONFIRM),
         required=(NODE,),
         shared={NODE: "drill_node_failure_node"},
+        advised=("drill_node_failure_toleration",),
     ),
     Playbook(
         "drill_restore", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -180,6 +220,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             ENCRYPTION_CONFIG: "drill_restore_encryption_file",
         },
         roles=("etcd_fetch",),
+        advised=(*TO_FETCH, "drill_restore_directory", "drill_restore_memory", "drill_restore_target"),
     ),
     Playbook(
         "encrypt_secrets", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -188,11 +229,13 @@ PLAYBOOKS: tuple[Playbook, ...] = (
     Playbook(
         "external_ca", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("external_ca_directory", "external_ca_state", "external_ca_api_required"),
+        advised=("external_ca_names",),
     ),
     Playbook(
         "install_addons", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("kubeops_extra_addons",),
         role="addons",
+        advised=("addons_force_conflicts", "addons_timeout"),
     ),
     Playbook(
         "issue_kubeconfig", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -200,10 +243,12 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             "issue_kubeconfig_user", "issue_kubeconfig_bindings", "issue_kubeconfig_state", "issue_kubeconfig_lifetime",
             "issue_kubeconfig_namespace",
         ),
+        advised=("issue_kubeconfig_dest",),
     ),
     Playbook(
         "list_backups", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         role="etcd_fetch",
+        advised=TO_FETCH,
     ),
     Playbook(
         "maintain_etcd", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -219,12 +264,14 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         inputs=("patch_nodes_only",),
         ignores=ONLY_UPGRADES,
         roles=("plan_upgrade", "upgrade_cluster"),
+        advised=("plan_upgrade_skip", *TO_DRAIN, *TO_PACE),
     ),
     Playbook(
         "plan_upgrade", READS, NEVER, windows=HANDLES, unmanaged_windows=REFUSES,
         inputs=("kubeops_version", JSON),
         shared={JSON: "plan_upgrade_dest"},
         roles=("upgrade_cluster",),
+        advised=TO_UPGRADE,
     ),
     Playbook(
         "rebuild_cluster", DESTROYS, STANDARD, windows=HANDLES, unmanaged_windows=UNAFFECTED,
@@ -235,6 +282,10 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         },
         roles=(*CREATION, "etcd_fetch"),
         while_stopped=True,
+        advised=(
+            "rebuild_cluster_without_hash", "rebuild_cluster_reused_addresses", "rebuild_cluster_decryption_file",
+            "rebuild_cluster_retired_keys", *TO_FETCH, *TO_OVERRIDE,
+        ),
     ),
     Playbook(
         "recover_certificates", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -242,23 +293,31 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         role="renew_certificates",
         roles=RENEWAL,
         while_restoring=True,
+        advised=("kubelet_client_server",),
     ),
     Playbook(
         "rehearse_upgrade", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("kubeops_version",),
         roles=("plan_upgrade", "upgrade_cluster"),
+        advised=(*TO_PLAN, "rehearse_upgrade_memory"),
     ),
     Playbook(
         "remove_node", DESTROYS, STANDARD, windows=HANDLES, unmanaged_windows=HANDLES,
         inputs=(NODE, CONFIRM),
         required=(NODE,),
         roles=("reset_node",),
+        advised=TO_REMOVE,
     ),
     Playbook(
         "renew_certificates", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("renew_certificates_select", "renew_certificates_timer"),
         ignores=(*COMPONENT_SETTINGS, "node_prep_*", "control_plane_api_server_extra_sans"),
         roles=RENEWAL,
+        advised=(
+            "kubelet_client_server", "renew_certificates_api_required", "renew_certificates_before",
+            "renew_certificates_names", "renew_certificates_restore", "renew_certificates_timer_interval",
+            "renew_certificates_valid_for",
+        ),
     ),
     Playbook(
         "repair_cluster", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -271,6 +330,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         role="remove_node",
         shared={NODE: "old"},
         roles=(*CREATION, "reset_node"),
+        advised=(*TO_JOIN, *TO_OVERRIDE, *TO_REMOVE),
     ),
     Playbook(
         "rescue_etcd", DESTROYS, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -279,6 +339,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         shared={NODE: "member"},
         roles=RESTORE,
         while_restoring=True,
+        advised=("etcd_rescue_ignore", "etcd_rescue_directory", *TO_RESTART_ETCD),
     ),
     Playbook(
         "reset_cluster", DESTROYS, STANDARD, windows=HANDLES, unmanaged_windows=HANDLES,
@@ -302,6 +363,10 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         shared={SNAPSHOT: "etcd_restore_snapshot", BACKUP_KEY: "etcd_restore_decryption_file"},
         roles=RESTORE,
         while_restoring=True,
+        advised=(
+            "etcd_restore_other_cluster", "etcd_restore_without_hash", "etcd_restore_encryption_keys",
+            "etcd_restore_certificates", *TO_RESTART_ETCD, *TO_FETCH,
+        ),
     ),
     Playbook(
         "restore_objects", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -315,10 +380,15 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             ENCRYPTION_CONFIG: "restore_objects_encryption_file",
         },
         roles=("etcd_fetch",),
+        advised=(*TO_FETCH, "restore_objects_other_cluster", "restore_objects_memory"),
     ),
     Playbook(
         "rotate_ca", CHANGES, WITH_SCOPE_ALL, windows=REFUSES, unmanaged_windows=REFUSES,
         inputs=("rotate_ca_authorities", "rotate_ca_made_before", "rotate_ca_until", CONFIRM),
+        advised=(
+            "rotate_ca_ca_valid_for", "rotate_ca_ends_within", "rotate_ca_error_budget", "rotate_ca_restart_at_once",
+            "rotate_ca_restart_workloads",
+        ),
     ),
     Playbook(
         "ship_backup", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -343,12 +413,14 @@ PLAYBOOKS: tuple[Playbook, ...] = (
     Playbook(
         "take_over_cluster", CHANGES, STANDARD, windows=REFUSES, unmanaged_windows=REFUSES,
         roles=(*CREATION, "check_certificates", "renew_certificates"),
+        advised=(*TO_JOIN, *TO_OVERRIDE),
     ),
     Playbook(
         "upgrade_cluster", CHANGES, STANDARD, windows=HANDLES, unmanaged_windows=REFUSES,
         inputs=("kubeops_version", "upgrade_cluster_at_once", "upgrade_cluster_canary", "kubeops_approved_plan"),
         ignores=("*_extra_args", "*_extra_sans"),
         roles=("plan_upgrade",),
+        advised=TO_UPGRADE,
     ),
     Playbook(
         "verify_windows", READS, NEVER, windows=HANDLES, unmanaged_windows=UNAFFECTED,

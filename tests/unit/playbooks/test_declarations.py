@@ -58,7 +58,7 @@ def test_the_variables_in_the_source_count_as_read(playbook: Playbook) -> None:
 def test_inputs_and_roles_exist(playbook: Playbook) -> None:
     optional = re.findall(r"(?<![\w.])(\w+) \| default", plays(playbook.name))
     own = {name for name in optional if inputs.prefix_of(name) in playbook.prefixes}
-    assert {*playbook.all_inputs, *own} - inputs.known() == set()
+    assert {*playbook.all_inputs, *playbook.advised, *own} - inputs.known() == set()
     assert {*playbook.required, *playbook.shared} <= {*playbook.inputs}
     assert {*playbook.roles} <= inputs.roles()
     assert playbook.creates_nodes == (plays("create_cluster") in plays(playbook.name))

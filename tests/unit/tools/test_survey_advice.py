@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """With approvers, a survey is the only way to give a job a variable. So it has those that messages and guides advise.
 
-If this fails, add the variable to ADVISED in tools/docs/surveys.py.
+If this fails, add the variable to the playbook's `advised` in plugins/plugin_utils/_inventory/playbooks.py.
 """
 
 from __future__ import annotations
