@@ -28,6 +28,7 @@ DEBIAN = {
     "gpg": "gnupg",
     "iptables-nft-restore": "iptables",
     "nft": "nftables",
+    "rpmbuild": "rpm",
     "skopeo": "skopeo",
     "sshd": "openssh-server",
     "tinyproxy": "tinyproxy-bin",
@@ -38,7 +39,6 @@ FOR_LONG_TESTS = {
     "cpio": "cpio",
     "createrepo_c": "createrepo-c",
     "dnf": "dnf",
-    "rpmbuild": "rpm",
 }
 # While this file exists, Debian's units do not start sshd. The tests start their own, on loopback.
 NO_SSH_SERVICE = Path("/etc/ssh/sshd_not_to_be_run")

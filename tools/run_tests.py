@@ -25,16 +25,12 @@ import threading
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 from xml.etree import ElementTree
 
 from tests import quiet
-from tests.lab import image
-from tests.lab.errors import LabError
-from tests.lab.paths import Paths
 from tools import lint, paths, prerequisites, processes
 from tools.lab_bundle import cache
 from tools.packages import PackageError
@@ -47,6 +43,7 @@ QUICK_SCENARIOS = ("default",)  # the Molecule scenarios of every run
 LONG_CHECKS = ("sanity-oldest", "artifact-oldest", "antsibull-docs")
 # Tests of ansible-test. Every run has quicker ones instead: ruff, yamllint, artifact-newest, test_oldest_python.py.
 LONG_SANITY_TESTS = ("pylint", "pep8", "yamllint", "ansible-doc", "import")
+LAB_SETUP = (sys.executable, "-m", "tests.lab", "setup")
 SETUP_LIMIT = 300  # seconds for the lab's packages
 # The niceness of each lane. Linters have no time limits of their own, so they get only what the tests leave.
 LANES = {"lint": 19, "unit": 5, "integration": 5, "short": 5}
@@ -225,19 +222,11 @@ def prepare_lab() -> bool:
         return False
     # Tests start this program for every command on a node. With PYTHONDONTWRITEBYTECODE, each start would compile it.
     compileall.compile_dir(paths.ROOT / "tests" / "lab", quiet=1)
-    process = processes.start([sys.executable, "-m", "tests.lab", "setup"], paths.ROOT, os.environ)
+    process = processes.start(LAB_SETUP, paths.ROOT, os.environ)
     if processes.wait(process, SETUP_LIMIT) != 0:
         print("\nNo lab: its packages could not be installed (above). Tests on machines are skipped.", flush=True)
         return False
     return True
-
-
-def prepare_image() -> None:
-    """Build the base image of the lab's nodes. After a failure, the first test that needs it tries again."""
-    try:
-        image.ensure_base(Paths.from_environment())
-    except LabError as error:
-        print(f"\nThe lab's base image could not be built. {error}", flush=True)
 
 
 def prepare_bundle() -> None:
@@ -255,10 +244,16 @@ def prepare_bundle() -> None:
 def prepare() -> None:
     """Install what the tests on machines need."""
     prerequisites.install_all(long_tests=bool(os.environ.get(FULL)))
-    steps = [prepare_bundle, prepare_image] if prepare_lab() else [prepare_bundle]
-    with ThreadPoolExecutor() as pool:
-        for step in [pool.submit(step) for step in steps]:
-            step.result()
+    if not prepare_lab():
+        prepare_bundle()
+        return
+    # If this fails, it says why, and the first test that needs the image tries again.
+    building = processes.start([*LAB_SETUP, "--image"], paths.ROOT, os.environ)
+    try:
+        prepare_bundle()
+        building.wait()
+    finally:
+        processes.end(building)
 
 
 def cpu_seconds() -> float:

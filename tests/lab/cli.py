@@ -224,6 +224,7 @@ def parser() -> argparse.ArgumentParser:
     add_inside("exec", exec_, "run a command without using the network")
     command = commands.add_parser("setup", help="install the Debian packages the lab needs")
     command.add_argument("--vms", action="store_true", help="and those for virtual machines")
+    command.add_argument("--image", action="store_true", help="and build the nodes' base image now")
     return top
 
 
@@ -232,6 +233,8 @@ def main(argv: Sequence[str] | None = None) -> int:
     try:
         if args.name == "setup":
             host.setup(args.vms)
+            if args.image:
+                image.ensure_base(Paths.from_environment())
             return 0
         host.require_usable()
         if getattr(args, "id", None):
