@@ -58,6 +58,7 @@ def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
     unknown: dict[str, Any] = {"ready": False, "runtime_version": ""}
     node = next((found for found in nodes if found["name"] == own_node_name()), unknown)
     apiserver = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/kube-apiserver.yaml") or "")
+    controller_manager = files.read_text(f"{paths.MANIFESTS}/kube-controller-manager.yaml") or ""
     cluster = texts["kubeadm-config"].get("ClusterConfiguration", "")
     disabled = cluster_configuration.disabled_addons(cluster)
     proxy = any(item["metadata"]["name"] == "kube-proxy" for item in daemon_sets)
@@ -86,7 +87,8 @@ def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
         "etcd_servers": apiserver.argument("etcd-servers"),
         "own_autodetection": calico.has_own_autodetection(daemon_sets, FIELD_MANAGER),
         "balanced": MARKER in (files.read_text(HAPROXY_CONFIG) or ""),
-        "rotating_ca": by_hand.is_of_rotation(files.read_text(f"{paths.MANIFESTS}/kube-controller-manager.yaml") or ""),
+        # The settings may name a file of the user's that has the same name.
+        "rotating_ca": by_hand.is_of_rotation(controller_manager) and not by_hand.is_of_rotation(cluster),
         "nodes": {
             item["metadata"]["name"]: api_object.internal_ips(item)
             for item in items
