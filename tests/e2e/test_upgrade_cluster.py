@@ -132,7 +132,7 @@ def upgrade(cluster: Cluster, *options: str, log: Path | None = None, **variable
     return cluster.run(*options, playbook="upgrade_cluster", extra=extra, log=log)
 
 
-def told(run: PlaybookRun) -> str:
+def refusal_text(run: PlaybookRun) -> str:
     """All that a run that was refused before its first change said, in one line."""
     assert run.rc != 0
     assert run.changed_hosts == {}, run.changed_tasks
@@ -148,7 +148,7 @@ def test_refused_before_the_first_change(old: Cluster) -> None:
         run = upgrade(old)
     finally:
         old.kubectl("cp1", "delete pod/alone deployment/tight pdb/tight --wait")
-    said = told(run)
+    said = refusal_text(run)
     for evidence in ("error gate.drain", "it requires 2 of 2 pods to be healthy", "default/alone", "has no controller"):
         assert evidence in said, run.tail()
 
@@ -200,7 +200,7 @@ def test_all_blockers_are_reported_at_once(old: Cluster) -> None:
         old.sh("w1", f"rm {DROP_IN}; systemctl daemon-reload")
         old.kubectl("cp1", COREDNS % '{"hostAliases":null}')
         old.kubectl("cp1", "delete validatingwebhookconfiguration nobody-serves-it")
-    said = told(run)
+    said = refusal_text(run)
     before_removal = target().startswith("1.34.")
     expected = {rule: seen for rule, seen in IN_THE_WAY.items() if not (before_removal and rule.startswith("removed."))}
     missing = {rule: seen for rule, seen in expected.items() if f"error {rule}" not in said or seen not in said}
@@ -215,7 +215,7 @@ def test_all_blockers_are_reported_at_once(old: Cluster) -> None:
 )
 def test_no_upgrade_path(old: Cluster, wanted: str, available: list[str]) -> None:
     run = upgrade(old, kubeops_version=wanted, plan_upgrade_available=available)
-    assert "error road" in told(run), run.tail()
+    assert "error road" in refusal_text(run), run.tail()
 
 
 @FULL_ONLY
@@ -223,7 +223,7 @@ def test_no_upgrade_path(old: Cluster, wanted: str, available: list[str]) -> Non
 def test_a_node_left_out_blocks_the_upgrade_path(old: Cluster) -> None:
     """With more than one upgrade step, --limit is refused before the first change."""
     run = upgrade(old, "--limit", "!w2")
-    told(run)
+    refusal_text(run)
     assert "w2 would be left out" in run.output and "upgrade_cluster_hops=1" in run.output, run.tail()
 
 

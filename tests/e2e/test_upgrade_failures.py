@@ -15,7 +15,7 @@ from .cluster import FIVE_NODES, FULL_ONLY, Cluster, PlaybookRun
 from .conftest import bundle_versions
 from .kills import killed_and_completed
 from .test_outage import CONTROL_PLANES, endpoint, wait_until_answered, wait_until_ready
-from .test_upgrade_cluster import LAB, NAMES, cordoned, target, told, upgrade
+from .test_upgrade_cluster import LAB, NAMES, cordoned, refusal_text, target, upgrade
 
 pytestmark = [FULL_ONLY, pytest.mark.skipif(len(bundle_versions()) < 2, reason="the bundle needs two versions")]
 
@@ -111,7 +111,7 @@ class TestControlPlanes:
             finally:
                 five.lab("start", "--id", LAB, lost)
                 wait_until_ready(five, lost, via=upgraded[0])
-        assert "error gate.observed" in told(run) and "error gate.quorum" in told(run), run.tail()
+        assert "error gate.observed" in refusal_text(run) and "error gate.quorum" in refusal_text(run), run.tail()
 
     def test_a_second_run_is_refused_and_killed_runs_are_completed(self, five: Cluster) -> None:
         """Around a dead worker, and with the operator's cordon on a node that an upgrade had cordoned before."""
@@ -131,9 +131,8 @@ class TestControlPlanes:
         skip = {"plan_upgrade_skip": {"gate.observed": "w2 is dead"}}
         finished = five.run_killed_when(rival_has_run, "upgrade_cluster", {**extra, **skip})
         assert finished is None, finished.tail()
-        assert "another run is changing this cluster" in told(rivals[0]) and "held by upgrade_cluster" in told(
-            rivals[0]
-        )
+        refusal = refusal_text(rivals[0])
+        assert "another run is changing this cluster" in refusal and "held by upgrade_cluster" in refusal
         killed_and_completed(five, "upgrade_cluster", "--limit=!w2", **extra)
         assert (new_kubelets(five), cordoned(five)) == ({*CONTROL_PLANES, "w1"}, ["w1"])
 

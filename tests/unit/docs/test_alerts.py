@@ -22,7 +22,7 @@ YEAR = 365 * DAY
 HOUR = DAY / 24
 
 
-def well(days: int) -> History:
+def healthy(days: int) -> History:
     """A cluster that is new at the beginning, and where everything runs every day."""
     history = History()
     for at in daily(days):
@@ -54,13 +54,13 @@ def test_rules_load() -> None:
 
 @with_promtool
 def test_no_alert_for_a_new_cluster_nor_for_one_that_is_well(tmp_path: Path) -> None:
-    firing(tmp_path, well(5), {0.01: [], 0.2: [], 1: [], 3: [], 4.9: []})
+    firing(tmp_path, healthy(5), {0.01: [], 0.2: [], 1: [], 3: [], 4.9: []})
 
 
 @with_promtool
 @FULL_ONLY
 def test_no_alert_while_the_host_with_the_last_backup_is_down(tmp_path: Path) -> None:
-    history = well(4)
+    history = healthy(4)
     for at in daily(4):
         history.write(at, "cp1", written.backup(at))
         history.write(at, "cp2", written.backup(-9 * DAY))
@@ -70,7 +70,7 @@ def test_no_alert_while_the_host_with_the_last_backup_is_down(tmp_path: Path) ->
 
 @with_promtool
 def test_certificates_that_end(tmp_path: Path) -> None:
-    history = well(4)
+    history = healthy(4)
     for at in daily(4, 0.2):
         history.write(at, "cp1", written.certificates(at, "cp1", 3 * DAY, "critical" if at < 3 * DAY else "expired"))
         # Lives for a day, and is renewed in time.
@@ -106,7 +106,7 @@ def test_the_command_fits_the_state_of_the_certificate(tmp_path: Path, day: floa
 
 @with_promtool
 def test_backups_that_fail(tmp_path: Path) -> None:
-    history = well(2)
+    history = healthy(2)
     for at in daily(6)[2:]:
         for host in ("cp1", "cp2"):
             history.write(at, host, written.certificates(at, host, YEAR))
@@ -119,7 +119,7 @@ def test_backups_that_fail(tmp_path: Path) -> None:
 @with_promtool
 @FULL_ONLY
 def test_drift_counts_when_a_second_check_sees_it(tmp_path: Path) -> None:
-    history = well(8)
+    history = healthy(8)
     history.write(1.5 * DAY, "controller", written.drift(1.5 * DAY, 40))  # a run that adds nodes
     for day in (3.1, 4.1, 5.1):
         history.write(day * DAY, "controller", written.drift(day * DAY, 2))
@@ -129,7 +129,7 @@ def test_drift_counts_when_a_second_check_sees_it(tmp_path: Path) -> None:
 @with_promtool
 @FULL_ONLY
 def test_regular_checks(tmp_path: Path) -> None:
-    history = well(12)
+    history = healthy(12)
     history.write(DAY, "controller", written.regular_check(DAY, 20, Finding("x", ERROR, "it is wrong", "mend it")))
     history.write(2 * DAY, "controller", written.regular_check(2 * DAY, 20))
     firing(tmp_path, history, {1.5: ["KubeopsCheckFailed"], 9.9: [], 10.1: ["KubeopsClusterNotChecked"]})
@@ -139,14 +139,14 @@ def test_regular_checks(tmp_path: Path) -> None:
 @FULL_ONLY
 def test_checks_that_run_no_more(tmp_path: Path) -> None:
     stopped = ["KubeopsCertificatesNotChecked", "KubeopsDriftNotChecked", "KubeopsEtcdBackupOld"]
-    firing(tmp_path, well(1), {2: [], 2.2: stopped, 6: stopped})
+    firing(tmp_path, healthy(1), {2: [], 2.2: stopped, 6: stopped})
 
 
 @with_promtool
 @FULL_ONLY
 def test_metrics_that_are_gone(tmp_path: Path) -> None:
     """As after a new directory of the node exporter, or the end of the cluster; the controller keeps its file."""
-    history = well(5)
+    history = healthy(5)
     for host, file in history.written:
         if host != "controller":
             history.written[host, file] = {at: text for at, text in history.written[host, file].items() if at < DAY * 2}

@@ -45,7 +45,7 @@ KNOWN = {
 }
 
 
-def told(stage: Rehearsal) -> list[tuple[Any, ...]]:
+def server_states(stage: Rehearsal) -> list[tuple[Any, ...]]:
     """What load balancers were asked for. They are called in parallel, so only the order on each one counts."""
     calls = [call for call in stage.calls if call.module == "load_balancer_server" and "name" in call.asked]
     return sorted(((call.host, call.asked["name"], call.asked["state"]) for call in calls), key=itemgetter(0))
@@ -61,7 +61,7 @@ def test_a_load_balancer_that_dies_is_named_and_the_others_get_the_api_server_ba
     said = " ".join(run.stdout.split())
     assert "the load balancer lb2 could not be updated for the maintenance of cp1" in said, said
     assert "the account" in said.partition("no route to lb2")[2], said
-    assert told(stage) == [(name, "cp1", state) for name in ("lb1", "lb2") for state in ("drain", "ready")]
+    assert server_states(stage) == [(name, "cp1", state) for name in ("lb1", "lb2") for state in ("drain", "ready")]
     assert [call.host for call in stage.calls if call.module == "kubeadm_upgrade"] == ["cp1"], "only the dry run"
 
 
@@ -162,7 +162,7 @@ def test_a_cluster_at_the_version_is_cleaned_up_and_verified(tmp_path: Path) -> 
     run = stage.run([{"include_role": {"name": ROLE}}], kubeops_version="1.36.3")
     assert run.returncode == 0, run.stdout
     after = stage.calls[[call.module for call in stage.calls].index("submit_plan") + 1 :]
-    assert told(stage) == [("lb1", "cp2", "ready"), ("lb2", "cp2", "ready")]
+    assert server_states(stage) == [("lb1", "cp2", "ready"), ("lb2", "cp2", "ready")]
     steps = [(call.module, call.asked.get("state")) for call in after if call.module != "load_balancer_server"]
     stopped, verified = ("api_probe", "stopped"), ("cluster_verify", None)
     cleaned = [("static_pods", "verified"), ("node_drain", "schedulable"), stopped, stopped]
