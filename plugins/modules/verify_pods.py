@@ -67,6 +67,10 @@ options:
 extends_documentation_fragment:
   - kubeops.cluster.attributes.reads
   - kubeops.cluster.verification.nodes
+attributes:
+  check_mode:
+    support: partial
+    details: Does nothing, and does not predict the removal of a taint.
 """
 
 EXAMPLES = r"""
