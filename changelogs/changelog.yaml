@@ -271,6 +271,8 @@ releases:
         - Ansible Vault - inventories that ``adopt_cluster`` or ``take_over_cluster``
           wrote may have encrypted values in clear text. Check them.
         - Backups - if you use the timer, update it with ``backup_etcd -e etcd_backup_timer=present``.
+        - Boots - existing hosts need the commands in ``docs/power.md`` to retry keepalived
+          and the routes of ``bridge``.
         - Create and sign approved plans again after the update.
         - Drift - the first ``create_cluster`` writes a file for needrestart, and
           one more if CoreDNS or kube-proxy has a kubeadm patch. It also applies such
@@ -280,6 +282,8 @@ releases:
           ``reset_cluster`` and ``stop_cluster`` refuse ``node``, which they ignored.
           A variable such as ``dry_run=true`` is refused without ``--check``; the
           run used to change the cluster.
+        - Pod network - to migrate to another ``kubeops_cni``, add ``network.second``
+          to ``preflight_ignore``.
         - Proxies - a new cluster's control plane no longer inherits a proxy from
           ``/etc/environment``. If its API server needs one, see ``docs/preparing_nodes.md``.
           Existing clusters keep theirs.
@@ -292,6 +296,8 @@ releases:
           that overwrites objects need a second person's approval. Earlier builds
           of 1.2.0 did not enforce that. Set ``kubeops_approvers`` before you need
           it.
+        - rescue_etcd - a rescue after members were removed from the inventory can require
+          ``etcd_rescue_gone``.
         - restore_etcd - if all control plane nodes were reset, use ``rebuild_cluster``.
           A restore into a newly created cluster now keeps that cluster's settings
           and pod CIDRs. A worker whose pod CIDR is taken gets another one.
@@ -345,6 +351,9 @@ releases:
         - Inputs - a null string, such as the cluster name or the audit policy, keeps
           the setting of a live cluster. A null ``kubeops_plan_file`` no longer writes
           the plan to a file named ``None``.
+        - Inputs - a variable without a value no longer counts as the text ``None`` in
+          ``check_certificates``, ``backup_etcd`` and ``list_backups``. It no longer ends
+          ``diagnose_cluster`` with an error, or lets a refused ``plan_upgrade`` succeed.
         - Inputs - a playbook's option with the prefix ``kubeops_``, or in the singular,
           gets the right suggestion instead of an unrelated one or none.
         - Inputs - a variable whose template fails is reported with the reason, and

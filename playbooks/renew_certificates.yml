@@ -130,7 +130,7 @@
       ansible.builtin.include_role: {name: kubeops.cluster.check_certificates, tasks_from: refresh}
       when:
         - not ansible_check_mode
-        - (check_certificates_metric_directory | default('') ~ kubeops_report | default('')) | length > 0
+        - (check_certificates_metric_directory | default('', true) ~ kubeops_report | default('', true)) | length > 0
 
 - name: Unlock
   ansible.builtin.import_playbook: common/unlock.yml

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.schema import VARIABLES
 
-from .cluster import FULL_ONLY, Cluster
+from .cluster import FULL_ONLY, REPO, Cluster
 from .conftest import own_lab
 
 pytestmark = FULL_ONLY
@@ -78,6 +78,19 @@ def test_other_null_strings_keep_the_settings(made: Cluster, tmp_path: Path) -> 
     for mode in ("--check", "--diff"):
         run = made.run(mode, f"--inventory={tmp_path}/blank.yml", extra={"cluster_verify_depth": "full"})
         assert (run.rc, run.changed_hosts) == (0, {}), run.changed_tasks or run.tail()
+
+
+def test_a_null_variable_counts_as_not_set(made: Cluster, tmp_path: Path) -> None:
+    needed = {*made.variables(None), *made.inventory_vars(), "kubeops_image_repository", "kubeops_pod_subnet"}
+    names = {variable.name for variable in VARIABLES if variable.type in ("str", "list") and not variable.choices}
+    names |= {"kubeops_json", "kubeops_report", "kubeops_metrics", "etcd_backup_controller_directory"}
+    (tmp_path / "blank.yml").write_text(json.dumps({"all": {"vars": dict.fromkeys(names - needed)}}))
+    for playbook in ("backup_etcd", "check_certificates", "diagnose_cluster", "plan_upgrade", "renew_certificates"):
+        run = made.run(f"--inventory={tmp_path}/blank.yml", playbook=playbook)
+        assert run.rc == 0 and not re.search(r"\bNone\b", run.output), run.tail()
+    run = made.run(f"--inventory={tmp_path}/blank.yml", playbook="plan_upgrade", extra={"kubeops_version": "1.29.0"})
+    assert run.rc != 0 and "error road" in " ".join(run.output.split()), run.tail()
+    assert not (REPO / "None").exists()
 
 
 def test_an_unfinished_ca_rotation_is_not_undone(made: Cluster) -> None:

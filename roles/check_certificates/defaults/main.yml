@@ -7,8 +7,8 @@ check_certificates_fail_on: warning
 check_certificates_paths: []
 check_certificates_endpoints: []
 check_certificates_api_server_names: >-
-  {{ (kubeops_api_server_extra_sans | default([]))
-     + [kubeops_endpoint | default('') | regex_replace(':[0-9]+$', '') | regex_replace('[][]', '')] | select | list }}
+  {{ (kubeops_api_server_extra_sans | default([], true))
+     + [kubeops_endpoint | default('', true) | regex_replace(':[0-9]+$', '') | regex_replace('[][]', '')] | select | list }}
 check_certificates_node_addresses: >-
   {{ ([inventory_hostname] | kubeops.cluster.cluster_nodes(hostvars) | first).addresses }}
 check_certificates_format: table

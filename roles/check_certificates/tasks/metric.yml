@@ -9,7 +9,7 @@
         backup: false
   vars:
     __check_certificates_labels:
-      cluster: "{{ kubeops_cluster_name | default('kubernetes') }}"
+      cluster: "{{ kubeops_cluster_name | default('kubernetes', true) }}"
       host: "{{ inventory_hostname }}"
   # The file contains the time of the check, so it differs in every run.
   changed_when: false

@@ -155,7 +155,7 @@ def refuse(host: Host) -> None:
             f"entry {', '.join(wrong)} is not one. It is not shown, because it may be a private key",
             "use the line that age-keygen -y FILE prints, which starts with age1",
         )
-    directory = str(host["etcd_backup_controller_directory"])
+    directory = str(host["etcd_backup_controller_directory"] or "")
     if directory and not directory.startswith(("/", "~")):
         raise Refusal(
             "Copies on the controller need an absolute path",

@@ -183,7 +183,7 @@ def gathered(host: Host, collected: PerHost, probed: PerHost, compared: PerHost 
         endpoint=str(host.get("kubeops_endpoint") or ""),
         load_balancer=_load_balancer(host),
         manages_cni=host.setting("kubeops_cni") != "none" and not _by_kubespray(collected, hosts),
-        wants_kube_proxy="kube-proxy" in host.get("kubeops_addons", ["kube-proxy"]),
+        wants_kube_proxy=host.get("kubeops_addons") is None or "kube-proxy" in host["kubeops_addons"],
         partial=not set(skipped).isdisjoint(host.group("control_plane") + host.group("etcd")),
         commands=commands.of_run(),
         variables=_for_commands(host),

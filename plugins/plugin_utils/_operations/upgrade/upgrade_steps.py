@@ -77,7 +77,7 @@ def plan(host: Host) -> dict[str, Any]:
         "release_data": _content(host, host["plan_upgrade_release_data"], yaml.safe_load),
         "unpin_etcd": unpins_etcd(host),
         "trial": mode(host) == "trial",
-        "fail": host.yes("plan_upgrade_fail") and host["plan_upgrade_dest"] in ("", default_dest),
+        "fail": host.yes("plan_upgrade_fail") and host["plan_upgrade_dest"] in (None, "", default_dest),
     }
 
 
