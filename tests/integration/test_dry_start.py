@@ -17,6 +17,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import co
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.kubelet_settings import Settings
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create.patch_files import patch_files
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.integration.test_kubeadm_documents import ADDRESS, ARCHITECTURE, BUNDLE, PROGRAMS, SOCKET, VERSIONS, Kubeadm
 
 pytestmark = pytest.mark.skipif(not PROGRAMS or os.geteuid() != 0, reason=f"needs root, and Kubernetes in {BUNDLE}")
@@ -83,6 +84,7 @@ def test_etcd(wanted: str, reason: str, tmp_path: Path, monkeypatch: pytest.Monk
     assert not [*tmp_path.iterdir()]
 
 
+@FULL_ONLY
 def test_kubeadm_merges_a_pool_over_the_cluster_and_the_patches(installed: Path, tmp_path: Path) -> None:
     kubeadm, theirs = Kubeadm(installed, tmp_path), tmp_path / "kubeletconfiguration9.yaml"
     theirs.write_text("maxPods: 70\nregistryBurst: 3\n")

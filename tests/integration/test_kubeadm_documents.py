@@ -96,6 +96,7 @@ def program(request: pytest.FixtureRequest) -> Path:
     return Path(request.param)
 
 
+@FULL_ONLY
 def test_the_resolver_of_a_machine_is_not_shared(program: Path, tmp_path: Path) -> None:
     """kubeadm init uploads what it found on its machine; kubeadm init phase upload-config does not."""
     kubeadm = Kubeadm(program, tmp_path, resolved=True)

@@ -65,9 +65,8 @@ def without_times(text: str) -> str:
     return TOOK.sub("", CLOCK.sub("0:00  ", text))
 
 
-@pytest.mark.parametrize(
-    "venv", [pytest.param(paths.VENV_OLDEST, marks=FULL_ONLY), paths.VENV_NEWEST], ids=["oldest", "newest"]
-)
+@pytest.mark.parametrize("venv", [paths.VENV_OLDEST, paths.VENV_NEWEST], ids=["oldest", "newest"])
+@FULL_ONLY
 def test_through_a_pipe(venv: Path, tmp_path: Path) -> None:
     log = tmp_path / "log"
     with log.open("wb") as file:

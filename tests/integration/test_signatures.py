@@ -185,6 +185,7 @@ def ssh_key(path: Path) -> Path:
     return path.with_suffix(".allowed")
 
 
+@FULL_ONLY
 def test_an_existing_bundle_is_verified_once(site: Site) -> None:
     assert site.build("off")["changed"] and not site.signers()
     with pytest.raises(Refusal, match=r"kubeadm \(not verified\)"):

@@ -368,6 +368,7 @@ AS_TEXT = {
 }
 
 
+@FULL_ONLY
 def test_variables_as_text_are_taken_as_they_are_meant(door: Door, tmp_path: Path) -> None:
     given = [word for name, text in AS_TEXT.items() for word in ("-e", f"{name}={text}")]
     result = run(right(door.port), tmp_path, *given)

@@ -69,6 +69,7 @@ def test_verified_by_a_restore_while_taken_and_once_more_later(single: EtcdClust
     assert left_behind() == [] and list((tmp_path / "none").glob("*.db*")) == []
 
 
+@FULL_ONLY
 def test_without_programs_a_snapshot_is_kept_and_nothing_proven_removed_behind_it(
     single: EtcdCluster, tmp_path: Path
 ) -> None:

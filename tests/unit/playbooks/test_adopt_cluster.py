@@ -103,18 +103,17 @@ def test_preflight_hides_a_wrong_value_from_a_vault(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("case", "expected"),
     [
-        pytest.param(
-            "ansible-ssh-host.ini", ["cp1: ansible_host: 192.0.2.11", "w1: ansible_host: 192.0.2.21"], marks=FULL_ONLY
-        ),
-        pytest.param("bastion.ini", ["ansible_ssh_common_args: -o ProxyJump=jump@192.0.2.5"], marks=FULL_ONLY),
+        ("ansible-ssh-host.ini", ["cp1: ansible_host: 192.0.2.11", "w1: ansible_host: 192.0.2.21"]),
+        ("bastion.ini", ["ansible_ssh_common_args: -o ProxyJump=jump@192.0.2.5"]),
         ("ip-from-facts.yml", ["the template of ip fails: 'ansible_eth1' is undefined"]),
-        pytest.param("mixed-group-names.ini", ["control_plane: hosts: cp1:", "workers: hosts: w1:"], marks=FULL_ONLY),
-        pytest.param("calico-rr.ini", ["the host rr1", "the group calico_rr"], marks=FULL_ONLY),
-        pytest.param("dns-partly.yml", ["zones.cache", "zones.rewrite", "- 192.0.2.80 - 192.0.2.81"], marks=FULL_ONLY),
-        pytest.param("event-rate-limit.yml", [".EventRateLimit", "plugins: NodeRestriction "], marks=FULL_ONLY),
-        pytest.param("mirror-ca.yml", ["mirrors.ca", "mirrors.header"], marks=FULL_ONLY),
+        ("mixed-group-names.ini", ["control_plane: hosts: cp1:", "workers: hosts: w1:"]),
+        ("calico-rr.ini", ["the host rr1", "the group calico_rr"]),
+        ("dns-partly.yml", ["zones.cache", "zones.rewrite", "- 192.0.2.80 - 192.0.2.81"]),
+        ("event-rate-limit.yml", [".EventRateLimit", "plugins: NodeRestriction "]),
+        ("mirror-ca.yml", ["mirrors.ca", "mirrors.header"]),
     ],
 )
+@FULL_ONLY
 def test_translations(tmp_path: Path, case: str, expected: list[str]) -> None:
     code, said, written = run(tmp_path, "-i", str(CASES / f"kubespray-{case}"), *TRANSLATE)
     assert code == 0, said
@@ -126,13 +125,14 @@ def test_translations(tmp_path: Path, case: str, expected: list[str]) -> None:
     ("case", "expected"),
     [
         ("go-template.yml", ["template fails", "!unsafe"]),
-        pytest.param("bare-equals/hosts.yml", ["line 3, column 16", "leave out from_yaml"], marks=FULL_ONLY),
-        pytest.param("values-file/hosts.yml", ["'values.yml'", "inventory_dir"], marks=FULL_ONLY),
-        pytest.param("undefined.yml", ["'shop_host' is undefined"], marks=FULL_ONLY),
-        pytest.param("time-values.yml", ['write "22:00"', "notAfter must be quoted"], marks=FULL_ONLY),
-        pytest.param("time-file/hosts.yml", ['write "6:30"'], marks=FULL_ONLY),
+        ("bare-equals/hosts.yml", ["line 3, column 16", "leave out from_yaml"]),
+        ("values-file/hosts.yml", ["'values.yml'", "inventory_dir"]),
+        ("undefined.yml", ["'shop_host' is undefined"]),
+        ("time-values.yml", ['write "22:00"', "notAfter must be quoted"]),
+        ("time-file/hosts.yml", ['write "6:30"']),
     ],
 )
+@FULL_ONLY
 def test_add_ons_that_cannot_be_read(tmp_path: Path, case: str, expected: list[str]) -> None:
     code, said, __ = run(tmp_path, "-i", str(CASES / f"addon-{case}"), "kubeops.cluster.install_addons", "--check")
     assert code != 0 and "kubeops_extra_addons" in said and "not set" not in said

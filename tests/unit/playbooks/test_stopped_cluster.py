@@ -96,7 +96,7 @@ def test_only_a_restore_continues_a_restore(tmp_path: Path, states: str, name: s
     [
         pytest.param("rotate_ca", True, marks=FULL_ONLY),
         ("create_cluster", True),
-        ("start_cluster", False),
+        pytest.param("start_cluster", False, marks=FULL_ONLY),
         pytest.param("list_backups", False, marks=FULL_ONLY),
     ],
 )

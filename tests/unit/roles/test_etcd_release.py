@@ -14,6 +14,7 @@ from subprocess import CompletedProcess
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import IN_PROCESS, Rehearsal, play, role
 
 PROGRAMS = ["etcd", "etcdctl", "etcdutl"]
@@ -81,6 +82,7 @@ def test_only_a_whole_release_with_the_right_checksum_gets_the_final_name(tmp_pa
     assert (programs / "broken.partial/programs/etcd").exists()
 
 
+@FULL_ONLY
 def test_a_check_run_passes_and_installs_nothing(tmp_path: Path, url: str) -> None:
     """Check mode makes no directory to download or unpack into."""
     done = install(tmp_path, url, ["good"], "--check")

@@ -173,7 +173,8 @@ def test_a_broken_node_does_not_stop_the_undo(tmp_path: Path, fault: dict[str, A
     assert ("etcd_member cp3 absent" in calls) == (failing == "etcd_member")
 
 
-@pytest.mark.parametrize("external", [pytest.param(True, marks=FULL_ONLY), False])
+@pytest.mark.parametrize("external", [True, False])
+@FULL_ONLY
 def test_a_failed_node_deletion_is_undone_unless_a_member_was_removed(tmp_path: Path, external: bool) -> None:
     seen = {**cluster(()), **({"etcd_members": []} if external else {})}
     facts = {"ansible_facts": {"kubeops_cluster": seen}, "control_plane": "cp3"}

@@ -16,7 +16,7 @@ PATCH = [{"include_role": {"name": "kubeops.cluster.patch_nodes"}}]
 URLS = ["http://127.0.0.1/healthz"]
 
 
-@pytest.mark.oldest_core
+@FULL_ONLY
 def test_a_url_that_fails_already_stops_the_run_after_the_clean_up(tmp_path: Path) -> None:
     stage = patching(tmp_path, **{"api_probe responding": {"failed": True}})
     assert stage.run(PATCH, upgrade_cluster_urls=URLS).returncode != 0

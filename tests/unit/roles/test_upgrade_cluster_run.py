@@ -51,6 +51,7 @@ def server_states(stage: Rehearsal) -> list[tuple[Any, ...]]:
     return sorted(((call.host, call.asked["name"], call.asked["state"]) for call in calls), key=itemgetter(0))
 
 
+@FULL_ONLY
 def test_a_load_balancer_that_dies_is_named_and_the_others_get_the_api_server_back(tmp_path: Path) -> None:
     stage = Rehearsal(tmp_path, GROUPS, ["lb2"], {"kubeadm_upgrade": {"plan": ["upgrade"]}})
     turns = {"include_role": {"name": ROLE, "tasks_from": "upgrade_api_server"}, "loop": ["cp1", "cp2"]}

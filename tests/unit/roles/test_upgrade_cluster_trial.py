@@ -55,6 +55,7 @@ def test_a_failed_trial_is_rolled_back(tmp_path: Path, fails: str, tried: list[s
     assert stage.calls[-1] == ("cluster_lock", "controller", {"state": "released"})
 
 
+@FULL_ONLY
 def test_a_rollback_on_request_needs_no_plan_of_an_upgrade(tmp_path: Path) -> None:
     """The API may be down, so nothing else comes before the rollback."""
     stage = Rehearsal(tmp_path, {"control_plane": ["cp1"]}, answers={"control_plane_version": IN_TRIAL})

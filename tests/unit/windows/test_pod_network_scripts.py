@@ -13,6 +13,8 @@ from pathlib import Path
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni.windows_manifest import FLANNEL, READINESS
 
+from tests.e2e.cluster import FULL_ONLY
+
 SCRIPTS = Path(__file__).parents[3] / "roles" / "cni" / "files" / "windows"
 PWSH = shutil.which("pwsh") or ""
 pytestmark = pytest.mark.skipif(not PWSH, reason="pwsh is not installed")
@@ -91,6 +93,7 @@ def test_a_flannel_that_fails_does_not_make_the_node_ready(node: Node) -> None:
     assert not (node.root / "etc/cni/net.d/10-flannel.conflist").exists()
 
 
+@FULL_ONLY
 def test_kube_proxy_keeps_its_address_while_the_node_keeps_its_subnet(node: Node) -> None:
     subnet = node.root / "run/flannel/subnet.env"
     subnet.write_text("FLANNEL_NETWORK=10.244.0.0/16\nFLANNEL_SUBNET=10.244.3.1/24\n")

@@ -48,7 +48,7 @@ def tasks_up_to(role: str, function: str, count: int) -> list[dict[str, Any]]:
             "the manifest /missing.yml cannot be read",
             marks=FULL_ONLY,
         ),
-        ("odd.yml", {}, ["cp1"], ["cluster_dns"] * 2, "of an unexpected error"),
+        pytest.param("odd.yml", {}, ["cp1"], ["cluster_dns"] * 2, "of an unexpected error", marks=FULL_ONLY),
         pytest.param(FLANNEL, {}, [], [], "", marks=FULL_ONLY),
     ],
     ids=["matching", "pending change", "no manifest", "odd manifest", "no API"],
