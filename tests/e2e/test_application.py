@@ -12,7 +12,7 @@ import json
 import re
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import closing, suppress
+from contextlib import ExitStack, closing, suppress
 from datetime import datetime, timezone
 from pathlib import Path
 
@@ -20,6 +20,9 @@ import pytest
 
 from tests import helm_chart
 from tests.api_server import free_port
+from tests.lab import cgroups
+from tests.lab.naming import Names
+from tests.lab.paths import Paths
 from tests.recipes import recipes
 from tests.virtual_machine import eventually, reboot
 
@@ -42,9 +45,6 @@ pytestmark = [FULL_ONLY, helm_chart.with_helm, needs(*IMAGES)]
 NODES = ("cp1", "cp2", "cp3", "w1", "w2")
 DATABASE = "-n notes clusters.postgresql.cnpg.io/notes-db"
 GAP_SECONDS = 15
-# Five nodes share two cores. A module on the node of etcd's leader can delay its heartbeats for over a second, and the
-# requests that fail in the election would use up the error budget.
-PATIENT_ETCD = {"heartbeat-interval": "500", "election-timeout": "5000"}
 
 
 @pytest.fixture(scope="module")
@@ -56,7 +56,6 @@ def site(make_cluster: Callable[[str, str, str], Cluster]) -> Iterator[Site]:
             made.configure("version", kubeops_version=made.version)
             made.configure("login", kubeops_api_server_files=dex.api_server_files(made))
             made.configure("monitoring", **test_monitoring.recipe(made))
-            made.configure("etcd", kubeops_etcd_extra_args=PATIENT_ETCD)
             made.succeeds("create_cluster")
         yield made
     if not KEEP:
@@ -76,6 +75,16 @@ def rows(site: Site, client: Rows) -> Iterator[Rows]:
     assert_intact(site, client)
     yield client
     assert_intact(site, client)
+
+
+@pytest.fixture
+def favored_control_plane(site: Site) -> Iterator[None]:
+    """Five nodes share two cores. A module or a restarting worker would stall etcd, and spend the error budget."""
+    names = Names(Paths.from_environment().scope, site.lab_id)
+    with ExitStack() as weights:
+        for group in (names.scope, *map(names.node_cgroup, NODES[:-2])):
+            weights.enter_context(cgroups.favored(cgroups.detect(), group))
+        yield
 
 
 def assert_intact(site: Site, client: Rows) -> None:
@@ -174,6 +183,7 @@ def test_a_plain_reboot_of_the_primary(site: Site, rows: Rows) -> None:
     assert_no_crash_recovery(site, began, primary)
 
 
+@pytest.mark.usefixtures("favored_control_plane")
 def test_rotate_ca(site: Site, rows: Rows) -> None:
     """Ten workloads that start at once overload two cores, and the API with them."""
     began = now()
@@ -186,6 +196,7 @@ def test_rotate_ca(site: Site, rows: Rows) -> None:
 
 
 @pytest.mark.skipif(len(bundle_versions()) < 2, reason="the bundle has only one version of Kubernetes")
+@pytest.mark.usefixtures("favored_control_plane")
 def test_upgrade(site: Site, rows: Rows) -> None:
     site.version = bundle_versions()[-1]
     site.configure("version", kubeops_version=site.version)
