@@ -12,7 +12,7 @@ import json
 import re
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, closing, suppress
+from contextlib import closing, suppress
 from datetime import datetime, timezone
 from pathlib import Path
 
@@ -21,7 +21,6 @@ import pytest
 from tests import helm_chart
 from tests.api_server import free_port
 from tests.lab import cgroups
-from tests.lab.naming import Names
 from tests.lab.paths import Paths
 from tests.recipes import recipes
 from tests.virtual_machine import eventually, reboot
@@ -78,12 +77,9 @@ def rows(site: Site, client: Rows) -> Iterator[Rows]:
 
 
 @pytest.fixture
-def favored_control_plane(site: Site) -> Iterator[None]:
-    """Five nodes share two cores. A module or a restarting worker would stall etcd, and spend the error budget."""
-    names = Names(Paths.from_environment().scope, site.lab_id)
-    with ExitStack() as weights:
-        for group in (names.scope, *map(names.node_cgroup, NODES[:-2])):
-            weights.enter_context(cgroups.favored(cgroups.detect(), group))
+def favored_nodes() -> Iterator[None]:
+    """Only all of them together: favored control plane nodes starve the application while they download images."""
+    with cgroups.favored(cgroups.detect(), Paths.from_environment().scope):
         yield
 
 
@@ -183,7 +179,7 @@ def test_a_plain_reboot_of_the_primary(site: Site, rows: Rows) -> None:
     assert_no_crash_recovery(site, began, primary)
 
 
-@pytest.mark.usefixtures("favored_control_plane")
+@pytest.mark.usefixtures("favored_nodes")
 def test_rotate_ca(site: Site, rows: Rows) -> None:
     """Ten workloads that start at once overload two cores, and the API with them."""
     began = now()
@@ -196,7 +192,7 @@ def test_rotate_ca(site: Site, rows: Rows) -> None:
 
 
 @pytest.mark.skipif(len(bundle_versions()) < 2, reason="the bundle has only one version of Kubernetes")
-@pytest.mark.usefixtures("favored_control_plane")
+@pytest.mark.usefixtures("favored_nodes")
 def test_upgrade(site: Site, rows: Rows) -> None:
     site.version = bundle_versions()[-1]
     site.configure("version", kubeops_version=site.version)
