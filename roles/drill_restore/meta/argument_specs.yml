@@ -18,7 +18,7 @@ argument_specs:
         description: An inventory host that is in none of the cluster's groups. Empty means C(node).
       drill_restore_cluster_name:
         type: str
-        default: "{{ kubeops_cluster_name | default('kubernetes', true) }}"
+        default: "{{ kubeops_cluster_name | default('kubernetes') }}"
         description: Name of the cluster whose newest snapshot is restored.
       drill_restore_directory:
         type: str

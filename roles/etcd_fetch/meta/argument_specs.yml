@@ -18,7 +18,7 @@ argument_specs:
           without a zone is in UTC. The path of a file on the controller needs no download.
       etcd_fetch_cluster_name:
         type: str
-        default: "{{ etcd_backup_cluster_name | default(kubeops_cluster_name | default('kubernetes', true), true) }}"
+        default: "{{ etcd_backup_cluster_name | default(kubeops_cluster_name | default('kubernetes')) }}"
         description: The cluster whose snapshots are wanted.
       etcd_fetch_targets:
         type: list

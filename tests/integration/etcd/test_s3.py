@@ -151,6 +151,16 @@ def test_list_backups_needs_no_node_and_shows_no_secret(target: Target, tmp_path
     assert (tmp_path / "downloads" / path.name).exists()
 
 
+@FULL_ONLY
+def test_list_backups_takes_a_null_cluster_name_for_the_default(target: Target, tmp_path: Path) -> None:
+    variables = {"kubeops_cluster_name": None, "etcd_backup_targets": [target], "ansible_ssh_executable": "/bin/false"}
+    inventory = tmp_path / "hosts.json"
+    inventory.write_text(json.dumps({"control_plane": {"hosts": {"cp1": {}}, "vars": variables}}))
+    argv = [Path(sys.executable).with_name("ansible-playbook"), "-i", inventory, "kubeops.cluster.list_backups"]
+    done = subprocess.run(argv, cwd=ansible_module.REPOSITORY, capture_output=True, text=True, check=False)
+    assert "kubernetes: " in done.stdout and "None" not in done.stdout, done.stdout + done.stderr
+
+
 @pytest.mark.parametrize("source", ["target", "file"])
 @FULL_ONLY
 def test_a_restore_hands_the_snapshot_to_every_member(

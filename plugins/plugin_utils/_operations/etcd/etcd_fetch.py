@@ -110,6 +110,11 @@ def fetch(host: Host) -> dict[str, Any]:
     }
 
 
+def _cluster_name(host: Host) -> str:
+    """The role's default is null if a variable that it follows is."""
+    return str(host["etcd_fetch_cluster_name"] or host.setting("kubeops_cluster_name"))
+
+
 def listing(host: Host) -> dict[str, Any]:
     """The snapshots as a table, oldest first. unreadable: the errors of targets."""
     found = read_catalog(host)
@@ -119,7 +124,7 @@ def listing(host: Host) -> dict[str, Any]:
         for one in found.entries
     ]
     table = columns.aligned([HEADINGS, *rows]) if rows else []
-    summary = f"{host['etcd_fetch_cluster_name']}: {_summary(found)}"
+    summary = f"{_cluster_name(host)}: {_summary(found)}"
     return {SHOWN: [*table, summary, *namesakes(manifests)], "unreadable": found.failed}
 
 
@@ -174,7 +179,7 @@ def read_catalog(host: Host) -> catalog.Catalog:
             targets.append(ship.target_of(_on_controller(host, entry), "", Runner(Programs()), Proxy.of({})))
         except Refusal as error:  # noqa: PERF203 - other targets may have the snapshot
             failed.append(str(error))
-    found = catalog.read(targets, str(host["etcd_fetch_cluster_name"]))
+    found = catalog.read(targets, _cluster_name(host))
     found.failed += failed
     return found
 
