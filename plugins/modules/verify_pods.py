@@ -69,8 +69,8 @@ extends_documentation_fragment:
   - kubeops.cluster.verification.nodes
 attributes:
   check_mode:
+    description: With C(--check), it does nothing, and does not predict the removal of a taint.
     support: partial
-    details: Does nothing, and does not predict the removal of a taint.
 """
 
 EXAMPLES = r"""
