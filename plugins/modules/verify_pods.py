@@ -18,7 +18,7 @@ description:
   - With O(state=verified), notes O(network) in the annotation C(kubeops.io/verified-network) of the Nodes, where
     M(kubeops.cluster.cluster_verify) finds it. So if a verification fails or is killed, the next run repeats it.
     It also removes their taint C(kubeops.io/unverified).
-  - Only a removed taint is reported as a change. Does nothing in check mode.
+  - Only a removed taint is reported as a change.
 author:
   - kubeops.cluster contributors (@kubeops)
 options:
@@ -69,8 +69,9 @@ extends_documentation_fragment:
   - kubeops.cluster.verification.nodes
 attributes:
   check_mode:
-    description: With C(--check), it does nothing, and does not predict the removal of a taint.
+    description: Does nothing with C(--check).
     support: partial
+    details: The removal of a taint is not predicted.
 """
 
 EXAMPLES = r"""
