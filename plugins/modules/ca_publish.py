@@ -54,6 +54,13 @@ options:
     description: Seconds to wait for each batch of workloads to become ready.
     type: int
     default: 900
+  error_budget:
+    description:
+      - No further workloads restart once more requests of M(kubeops.cluster.api_probe) have failed. It has no effect if
+        it is negative, or if the probe does not run on the same node.
+    type: int
+    default: -1
+    version_added: 1.2.0
 """
 
 EXAMPLES = r"""
@@ -93,6 +100,7 @@ control_plane:
 """
 
 import time
+from functools import partial
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -100,6 +108,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._core.errors import KubeopsError, Refusal
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan, refuse
+from ..module_utils._core.runner import Runner
+from ..module_utils._health.api_probe import judge, unit
 from ..module_utils._kube import api
 from ..module_utils._operations.ca_rotation import key_files, model, operator_pods, publish, report, tokens
 
@@ -132,6 +142,7 @@ def main() -> None:
             "restart_workloads": {"type": "str", "choices": ["all", "system", "none"], "default": "all"},
             "at_once": {"type": "int", "default": 10},
             "timeout": {"type": "int", "default": 900},
+            "error_budget": {"type": "int", "default": -1},
         },
         supports_check_mode=True,
     )
@@ -156,12 +167,19 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         named = [] if rule.exact else _not_restarted(client, params["restart_workloads"], operated)
         if not module.check_mode:
             publish.publish(client, rule)
-            publish.restart_workloads(client, due, params["timeout"], params["at_once"])
-            _evictions(client, params).run()
+            guard = partial(_require_budget, Runner(module), params["error_budget"])
+            publish.restart_workloads(client, due, params["timeout"], params["at_once"], guard)
+            _evictions(client, params).run(guard)
         unready = publish.unready(client, params["restart_workloads"])
     named.append((WAS_UNREADY if publish.new_ca() else UNREADY_TOKEN, unready))
     warnings = tuple(f"{what}: {', '.join(targets)}" for what, targets in named if targets)
     return {**Plan(tuple(steps), warnings=warnings).as_result(), "unready": unready}
+
+
+def _require_budget(runner: Runner, budget: int) -> None:
+    """Without a running probe, this node's statistics are those of an earlier run."""
+    if not unit.why_blind(runner):
+        judge.require_budget(unit.account(), budget, "")
 
 
 def _evictions(client: api.ApiClient, params: dict[str, Any]) -> operator_pods.Restart:

@@ -14,6 +14,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.schema 
 
 from .cluster import FULL_ONLY, REPO, Cluster
 from .conftest import own_lab
+from .outages import AGNHOST, create
 
 pytestmark = FULL_ONLY
 NOT_DEFAULT = {"kubeops_cluster_name": "single", "kubeops_audit_policy": "default", "kubeops_dns_domain": "one.test"}
@@ -93,12 +94,56 @@ def test_a_null_variable_counts_as_not_set(made: Cluster, tmp_path: Path) -> Non
     assert not (REPO / "None").exists()
 
 
-def test_an_unfinished_ca_rotation_is_not_undone(made: Cluster) -> None:
+@pytest.fixture(scope="module")
+def rotation(made: Cluster) -> dict[str, object]:
     made.extra_vars["kubeops_cluster_name"] = "single"
-    now = f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
-    rotation = {"kubeops_confirm": "single", "rotate_ca_made_before": now}
+    return {"kubeops_confirm": "single", "rotate_ca_made_before": f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"}
+
+
+def reject_probe(cluster: Cluster, deployment: str) -> None:
+    """The API probe's writes fail as soon as this Deployment is restarted."""
+    rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["UPDATE"], "resources": ["leases"]}
+    check = {"expression": "object.metadata.name != 'kubeops-api-probe' || !has(params.spec.template.metadata.annotations)"}
+    head = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": "probe"}}
+    kind = {"apiVersion": "apps/v1", "kind": "Deployment"}
+    policy = {"paramKind": kind, "matchConstraints": {"resourceRules": [rule]}, "validations": [check]}
+    create(cluster, {**head, "kind": "ValidatingAdmissionPolicy", "spec": policy})
+    reference = {"namespace": "default", "name": deployment, "parameterNotFoundAction": "Allow"}
+    binding = {"policyName": "probe", "paramRef": reference, "validationActions": ["Deny"]}
+    create(cluster, {**head, "kind": "ValidatingAdmissionPolicyBinding", "spec": binding})
+
+
+def test_no_workload_restarts_after_the_error_budget_is_spent(made: Cluster, rotation: dict[str, object]) -> None:
+    for name in ("first", "last"):
+        made.kubectl("cp1", f"create deployment {name} --image={AGNHOST} -- /agnhost pause")
+    made.kubectl("cp1", """patch deployment first -p '{"spec": {"minReadySeconds": 20}}'""")
+    run = made.run(playbook="rotate_ca", extra={**rotation, "rotate_ca_until": "trusted"})
+    assert run.rc == 0, run.tail()
+
+    given = {**rotation, "rotate_ca_until": "published", "rotate_ca_error_budget": 10, "rotate_ca_restart_at_once": 1}
+    reject_probe(made, "first")
+    run = made.run(playbook="rotate_ca", extra=given)
+    made.kubectl("cp1", "delete validatingadmissionpolicybinding,validatingadmissionpolicy probe")
+    assert "failed; the limit is 10" in run.refusals, run.tail()
+    assert "trusts-ca" not in made.kubectl("cp1", "get deployment last -o json")
+
+    run = made.run(playbook="rotate_ca", extra=given)
+    assert run.rc == 0, run.tail()
+    assert "trusts-ca" in made.kubectl("cp1", "get deployment last -o json")
+    made.kubectl("cp1", "delete deployment first last")
+
+
+def is_rotating(cluster: Cluster) -> bool:
+    """What keeps a control plane node from joining."""
+    run = cluster.run("--check", "-v")
+    (found,) = set(re.findall(r"rotating_ca\W+(true|false)", run.output))
+    return bool(found == "true")
+
+
+def test_an_unfinished_ca_rotation_is_not_undone(made: Cluster, rotation: dict[str, object]) -> None:
     run = made.run(playbook="rotate_ca", extra={**rotation, "rotate_ca_until": "published"})
     assert run.rc == 0, run.tail()
+    assert is_rotating(made)
     for manual in ("refuse", "keep", "drop"):
         run = made.run(extra={"kubeops_manual_settings": manual})
         assert "a CA rotation is unfinished" in run.refusals and run.changed_hosts == {}, run.tail()
@@ -109,6 +154,15 @@ def test_an_unfinished_ca_rotation_is_not_undone(made: Cluster) -> None:
     assert (run.rc, run.changed_hosts) == (0, {}), run.tail()
     run = made.run(playbook="plan_upgrade")
     assert run.rc == 0 and "kubeadm overwrites it" not in run.output, run.tail()
+
+
+def test_a_users_signing_certificate_is_no_rotation(made: Cluster) -> None:
+    path = "/etc/kubernetes/pki/own/ca-signing.crt"
+    made.sh("cp1", f"install -D /etc/kubernetes/pki/ca.crt {path}")
+    made.created(kubeops_controller_manager_extra_args={"cluster-signing-cert-file": path})
+    assert path in made.sh("cp1", "cat /etc/kubernetes/manifests/kube-controller-manager.yaml")
+    assert not is_rotating(made)
+    made.created(kubeops_controller_manager_extra_args={})
 
 
 def test_backup_restore_and_reset_delete_only_their_own_files(made: Cluster, tmp_path: Path) -> None:

@@ -10,7 +10,7 @@ time. If only protected pods are left, such as a database's primary, their node 
 from __future__ import annotations
 
 import operator
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 
@@ -83,14 +83,18 @@ class Restart:
         found = members(items("pods", ""), items("replicasets", APPS), items("statefulsets", APPS), self.published)
         return [one for one in found if one.pod.namespace in self.published]
 
-    def run(self) -> None:
-        """Evict each old pod once. On a node whose clock is late, its replacement looks old too."""
+    def run(self, guard: Callable[[], None]) -> None:
+        """Evict each old pod once. On a node whose clock is late, its replacement looks old too.
+
+        guard: raises if no further pod must be evicted.
+        """
         for node in map(model.node, self.client.items(object_path("nodes", ""))):
             if node.cordoned_by == REASON:
                 act.uncordon(self.client, node.name)
         found = self.observe()
         first = {one.pod.uid for one in found}
         while due := [one for one in found if one.old and one.pod.uid in first]:
+            guard()
             owners = clock.watch(partial(self._evict, first), bool, min(self.timeout, RETRY_SECONDS), POLL_SECONDS)
             owners = owners or self._release(due, self.observe())
             self._await_replacements([one for one in found if one.owner in owners])

@@ -167,14 +167,17 @@ def publish(client: ApiClient, rule: Rule) -> None:
     _wait(lambda: _merged(client, rule), "the ConfigMap extension-apiserver-authentication still has outdated CAs in")
 
 
-def restart_workloads(client: ApiClient, steps: Sequence[Step], timeout: float, at_once: int) -> None:
+def restart_workloads(
+    client: ApiClient, steps: Sequence[Step], timeout: float, at_once: int, guard: Callable[[], None]
+) -> None:
     """Trigger rolling restarts, at_once workloads at a time.
 
     timeout: seconds for each batch to become ready. A workload that was not ready before is restarted too, but not
-    waited for, since it may never become ready.
+    waited for, since it may never become ready. guard: raises if the next batch must not start.
     """
     unready = _unready(client, [step for step in steps if not step.data["begun"]])
     for start in range(0, len(steps), at_once):
+        guard()
         batch = steps[start : start + at_once]
         for step in batch:
             _restart(client, step, unready=step.target in unready)

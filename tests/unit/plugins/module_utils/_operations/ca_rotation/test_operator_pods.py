@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, cast
 
@@ -95,8 +96,8 @@ class Database:
         self.events.append(f"evict {name}")
         self.pods[node] = pod("Cluster/db", f"new-{node}", self.replaced_at, nodeName=node)
 
-    def restart(self) -> list[str]:
-        operator_pods.Restart(cast(ApiClient, self), PUBLISHED, timeout=0, at_once=10).run()
+    def restart(self, guard: Callable[[], None] = lambda: None) -> list[str]:
+        operator_pods.Restart(cast(ApiClient, self), PUBLISHED, timeout=0, at_once=10).run(guard)
         return self.events
 
 
@@ -104,6 +105,18 @@ class Database:
 def test_replicas_come_first_and_the_primary_after_a_cordon(replaced_at: str) -> None:
     events = Database(("w1", "w2", "w3"), replaced_at=replaced_at).restart()
     assert events == ["evict db-w2", "evict db-w3", "cordon w1", "evict db-w1", "uncordon w1"]
+
+
+def test_a_spent_error_budget_ends_the_evictions() -> None:
+    database = Database(("w1", "w2", "w3"))
+
+    def guard() -> None:
+        if database.events:
+            raise KubeopsError("spent")
+
+    with pytest.raises(KubeopsError, match="spent"):
+        database.restart(guard)
+    assert database.events == ["evict db-w2"]
 
 
 def test_only_the_cordon_of_an_interrupted_rotation_is_removed() -> None:
