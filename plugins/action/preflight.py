@@ -334,9 +334,11 @@ def ignored_variables(variables: Mapping[str, Any], loader: DataLoader, *, check
     templates = set(templates_in(dict(extra)))
     hostvars = variables["hostvars"]
     overridden: set[str] = set()
+    null: set[str] = set()
     for host in variables["groups"].get("all", ()):
         own = observed.raw(hostvars, host)
         names.update(own)
+        null.update(name for name, value in own.items() if value is None)
         templates.update(templates_in([value for name, value in own.items() if name not in NOT_THE_USERS]))
         overridden.update(name for name in extra_vars.dropped if own.get(name) not in (None, ""))
     ours, alone = playbooks(loader)
@@ -345,7 +347,8 @@ def ignored_variables(variables: Mapping[str, Any], loader: DataLoader, *, check
     split = rules_inputs.split_values(extra_vars.typed_words(), referenced)
     switches = [] if check_mode else [*rules_inputs.dry_run_switches(given, extra)]
     others = (one for one in rules_names.check(given) if one.variable not in {switch.variable for switch in switches})
-    return [*split, *switches, *others, *rules_names.blank(sorted(overridden))]
+    nulls = rules_inputs.null_values(given, {name: extra_vars.role_option(name) for name in null})
+    return [*split, *switches, *others, *nulls, *rules_names.blank(sorted(overridden))]
 
 
 def environments(variables: Mapping[str, Any], new: list[Joining], *, drill: bool) -> dict[str, str]:

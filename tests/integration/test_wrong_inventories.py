@@ -453,3 +453,12 @@ def test_a_blank_answer_does_not_override_the_inventory(answers: str, door: Door
     result = run(inventory, tmp_path, "-e", f"@{file}", playbook="site.yml")
     assert "copied to /srv/snapshots/production" in said(result)
     assert "variables.blank" in said(result)
+
+
+@FULL_ONLY
+def test_a_null_error_budget_is_refused_before_the_first_restart(door: Door, tmp_path: Path) -> None:
+    inventory = right(door.port)
+    inventory["vars"]["rotate_ca_error_budget"] = None
+    result = run(inventory, tmp_path, playbook="rotate_ca")
+    assert "rotate_ca_error_budget: has no value" in said(result)
+    assert (result.returncode, door.knocks) == (2, 0)

@@ -175,12 +175,15 @@ def kind_of(name: str) -> Kind | None:
     known = BY_NAME.get(name) or playbook_variables.BY_NAME.get(name)
     if known:
         return Kind(known.type, known.choices)
-    roles = [path for path in ROLES.iterdir() if name.startswith(f"{path.name}_")]
-    found = (role_options(path).get(name) for path in roles)
-    option: Mapping[str, Any] | None = next((option for option in found if option), None)
-    if option is None:
+    if not (option := role_option(name)):
         return None
     return Kind(option.get("type", "str"), option.get("choices", ()), option.get("elements", ""))
+
+
+def role_option(name: str) -> Mapping[str, Any]:
+    """A variable's argument spec, from the role that its name starts with; empty for other variables."""
+    found = (role_options(path).get(name) for path in ROLES.iterdir() if name.startswith(f"{path.name}_"))
+    return next((option for option in found if option), {})
 
 
 @cache

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules about the inputs of a run: values cut at a space, ineffective dry run switches, shared names (pure)."""
+"""Rules about the inputs of a run: values that are null or cut at a space, ineffective dry run switches, shared names (pure)."""
 
 from __future__ import annotations
 
@@ -10,8 +10,9 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import PurePosixPath
 from shlex import quote
+from typing import Any
 
-from ....module_utils._core.finding import ERROR, Finding
+from ....module_utils._core.finding import ERROR, WARNING, Finding
 from ..._inventory import playbook_inputs, playbooks
 from ..._inventory.playbooks import BACKUP_KEY, ENCRYPTION_CONFIG, JSON, METRICS, NODE, PLAYBOOKS, SNAPSHOT, Playbook
 from ..._inventory.schema import BY_NAME
@@ -101,6 +102,22 @@ def dry_run_switches(given: Given, values: Mapping[str, object]) -> Iterator[Fin
 
 def _asks_for_dry_run(name: str, value: str) -> bool:
     return any(re.fullmatch(names, name) and re.fullmatch(values, value) for names, values in DRY_RUN_SWITCHES)
+
+
+def null_values(given: Given, options: Mapping[str, Mapping[str, Any]]) -> Iterator[Finding]:
+    """A null outranks a role's default. options: the argument spec of each variable that is null on some host.
+
+    Ansible's validation accepts a null if the spec has no default (_validate_argument_types in parameters.py). A boolean
+    or number would then fail at its first use, which can be after a restart.
+    """
+    for name, option in sorted(options.items()):
+        readers = [playbooks.BY_NAME[one] for one in given.playbooks if option and playbook_inputs.reads(one, name)]
+        unchecked = "default" not in option and option.get("type") in ("bool", "int", "float")
+        if readers and (unchecked or option.get("default")):
+            own = {role for one in readers if one.effect != playbooks.READS for role in (*one.prefixes, *one.roles)}
+            level = ERROR if unchecked and given.alone and playbook_inputs.prefix_of(name) in own else WARNING
+            fix = "give it one, or remove its line to get the default"
+            yield Finding("variables.blank", level, "has no value", fix, variable=name)
 
 
 def shared_names(playbook: Playbook, values: Mapping[str, str], from_inventory: Collection[str]) -> Iterator[Finding]:
