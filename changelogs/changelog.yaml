@@ -354,6 +354,9 @@ releases:
         - Inputs - a variable without a value no longer counts as the text ``None`` in
           ``check_certificates``, ``backup_etcd`` and ``list_backups``. It no longer ends
           ``diagnose_cluster`` with an error, or lets a refused ``plan_upgrade`` succeed.
+        - Inputs - a role variable without a value is reported before the first change.
+          A null error budget used to end a run after its first restart.
+        - rotate_ca - no further workloads restart once the error budget is spent.
         - Inputs - a playbook's option with the prefix ``kubeops_``, or in the singular,
           gets the right suggestion instead of an unrelated one or none.
         - Inputs - a variable whose template fails is reported with the reason, and
@@ -712,10 +715,34 @@ releases:
       - description: Bring restored data up to date with the machines (internal)
         name: restored_cluster
         namespace: ''
+      - description: Compare a snapshot's objects with the cluster, and restore them (internal)
+        name: snapshot_objects
+        namespace: ''
     objects:
       role:
+        - description: Check all clusters of your kubeconfigs
+          name: check_fleet
+          namespace: null
+        - description: Download an etcd snapshot from the backup targets
+          name: etcd_fetch
+          namespace: null
+        - description: Compact and defragment etcd, and clear its space alarm
+          name: maintain_etcd
+          namespace: null
+        - description: Check and plan the rebuild of a lost control plane
+          name: rebuild_cluster
+          namespace: null
         - description: Write damaged files and API objects again
           name: repair_cluster
+          namespace: null
+        - description: Bring back single objects from an etcd snapshot
+          name: restore_objects
+          namespace: null
+        - description: Start a cluster after a stop or a power cut
+          name: start_cluster
+          namespace: null
+        - description: Stop a cluster for planned power work
+          name: stop_cluster
           namespace: null
     plugins:
       lookup:

@@ -62,7 +62,7 @@ cilium:
   returned: when O(stage=cluster)
   type: list
   elements: str
-  version_added: 1.1.0
+  version_added: 1.2.0
 plan:
   description: The steps, each with its reason. Empty where nothing uses an old endpoint.
   returned: success

@@ -64,12 +64,12 @@ options:
         quota is defragmented regardless of O(free_share) and O(free_mib), if that makes room.
     type: int
     default: 0
-    version_added: 1.1.0
+    version_added: 1.2.0
   alarm:
     description: For O(state=disarmed), the only alarm to clear. By default, all are cleared.
     type: str
     choices: [NOSPACE, CORRUPT]
-    version_added: 1.1.0
+    version_added: 1.2.0
   timeout:
     description: Seconds to wait for a change to take effect, such as a learner catching up, a leadership transfer, or a
       member becoming healthy again.
@@ -136,7 +136,7 @@ usage:
       false, the keys could not all be read in time, and the numbers are estimates.
   returned: O(state=defragmented), if a database is near its quota
   type: dict
-  version_added: 1.1.0
+  version_added: 1.2.0
   sample: {"complete": true, "in_use": 66060288, "keys": 412, "live": 61865984, "quota": 67108864, "size": 67239936,
            "namespaces": [{"count": 75, "namespace": "shop", "resource": "", "size": 60000000}],
            "places": [{"count": 75, "namespace": "shop", "resource": "configmaps", "size": 60000000}],

@@ -105,35 +105,35 @@ options:
       ca:
         description: The same as PEM text, so that no file is needed on the nodes or the controller.
         type: str
-        version_added: 1.1.0
+        version_added: 1.2.0
       session_token:
         description: The session token of temporary credentials.
         type: str
-        version_added: 1.1.0
+        version_added: 1.2.0
       addressing:
         description: Whether the bucket is in the URL's path, or in its host name (virtual-hosted style).
         type: str
         choices: [path, virtual]
         default: path
-        version_added: 1.1.0
+        version_added: 1.2.0
       proxy:
         description:
           - The HTTP proxy for this bucket, such as C(http://proxy.example.com:3128), with a user and password if
             needed. An empty string means a direct connection. If it is not set, O(https_proxy) applies.
         type: str
-        version_added: 1.1.0
+        version_added: 1.2.0
   https_proxy:
     description:
       - The HTTP proxy for buckets without O(targets[].proxy). If it cannot reach one, the node connects directly.
       - Defaults to the environment variable of this name.
     type: str
-    version_added: 1.1.0
+    version_added: 1.2.0
   no_proxy:
     description:
       - Comma-separated hosts, domains and networks that bypass O(https_proxy).
       - Defaults to the environment variable of this name.
     type: str
-    version_added: 1.1.0
+    version_added: 1.2.0
 """
 
 EXAMPLES = r"""

@@ -74,7 +74,7 @@ options:
     type: list
     elements: str
     default: []
-    version_added: 1.1.0
+    version_added: 1.2.0
   known:
     description: Set by the action. What the cluster knows of this node, C(node), C(etcd_member) and C(etcd_voter).
     type: dict

@@ -139,7 +139,7 @@ recent_log:
   returned: if a component fails, with C(-v)
   type: list
   elements: str
-  version_added: 1.1.0
+  version_added: 1.2.0
 """
 
 from ..module_utils._core.module_call import run_module

@@ -116,7 +116,7 @@ proxy_variables:
   returned: when granted
   type: list
   elements: str
-  version_added: 1.1.0
+  version_added: 1.2.0
 certificates_owner:
   description: Name of the Secret that limits the lifetime of the uploaded certificates. Empty for a worker.
   returned: when granted

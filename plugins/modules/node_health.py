@@ -52,7 +52,7 @@ options:
         newest backup is read. If empty, no backup target is contacted.
     type: dict
     default: {}
-    version_added: 1.1.0
+    version_added: 1.2.0
   paths:
     description: Options of M(kubeops.cluster.node_paths). If empty, no network paths are tested.
     type: dict

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: snapshot_objects
 short_description: Compare a snapshot's objects with the cluster, and restore them (internal)
-version_added: 1.1.0
+version_added: 1.2.0
 author: kubeops.cluster contributors (@kubeops)
 description:
   - Runs on a control plane node. It keeps its files in a copy that M(kubeops.cluster.control_plane_copy) has created,

@@ -98,7 +98,7 @@ no_writes:
   description: Why the cluster rejects a Lease, such as a full etcd or an admission webhook. Empty if it accepts one.
   returned: state is verified, except in check mode
   type: str
-  version_added: 1.1.0
+  version_added: 1.2.0
 """
 
 from contextlib import suppress

@@ -3,6 +3,7 @@
 argument_specs:
   main:
     short_description: Check all clusters of your kubeconfigs
+    version_added: 1.2.0
     description:
       - Reads every cluster through C(kubectl) on the controller, whoever built it. Prints one line for each, with the
         most urgent first, followed by the findings.

@@ -3,7 +3,7 @@
 argument_specs:
   main:
     short_description: Download an etcd snapshot from the backup targets
-    version_added: 1.1.0
+    version_added: 1.2.0
     description:
       - Runs on the controller, and contacts no node. Compares the download with its manifest, and does not decrypt it.
       - C(etcd_fetch_result.path) is the file on the controller. Its manifest is next to it.

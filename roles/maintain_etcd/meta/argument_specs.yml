@@ -3,6 +3,7 @@
 argument_specs:
   main:
     short_description: Compact and defragment etcd, and clear its space alarm
+    version_added: 1.2.0
     description:
       - Run it on all hosts of etcd. Compacts a database that is near its quota, defragments the members one at a time,
         clears the C(NOSPACE) alarm, and verifies a write. If nothing is due, it changes nothing and takes no lock.

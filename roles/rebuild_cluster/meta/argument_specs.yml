@@ -3,6 +3,7 @@
 argument_specs:
   main:
     short_description: Check and plan the rebuild of a lost control plane
+    version_added: 1.2.0
     description:
       - Verifies a backup and its keys, and refuses while any of the old control plane responds. It changes nothing.
       - The playbook C(rebuild_cluster) carries out the plan, with the other task files of this role.

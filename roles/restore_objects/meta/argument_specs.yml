@@ -3,6 +3,7 @@
 argument_specs:
   main:
     short_description: Bring back single objects from an etcd snapshot
+    version_added: 1.2.0
     description:
       - Run it on the control plane nodes. One of them starts a temporary API server on the snapshot, compares the
         selected objects with the cluster, and creates or exports those that are missing.

@@ -3,6 +3,7 @@
 argument_specs:
   main:
     short_description: Start a cluster after a stop or a power cut
+    version_added: 1.2.0
     description:
       - Run it on all Linux hosts. Starts etcd and the kubelets, renews expired certificates, and waits until pods and
         storage are healthy. It skips and lists unreachable machines.

@@ -3,6 +3,7 @@
 argument_specs:
   main:
     short_description: Stop a cluster for planned power work
+    version_added: 1.2.0
     description:
       - Run it on all Linux hosts, with the cluster's name in C(kubeops_confirm). Backs up etcd, then stops applications,
         storage, network, control plane and etcd. No node is cordoned, and no pod is deleted.
