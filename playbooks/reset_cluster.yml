@@ -107,7 +107,7 @@
         name: kubeops.cluster.reset_node
 
     - name: Find machines that are not clean
-      kubeops.cluster.role_plan: {function: "nodes/reset.py:left"}
+      kubeops.cluster.role_plan: {function: "nodes/reset.py:skipped_hosts"}
       register: __reset_left
       run_once: true
       when: not ansible_check_mode

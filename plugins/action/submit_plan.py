@@ -30,9 +30,6 @@ OPTIONS = {
     "destructive": {"type": "bool", "default": False},
 }
 
-# Other playbooks plan requested changes, which are not drift.
-DRIFT_CHECK = "create_cluster"
-
 display = Display()
 
 
@@ -126,7 +123,7 @@ def write(here: host.Host, plan: document.Document) -> None:
             warn_if_lost(path)
             path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
             controller_file.write_output(path, plan.as_json(), controller_file.PRIVATE)
-        if metrics and plan.playbook == DRIFT_CHECK and here["ansible_check_mode"]:
+        if metrics and plan.playbook == document.DRIFT_CHECK and here["ansible_check_mode"]:
             controller_file.write_output(metrics, document.metrics(plan, clock.now().timestamp()))
     except OSError as error:
         raise KubeopsError(

@@ -103,7 +103,9 @@ def rotation(made: Cluster) -> dict[str, object]:
 def reject_probe(cluster: Cluster, deployment: str) -> None:
     """The API probe's writes fail as soon as this Deployment is restarted."""
     rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["UPDATE"], "resources": ["leases"]}
-    check = {"expression": "object.metadata.name != 'kubeops-api-probe' || !has(params.spec.template.metadata.annotations)"}
+    check = {
+        "expression": "object.metadata.name != 'kubeops-api-probe' || !has(params.spec.template.metadata.annotations)"
+    }
     head = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": "probe"}}
     kind = {"apiVersion": "apps/v1", "kind": "Deployment"}
     policy = {"paramKind": kind, "matchConstraints": {"resourceRules": [rule]}, "validations": [check]}

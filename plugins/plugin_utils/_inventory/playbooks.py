@@ -326,7 +326,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
     ),
     Playbook(
         "replace_control_plane", DESTROYS, UNSUPPORTED, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
-        inputs=(NODE, "new", CONFIRM),
+        inputs=(NODE, "new", CONFIRM),  # the survey cannot require node, because a launch may pass old instead
         role="remove_node",
         shared={NODE: "old"},
         roles=(*CREATION, "reset_node"),

@@ -17,6 +17,7 @@ from . import typical
 from .decide import HOUSEKEEPING, MEMBERSHIP, Change
 from .wording import readable
 
+DRIFT_CHECK = "create_cluster"  # other playbooks plan requested changes, which are not drift
 FORMAT = 1
 HEADINGS = ("STAGE", "HOST", "CHANGE", "REASON", "TIME")
 WIDTHS = (20, 24, 44, 44, 12)
@@ -89,7 +90,7 @@ def summary(plan: Document) -> str:
     differ = f"; only in the cluster or only in the inventory: {some(others)} (see --check)" if others else ""
     if not plan.to_do:
         hosts = counted(len(plan.hosts), "host")
-        compared = plan.playbook == "create_cluster"
+        compared = plan.playbook == DRIFT_CHECK
         found = "matches the inventory" if compared else f"needs no change from {plan.playbook}"
         return f"Nothing to do: {plan.cluster} {found} ({hosts} checked){differ}."
     changes = counted(len(plan.to_do), "change")

@@ -37,7 +37,7 @@
 
 - name: Check the cluster as a whole
   kubeops.cluster.node_step:
-    function: health/check.py:whole
+    function: health/check.py:cluster_options
   run_once: true
   register: __check_cluster_whole
   # An error becomes a finding in the result below.

@@ -32,7 +32,7 @@
 
 - name: Collect the findings of all hosts
   kubeops.cluster.role_plan:
-    function: etcd/etcd_aftermath.py:left
+    function: etcd/etcd_aftermath.py:summary
     inputs:
       nodes: "{{ __etcd_aftermath_nodes.nodes }}"
       wanted: "{{ __etcd_aftermath.awaited }}"

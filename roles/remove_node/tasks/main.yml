@@ -64,7 +64,7 @@
 
 - name: List the remaining manual steps
   kubeops.cluster.role_plan:
-    function: nodes/remove_node.py:left
+    function: nodes/remove_node.py:next_steps
     inputs: {decided: "{{ __remove_node }}"}
   register: __remove_node_left
   run_once: true

@@ -2,7 +2,7 @@
 ---
 - name: Plan the changes
   kubeops.cluster.role_plan:
-    function: windows/windows_worker.py:decided
+    function: windows/windows_worker.py:plan_stages
     per_host:
       reconfigured: __control_plane_settings
   register: __windows_worker

@@ -34,7 +34,7 @@ def awaited(host: Host) -> dict[str, Any]:
     }
 
 
-def left(host: Host, *, nodes: Result, wanted: Sequence[str], pods: PerHost) -> dict[str, Any]:
+def summary(host: Host, *, nodes: Result, wanted: Sequence[str], pods: PerHost) -> dict[str, Any]:
     """Return the summary line, and the nodes that have not reconnected."""
     phantoms = listed(pod["name"] for name in host["ansible_play_hosts"] for pod in pods[name]["phantoms"])
     line = (

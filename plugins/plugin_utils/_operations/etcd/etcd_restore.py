@@ -201,7 +201,7 @@ def find_key(host: Host, *, path: str) -> dict[str, str]:
     return {"file": decrypted.restore_key(host, path)}
 
 
-def known(host: Host, disks: PerHost, controller: Sequence[Result]) -> list[Mapping[str, Any]]:
+def known_snapshots(host: Host, disks: PerHost, controller: Sequence[Result]) -> list[Mapping[str, Any]]:
     """Snapshots of this cluster on its hosts and on the controller."""
     looked = [*(disks[name] for name in unique(host.group("control_plane"), hosts(host))), *controller]
     found = [one["newest_snapshot"] for one in looked]
@@ -236,7 +236,8 @@ def refuse_snapshot(
             rule="another_cluster",
         )
     taken_at = origin["taken_at"] or "an unknown time"
-    newer = etcd_newer_snapshots(known(host, disks, controller), origin["taken_at"], revision, origin["postdated"])
+    snapshots = known_snapshots(host, disks, controller)
+    newer = etcd_newer_snapshots(snapshots, origin["taken_at"], revision, origin["postdated"])
     newer += [
         {"path": name, "manifest": {"revision": "unknown"}} for name in (fetched["newer"][-1:] if fetched else ())
     ]
@@ -296,7 +297,8 @@ def above(host: Host, disks: PerHost, stopped: PerHost, controller: Sequence[Res
     """Return the highest revision that clients may have seen. A running member's is read once it is stopped."""
     looked = [results[name] for results in (disks, stopped) for name in hosts(host)]
     served = [int((one.get("data") or {}).get("served_revision", 0)) for one in looked]
-    return max(served + [int((one["manifest"] or {}).get("revision", 0)) for one in known(host, disks, controller)])
+    snapshots = known_snapshots(host, disks, controller)
+    return max(served + [int((one["manifest"] or {}).get("revision", 0)) for one in snapshots])
 
 
 def restore(

@@ -72,7 +72,7 @@ def ownership(host: Host) -> dict[str, bool]:
     return {"kubespray": theirs and any(node.get("kubespray") for node in nodes)}
 
 
-def whole(host: Host) -> dict[str, Any]:
+def cluster_options(host: Host) -> dict[str, Any]:
     """Options of cluster_health."""
     return {"expected": cluster.verification(host)}
 
@@ -188,5 +188,5 @@ def report(
 
 STEPS: Steps = {
     "node_health": on_demand("check_cluster", "node_health", node),
-    "cluster_health": cluster_step_on_demand("check_cluster", "cluster_health", whole, patience=0),
+    "cluster_health": cluster_step_on_demand("check_cluster", "cluster_health", cluster_options, patience=0),
 }

@@ -251,7 +251,7 @@ def _to_notify(host: Host, staying: list[str], turns: list[removal.Turn]) -> lis
     return unique(staying, own)
 
 
-def left(host: Host, *, decided: Result) -> dict[str, str]:
+def next_steps(host: Host, *, decided: Result) -> dict[str, str]:
     """What the user has to do now."""
     silent, deaf = decided["silent"], decided["deaf"]
     gone = [name for name in leaving(host) if name not in named(host["remove_node_returning"])]

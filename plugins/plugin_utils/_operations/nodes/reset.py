@@ -160,7 +160,7 @@ def refuse_unsaved(host: Host, *, failures: PerHost, disks: PerHost) -> dict[str
     )
 
 
-def left(host: Host) -> dict[str, Any]:
+def skipped_hosts(host: Host) -> dict[str, Any]:
     """Report the machines that were not reset."""
     names = [name for name in host["ansible_play_hosts_all"] if name not in host["ansible_play_hosts"]]
     lines = []

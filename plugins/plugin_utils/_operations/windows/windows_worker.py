@@ -82,7 +82,7 @@ def proxies(host: Host) -> dict[str, str]:
     return found if found["HTTP_PROXY"] or found["HTTPS_PROXY"] else {}
 
 
-def decided(host: Host, *, reconfigured: PerHost = NO_RESULTS) -> dict[str, Any]:
+def plan_stages(host: Host, *, reconfigured: PerHost = NO_RESULTS) -> dict[str, Any]:
     """The plan, the items of each stage, and the registry keys to protect."""
     found = plan.plan(worker(host, reconfigured), host.node["windows"])
     return {
@@ -98,7 +98,7 @@ def compared(host: Host) -> dict[str, Any]:
 
     For a new server, this only checks that the bundle is complete before the first change.
     """
-    found = decided(host)["plan"]
+    found = plan_stages(host)["plan"]
     found = found if host.node["kubernetes"]["state"] == state.COMPLETE else []
     return {"parts": {"windows_worker": {"changed": bool(found), "plan": found}}, "not_compared": []}
 

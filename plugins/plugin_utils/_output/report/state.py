@@ -17,9 +17,9 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from ..._plan.decide import MEMBERSHIP
+from ..._plan.document import DRIFT_CHECK
 from .gathered import Gathered, Plain
 
-DRIFT_CHECK = "create_cluster"
 # A failure of these only repeats what they report.
 REPORTING = {"check_certificates": "certificates", "check_cluster": "check"}
 FORGOTTEN = timedelta(days=7)

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules about the inputs of a run: values that are null or cut at a space, ineffective dry run switches, shared names (pure)."""
+"""Rules about the inputs of a run: values that are null or cut at a space, dry run switches, shared names (pure)."""
 
 from __future__ import annotations
 
@@ -107,8 +107,8 @@ def _asks_for_dry_run(name: str, value: str) -> bool:
 def null_values(given: Given, options: Mapping[str, Mapping[str, Any]]) -> Iterator[Finding]:
     """A null outranks a role's default. options: the argument spec of each variable that is null on some host.
 
-    Ansible's validation accepts a null if the spec has no default (_validate_argument_types in parameters.py). A boolean
-    or number would then fail at its first use, which can be after a restart.
+    Ansible's validation accepts a null if the spec has no default (_validate_argument_types in parameters.py). A
+    boolean or number would then fail at its first use, which can be after a restart.
     """
     for name, option in sorted(options.items()):
         readers = [playbooks.BY_NAME[one] for one in given.playbooks if option and playbook_inputs.reads(one, name)]

@@ -135,7 +135,9 @@ class Controllers:
 
     def restart(self, *known: publish.Workload, at_once: int = 10) -> None:
         client = cast(ApiClient, self)
-        publish.restart_workloads(client, [publish.restart_step(one, "new") for one in known], 900, at_once, lambda: None)
+        publish.restart_workloads(
+            client, [publish.restart_step(one, "new") for one in known], 900, at_once, lambda: None
+        )
 
     def get(self, path: str) -> dict[str, Any] | None:
         return self.known[path]

@@ -30,7 +30,7 @@ def test_nodes_of_windows_have_to_be_back(
     found = etcd_aftermath.awaited(seen_by("etcd_aftermath", hosts, **given))
     assert (found["awaited"], found["asked"]) == (awaited, "cp1")
     nodes = {"alive": ["cp1", "w1"], "silent": ["node-win1"], "missing": ["w2"], "stale": []}
-    left = etcd_aftermath.left(seen_by("etcd_aftermath", hosts, **given), nodes=nodes, wanted=awaited, pods=pods)
+    left = etcd_aftermath.summary(seen_by("etcd_aftermath", hosts, **given), nodes=nodes, wanted=awaited, pods=pods)
     assert left["absent"] == absent and "stale: none; phantom pods: lost" in left["line"]
 
 

@@ -169,10 +169,10 @@ NOTHING = {"silent": [], "deaf": [], "balancers": ["cp3"], "control_planes": 3}
 )
 def test_what_is_left_for_the_user(leaving: str, decided: dict[str, Any], text: str) -> None:
     """The machine was cleaned by then, and what was seen of it is forgotten."""
-    found = remove_node.left(host(leaving, off=leaving), decided={**NOTHING, **decided})["text"]
+    found = remove_node.next_steps(host(leaving, off=leaving), decided={**NOTHING, **decided})["text"]
     assert found.startswith(text) and found.count(".") <= text.count(".") + 2
     again = host(leaving, remove_node_returning=[leaving])
-    assert remove_node.left(again, decided=NOTHING) == {"text": ""}
+    assert remove_node.next_steps(again, decided=NOTHING) == {"text": ""}
 
 
 def test_who_did_not_answer() -> None:

@@ -150,6 +150,7 @@ def test_the_snapshot_of_a_namesake_is_not_the_last_one(
 
 def test_machines_that_did_not_answer_are_named() -> None:
     hosts: dict[str, dict[str, Any]] = {"cp1": {}, "w1": {}}
-    line = reset.left(seen_by("reset_node", hosts, ansible_play_hosts=["cp1"], ansible_play_hosts_all=[*hosts]))["line"]
+    host = seen_by("reset_node", hosts, ansible_play_hosts=["cp1"], ansible_play_hosts_all=[*hosts])
+    line = reset.skipped_hosts(host)["line"]
     assert "w1" in line
     assert "cp1" not in line
