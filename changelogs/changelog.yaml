@@ -355,7 +355,7 @@ releases:
           ``check_certificates``, ``backup_etcd`` and ``list_backups``. It no longer ends
           ``diagnose_cluster`` with an error, or lets a refused ``plan_upgrade`` succeed.
         - Inputs - a role variable without a value is reported before the first change.
-          A null error budget used to end a run after its first restart.
+          A null error budget is refused; it used to end a run after its first restart.
         - rotate_ca - no further workloads restart once the error budget is spent.
         - Inputs - a playbook's option with the prefix ``kubeops_``, or in the singular,
           gets the right suggestion instead of an unrelated one or none.

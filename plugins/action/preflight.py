@@ -192,7 +192,8 @@ class ActionModule(OnceForAllHosts):
         found += self._differing(variables, samples, options["variables"]) if run.selected else []
         for host in samples.variables if run.selected else ():
             found += extra_vars.wrong_types(host, variables["hostvars"][host])
-        found += ignored_variables(variables, self._loader, check_mode=self._task.check_mode) if run.selected else []
+        if run.selected:
+            found += ignored_variables(variables, self._loader, {*samples.hosts}, check_mode=self._task.check_mode)
         if not variables["groups"].get("all"):
             found = [*not_plain(inventories(), self._loader)] or found
         declared, here = BY_NAME.get(options["playbook"]) if run.selected else None, of_task(self, variables)
@@ -327,18 +328,21 @@ def errors_left(found: list[Finding], ignore: Mapping[str, str]) -> list[Finding
     return [finding for finding in findings_of.without_ignored(found, ignore)[0] if finding.level == ERROR]
 
 
-def ignored_variables(variables: Mapping[str, Any], loader: DataLoader, *, check_mode: bool) -> list[Finding]:
-    """Findings about variables that would have no effect on this run."""
+def ignored_variables(
+    variables: Mapping[str, Any], loader: DataLoader, members: Collection[str], *, check_mode: bool
+) -> list[Finding]:
+    """Findings about variables that would have no effect on this run, or are null on a member of the cluster."""
     extra = extra_vars.current()
     names: set[str] = set()
     templates = set(templates_in(dict(extra)))
     hostvars = variables["hostvars"]
     overridden: set[str] = set()
-    null: set[str] = set()
+    null: dict[str, list[str]] = {}
     for host in variables["groups"].get("all", ()):
         own = observed.raw(hostvars, host)
         names.update(own)
-        null.update(name for name, value in own.items() if value is None)
+        for name in (name for name, value in own.items() if value is None and host in members):
+            null.setdefault(name, []).append(host)
         templates.update(templates_in([value for name, value in own.items() if name not in NOT_THE_USERS]))
         overridden.update(name for name in extra_vars.dropped if own.get(name) not in (None, ""))
     ours, alone = playbooks(loader)
@@ -347,7 +351,9 @@ def ignored_variables(variables: Mapping[str, Any], loader: DataLoader, *, check
     split = rules_inputs.split_values(extra_vars.typed_words(), referenced)
     switches = [] if check_mode else [*rules_inputs.dry_run_switches(given, extra)]
     others = (one for one in rules_names.check(given) if one.variable not in {switch.variable for switch in switches})
-    nulls = rules_inputs.null_values(given, {name: extra_vars.role_option(name) for name in null})
+    nulls = (
+        one for name in null for one in rules_inputs.null_value(given, name, extra_vars.role_option(name), null[name])
+    )
     return [*split, *switches, *others, *nulls, *rules_names.blank(sorted(overridden))]
 
 

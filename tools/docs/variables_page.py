@@ -98,8 +98,9 @@ first two rows are only warnings, and the next two and the last are not checked.
 - A blank survey answer (`""` or null) counts as not given, so the inventory applies. The same holds for survey
   variables in a file passed with `-e @file`. To set an empty value on purpose, pass `-e name=` on the command line, or
   set `name: "{{ '' }}"` in the variables of an AWX job template.
-- In the inventory, a role variable without a value (`name:`) overrides the role's default with null. Playbooks warn
-  about it at their start, or refuse it (`variables.blank`). Remove the line to get the default.
+- In the inventory, a role variable without a value (`name:`) overrides the role's default with null. Remove the line
+  to get the default. Playbooks that read it warn at their start (`variables.blank`), unless it is a list without a
+  fixed default. They refuse a null error budget.
 - On an existing cluster, an unset variable or a null string keeps the cluster's value. To revert a setting, set it to
   the default. A mapping such as `kubeops_kubelet_config` replaces the cluster's settings: entries that it lacks are
   removed, with a warning. Flags that the collection sets itself stay, such as the API server's two `shutdown-*` flags.

@@ -7,6 +7,6 @@ cluster_verify_peers: 10
 cluster_verify_version: "{{ kubeops_version | default('') }}"
 cluster_verify_endpoint: "{{ kubeops_endpoint | default('') }}"
 cluster_verify_api_port: "{{ kubeops_api_port | default(6443) }}"
-cluster_verify_dns: "{{ 'coredns' in kubeops_addons | default(['coredns', 'kube-proxy']) }}"
+cluster_verify_dns: "{{ kubeops_addons is undefined or kubeops_addons is none or 'coredns' in kubeops_addons }}"
 cluster_verify_dns_domain: "{{ kubeops_dns_domain | default('cluster.local') }}"
 cluster_verify_stacked_etcd: "{{ not (groups['etcd'] | default([]) or kubeops_external_etcd | default({})) }}"

@@ -104,20 +104,18 @@ def _asks_for_dry_run(name: str, value: str) -> bool:
     return any(re.fullmatch(names, name) and re.fullmatch(values, value) for names, values in DRY_RUN_SWITCHES)
 
 
-def null_values(given: Given, options: Mapping[str, Mapping[str, Any]]) -> Iterator[Finding]:
-    """A null outranks a role's default. options: the argument spec of each variable that is null on some host.
+def null_value(given: Given, name: str, option: Mapping[str, Any], hosts: Sequence[str]) -> Iterator[Finding]:
+    """A null overrides a role's default. option: the variable's argument spec; empty if it belongs to no role.
 
-    Ansible's validation accepts a null if the spec has no default (_validate_argument_types in parameters.py). A
-    boolean or number would then fail at its first use, which can be after a restart.
+    Ansible accepts a null if the spec has no default (_validate_argument_types in module_utils/common/parameters.py).
+    For a list, that can be deliberate. An error budget would fail at its first use, which can be after a restart.
     """
-    for name, option in sorted(options.items()):
-        readers = [playbooks.BY_NAME[one] for one in given.playbooks if option and playbook_inputs.reads(one, name)]
-        unchecked = "default" not in option and option.get("type") in ("bool", "int", "float")
-        if readers and (unchecked or option.get("default")):
-            own = {role for one in readers if one.effect != playbooks.READS for role in (*one.prefixes, *one.roles)}
-            level = ERROR if unchecked and given.alone and playbook_inputs.prefix_of(name) in own else WARNING
-            fix = "give it one, or remove its line to get the default"
-            yield Finding("variables.blank", level, "has no value", fix, variable=name)
+    readers = [playbooks.BY_NAME[one] for one in given.playbooks if option and playbook_inputs.reads(one, name)]
+    if readers and ("default" in option or option.get("type") != "list"):
+        changes = given.alone and any(one.effect != playbooks.READS for one in readers)
+        level = ERROR if changes and name.endswith("_error_budget") else WARNING
+        fix = "give it one, or remove its line to get the default"
+        yield Finding("variables.blank", level, "has no value", fix, hosts=tuple(hosts), variable=name)
 
 
 def shared_names(playbook: Playbook, values: Mapping[str, str], from_inventory: Collection[str]) -> Iterator[Finding]:

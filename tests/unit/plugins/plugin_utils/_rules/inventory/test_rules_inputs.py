@@ -121,18 +121,18 @@ def test_a_switch_that_is_off_or_has_a_purpose_is_accepted(given: Given, values:
     [
         ("rotate_ca", "rotate_ca_error_budget", ["error"]),
         ("patch_nodes", "upgrade_cluster_error_budget", ["error"]),
-        ("upgrade_cluster", "upgrade_cluster_snapshot_prove", ["error"]),
-        ("install_addons", "addons_image_digests", ["error"]),
+        ("upgrade_cluster", "upgrade_cluster_snapshot_prove", ["warning"]),
+        ("install_addons", "addons_image_digests", ["warning"]),
         ("upgrade_cluster", "upgrade_cluster_bin_dir", ["warning"]),
         ("plan_upgrade", "upgrade_cluster_error_budget", ["warning"]),
         ("repair_cluster", "etcd_backup_prove", ["warning"]),
         ("backup_etcd", "rotate_ca_error_budget", []),
         ("patch_nodes", "upgrade_cluster_snapshot_prove", []),
         ("upgrade_cluster", "upgrade_cluster_wait_for", []),
-        ("rotate_ca", "rotate_ca_made_before", []),
+        ("backup_etcd", "etcd_backup_controller_directory", ["warning"]),
         ("create_cluster", "etcd_of_another_tool", []),
     ],
 )
 def test_a_null_role_variable(playbook: str, name: str, levels: list[str]) -> None:
-    found = rules_inputs.null_values(Given([playbook]), {name: extra_vars.role_option(name)})
+    found = rules_inputs.null_value(Given([playbook]), name, extra_vars.role_option(name), ["cp1"])
     assert [one.level for one in found] == levels
