@@ -158,13 +158,15 @@ def test_an_unfinished_ca_rotation_is_not_undone(made: Cluster, rotation: dict[s
     assert run.rc == 0 and "kubeadm overwrites it" not in run.output, run.tail()
 
 
-def test_a_users_signing_certificate_is_no_rotation(made: Cluster) -> None:
-    path = "/etc/kubernetes/pki/own/ca-signing.crt"
+@pytest.mark.parametrize("directory", ["pki", "pki/own"])
+def test_a_users_signing_certificate_is_no_rotation(made: Cluster, directory: str) -> None:
+    path = f"/etc/kubernetes/{directory}/ca-signing.crt"
     made.sh("cp1", f"install -D /etc/kubernetes/pki/ca.crt {path}")
     made.created(kubeops_controller_manager_extra_args={"cluster-signing-cert-file": path})
     assert path in made.sh("cp1", "cat /etc/kubernetes/manifests/kube-controller-manager.yaml")
     assert not is_rotating(made)
     made.created(kubeops_controller_manager_extra_args={})
+    made.sh("cp1", f"rm {path}")
 
 
 def test_backup_restore_and_reset_delete_only_their_own_files(made: Cluster, tmp_path: Path) -> None:

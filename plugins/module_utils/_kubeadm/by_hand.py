@@ -78,7 +78,7 @@ def _volume(volume: Mapping[str, Any], mount: Mapping[str, Any]) -> Volume:
 
 def is_of_rotation(text: str) -> bool:
     """Whether a flag, manifest or diff names the file that only exists during a CA rotation."""
-    return f"/{paths.CA_SIGNING_NAME}" in text
+    return any(f"{directory}/{paths.CA_SIGNING_NAME}" in text for directory in (paths.PKI, paths.KUBESPRAY_PKI))
 
 
 def added(live: Settings, generated: Iterable[Settings]) -> Settings:

@@ -129,8 +129,9 @@ def refuse_trial(manifest: str) -> tuple[Refused, ...]:
 def refuse_rotation(wanted: Generated, live: Live) -> tuple[Refused, ...]:
     """The controller manager would not start with a generated manifest while ca.crt has two CAs."""
     runs, gets = (one.manifests.get("kube-controller-manager", "") for one in (live, wanted))
-    if not by_hand.is_of_rotation(runs) or by_hand.is_of_rotation(gets):
-        return ()
+    stored = live.config_maps.get("kubeadm-config", {}).get("ClusterConfiguration", "")
+    if not by_hand.is_of_rotation(runs) or by_hand.is_of_rotation(gets) or by_hand.is_of_rotation(stored):
+        return ()  # a rotation never puts its file into the settings
     evidence = f"a CA rotation is unfinished, and kube-controller-manager needs {paths.CA_SIGNING_NAME} until it ends"
     return (Refused(ROTATING, evidence, "", "finish it first: run rotate_ca again"),)
 

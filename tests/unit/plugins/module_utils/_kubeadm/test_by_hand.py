@@ -142,6 +142,7 @@ def test_all_control_planes_together() -> None:
         ("ssl/ca-signing", "ssl/ca", True),
         ("pki/ca-signing", "pki/ca-signing", False),
         ("pki/own-ca-signing", "pki/ca", False),
+        ("pki/own/ca-signing", "pki/ca", False),
         ("pki/ca", "pki/ca", False),
     ],
 )
