@@ -44,9 +44,6 @@ pytestmark = [FULL_ONLY, helm_chart.with_helm, needs(*IMAGES)]
 NODES = ("cp1", "cp2", "cp3", "w1", "w2")
 DATABASE = "-n notes clusters.postgresql.cnpg.io/notes-db"
 GAP_SECONDS = 15
-# When all clients of an API server reconnect, their handshakes can stall two cores for seconds, and about 20 API
-# requests fail. test_maintenance.py has no application, and allows no failed request.
-API_ERRORS = 60
 
 
 @pytest.fixture(scope="module")
@@ -186,9 +183,8 @@ def test_a_plain_reboot_of_the_primary(site: Site, rows: Rows) -> None:
 def test_rotate_ca(site: Site, rows: Rows) -> None:
     """Ten workloads that start at once overload two cores, and the API with them."""
     began = now()
-    given = {"rotate_ca_made_before": began, "rotate_ca_restart_at_once": 2, "rotate_ca_error_budget": API_ERRORS}
     with rows.writing():
-        site.succeeds("rotate_ca", **CONFIRMED, **given)
+        site.succeeds("rotate_ca", **CONFIRMED, rotate_ca_made_before=began, rotate_ca_restart_at_once=2)
     assert rows.gap <= GAP_SECONDS
     for pod in site.get("-n notes pods -l cnpg.io/podRole=instance")["items"]:
         assert pod["status"]["containerStatuses"][0]["state"]["running"]["startedAt"] > began
@@ -201,7 +197,7 @@ def test_upgrade(site: Site, rows: Rows) -> None:
     site.version = bundle_versions()[-1]
     site.configure("version", kubeops_version=site.version)
     with rows.writing():
-        run = site.succeeds("upgrade_cluster", upgrade_cluster_error_budget=API_ERRORS)
+        run = site.succeeds("upgrade_cluster")
     assert "/healthz:" in run.output and "Batches of workers" in run.output
     assert rows.gap <= GAP_SECONDS
     site.assert_healthy(NODES)
