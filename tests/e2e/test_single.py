@@ -85,6 +85,7 @@ def test_a_null_variable_counts_as_not_set(made: Cluster, tmp_path: Path) -> Non
     needed = {*made.variables(None), *made.inventory_vars(), "kubeops_image_repository", "kubeops_pod_subnet"}
     names = {variable.name for variable in VARIABLES if variable.type in ("str", "list") and not variable.choices}
     names |= {"kubeops_json", "kubeops_report", "kubeops_metrics", "etcd_backup_controller_directory"}
+    names |= {"diagnose_cluster_archive", "check_certificates_metric_directory"}
     (tmp_path / "blank.yml").write_text(json.dumps({"all": {"vars": dict.fromkeys(names - needed)}}))
     for playbook in ("backup_etcd", "check_certificates", "diagnose_cluster", "plan_upgrade", "renew_certificates"):
         run = made.run(f"--inventory={tmp_path}/blank.yml", playbook=playbook)

@@ -3,7 +3,7 @@
 - name: Require a directory for the inventory
   ansible.builtin.fail:
     msg: "adopt_cluster_dest is empty. Fix: set it to a new directory, such as -e adopt_cluster_dest=inventory/prod."
-  when: adopt_cluster_dest | length == 0
+  when: adopt_cluster_dest is falsy
   run_once: true
 
 - name: Check whether tasks run as root

@@ -5,7 +5,7 @@
 
 - name: Write the metric file
   ansible.builtin.include_tasks: metric.yml
-  when: check_certificates_metric_directory | length > 0 and inventory_hostname not in groups['windows_workers'] | default([])
+  when: check_certificates_metric_directory is truthy and inventory_hostname not in groups['windows_workers'] | default([])
 
 - name: Print the report
   ansible.builtin.include_tasks: report.yml

@@ -6,7 +6,7 @@
 
 - name: Write the metric file
   ansible.builtin.include_tasks: metric.yml
-  when: check_certificates_metric_directory | length > 0
+  when: check_certificates_metric_directory is truthy
 
 - name: Collect the results of all hosts, for kubeops_report
   kubeops.cluster.role_plan:

@@ -4,5 +4,5 @@
 - name: Save the admin kubeconfig
   kubeops.cluster.kubeconfig:
     dest: "{{ control_plane_kubeconfig_dest }}"
-  when: control_plane_kubeconfig_dest | length > 0
+  when: control_plane_kubeconfig_dest is truthy
   run_once: true

@@ -15,4 +15,4 @@
 
 - name: Save an archive
   ansible.builtin.include_tasks: archive.yml
-  when: diagnose_cluster_archive | length > 0
+  when: diagnose_cluster_archive is truthy

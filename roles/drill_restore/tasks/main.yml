@@ -19,7 +19,7 @@
   vars:
     etcd_fetch_snapshot: "{{ drill_restore_snapshot }}"
   register: __drill_restore_fetch
-  when: drill_restore_snapshot | length > 0 and '/' not in drill_restore_snapshot and drill_restore_snapshot is not file
+  when: drill_restore_snapshot is truthy and '/' not in drill_restore_snapshot and drill_restore_snapshot is not file
 
 - name: Choose the hosts and the snapshot
   kubeops.cluster.role_plan:

@@ -9,7 +9,7 @@
     path: "{{ etcd_backup_metric_directory }}"
     state: directory
     mode: u+rwx
-  when: etcd_backup_metric_directory | length > 0
+  when: etcd_backup_metric_directory is truthy
 
 - name: Write settings, service and timer
   kubeops.cluster.managed_files:

@@ -45,4 +45,4 @@
     function: objects/restore_objects.py:matched
     options: {snapshot: "{{ __restore_objects.snapshot }}"}
   register: __restore_objects_queried
-  when: restore_objects_query | length > 0
+  when: restore_objects_query is truthy

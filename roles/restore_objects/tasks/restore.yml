@@ -39,7 +39,7 @@
           overwrite: "{{ restore_objects_overwrite }}"
           expect_digest: "{{ restore_objects_result.digest }}"
       register: __restore_objects_exported
-      when: restore_objects_dest | length > 0
+      when: restore_objects_dest is truthy
 
     - name: Restore the objects
       kubeops.cluster.snapshot_objects:
@@ -50,7 +50,7 @@
         expect_digest: "{{ restore_objects_result.digest }}"
         timeout: "{{ restore_objects_timeout }}"
       register: __restore_objects_restored
-      when: restore_objects_dest | length == 0
+      when: restore_objects_dest is falsy
 
 - name: Show the result
   kubeops.cluster.role_plan:

@@ -61,7 +61,7 @@
   changed_when: false
   diff: false
   run_once: true
-  when: rotate_ca_kubeconfig_dest | length > 0 and __rotate_ca_started.authorities | length > 0
+  when: rotate_ca_kubeconfig_dest is truthy and __rotate_ca_started.authorities | length > 0
 
 - name: Show which cluster this is
   kubeops.cluster.cluster_identity:
