@@ -111,7 +111,8 @@ def null_value(given: Given, name: str, option: Mapping[str, Any], hosts: Sequen
     For a list, that can be deliberate. An error budget would fail at its first use, which can be after a restart.
     """
     readers = [playbooks.BY_NAME[one] for one in given.playbooks if option and playbook_inputs.reads(one, name)]
-    if readers and ("default" in option or option.get("type") != "list"):
+    deliberate = option["default"] is None if "default" in option else option.get("type") == "list"
+    if readers and not deliberate:
         changes = given.alone and any(one.effect != playbooks.READS for one in readers)
         level = ERROR if changes and name.endswith("_error_budget") else WARNING
         fix = "give it one, or remove its line to get the default"
