@@ -354,6 +354,9 @@ releases:
         - Inputs - a variable without a value no longer counts as the text ``None`` in
           ``check_certificates``, ``backup_etcd`` and ``list_backups``. It no longer ends
           ``diagnose_cluster`` with an error, or lets a refused ``plan_upgrade`` succeed.
+        - backup_etcd - with a null cluster name, retention no longer deletes another
+          cluster's snapshots in the same directory. ``etcd_snapshot`` refuses to prune
+          with an empty ``cluster_name``.
         - Inputs - a role variable without a value is reported before the first change.
           A null error budget is refused; it used to end a run after its first restart.
         - rotate_ca - no further workloads restart once the error budget is spent.

@@ -493,16 +493,18 @@ def main() -> None:
     run_module(module, lambda given: STATES[given.params["state"]](given))
 
 
+def _require_name(name: str) -> None:
+    """Retention would take an empty name for any cluster."""
+    if not CLUSTER_NAME.fullmatch(name):
+        problem = "has characters that are not allowed in snapshot file names" if name else "is empty"
+        fix = "use letters, digits, '.', '_' and '-'"
+        raise Refusal(f"cluster_name {problem}", seen=f"cluster_name={name}", fix=fix, rule="cluster_name")
+
+
 def taken(module: AnsibleModule) -> dict[str, Any]:
     """Choose a member and take a snapshot from it."""
     options = module.params
-    if not CLUSTER_NAME.fullmatch(options["cluster_name"]):
-        raise Refusal(
-            "cluster_name has characters that are not allowed in snapshot file names",
-            seen=f"cluster_name={options['cluster_name']}",
-            fix="use letters, digits, '.', '_' and '-'",
-            rule="cluster_name",
-        )
+    _require_name(options["cluster_name"])
     runner = Runner(module)
     request = snapshot_store.Request.of(options, keys.completion(runner, options["recipients_file"]))
     source, packer = argspec.source(options, runner), argspec.packer(options, runner)
@@ -594,6 +596,7 @@ def listed(module: AnsibleModule) -> dict[str, Any]:
 def pruned(module: AnsibleModule) -> dict[str, Any]:
     """Remove what the retention does not keep."""
     directory, cluster_name = module.params["directory"], module.params["cluster_name"]
+    _require_name(cluster_name)
     select = snapshot_store.surplus if module.check_mode else snapshot_store.prune
     surplus = select(directory, cluster_name, retention.rules(module.params["retention"]))
     gone = {entry.path for entry, __ in surplus}

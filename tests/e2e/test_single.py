@@ -95,6 +95,21 @@ def test_a_null_variable_counts_as_not_set(made: Cluster, tmp_path: Path) -> Non
     assert not (REPO / "None").exists()
 
 
+def test_retention_with_a_null_name_leaves_other_clusters_alone(made: Cluster, tmp_path: Path) -> None:
+    def back_up(name: str | None, count: int) -> list[str]:
+        given = {"kubeops_cluster_name": name, "etcd_backup_retention": {"manual": {"count": count}}}
+        given |= {"etcd_backup_directory": "/srv/both", "etcd_backup_controller_directory": f"{tmp_path}/copies"}
+        (tmp_path / "name.yml").write_text(json.dumps({"all": {"vars": given}}))
+        run = made.run(f"--inventory={tmp_path}/name.yml", playbook="backup_etcd")
+        assert run.rc == 0, run.tail()
+        return [file.split("-")[1] for file in made.sh("cp1", "ls /srv/both/*.db").split()]
+
+    back_up("other", 2)
+    assert back_up("other", 2) == ["other", "other"]
+    assert back_up(None, 1) == ["kubernetes", "other", "other"]
+    assert len(list(tmp_path.glob("copies/*.db"))) == 3
+
+
 @pytest.fixture(scope="module")
 def rotation(made: Cluster) -> dict[str, object]:
     made.extra_vars["kubeops_cluster_name"] = "single"

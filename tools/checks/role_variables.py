@@ -31,7 +31,7 @@ def same_default(default: Any, option: dict[str, Any]) -> bool:
 
     Ansible wants a default of the option's type in a spec, so a template can stand there for strings only;
     a computed default of another type is left out there. Of a file on the controller, the spec says where it goes
-    without kubeops_output_directory.
+    without kubeops_output_directory. It need not say that a null gets the default too: ``default(x, true)``.
     """
     if "kubeops.cluster.output_path" in str(default):
         return "default" in option
@@ -40,6 +40,8 @@ def same_default(default: Any, option: dict[str, Any]) -> bool:
         return "default" not in option
     accepted = [default] if read is None or option.get("type", "str") in TEXT else []
     accepted += [read[1]] if read else []
+    if accepted and isinstance(default, str):
+        accepted.append(default.replace(", true)", ")"))
     return any(type(option.get("default")) is type(value) and option["default"] == value for value in accepted)
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-etcd_backup_cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
+etcd_backup_cluster_name: "{{ kubeops_cluster_name | default('kubernetes', true) }}"
 etcd_backup_directory: /var/lib/kubeops/etcd-snapshots
 etcd_backup_schedule: manual
 etcd_backup_retention:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-upgrade_cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
+upgrade_cluster_name: "{{ kubeops_cluster_name | default('kubernetes', true) }}"
 upgrade_cluster_package_source: "{{ kubeops_package_source | default('repository') }}"
 upgrade_cluster_bundle: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
 upgrade_cluster_bundle_on_node: "{{ kubeops_bundle_on_node | default('') }}"

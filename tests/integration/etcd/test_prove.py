@@ -91,6 +91,11 @@ def test_without_programs_a_snapshot_is_kept_and_nothing_proven_removed_behind_i
     assert [str(path) for path in tmp_path.glob("*.db")] == [newest]
 
 
+def test_an_empty_cluster_name_prunes_nothing(tmp_path: Path) -> None:
+    result = ansible_module.run("etcd_snapshot", {"state": "pruned", "directory": str(tmp_path), "cluster_name": ""})
+    assert result["failed"] and "cluster_name is empty" in result["msg"], result
+
+
 def test_the_next_test_restore_removes_what_a_killed_one_left(single: EtcdCluster, tmp_path: Path) -> None:
     taken = snapshot(single, tmp_path)
     wanted = {"state": "verified", "prove": True, "path": taken["snapshot"], "bin_dir": PROGRAMS}

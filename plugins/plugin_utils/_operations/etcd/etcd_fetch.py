@@ -111,7 +111,7 @@ def fetch(host: Host) -> dict[str, Any]:
 
 
 def _cluster_name(host: Host) -> str:
-    """The role's default is null if a variable that it follows is."""
+    """An inventory can set the role's variable to null."""
     return str(host["etcd_fetch_cluster_name"] or host.setting("kubeops_cluster_name"))
 
 
