@@ -19,7 +19,7 @@
   tasks:
     - name: Skip hosts without recipients
       ansible.builtin.meta: end_host
-      when: etcd_backup_recipients | default([]) | length == 0
+      when: etcd_backup_recipients | default([], true) | length == 0
 
     - name: Check which hosts are reachable
       ansible.builtin.ping:

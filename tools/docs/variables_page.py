@@ -100,7 +100,8 @@ first two rows are only warnings, and the next two and the last are not checked.
   set `name: "{{ '' }}"` in the variables of an AWX job template.
 - In the inventory, a role variable without a value (`name:`) overrides the role's default with null. Remove the line
   to get the default. Playbooks that read it warn at their start (`variables.blank`), unless it is a list without a
-  fixed default. They refuse a null error budget.
+  fixed default. They refuse a null error budget. Ansible's validation of the role's arguments can also fail, for more
+  types with ansible-core 2.16 than with 2.19.
 - On an existing cluster, an unset variable or a null string keeps the cluster's value. To revert a setting, set it to
   the default. A mapping such as `kubeops_kubelet_config` replaces the cluster's settings: entries that it lacks are
   removed, with a warning. Flags that the collection sets itself stay, such as the API server's two `shutdown-*` flags.

@@ -7,7 +7,7 @@
       ansible.builtin.include_role:
         name: kubeops.cluster.etcd_backup
         tasks_from: "{{ 'keys' if groups['etcd'] | default([]) else 'recipients' }}"
-      when: etcd_backup_recipients | default([]) | length > 0
+      when: etcd_backup_recipients | default([], true) | length > 0
 
     - name: Set up the timer
       ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: timer_present}

@@ -13,7 +13,7 @@
   run_once: true
   when:
     - __start_cluster_plan.expired | select('in', groups['control_plane']) | list | length > 0
-    - __start_cluster_kubeconfig | length > 0
+    - __start_cluster_kubeconfig is truthy
 
 - name: Read settings that the inventory does not have
   ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: live_settings}

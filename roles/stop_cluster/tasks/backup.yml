@@ -5,7 +5,7 @@
   vars: {etcd_backup_timer: unchanged}
   when:
     - groups['etcd'] | default([]) | length > 0
-    - etcd_backup_recipients | default([]) | length > 0
+    - etcd_backup_recipients | default([], true) | length > 0
     - "'etcd' in group_names or 'control_plane' in group_names"
 
 - name: Take a snapshot, verify it, and copy it
