@@ -133,11 +133,9 @@ class Controllers:
         self.broken = broken
         self.sent: list[tuple[str, Mapping[str, Any]]] = []
 
-    def restart(self, *known: publish.Workload, at_once: int = 10) -> None:
+    def restart(self, *known: publish.Workload, at_once: int = 10, guard: Any = lambda: None) -> None:
         client = cast(ApiClient, self)
-        publish.restart_workloads(
-            client, [publish.restart_step(one, "new") for one in known], 900, at_once, lambda: None
-        )
+        publish.restart_workloads(client, [publish.restart_step(one, "new") for one in known], 900, at_once, guard)
 
     def get(self, path: str) -> dict[str, Any] | None:
         return self.known[path]
@@ -190,6 +188,20 @@ def test_what_was_not_ready_before_is_replaced_and_not_waited_for() -> None:
     assert sent["import"]["spec"]["template"]["metadata"]["annotations"] == {publish.ANNOTATION: "new"}
     assert sent["import"]["metadata"]["annotations"] == {publish.UNREADY_ANNOTATION: "new"}
     assert "metadata" not in sent["web"]
+
+
+@pytest.mark.usefixtures("hasty")
+def test_no_batch_starts_after_the_guard_has_raised() -> None:
+    known = [workload("shop", "web"), workload("shop", "mail")]
+    client = Controllers(*known)
+
+    def guard() -> None:
+        if client.sent:
+            raise publish.KubeopsError("the budget is spent")
+
+    with pytest.raises(publish.KubeopsError, match="spent"):
+        client.restart(*known, at_once=1, guard=guard)
+    assert [name for name, _body in client.sent] == ["web"]
 
 
 @pytest.mark.usefixtures("hasty")
