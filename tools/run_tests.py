@@ -241,19 +241,19 @@ def prepare_bundle() -> None:
         print(f"\nKubernetes comes from packages of conda-forge and Debian: {cache.directory()}", flush=True)
 
 
-def prepare() -> None:
-    """Install what the tests on machines need."""
-    prerequisites.install_all(long_tests=bool(os.environ.get(FULL)))
-    if not prepare_lab():
-        prepare_bundle()
-        return
+def prepare(meanwhile: Callable[[], None] = lambda: None) -> None:
+    """Install what the tests need. The lab's image takes longest; meanwhile is called when all else is there."""
     # If this fails, it says why, and the first test that needs the image tries again.
-    building = processes.start([*LAB_SETUP, "--image"], paths.ROOT, os.environ)
+    building = processes.start([*LAB_SETUP, "--image"], paths.ROOT, os.environ) if prepare_lab() else None
     try:
+        prerequisites.install_all(long_tests=bool(os.environ.get(FULL)))
         prepare_bundle()
-        building.wait()
+        meanwhile()
+        if building:
+            building.wait()
     finally:
-        processes.end(building)
+        if building:
+            processes.end(building)
 
 
 def cpu_seconds() -> float:
@@ -327,8 +327,13 @@ def run_with_lanes(suites: Sequence[Suite], deadline: float) -> dict[str, Result
     with contextlib.ExitStack() as stack:
         if linters := lanes.pop("lint", None):  # they need nothing that is installed below
             stack.enter_context(in_background(linters, deadline, results, {**os.environ, quiet.VARIABLE: str(busy)}))
-        prepare()
-        tests = [stack.enter_context(in_background(lane, deadline, results, os.environ)) for lane in lanes.values()]
+        tests: list[processes.Process] = []
+
+        def start_lanes() -> None:
+            blocks = (in_background(lane, deadline, results, os.environ) for lane in lanes.values())
+            tests.extend(map(stack.enter_context, blocks))
+
+        prepare(start_lanes)
         stack.enter_context(busy_while(busy, tests))
         here = run_all([suite for suite in suites if not suite.lane], deadline)
     results.update(here)

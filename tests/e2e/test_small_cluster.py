@@ -114,6 +114,7 @@ def test_the_printed_command_repairs_a_full_etcd(small: Cluster, tmp_path: Path)
     repairs.end(small, outages.OUTAGES["etcd_full_of_history"], tmp_path)
 
 
+@FULL_ONLY
 def test_a_restore_brings_back_the_state_of_the_snapshot(small: Cluster, tmp_path: Path) -> None:
     small.kubectl("cp1", "create configmap before-the-snapshot")
     run = small.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path)})

@@ -150,7 +150,9 @@ def test_lanes_run_beside_the_other_suites(
     order: list[str] = []
     monkeypatch.delenv(run_tests.quiet.VARIABLE, raising=False)
     monkeypatch.setattr(run_tests, "REPORTS", tmp_path)
-    monkeypatch.setattr(run_tests, "prepare", lambda: order.append("prepare"))
+    monkeypatch.setattr(run_tests, "prepare_lab", lambda: False)
+    monkeypatch.setattr(run_tests.prerequisites, "install_all", lambda long_tests: order.append("tools"))
+    monkeypatch.setattr(run_tests, "prepare_bundle", lambda: order.append("bundle"))
     start = run_tests.processes.start
 
     def start_stand_in(command: list[str], cwd: Path, environment: Any, output: Any, niceness: int) -> Any:
@@ -166,7 +168,7 @@ def test_lanes_run_beside_the_other_suites(
     suites = [Suite(name, lambda _suite, _limit: Result(passed=5), lane=lane) for name, lane in names.items()]
     results = run_tests.run_with_lanes(suites, time.monotonic() + 60)
     assert [(name, result.passed) for name, result in results.items()] == list(zip(names, (4, 4, 4, 5)))
-    assert order == ["lint at 19", "prepare", "unit at 5", "integration at 5"]
+    assert order == ["lint at 19", "tools", "bundle", "unit at 5", "integration at 5"]
     assert "output of integration" in capfd.readouterr().out
 
 
