@@ -280,6 +280,8 @@ releases:
         - Playbooks that change the cluster refuse an extra variable that is a misspelled
           input, such as ``kubeops_verison``. They used to warn, and run without it.
           ``reset_cluster`` and ``stop_cluster`` refuse ``node``, which they ignored.
+          So do ``patch_nodes``, ``upgrade_cluster``, ``renew_certificates``, ``restore_etcd``
+          and ``rebuild_cluster``, if it is on the command line without ``--limit``.
           A variable such as ``dry_run=true`` is refused without ``--check``; the
           run used to change the cluster.
         - Pod network - to migrate to another ``kubeops_cni``, add ``network.second``

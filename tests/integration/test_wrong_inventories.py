@@ -462,3 +462,22 @@ def test_a_null_error_budget_is_refused_before_the_first_restart(door: Door, tmp
     result = run(inventory, tmp_path, playbook="rotate_ca")
     assert "rotate_ca_error_budget: has no value" in said(result)
     assert (result.returncode, door.knocks) == (2, 0)
+
+
+@FULL_ONLY
+@pytest.mark.parametrize(
+    ("options", "refused"),
+    [
+        (["-e", "node=w1"], True),
+        (["-e", '{"node": "w1"}'], True),
+        (["-e", "node=w1", "--limit", "w1"], False),
+        (["-e", "node="], False),
+        (["-e", "@{tmp_path}/shared.yml"], False),
+    ],
+)
+def test_a_typed_node_does_not_patch_all_nodes(door: Door, tmp_path: Path, options: list[str], refused: bool) -> None:
+    (tmp_path / "shared.yml").write_text("node: w1\n")
+    options = [option.replace("{tmp_path}", str(tmp_path)) for option in options]
+    result = run(right(door.port), tmp_path, *options, playbook="patch_nodes")
+    assert ("patch_nodes acts on all nodes" in said(result)) == refused
+    assert (door.knocks == 0) == refused

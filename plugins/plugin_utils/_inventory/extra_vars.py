@@ -96,9 +96,15 @@ def blank_answers(given: Mapping[str, Any], options: Sequence[str]) -> list[str]
     blank = [name for name in blank if name in playbook_inputs.known()]
     if not blank or in_awx(given):
         return blank
-    typed = {name for option in options for name in _names_in(option)}
+    typed = typed_names(options)
     asked = {name for playbook in PLAYBOOKS for name in playbook.all_inputs}
     return [name for name in blank if name not in typed and (given[name] is None or name in asked)]
+
+
+def typed_names(options: Sequence[str] | None = None) -> set[str]:
+    """The extra variables that come from no file. options: the arguments of -e, by default those of this run."""
+    given = context.CLIARGS.get("extra_vars") if options is None else options
+    return {name for option in given or () for name in _names_in(option)}
 
 
 def _names_in(option: str) -> list[str]:

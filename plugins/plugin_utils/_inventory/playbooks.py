@@ -34,7 +34,8 @@ class Playbook:
     ignores: patterns for variables of those roles that have no effect on it. awx: it has a job template.
     while_stopped: it may change a cluster that stop_cluster has stopped.
     while_restoring: it may change one whose API servers an interrupted restore or rescue has stopped.
-    for_one_node: what to do instead, if it takes the whole cluster down. It then refuses `node`.
+    for_one_node: what to do instead, if it disrupts all nodes. It then refuses `node` on the command line.
+    shuts_down: it leaves the whole cluster down, so it also refuses `node` in a file, which playbooks may share.
 
     A playbook passes playbook_id to its first play if it has shared inputs, or may run on a stopped cluster.
     """
@@ -55,6 +56,7 @@ class Playbook:
     while_stopped: bool = False
     while_restoring: bool = False
     for_one_node: str = ""
+    shuts_down: bool = False
 
     @property
     def prefixes(self) -> tuple[str, ...]:
@@ -98,6 +100,7 @@ ONLY_UPGRADES = (
 )  # fmt: skip
 
 # Advised for several playbooks.
+LIMIT = "use --limit HOST instead"
 TO_FETCH = ("etcd_fetch_directory", "etcd_fetch_key_file", "etcd_fetch_ca_file")
 TO_RESTART_ETCD = ("etcd_restore_timeout", "etcd_aftermath_clear")
 TO_JOIN = ("kubeops_on_partial", CONFIRM, "kubeops_kubelet_drain", "kubeops_manual_settings")
@@ -265,6 +268,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         ignores=ONLY_UPGRADES,
         roles=("plan_upgrade", "upgrade_cluster"),
         advised=("plan_upgrade_skip", *TO_DRAIN, *TO_PACE),
+        for_one_node=LIMIT,
     ),
     Playbook(
         "plan_upgrade", READS, NEVER, windows=HANDLES, unmanaged_windows=REFUSES,
@@ -286,6 +290,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             "rebuild_cluster_without_hash", "rebuild_cluster_reused_addresses", "rebuild_cluster_decryption_file",
             "rebuild_cluster_retired_keys", *TO_FETCH, *TO_OVERRIDE,
         ),
+        for_one_node="run replace_control_plane",
     ),
     Playbook(
         "recover_certificates", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -318,6 +323,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             "renew_certificates_names", "renew_certificates_restore", "renew_certificates_timer_interval",
             "renew_certificates_valid_for",
         ),
+        for_one_node=LIMIT,
     ),
     Playbook(
         "repair_cluster", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -349,6 +355,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         role="reset_node",
         while_stopped=True,
         for_one_node="run remove_node or reset_node",
+        shuts_down=True,
     ),
     Playbook(
         "reset_node", DESTROYS, STANDARD, windows=HANDLES, unmanaged_windows=HANDLES,
@@ -367,6 +374,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             "etcd_restore_other_cluster", "etcd_restore_without_hash", "etcd_restore_encryption_keys",
             "etcd_restore_certificates", *TO_RESTART_ETCD, *TO_FETCH,
         ),
+        for_one_node="run rescue_etcd, which needs no snapshot",
     ),
     Playbook(
         "restore_objects", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -409,6 +417,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         ),
         while_stopped=True,
         for_one_node="drain it with kubectl",
+        shuts_down=True,
     ),
     Playbook(
         "take_over_cluster", CHANGES, STANDARD, windows=REFUSES, unmanaged_windows=REFUSES,
@@ -421,6 +430,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         ignores=("*_extra_args", "*_extra_sans"),
         roles=("plan_upgrade",),
         advised=TO_UPGRADE,
+        for_one_node=LIMIT,
     ),
     Playbook(
         "verify_windows", READS, NEVER, windows=HANDLES, unmanaged_windows=UNAFFECTED,

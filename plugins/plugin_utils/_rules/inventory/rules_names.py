@@ -26,6 +26,7 @@ OF_OTHERS = ("ansible_", "awx_", "tower_", "_")
 TYPO, TYPO_IN_PREFIX, SIMILAR = 0.88, 0.85, 0.75
 # Suggestions that name similarity would not find, by playbook and by the variable's name or last word.
 INSTEAD = {
+    ("backup_etcd", "kubeops_backup_key"): "etcd_backup_recipients=PUBLIC_KEY -e etcd_backup_encryption=age to encrypt",
     ("renew_certificates", "force"): "renew_certificates_select=all",
     ("renew_certificates", "all"): "renew_certificates_select=all",
     ("patch_nodes", "reboot"): "patch_nodes_only=reboots, which reboots the nodes that need it",
@@ -42,6 +43,7 @@ class Given:
 
     playbooks: the collection's playbooks in this run. alone: the run has no other plays, which could read any variable.
     referenced: names that occur in the templates of the user's variables, and so have a purpose.
+    typed: the extra variables that got a value on the command line, in a run without --limit.
     """
 
     playbooks: Sequence[str]
@@ -49,6 +51,7 @@ class Given:
     inventory: Collection[str] = ()
     referenced: Collection[str] = ()
     alone: bool = True
+    typed: Collection[str] = ()
 
 
 def check(given: Given) -> Iterator[Finding]:
@@ -72,7 +75,8 @@ def _ignored_host(name: str, given: Given) -> Finding | None:
     """Other playbooks act on the host in `node`, so a user may expect that of these too."""
     if not given.alone or name not in given.extra or name.removeprefix(PREFIX) not in HOST_WORDS:
         return None
-    playbook = next((one for one in given.playbooks if BY_NAME[one].for_one_node), "")
+    refusing = (one for one in given.playbooks if name in given.typed or BY_NAME[one].shuts_down)
+    playbook = next((one for one in refusing if BY_NAME[one].for_one_node), "")
     if not playbook or _is_read("node", given):
         return None
     fix = f"remove it if you mean the whole cluster; for one node, {BY_NAME[playbook].for_one_node}"

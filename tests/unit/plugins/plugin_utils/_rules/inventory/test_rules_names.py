@@ -63,6 +63,7 @@ from tools import paths
         ("patch_nodes", "kubeops_version", "warning", "unused", "remove it"),
         ("patch_nodes", "upgrade_cluster_reboot", "warning", "unused", "patch_nodes_only=reboots"),
         ("patch_nodes", "node", "warning", "unused", "--limit"),
+        ("backup_etcd", "kubeops_backup_key", "warning", "unused", "etcd_backup_recipients=PUBLIC_KEY"),
         ("restore_etcd", "restore_etcd_snapshot", "error", "unknown", "kubeops_snapshot?"),
         ("restore_objects", "rebuild_cluster_identity_file", "warning", "unused", "kubeops_backup_key?"),
         ("rescue_etcd", "kubeops_snapshot", "warning", "unused", "remove it"),
@@ -74,6 +75,23 @@ def test_extra_variable(playbook: str, name: str, level: str, rule: str, fix: st
     (found,) = check(Given([playbook], [name]))
     assert (found.variable, found.level, found.rule) == (name, level, f"variables.{rule}")
     assert fix in found.fix
+
+
+@pytest.mark.parametrize("name", ["node", "hosts"])
+@pytest.mark.parametrize(
+    ("playbook", "fix"),
+    [
+        ("patch_nodes", "--limit HOST"),
+        ("upgrade_cluster", "--limit HOST"),
+        ("renew_certificates", "--limit HOST"),
+        ("restore_etcd", "rescue_etcd"),
+        ("rebuild_cluster", "replace_control_plane"),
+    ],
+)
+def test_a_node_on_the_command_line_does_not_start_a_run_on_all_nodes(playbook: str, fix: str, name: str) -> None:
+    (found,) = check(Given([playbook], [name], typed=[name]))
+    assert found.level == "error" and fix in found.fix
+    assert "error" not in [one.level for one in check(Given([playbook], [name]))]
 
 
 @pytest.mark.parametrize(
