@@ -76,7 +76,8 @@ def setup(vms: bool = False) -> None:
     if missing := missing_packages(vms):
         run(["apt-get", "update"])
         environment = ["env", "DEBIAN_FRONTEND=noninteractive"]
-        run([*environment, "apt-get", "install", "-y", "--no-install-recommends", *missing])
+        apt = ["apt-get", "-oDPkg::Lock::Timeout=240"]  # a new machine may be installing updates
+        run([*environment, *apt, "install", "-y", "--no-install-recommends", *missing])
 
 
 def _sysctl(name: str) -> Path:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 drill_restore_host: ""
-drill_restore_cluster_name: "{{ kubeops_cluster_name | default('kubernetes', true) }}"
+drill_restore_cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
 drill_restore_directory: "{{ etcd_backup_controller_directory | default(lookup('kubeops.cluster.output_path', 'snapshots')) }}"
 drill_restore_snapshot: "{{ kubeops_snapshot | default('') }}"
 drill_restore_decryption_file: "{{ kubeops_backup_key | default('') }}"
