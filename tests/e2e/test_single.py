@@ -59,6 +59,7 @@ def test_a_blank_image_repository_is_refused(made: Cluster, playbook: str) -> No
     [
         ("restore_etcd", {"kubeops_cluster_name": "", "kubeops_snapshot": "newest"}, "name has no value"),
         ("remove_node", {"kubeops_cluster_name": "", "node": "cp1"}, "name has no value"),
+        ("backup_etcd", {"kubeops_cluster_name": ""}, "name has no value"),
         ("backup_etcd", {"etcd_backup_directory": ""}, "snapshots has no value"),
         ("install_addons", {"addons_image_repository": "", "kubeops_extra_addons": ["metrics-server"]}, "has no value"),
     ],

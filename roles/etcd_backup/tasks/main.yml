@@ -13,7 +13,7 @@
 
 - name: Prepare complete backups
   ansible.builtin.include_tasks: recipients.yml
-  when: etcd_backup_recipients | length > 0
+  when: etcd_backup_recipients is truthy
 
 - name: Look for an etcd that another tool installed
   ansible.builtin.command:

@@ -136,11 +136,15 @@ def timer_settings(host: Host, installed: PerHost) -> dict[str, Any]:
 
 
 def refuse(host: Host) -> None:
-    """Validate the timer's time spans, the recipients and the controller directory.
+    """Validate the cluster's name, the timer's time spans, the recipients and the controller directory.
 
     systemd silently ignores an invalid span, and reads a bare number as seconds. Ansible modules resolve relative paths
     against different directories, so a snapshot could end up where others can read it.
     """
+    name = "kubeops_cluster_name"
+    if host.get(name) == "" and host["etcd_backup_cluster_name"] == host.setting(name):
+        fix = f"set {name}, or remove it to get the default"
+        raise Refusal("The cluster's name has no value", fix=fix, rule="variables.blank")
     interval, delay = host["etcd_backup_timer_interval"], host["etcd_backup_timer_delay"]
     fits = SPAN.fullmatch(str(interval)) and FIVE_MINUTES.search(str(interval)) and SPAN.fullmatch(str(delay))
     if host["etcd_backup_timer"] == "present" and not fits:

@@ -184,6 +184,14 @@ def test_what_is_refused_before_anything_else(given: dict[str, str], message: st
         etcd_backup.refuse(here)
 
 
+@pytest.mark.parametrize(
+    ("name", "own", "message"), [("", "kubernetes", "has no value"), ("", "shop", ""), (None, "kubernetes", "")]
+)
+def test_an_empty_name_does_not_become_the_default(name: str | None, own: str, message: str) -> None:
+    with refused(message):
+        etcd_backup.refuse(seen_by(ROLE, {"cp1": {}}, kubeops_cluster_name=name, etcd_backup_cluster_name=own))
+
+
 def test_the_timer_s_backup_waits_for_the_clock_and_does_not_pull_that_in() -> None:
     """https://www.freedesktop.org/software/systemd/man/latest/systemd.special.html, time-sync.target."""
     wanting = [line for line in unit.files("12h", "1h")[unit.SERVICE].splitlines() if "time-sync.target" in line]
