@@ -282,6 +282,7 @@ releases:
           ``reset_cluster`` and ``stop_cluster`` refuse ``node``, which they ignored.
           So do ``patch_nodes``, ``upgrade_cluster``, ``renew_certificates``, ``restore_etcd``
           and ``rebuild_cluster``, if it is on the command line without ``--limit``.
+          If your hooks read it, add ``variables.unused`` to ``preflight_ignore``.
           A variable such as ``dry_run=true`` is refused without ``--check``; the
           run used to change the cluster.
         - Pod network - to migrate to another ``kubeops_cni``, add ``network.second``

@@ -43,7 +43,7 @@ class Given:
 
     playbooks: the collection's playbooks in this run. alone: the run has no other plays, which could read any variable.
     referenced: names that occur in the templates of the user's variables, and so have a purpose.
-    typed: the extra variables that got a value on the command line, in a run without --limit.
+    one_node: `node` got a value on the command line, in a run without --limit.
     """
 
     playbooks: Sequence[str]
@@ -51,7 +51,7 @@ class Given:
     inventory: Collection[str] = ()
     referenced: Collection[str] = ()
     alone: bool = True
-    typed: Collection[str] = ()
+    one_node: bool = False
 
 
 def check(given: Given) -> Iterator[Finding]:
@@ -75,7 +75,8 @@ def _ignored_host(name: str, given: Given) -> Finding | None:
     """Other playbooks act on the host in `node`, so a user may expect that of these too."""
     if not given.alone or name not in given.extra or name.removeprefix(PREFIX) not in HOST_WORDS:
         return None
-    refusing = (one for one in given.playbooks if name in given.typed or BY_NAME[one].shuts_down)
+    typed = name == "node" and given.one_node
+    refusing = (one for one in given.playbooks if typed or BY_NAME[one].shuts_down)
     playbook = next((one for one in refusing if BY_NAME[one].for_one_node), "")
     if not playbook or _is_read("node", given):
         return None

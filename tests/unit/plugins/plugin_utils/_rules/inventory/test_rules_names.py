@@ -77,7 +77,6 @@ def test_extra_variable(playbook: str, name: str, level: str, rule: str, fix: st
     assert fix in found.fix
 
 
-@pytest.mark.parametrize("name", ["node", "hosts"])
 @pytest.mark.parametrize(
     ("playbook", "fix"),
     [
@@ -88,10 +87,10 @@ def test_extra_variable(playbook: str, name: str, level: str, rule: str, fix: st
         ("rebuild_cluster", "replace_control_plane"),
     ],
 )
-def test_a_node_on_the_command_line_does_not_start_a_run_on_all_nodes(playbook: str, fix: str, name: str) -> None:
-    (found,) = check(Given([playbook], [name], typed=[name]))
+def test_a_node_on_the_command_line_does_not_start_a_run_on_all_nodes(playbook: str, fix: str) -> None:
+    (found,) = check(Given([playbook], ["node"], one_node=True))
     assert found.level == "error" and fix in found.fix
-    assert "error" not in [one.level for one in check(Given([playbook], [name]))]
+    assert [one.level for one in check(Given([playbook], ["node"]))] == ["warning"]
 
 
 @pytest.mark.parametrize(
