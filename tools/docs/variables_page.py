@@ -78,11 +78,14 @@ repeated at the end of the run.
 | unknown extra variable with the playbook's own prefix | -e renew_certificates_force=true | error |
 | input of a playbook that changes the cluster, misspelled or wrongly with `kubeops_` | -e kubeops_canary=1 | error |
 | a host for `reset_cluster` or `stop_cluster`, which act on all nodes | -e node=w1 | error |
-| `node` on the command line of a patch, upgrade, renewal, restore or rebuild, without `--limit` | -e node=w1 | error |
+| `node` on the command line without `--limit`, for the playbooks below | -e node=w1 | error |
 | a request for a dry run without `--check`, in a playbook that changes the cluster | -e dry_run=true | error |
 | unknown `kubeops_*` variable | kubeops_pod_cidr | error when nodes are added, otherwise a warning |
 | any other near miss, in the inventory or with `-e` | etcd_backup_retension | warning |
 | extra variable that this playbook does not read | `patch_nodes -e upgrade_cluster_reboot=true` | warning |
+
+`patch_nodes`, `upgrade_cluster`, `renew_certificates`, `restore_etcd` and `rebuild_cluster` act on all nodes, so they
+refuse `node` there. In a file or an AWX survey, it only causes a warning.
 
 Your own variables are accepted if a template in the inventory uses them. If your playbook has plays of its own, the
 first two rows are only warnings, and the next three and the last are not checked. To skip these checks, add
