@@ -82,6 +82,7 @@ def create(environment: Environment, python: str) -> None:
     subprocess.run([python, "-m", "venv", *([] if same else ["--clear"]), str(environment.directory)], check=True)
     pip = [str(environment.directory / "bin" / "python"), "-m", "pip", "install", "--quiet", "--quiet"]
     pip += ["--disable-pip-version-check", "--requirement", str(REQUIREMENTS / environment.requirements)]
+    pip += ["--no-compile"]  # most files are never imported, and Python compiles the others when they are
     subprocess.run(pip, check=True)
     (environment.directory / STAMP).write_text(stamp_text(environment, python))
 

@@ -28,6 +28,11 @@ class AnsibleYaml(yaml.CSafeLoader):
 AnsibleYaml.add_constructor("!unsafe", lambda _, node: str(node.value))
 
 
+def load_yaml(path: Path) -> Any:
+    """With libyaml, which is many times faster than yaml.safe_load."""
+    return yaml.load(path.read_text(), AnsibleYaml)  # noqa: S506 - it extends the safe loader
+
+
 @dataclass(frozen=True)
 class Role:
     """A role of the collection."""
@@ -38,7 +43,7 @@ class Role:
     def load(self, relative: str) -> Any:
         """Content of a YAML file of the role; an empty mapping where there is none."""
         path = self.directory / relative
-        return (yaml.load(path.read_text(), AnsibleYaml) if path.is_file() else None) or {}  # noqa: S506 - is safe
+        return (load_yaml(path) if path.is_file() else None) or {}
 
     @property
     def defaults(self) -> dict[str, Any]:
@@ -111,7 +116,7 @@ def names_used_by(role: Role) -> dict[str, Path]:
     """Variable to the first file of the role that reads it."""
     found: dict[str, Path] = {}
     for path in role.yaml_files():
-        for name in used_names(yaml.safe_load(path.read_text())):
+        for name in used_names(load_yaml(path)):
             found.setdefault(name, path)
     for path in role.templates():
         for name in expression_names(path.read_text()):
@@ -123,7 +128,7 @@ def names_declared_by(role: Role) -> set[str]:
     """Every variable that the role defines anywhere."""
     declared: set[str] = set(role.defaults)
     for path in role.yaml_files():
-        content = yaml.safe_load(path.read_text())
+        content = load_yaml(path)
         declared.update(declared_names(content))
         if path.parent.name == "vars" and isinstance(content, dict):
             declared.update(content)

@@ -65,7 +65,9 @@ def own_names(tree: ast.AST) -> Iterator[tuple[int, str]]:
 
 
 def is_self(node: ast.expr) -> bool:
-    return ast.unparse(node) in ("self", "cls", "super()")
+    if isinstance(node, ast.Call):
+        return getattr(node.func, "id", "") == "super" and not node.args
+    return getattr(node, "id", "") in ("self", "cls")
 
 
 @cache
@@ -100,7 +102,7 @@ def internals(node: ast.AST) -> Iterator[str]:
             yield ast.unparse(node)
         elif node.attr == "display" and isinstance(node.ctx, ast.Store):
             yield f"replacing {ast.unparse(node)}"
-    elif isinstance(node, ast.Call) and ast.unparse(node.func) in ("getattr", "setattr", "hasattr", "delattr"):
+    elif isinstance(node, ast.Call) and getattr(node.func, "id", "") in ("getattr", "setattr", "hasattr", "delattr"):
         names = [one.value for one in node.args[1:2] if isinstance(one, ast.Constant) and isinstance(one.value, str)]
         yield from (name for name in names if is_private(name) or name in UNMARKED)
     elif isinstance(node, ast.Constant) and isinstance(node.value, str) and node.value.startswith("_ansible_"):

@@ -140,7 +140,7 @@ def unknown_findings(known: set[str]) -> Iterator[str]:
     for role in roles.all_roles():
         used += list(roles.names_used_by(role).items())
     for path in sorted((paths.ROOT / "playbooks").rglob("*.yml")):
-        used += [(name, path) for name in roles.used_names(yaml.safe_load(path.read_text()))]
+        used += [(name, path) for name in roles.used_names(roles.load_yaml(path))]
     for name, path in used:
         if name.startswith("kubeops_") and name not in known:
             yield f"{path.relative_to(paths.ROOT)}: {name} is not in the schema of collection-wide variables"
