@@ -195,16 +195,18 @@ def run_molecule(suite: Suite, limit: float, only: str = "") -> Result:
     return result
 
 
-# The long scenarios create clusters, which must not run beside those of the end-to-end tests.
-MOLECULE_LANE = "" if os.environ.get(FULL) else "short"
+# The long tests on nodes create clusters or count lost requests, so they must not run beside the end-to-end tests.
+NODES_LANE = "" if os.environ.get(FULL) else "short"
 SUITES = (
     Suite("lint", run_default_lint, limit=float("inf"), lane="lint"),
     Suite("unit-newest", run_pytest, ("tests/unit",), lane="unit"),
     Suite("unit-oldest", run_pytest, ("tests/unit",), venv=paths.VENV_OLDEST, lane="short"),
     Suite("integration", run_pytest, ("tests/integration",), limit=float("inf"), uses_lab=True, lane="integration"),
     Suite("e2e", run_pytest, ("tests/e2e",), limit=float("inf"), uses_lab=True),
-    Suite("integration-lab", run_pytest, ("tests/integration_lab",), limit=float("inf"), uses_lab=True),
-    Suite("molecule", run_molecule, limit=float("inf"), uses_lab=True, lane=MOLECULE_LANE),
+    Suite(
+        "integration-lab", run_pytest, ("tests/integration_lab",), limit=float("inf"), uses_lab=True, lane=NODES_LANE
+    ),
+    Suite("molecule", run_molecule, limit=float("inf"), uses_lab=True, lane=NODES_LANE),
 )
 # Parts of the suites above, for daily work. They leave out the linters and unit tests that start Ansible many times.
 SLOW_CHECKS = ("sanity-", "artifact-", "ansible-lint", "antsibull-docs")

@@ -73,6 +73,7 @@ def reasons(plan: Plan) -> list[str]:
     return [f"{step.action}: {step.reason}" for step in plan.steps]
 
 
+@FULL_ONLY
 def test_install_change_upgrade_repair_and_remove(
     session: Session, archives: dict[str, Path], monkeypatch: pytest.MonkeyPatch
 ) -> None:

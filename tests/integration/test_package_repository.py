@@ -181,6 +181,7 @@ def test_an_ordinary_upgrade_of_the_system_leaves_it_alone(node: Node) -> None:
     assert installed(node)["kubelet"] == ("1.36.2-1.1", "hi")
 
 
+@FULL_ONLY
 def test_another_version_is_refused_on_a_cluster_member(node: Node) -> None:
     node.shell("touch /etc/kubernetes/kubelet.conf")
     done = node.run(kubeops_version="1.36.3", kubeops_repository_key=node.key("good"))

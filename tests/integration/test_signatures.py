@@ -300,6 +300,7 @@ def test_a_signed_bundle(site: Site) -> None:
         signatures.of_inventory(host)
 
 
+@FULL_ONLY
 def test_create_cluster_refuses_before_it_changes_a_node(site: Site) -> None:
     """The node's SSH port is closed, so a run that got further would end with another error."""
     site.build()

@@ -17,7 +17,7 @@ from tests.lab.paths import Paths
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """The load balancer's tests run last, because they wait for the other lanes of `make test` to end."""
+    """The load balancer's tests run last, because the long ones wait for the other lanes of `make test` to end."""
     items.sort(key=lambda item: item.path.parent == Path(__file__).with_name("load_balancer"))
     reason = obstacle()
     for item in items:

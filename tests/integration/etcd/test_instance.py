@@ -174,6 +174,7 @@ def until(done: Callable[[], bool]) -> None:
         time.sleep(0.2)
 
 
+@FULL_ONLY
 def test_the_life_of_a_cluster(hosts: Hosts) -> None:
     assert [steps(hosts.run(name, check=True, first="e1")) for name in NAMES] == [
         ["write", "bootstrap"], *[["write", "announce", "start", "promote"]] * 2,

@@ -186,6 +186,7 @@ def wait_until(done: Callable[[], bool]) -> None:
         time.sleep(0.2)
 
 
+@FULL_ONLY
 def test_a_member_that_bootstrapped_a_new_cluster_is_ignored(make_cluster: Callable[..., EtcdCluster]) -> None:
     cluster = make_cluster(3)
     known = probe.Cluster(cluster.gateway(), [member.url for member in cluster.members])

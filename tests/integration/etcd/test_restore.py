@@ -111,7 +111,7 @@ def test_three_members_from_one_snapshot(
 
 
 @pytest.mark.usefixtures("bump")
-@pytest.mark.parametrize(("size", "running"), [(1, 3), (1, 2), pytest.param(2, 3, marks=FULL_ONLY)])
+@pytest.mark.parametrize(("size", "running"), [(1, 2), *(pytest.param(size, 3, marks=FULL_ONLY) for size in (1, 2))])
 def test_backups_skip_members_that_a_restore_left_out(taken, make_cluster, tmp_path, size, running):
     """They keep running, because etcd serves no client after a start without quorum."""
     cluster = make_cluster(3)

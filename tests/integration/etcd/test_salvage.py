@@ -7,9 +7,11 @@ from collections.abc import Callable
 from pathlib import Path
 
 from tests import ansible_module
+from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster, binaries
 
 
+@FULL_ONLY
 def test_of_three_killed_members_the_disk_of_one_has_what_a_quorum_agreed_to(
     make_cluster: Callable[..., EtcdCluster], tmp_path: Path
 ) -> None:

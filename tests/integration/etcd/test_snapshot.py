@@ -209,6 +209,7 @@ def test_a_full_disk(single: EtcdCluster, tmp_path: Path) -> None:
     expect_recovery(tmp_path, earlier, lambda: str(run(taking(single, tmp_path))["snapshot"]))
 
 
+@FULL_ONLY
 def test_etcd_killed_while_it_sends(
     make_cluster: Callable[..., EtcdCluster], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

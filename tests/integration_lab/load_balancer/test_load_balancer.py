@@ -273,6 +273,7 @@ def test_clients_find_the_holder_after_two_have_held_the_address(balanced: Balan
     assert ask(balanced.vip, ENDPOINT_PORT, timeout=4.0) in NODES
 
 
+@FULL_ONLY
 def test_the_address_leaves_a_node_that_dies(balanced: Balanced) -> None:
     balanced.play("balance.yml")
     (holder,) = balanced.holders()

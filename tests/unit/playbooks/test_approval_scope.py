@@ -44,9 +44,8 @@ def run(directory: Path, name: str, variables: dict[str, Any]) -> str:
     return done.stdout + done.stderr
 
 
-@pytest.mark.parametrize(
-    "name", [name if name == "install_addons" else pytest.param(name, marks=FULL_ONLY) for name in REQUESTS]
-)
+@FULL_ONLY
+@pytest.mark.parametrize("name", REQUESTS)
 def test_nothing_changes_until_the_plan_is_signed(tmp_path: Path, name: str) -> None:
     (request, words), plan = REQUESTS[name], tmp_path / "plan.json"
     variables = {**request, **approvers(tmp_path), "kubeops_approval_scope": "all"}

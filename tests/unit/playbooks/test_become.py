@@ -21,8 +21,9 @@ class ActionModule(node_facts.ActionModule):
 """
 
 
+@FULL_ONLY
 @pytest.mark.oldest_core
-@pytest.mark.parametrize("windows", ["win1", pytest.param("", marks=FULL_ONLY)])
+@pytest.mark.parametrize("windows", ["win1", ""])
 def test_it_outranks_host_vars_on_linux_and_a_task_overrides_it_only_on_windows(tmp_path, windows):
     (tmp_path / "hosts").write_text(f"[control_plane]\ncp1\ncp2\n[windows_workers]\n{windows}\n")
     (tmp_path / "host_vars").mkdir()

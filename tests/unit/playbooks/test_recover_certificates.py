@@ -21,11 +21,12 @@ BEFORE = {
 }
 
 
+@FULL_ONLY
 @pytest.mark.parametrize(
     ("options", "before", "verified"),
     [
         ([], "1d", {"cluster_verify", "check_certificates"}),
-        pytest.param(["--check", "--extra-vars=recover_certificates_before=12h"], "12h", set(), marks=FULL_ONLY),
+        (["--check", "--extra-vars=recover_certificates_before=12h"], "12h", set()),
     ],
 )
 def test_a_recovery_renews_only_what_ends_soon_and_a_check_run_verifies_nothing(

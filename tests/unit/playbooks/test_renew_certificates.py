@@ -6,11 +6,13 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal, playbook
 
 GROUPS = {"etcd": ["e1", "e2"], "control_plane": ["cp1", "cp2"], "workers": ["w1"]}
 
 
+@FULL_ONLY
 def test_what_fails_on_one_node_does_not_reach_the_next(tmp_path: Path) -> None:
     """Every node is alone in its batch, and Ansible ends the run when a whole batch fails."""
     answers: dict[str, dict[str, Any]] = {"preflight": {"joining": []}, "kubelet_client cp2": {"failed": True}}

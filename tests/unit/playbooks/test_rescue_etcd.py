@@ -5,11 +5,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal, playbook
 
 GROUPS = {"control_plane": ["cp1", "cp2"], "workers": ["w1"]}
 
 
+@FULL_ONLY
 def test_a_rescue_takes_all_hosts_or_the_named_member_and_refuses_an_unknown_one(tmp_path: Path) -> None:
     scene = Rehearsal(tmp_path, GROUPS, answers={"preflight": {"joining": []}}, watched=["member"])
     done = scene.run_plays(

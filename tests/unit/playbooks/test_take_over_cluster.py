@@ -102,6 +102,7 @@ def test_a_variable_from_a_vault_is_left_to_the_user(tmp_path: Path, variables: 
     assert yaml.safe_load(variables.read_text()) == VARIABLES
 
 
+@FULL_ONLY
 def test_a_limit_is_refused_before_anything_is_written(tmp_path: Path, variables: Path) -> None:
     code, said = run(tmp_path, "--limit", "!w3")
     assert code != 0 and "the run leaves out w3" in " ".join(said.split())

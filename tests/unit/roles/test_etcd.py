@@ -123,6 +123,7 @@ def test_a_backup_makes_room_on_every_host_before_the_snapshot(tmp_path: Path) -
     assert fetched(scene) == ["/private/one.db", "/private/one.db.json"]
 
 
+@FULL_ONLY
 def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_path: Path) -> None:
     """A reinstalled host gets its unit last, because the next run does not set up a host that has one."""
     has = {"member": True, "stacked": False, "unit": True, "first": False, "directory": "/restore", "api": "api"}

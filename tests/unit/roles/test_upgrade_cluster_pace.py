@@ -38,7 +38,8 @@ def test_the_budget_is_checked_before_and_after_each_batch(tmp_path: Path) -> No
     assert [call.asked["capacity"] for call in stage.calls if call.module == "upgrade_cluster_facts"] == [True]
 
 
-@pytest.mark.parametrize("mode", ["", pytest.param("trial", marks=FULL_ONLY)], ids=["upgrade", "trial"])
+@FULL_ONLY
+@pytest.mark.parametrize("mode", ["", "trial"], ids=["upgrade", "trial"])
 def test_a_budget_that_the_downloads_have_spent_stops_the_run_before_the_first_node(tmp_path: Path, mode: str) -> None:
     plan = {**PLAN, "road": {"hops": [{**HOP, "kind": "minor", "etcd_patch": "3.5.32-0"}], "target": "1.36.3"}}
     facts = {"ansible_facts": {"kubeops_upgrade": {"name": "cp1", "binaries": {"kubeadm": "1.35.6"}}}}

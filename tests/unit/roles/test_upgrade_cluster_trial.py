@@ -22,9 +22,10 @@ STATES = ("trial", "rolled_back")
 FAILS = {"failed": True, "msg": "it is broken"}
 
 
+@FULL_ONLY
 @pytest.mark.parametrize(
     ("fails", "tried"),
-    [("cluster_verify w1", ["cp1", "cp2"]), pytest.param("hook cp1", ["cp1"], marks=FULL_ONLY)],
+    [("cluster_verify w1", ["cp1", "cp2"]), ("hook cp1", ["cp1"])],
     ids=["verification", "hook"],
 )
 def test_a_failed_trial_is_rolled_back(tmp_path: Path, fails: str, tried: list[str]) -> None:
