@@ -590,7 +590,8 @@ releases:
           ``kubeops_encryption_config``, ``kubeops_report``, ``kubeops_json`` and
           ``kubeops_metrics``. The earlier names keep working. Two names with different
           values are refused. The paths of a snapshot and its key can be relative
-          to the working directory.
+          to the working directory. A playbook that changes the cluster refuses a
+          snapshot or key on the command line if it would ignore it.
         - Kubespray - ``adopt_cluster`` names every variable, key, host and group
           that it does not translate. It translates the bastion, ``ansible_ssh_host``,
           and old and new group names in one inventory.

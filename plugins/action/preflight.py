@@ -347,8 +347,9 @@ def ignored_variables(
         overridden.update(name for name in extra_vars.dropped if own.get(name) not in (None, ""))
     ours, alone = playbooks(loader)
     referenced = {word for text in templates for word in re.findall(r"\w+", " ".join(TEMPLATE.findall(text)))}
-    one_node = "node" in extra_vars.typed_names() and bool(extra.get("node")) and not variables.get("ansible_limit")
-    given = rules_names.Given(ours, frozenset(extra), names, referenced, alone, one_node)
+    typed = {name for name in extra_vars.typed_names() if extra.get(name)}
+    limited = bool(variables.get("ansible_limit"))
+    given = rules_names.Given(ours, frozenset(extra), names, referenced, alone, typed, limited)
     split = rules_inputs.split_values(extra_vars.typed_words(), referenced)
     switches = [] if check_mode else [*rules_inputs.dry_run_switches(given, extra)]
     others = (one for one in rules_names.check(given) if one.variable not in {switch.variable for switch in switches})

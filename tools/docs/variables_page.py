@@ -79,6 +79,7 @@ repeated at the end of the run.
 | input of a playbook that changes the cluster, misspelled or wrongly with `kubeops_` | -e kubeops_canary=1 | error |
 | a host for `reset_cluster` or `stop_cluster`, which act on all nodes | -e node=w1 | error |
 | `node` on the command line without `--limit`, for the playbooks below | -e node=w1 | error |
+| a snapshot or key on the command line of a change that ignores it | backup_etcd -e kubeops_backup_key=key | error |
 | a request for a dry run without `--check`, in a playbook that changes the cluster | -e dry_run=true | error |
 | unknown `kubeops_*` variable | kubeops_pod_cidr | error when nodes are added, otherwise a warning |
 | any other near miss, in the inventory or with `-e` | etcd_backup_retension | warning |
@@ -88,7 +89,7 @@ repeated at the end of the run.
 refuse `node` there. In a file or an AWX survey, it only causes a warning.
 
 Your own variables are accepted if a template in the inventory uses them. If your playbook has plays of its own, the
-first two rows are only warnings, and the next three and the last are not checked. To skip these checks, add
+first two rows are only warnings, and the next four and the last are not checked. To skip these checks, add
 `variables.unknown`, `variables.unused` or `variables.dry_run` to `preflight_ignore`.
 
 ## Variable precedence

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ..._inventory import playbook_inputs as inputs
-from ..._inventory.playbooks import BY_NAME, READS
+from ..._inventory.playbooks import BACKUP, BY_NAME, READS
 from ..._inventory.schema import FACTS, PREFIX
 from .rules_variables import meant_variable
 
@@ -27,6 +27,7 @@ TYPO, TYPO_IN_PREFIX, SIMILAR = 0.88, 0.85, 0.75
 # Suggestions that name similarity would not find, by playbook and by the variable's name or last word.
 INSTEAD = {
     ("backup_etcd", "kubeops_backup_key"): "etcd_backup_recipients=PUBLIC_KEY -e etcd_backup_encryption=age to encrypt",
+    ("backup_etcd", "kubeops_snapshot"): "etcd_backup_controller_directory=DIRECTORY to get a copy on the controller",
     ("renew_certificates", "force"): "renew_certificates_select=all",
     ("renew_certificates", "all"): "renew_certificates_select=all",
     ("patch_nodes", "reboot"): "patch_nodes_only=reboots, which reboots the nodes that need it",
@@ -43,7 +44,7 @@ class Given:
 
     playbooks: the collection's playbooks in this run. alone: the run has no other plays, which could read any variable.
     referenced: names that occur in the templates of the user's variables, and so have a purpose.
-    one_node: `node` got a value on the command line, in a run without --limit.
+    typed: the extra variables that got a value on the command line, and not in a file. limited: the run has --limit.
     """
 
     playbooks: Sequence[str]
@@ -51,7 +52,8 @@ class Given:
     inventory: Collection[str] = ()
     referenced: Collection[str] = ()
     alone: bool = True
-    one_node: bool = False
+    typed: Collection[str] = ()
+    limited: bool = False
 
 
 def check(given: Given) -> Iterator[Finding]:
@@ -60,7 +62,7 @@ def check(given: Given) -> Iterator[Finding]:
     for name in sorted({*given.extra, *given.inventory}):
         if name.startswith(OF_OTHERS) or name in given.referenced:
             continue
-        if refusal := _ignored_host(name, given):
+        if refusal := _ignored_host(name, given) or _ignored_backup(name, given):
             yield refusal
         elif name in FACTS:
             yield from _fact(name, given)
@@ -75,13 +77,24 @@ def _ignored_host(name: str, given: Given) -> Finding | None:
     """Other playbooks act on the host in `node`, so a user may expect that of these too."""
     if not given.alone or name not in given.extra or name.removeprefix(PREFIX) not in HOST_WORDS:
         return None
-    typed = name == "node" and given.one_node
+    typed = name == "node" and name in given.typed and not given.limited
     refusing = (one for one in given.playbooks if typed or BY_NAME[one].shuts_down)
     playbook = next((one for one in refusing if BY_NAME[one].for_one_node), "")
     if not playbook or _is_read("node", given):
         return None
     fix = f"remove it if you mean the whole cluster; for one node, {BY_NAME[playbook].for_one_node}"
     return Finding(UNUSED, ERROR, f"selects nothing: {playbook} acts on all nodes", fix, variable=name)
+
+
+def _ignored_backup(name: str, given: Given) -> Finding | None:
+    """The user would believe that the run has restored this snapshot, or has encrypted with this key."""
+    changing = next((one for one in given.playbooks if BY_NAME[one].effect != READS), "")
+    if not (given.alone and changing and name in BACKUP and name in given.typed) or _is_read(name, given):
+        return None
+    instead = _instead(name, given)
+    readers = " or ".join(one for one in BY_NAME if name in BY_NAME[one].shared)
+    fix = f"remove it, and use {instead}" if instead else f"remove it, or run {readers}"
+    return Finding(UNUSED, ERROR, f"is not an option of {changing}, which would ignore it", fix, variable=name)
 
 
 def _fact(name: str, given: Given) -> Iterator[Finding]:

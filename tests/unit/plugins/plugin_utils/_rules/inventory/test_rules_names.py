@@ -88,9 +88,26 @@ def test_extra_variable(playbook: str, name: str, level: str, rule: str, fix: st
     ],
 )
 def test_a_node_on_the_command_line_does_not_start_a_run_on_all_nodes(playbook: str, fix: str) -> None:
-    (found,) = check(Given([playbook], ["node"], one_node=True))
+    (found,) = check(Given([playbook], ["node"], typed=["node"]))
     assert found.level == "error" and fix in found.fix
     assert [one.level for one in check(Given([playbook], ["node"]))] == ["warning"]
+    assert [one.level for one in check(Given([playbook], ["node"], typed=["node"], limited=True))] == ["warning"]
+
+
+@pytest.mark.parametrize(
+    ("playbook", "name", "fix"),
+    [
+        ("backup_etcd", "kubeops_backup_key", "etcd_backup_recipients=PUBLIC_KEY"),
+        ("backup_etcd", "kubeops_snapshot", "etcd_backup_controller_directory="),
+        ("rescue_etcd", "kubeops_snapshot", "restore_etcd"),
+        ("create_cluster", "kubeops_snapshot", "rebuild_cluster"),
+        ("encrypt_secrets", "kubeops_encryption_config", "remove it"),
+    ],
+)
+def test_a_change_does_not_ignore_a_snapshot_or_key_on_the_command_line(playbook: str, name: str, fix: str) -> None:
+    (found,) = check(Given([playbook], [name], typed=[name]))
+    assert found.level == "error" and fix in found.fix
+    assert [one.level for one in check(Given([playbook], [name]))] == ["warning"]
 
 
 @pytest.mark.parametrize(
@@ -99,6 +116,9 @@ def test_a_node_on_the_command_line_does_not_start_a_run_on_all_nodes(playbook: 
         (Given(["upgrade_cluster"], [*RESULTS, "awx_job_id", "ansible_user", "ticket"]), []),
         (Given(["patch_nodes"], ["upgrade_cluster_drain_timeout", "kubeops_confirm"]), []),
         (Given(["add_nodes"], ["bastion_host"]), []),
+        (Given(["restore_etcd"], ["kubeops_snapshot"], typed=["kubeops_snapshot"]), []),
+        (Given(["list_backups"], ["kubeops_backup_key"], typed=["kubeops_backup_key"]), ["warning"]),
+        (Given(["backup_etcd", "drill_restore"], ["kubeops_backup_key"], typed=["kubeops_backup_key"]), []),
         (Given(["backup_etcd"], ["etcd_backup_bucket"], referenced=["etcd_backup_bucket"]), []),
         (Given(["backup_etcd"], ["etcd_backup_bucket", "node"], alone=False), ["warning"]),
         (Given(["backup_etcd", "check_certificates"], ["check_certificates_format"]), []),
