@@ -22,12 +22,12 @@ from tools import paths
 pytest.importorskip("antsibull_docs_parser", reason="pages are generated in the newest environment alone")
 from tools.docs import surveys
 
-# These would let one person run code, redirect or expose a backup, or avoid the approval.
+# These would let one person run code, write anywhere on a node, redirect or expose a backup, or avoid the approval.
 UNSAFE = (
     "kubeops_approvers", "kubeops_approval_scope", "kubeops_run_by", "kubeops_environment", "configure_awx_url",
     "configure_awx_approvers", "*_hooks", "*_kubectl", "*_bin_dir", "*_data_dir", "*_kubeconfigs", "*_urls",
     "*_recipients", "*_targets", "*_retention", "*_image_repository", "issue_kubeconfig_allow_system",
-    "etcd_backup_encryption",
+    "etcd_backup_encryption", "check_certificates_metric_directory",
 )  # fmt: skip
 # The playbook that each section of the disaster recovery guide describes.
 SECTIONS = {

@@ -28,6 +28,7 @@ TYPO, TYPO_IN_PREFIX, SIMILAR = 0.88, 0.85, 0.75
 INSTEAD = {
     ("backup_etcd", "kubeops_backup_key"): "etcd_backup_recipients=PUBLIC_KEY -e etcd_backup_encryption=age to encrypt",
     ("backup_etcd", "kubeops_snapshot"): "etcd_backup_controller_directory=DIRECTORY to get a copy on the controller",
+    ("check_certificates", "kubeops_metrics"): "check_certificates_metric_directory=DIRECTORY, which is on each node",
     ("renew_certificates", "force"): "renew_certificates_select=all",
     ("renew_certificates", "all"): "renew_certificates_select=all",
     ("patch_nodes", "reboot"): "patch_nodes_only=reboots, which reboots the nodes that need it",

@@ -64,6 +64,7 @@ from tools import paths
         ("patch_nodes", "upgrade_cluster_reboot", "warning", "unused", "patch_nodes_only=reboots"),
         ("patch_nodes", "node", "warning", "unused", "--limit"),
         ("backup_etcd", "kubeops_backup_key", "warning", "unused", "etcd_backup_recipients=PUBLIC_KEY"),
+        ("check_certificates", "kubeops_metrics", "warning", "unused", "check_certificates_metric_directory="),
         ("restore_etcd", "restore_etcd_snapshot", "error", "unknown", "kubeops_snapshot?"),
         ("restore_objects", "rebuild_cluster_identity_file", "warning", "unused", "kubeops_backup_key?"),
         ("rescue_etcd", "kubeops_snapshot", "warning", "unused", "remove it"),
