@@ -759,4 +759,4 @@ releases:
         - description: Read a variable unless it comes from the inventory (internal)
           name: run_input
           namespace: null
-    release_date: '2027-01-02'
+    release_date: '2027-01-04'

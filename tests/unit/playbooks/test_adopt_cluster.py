@@ -46,8 +46,6 @@ def run(directory: Path, *arguments: str, files: dict[str, str] | None = None) -
     return done.returncode, " ".join((done.stdout + done.stderr).split()), " ".join(written.replace("#", "").split())
 
 
-@FULL_ONLY
-@pytest.mark.oldest_core
 def test_no_value_from_a_vault_is_written_or_shown(tmp_path: Path) -> None:
     variables = {
         "kube_oidc_client_id": inline("hush-inline"),
