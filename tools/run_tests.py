@@ -40,8 +40,8 @@ MINUTES = 80  # for everything: a net under a slow machine, not the time it shou
 INTERRUPT_GRACE = 60  # seconds that a suite gets to remove its machines after its time is over
 FULL = "KUBEOPS_E2E_FULL"  # set for what takes too long for every run
 QUICK_SCENARIOS = ("default",)  # the Molecule scenarios of every run
-LONG_CHECKS = ("sanity-oldest", "artifact-oldest", "antsibull-docs")
-# Tests of ansible-test. Every run has quicker ones instead: ruff, yamllint, artifact-newest, test_oldest_python.py.
+LONG_CHECKS = ("sanity-oldest", "artifact-newest", "artifact-oldest", "antsibull-docs")
+# Tests of ansible-test. Every run has quicker ones instead: ruff, yamllint, docs-fresh, test_oldest_python.py.
 LONG_SANITY_TESTS = ("pylint", "pep8", "yamllint", "ansible-doc", "import")
 LAB_SETUP = (sys.executable, "-m", "tests.lab", "setup")
 SETUP_LIMIT = 300  # seconds for the lab's packages

@@ -39,6 +39,8 @@ class SecretsWatch:
         for process in Path("/proc").glob("[0-9]*"):
             with contextlib.suppress(OSError):
                 line = (process / "cmdline").read_bytes().replace(b"\0", b" ").decode(errors="replace")
+                if not line:  # a thread of the kernel, or a process that has ended
+                    continue
                 self.command_lines.add(line)
                 namespace = str((process / "ns/mnt").readlink())
                 if namespace not in namespaces:

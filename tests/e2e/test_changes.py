@@ -81,7 +81,7 @@ def test_extra_san_is_served_by_every_api_server(cluster: Cluster) -> None:
         assert "api.example.com" in served_names(cluster, node), node
 
 
-def assert_immutable_settings_are_refused(cluster: Cluster, tmp_path: Path) -> None:
+def test_immutable_settings_are_refused(cluster: Cluster, tmp_path: Path) -> None:
     file = tmp_path / "etcd.pem"
     file.touch()
     other = {
@@ -99,10 +99,6 @@ def assert_immutable_settings_are_refused(cluster: Cluster, tmp_path: Path) -> N
     assert run.changed_hosts == {}, run.changed_tasks
     for variable in other:
         assert variable in run.output, run.tail()
-
-
-def test_what_the_cluster_was_made_with_is_refused_as_a_setting(cluster: Cluster, tmp_path: Path) -> None:
-    assert_immutable_settings_are_refused(cluster, tmp_path)
 
 
 @FULL_ONLY

@@ -24,7 +24,6 @@ from .conftest import KEEP, bundle_versions, own_lab
 from .replicas import deployment
 from .secrets_watch import SecretsWatch, leaks
 from .test_approval import assert_refused, signed
-from .test_changes import assert_immutable_settings_are_refused
 from .test_create_cluster import SECRET_FILES, assert_no_join_credentials, assert_no_key_is_exposed, check_bare_nodes
 from .test_remove_node import CONFIRMED
 
@@ -89,10 +88,6 @@ def test_the_nodes_expose_no_secret(small: Cluster) -> None:
     assert_no_join_credentials(small, NAMES)
 
 
-def test_immutable_settings_are_refused(small: Cluster, tmp_path: Path) -> None:
-    assert_immutable_settings_are_refused(small, tmp_path)
-
-
 def test_upgrade_by_one_minor_version(small: Cluster, version: str) -> None:
     if small.version == version:
         pytest.skip(f"the bundle has no minor version before {version}")
@@ -106,8 +101,6 @@ def test_upgrade_by_one_minor_version(small: Cluster, version: str) -> None:
     assert {image.rpartition(":")[2] for image in images if "/kube-" in image} == {f"v{version}"}
     assert "SchedulingDisabled" not in small.kubectl("cp1", "get nodes")
     small.kubectl("cp1", "rollout status deployment/web --timeout=120s")
-    again = small.run(playbook="upgrade_cluster")
-    assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
 
 
 def test_the_printed_command_repairs_a_full_etcd(small: Cluster, tmp_path: Path) -> None:

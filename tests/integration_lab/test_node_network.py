@@ -67,6 +67,7 @@ def forward_ipv6(lab: LabRunner) -> str:
     return subprocess.run(argv, cwd=REPOSITORY, capture_output=True, text=True, check=True).stdout
 
 
+@FULL_ONLY
 def test_ipv6_forwarding_keeps_the_advertised_default_route(nodes: LabRunner) -> None:
     for node in ("n1", "n2"):
         on(nodes, node, "sh", "-c", "while ip -6 address show tentative | grep -q .; do sleep 0.2; done")

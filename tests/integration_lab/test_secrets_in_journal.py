@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.integration_lab.lab_runner import REPOSITORY, LabRunner
 from tools import paths
 
@@ -66,7 +67,9 @@ PLAY = [
 ]  # fmt: skip
 
 
-@pytest.mark.parametrize("venv", [paths.VENV_OLDEST, paths.VENV_NEWEST], ids=["oldest", "newest"])
+@pytest.mark.parametrize(
+    "venv", [pytest.param(paths.VENV_OLDEST, marks=FULL_ONLY), paths.VENV_NEWEST], ids=["oldest", "newest"]
+)
 def test_no_secret_is_logged_or_shown(shared_lab: LabRunner, tmp_path: Path, venv: Path) -> None:
     shared_lab("up", "--id", "secrets", "--nodes", "w1:workers", "--no-bundle")
     inventory = shared_lab("inventory", "--id", "secrets", "--path").strip()

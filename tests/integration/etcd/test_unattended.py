@@ -13,6 +13,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import unattended
 
+from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster, binaries
 
 DEAD = {
@@ -48,6 +49,7 @@ def test_a_place_that_is_away_does_not_fill_the_disk(single: EtcdCluster, tmp_pa
     assert json.loads((tmp_path / f"{left[1]}.json").read_text())["kubernetes_version"] == "v1.36.3"
 
 
+@FULL_ONLY
 def test_untested_snapshots_are_uploaded_and_do_not_fill_the_disk(single: EtcdCluster, tmp_path: Path) -> None:
     here, metrics, none = tmp_path / "here", tmp_path / "metrics", tmp_path / "none"
     for made in (metrics, none):

@@ -68,6 +68,7 @@ def test_a_member_goes_back_until_all_have_the_newer_minor(make_cluster: Callabl
     assert [refused.rule for refused in versions.refusals({}, known.version(), OLD, ())] == ["etcd_downgrade"]
 
 
+@FULL_ONLY
 def test_a_snapshot_is_written_only_before_3_6_and_no_key_changes(make_cluster: Callable[..., EtcdCluster]) -> None:
     cluster = make_cluster(versions=[etcd("3.5")], more=("--snapshot-count=2000",))
     member, data = cluster.gateway(), str(cluster.folder / "m1")

@@ -32,6 +32,8 @@ from tests.integration.test_report_in_browser import CHROMIUM, measured
 from tests.unit.plugins.plugin_utils._rules.check import test_check as checked
 from tools import paths
 
+pytestmark = FULL_ONLY
+
 ROLE = yaml.safe_load((paths.ROOT / "docs/fleet/cluster_role.yml").read_text())
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
 AUDIT = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": "Metadata"}]}
@@ -322,7 +324,6 @@ def test_no_credential_is_shown_and_no_process_is_left(clusters: Fleet, run: Pla
     assert not running(clusters.directory)
 
 
-@FULL_ONLY
 def test_an_interrupted_run_leaves_no_proxy(clusters: Fleet) -> None:
     command = [*fleet.PLAYBOOK, "-e", "check_fleet_contexts=browser", "-e", "check_fleet_timeout=600"]
     own = fleet.environment(clusters.directory, *clusters.kubeconfigs)
@@ -335,14 +336,12 @@ def test_an_interrupted_run_leaves_no_proxy(clusters: Fleet) -> None:
 @pytest.mark.skipif(not CHROMIUM, reason="no Chromium on this machine")
 @pytest.mark.parametrize("width", [400, 1400])
 @pytest.mark.usefixtures("rows")
-@FULL_ONLY
 def test_the_page_in_a_browser(clusters: Fleet, tmp_path: Path, width: int) -> None:
     found = measured(tmp_path, width, (clusters.directory / "fleet.html").read_text())
     assert found["content"] <= found["width"] == width and found["first"] < 500
     assert MARKUP in found["headings"] and found["images"] == 0
 
 
-@FULL_ONLY
 def test_files_with_the_same_names_and_a_broken_one(clusters: Fleet) -> None:
     directory = clusters.directory / "files"
     directory.mkdir()
@@ -364,7 +363,6 @@ def test_files_with_the_same_names_and_a_broken_one(clusters: Fleet) -> None:
     }
 
 
-@FULL_ONLY
 def test_a_vendors_date_in_yaml_and_a_run_with_a_limit(clusters: Fleet) -> None:
     minor = clusters.sick.version.rpartition(".")[0]
     (clusters.directory / "dates.yml").write_text(f"check_fleet_end_of_life: {{k3s: {{{minor}: 2099-01-31}}}}")
@@ -382,7 +380,6 @@ def test_a_kubeconfig_is_never_overwritten(clusters: Fleet) -> None:
     assert clusters.kubeconfigs[0].read_text() == before
 
 
-@FULL_ONLY
 def test_a_cluster_without_etcd_is_an_error_even_for_a_user_without_permissions(clusters: Fleet) -> None:
     server, etcd = clusters.well, int((clusters.well.directory / ETCD_PID).read_text())
     contexts = {name: (server.cluster(), server.user(name)) for name in ("reader", "nobody")}

@@ -85,7 +85,8 @@ def test_lint_names_the_checks_that_failed(monkeypatch: pytest.MonkeyPatch):
 
 
 @pytest.mark.parametrize(
-    ("full", "left_out"), [("", ["sanity-oldest", "artifact-oldest", "antsibull-docs", *SANITY]), ("1", [])]
+    ("full", "left_out"),
+    [("", ["sanity-oldest", "artifact-newest", "artifact-oldest", "antsibull-docs", *SANITY]), ("1", [])],
 )
 def test_a_check_that_is_left_out_counts_as_skipped(monkeypatch: pytest.MonkeyPatch, full: str, left_out: list[str]):
     monkeypatch.setenv(run_tests.FULL, full)

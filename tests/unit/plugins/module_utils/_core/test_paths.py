@@ -30,7 +30,7 @@ def test_no_other_file_spells_one_of_them() -> None:
         (file, node)
         for file in PLUGINS.rglob("*.py")
         for node in ast.walk(ast.parse(file.read_text(encoding="utf-8")))
-        if not isinstance(node, ast.FormattedValue) and text(node) in known
+        if isinstance(node, (ast.Constant, ast.JoinedStr)) and text(node) in known
     ]
     assert DEFINITIONS in {file for file, __ in spelled}
     others = [f"{file.relative_to(PLUGINS)}: {ast.unparse(node)}" for file, node in spelled if file != DEFINITIONS]
