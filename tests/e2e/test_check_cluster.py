@@ -40,8 +40,8 @@ def test_a_healthy_cluster_passes_and_stays_as_it_is(cluster: Cluster, tmp_path:
         cluster.sh(node, f"touch {MARK}")
     run, found = checked(cluster, tmp_path)
     assert run.rc == 0 and not run.changed_hosts, run.tail()
-    well = {name for name, status in statuses(found).items() if status == "ok"}
-    assert well >= {"nodes", "etcd", "certificates", "drift", "network", "resources"}, json.dumps(found, indent=2)
+    passed = {name for name, status in statuses(found).items() if status == "ok"}
+    assert passed >= {"nodes", "etcd", "certificates", "drift", "network", "resources"}, json.dumps(found, indent=2)
     written = [cluster.sh(node, f"find {PLACES} -type f -newer {MARK} 2>/dev/null; rm {MARK}") for node in nodes]
     assert "".join(written) == ""
 

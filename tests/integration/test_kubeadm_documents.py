@@ -158,7 +158,7 @@ def wanted_cluster(version: str, kept: Mapping[str, Any]) -> Cluster:
     )
 
 
-def told(kubeadm: Kubeadm, maps: Mapping[str, Mapping[str, str]], nodes: Sequence[str]) -> dict[str, Any]:
+def live_settings_of(kubeadm: Kubeadm, maps: Mapping[str, Mapping[str, str]], nodes: Sequence[str]) -> dict[str, Any]:
     """What the module live_settings reads on a control plane of that cluster."""
     kinds = "KubeletConfiguration,KubeProxyConfiguration"
     return {
@@ -181,7 +181,7 @@ def test_taking_over_a_cluster_restarts_no_component(program: Path, tmp_path: Pa
     kubeadm = Kubeadm(program, tmp_path)
     live = kubeadm.init("\n---\n".join(map(json.dumps, plain_documents(kubeadm.version))))
     hosts = {"groups": {"control_plane": ["cp1"]}, "hostvars": {"cp1": {"ansible_host": ADDRESS}}}
-    answer = told(kubeadm, live.config_maps, ["cp1"])
+    answer = live_settings_of(kubeadm, live.config_maps, ["cp1"])
     kept = live_settings.compare(answer, {**hosts, "ansible_play_hosts_all": ["cp1"]}).kept["cp1"]
 
     documents = config.init_documents(wanted_cluster(kubeadm.version, kept), Node("cp1", ADDRESS, cri_socket=SOCKET))

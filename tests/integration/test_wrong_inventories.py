@@ -260,7 +260,7 @@ def run(
     )
 
 
-def said(result: subprocess.CompletedProcess[str]) -> str:
+def output_of(result: subprocess.CompletedProcess[str]) -> str:
     """All output on one line, for the table wraps its sentences."""
     return " ".join((result.stdout + result.stderr).split())
 
@@ -307,8 +307,8 @@ def test_refused_before_any_change(mistakes: tuple[str, ...], door: Door, tmp_pa
     expected = [part for name in mistakes for part in WRONG[name][1]]
     result = run(inventory, tmp_path)
     assert result.returncode != 0
-    assert "nothing has been changed" in said(result)
-    assert [part for part in expected if part not in said(result)] == []
+    assert "nothing has been changed" in output_of(result)
+    assert [part for part in expected if part not in output_of(result)] == []
     assert door.knocks == 0
 
 
@@ -316,7 +316,7 @@ def test_refused_before_any_change(mistakes: tuple[str, ...], door: Door, tmp_pa
 def test_right_inventory_goes_on_to_the_nodes(door: Door, tmp_path: Path) -> None:
     """What makes the counts above mean something."""
     result = run(right(door.port), tmp_path)
-    assert "nothing has been changed" not in said(result).partition("Observe the node")[0]
+    assert "nothing has been changed" not in output_of(result).partition("Observe the node")[0]
     assert door.knocks >= 5
 
 
@@ -326,7 +326,7 @@ def test_an_ignored_rule_is_named_with_its_reason(door: Door, tmp_path: Path) ->
     inventory["vars"]["kubeops_pod_subnets"] = "10.0.0.0/16"
     inventory["vars"]["preflight_ignore"] = {"variables.unknown": "ours, for another playbook"}
     result = run(inventory, tmp_path)
-    assert "variables.unknown ignored: ours, for another playbook" in said(result)
+    assert "variables.unknown ignored: ours, for another playbook" in output_of(result)
     assert door.knocks >= 5
 
 
@@ -347,8 +347,8 @@ def kubespray(port: int) -> Inventory:
 @FULL_ONLY
 def test_an_inventory_of_kubespray_is_taken_as_it_is(door: Door, tmp_path: Path) -> None:
     result = run(kubespray(door.port), tmp_path, "-e", "kubeops_addons=coredns,kube-proxy")
-    assert "cp1 joins control_plane" in said(result)
-    assert "nothing has been changed" not in said(result).partition("Observe the node")[0]
+    assert "cp1 joins control_plane" in output_of(result)
+    assert "nothing has been changed" not in output_of(result).partition("Observe the node")[0]
     assert door.knocks >= 5
 
 
@@ -372,7 +372,7 @@ AS_TEXT = {
 def test_variables_as_text_are_taken_as_they_are_meant(door: Door, tmp_path: Path) -> None:
     given = [word for name, text in AS_TEXT.items() for word in ("-e", f"{name}={text}")]
     result = run(right(door.port), tmp_path, *given)
-    assert "nothing has been changed" not in said(result)
+    assert "nothing has been changed" not in output_of(result)
     assert door.knocks >= 5
 
 
@@ -394,7 +394,7 @@ def test_a_run_that_would_do_nothing_fails(
 ) -> None:
     result = run(right(door.port), tmp_path, *arguments, playbook=playbook)
     assert result.returncode != 0
-    assert [part for part in expected if part not in said(result)] == []
+    assert [part for part in expected if part not in output_of(result)] == []
     assert door.knocks == 0
 
 
@@ -403,14 +403,14 @@ def test_an_empty_group_is_no_success(door: Door, tmp_path: Path) -> None:
     inventory["children"]["control_plane"]["hosts"] = {}
     result = run(inventory, tmp_path, playbook="backup_etcd")
     assert result.returncode != 0
-    assert "groups.no_control_plane" in said(result)
+    assert "groups.no_control_plane" in output_of(result)
     assert door.knocks == 0
 
 
 def test_an_unknown_variable_of_the_playbook_is_refused(door: Door, tmp_path: Path) -> None:
     result = run(right(door.port), tmp_path, "-e", "renew_certificates_force=true", playbook="renew_certificates")
     assert result.returncode != 0
-    assert "Fix: use -e renew_certificates_select=all" in said(result)
+    assert "Fix: use -e renew_certificates_select=all" in output_of(result)
     assert door.knocks == 0
 
 
@@ -418,14 +418,14 @@ def test_an_unknown_variable_of_the_playbook_is_refused(door: Door, tmp_path: Pa
 def test_a_dry_run_by_variable_is_refused(name: str, door: Door, tmp_path: Path) -> None:
     given = ("-e", "kubeops_confirm=kubernetes", "-e", f"{name}=true")
     result = run(right(door.port), tmp_path, *given, playbook="reset_cluster")
-    assert result.returncode != 0 and "variables.dry_run" in said(result) and "add --check" in said(result)
+    assert result.returncode != 0 and "variables.dry_run" in output_of(result) and "add --check" in output_of(result)
     assert door.knocks == 0
 
 
 @FULL_ONLY
 def test_check_mode_accepts_a_dry_run_variable(door: Door, tmp_path: Path) -> None:
     result = run(right(door.port), tmp_path, "--check", "-e", "dry_run=true", playbook="patch_nodes")
-    assert "variables.dry_run" not in said(result)
+    assert "variables.dry_run" not in output_of(result)
     assert door.knocks > 0
 
 
@@ -434,7 +434,7 @@ def test_an_unused_variable_is_reported_at_the_start_and_the_end(door: Door, tmp
     inventory = right(door.port)
     inventory["vars"]["upgrade_cluster_soak"] = "{{ patch_nodes_pause }}"
     given = ("-e", "upgrade_cluster_reboot=true", "-e", "patch_nodes_pause=5")
-    before, __, after = said(run(inventory, tmp_path, *given, playbook="patch_nodes")).partition("PLAY RECAP")
+    before, __, after = output_of(run(inventory, tmp_path, *given, playbook="patch_nodes")).partition("PLAY RECAP")
     assert all("upgrade_cluster_reboot: is not an option of patch_nodes" in part for part in (before, after))
     assert door.knocks > 0
 
@@ -451,8 +451,8 @@ def test_a_blank_answer_does_not_override_the_inventory(answers: str, door: Door
     )
     file = REPOSITORY / "tests/unit/fixtures/variables" / answers
     result = run(inventory, tmp_path, "-e", f"@{file}", playbook="site.yml")
-    assert "copied to /srv/snapshots/production" in said(result)
-    assert "variables.blank" in said(result)
+    assert "copied to /srv/snapshots/production" in output_of(result)
+    assert "variables.blank" in output_of(result)
 
 
 @FULL_ONLY
@@ -460,7 +460,7 @@ def test_a_null_error_budget_is_refused_before_the_first_restart(door: Door, tmp
     inventory = right(door.port)
     inventory["vars"]["rotate_ca_error_budget"] = None
     result = run(inventory, tmp_path, playbook="rotate_ca")
-    assert "rotate_ca_error_budget: has no value" in said(result)
+    assert "rotate_ca_error_budget: has no value" in output_of(result)
     assert (result.returncode, door.knocks) == (2, 0)
 
 
@@ -479,5 +479,5 @@ def test_a_typed_node_does_not_patch_all_nodes(door: Door, tmp_path: Path, optio
     (tmp_path / "shared.yml").write_text("node: w1\n")
     options = [option.replace("{tmp_path}", str(tmp_path)) for option in options]
     result = run(right(door.port), tmp_path, *options, playbook="patch_nodes")
-    assert ("patch_nodes acts on all nodes" in said(result)) == refused
+    assert ("patch_nodes acts on all nodes" in output_of(result)) == refused
     assert (door.knocks == 0) == refused

@@ -62,7 +62,7 @@ def started(
     )  # fmt: skip
 
 
-def said(process: subprocess.Popen[str]) -> str:
+def output_of(process: subprocess.Popen[str]) -> str:
     return " ".join(process.communicate()[0].split())
 
 
@@ -75,7 +75,7 @@ def test_nothing_is_given_up_that_others_have_or_that_was_written_meanwhile(
     for lost in cluster.members[1:]:
         lost.kill()
 
-    refused = said(started(cluster, tmp_path, [role("survivor.yml")]))
+    refused = output_of(started(cluster, tmp_path, [role("survivor.yml")]))
     assert "may have a quorum. Seen: etcd's member list includes m2, m3" in refused, refused
 
     refusal = {"ansible.builtin.debug": {"msg": "REFUSED {{ ansible_failed_result.msg }}"}}
@@ -91,7 +91,7 @@ def test_nothing_is_given_up_that_others_have_or_that_was_written_meanwhile(
     def reached(name: str) -> None:
         deadline = time.monotonic() + 2 * SECONDS
         while not (tmp_path / name).exists():
-            assert process.poll() is None and time.monotonic() < deadline, said(process)
+            assert process.poll() is None and time.monotonic() < deadline, output_of(process)
             time.sleep(0.1)
 
     reached("saved")
@@ -105,7 +105,7 @@ def test_nothing_is_given_up_that_others_have_or_that_was_written_meanwhile(
     reached("refused")
     cluster.stop()
     (tmp_path / "refused.over").touch()
-    output = said(process)
+    output = output_of(process)
     __, running, stopped = output.split("REFUSED etcd regained its quorum while rescue_etcd was running")
     assert "a quorum on e1; data newer than the saved revision 2 on the disks of no host" in running, output
     assert "a quorum on no host; data newer than the saved revision 2 on the disks of e1" in stopped, output

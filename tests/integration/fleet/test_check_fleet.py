@@ -51,7 +51,7 @@ class Fleet:
 
     directory: Path
     sick: Server
-    well: Server
+    healthy: Server
     token: str
     kubeconfigs: list[Path]
 
@@ -113,7 +113,7 @@ def make_sick(server: Server) -> None:
     assert server.api.get(f"/apis/{OLD_API}/volumeattributesclasses")
 
 
-def make_well(server: Server) -> None:
+def make_healthy(server: Server) -> None:
     """More nodes than one page has, and a webhook and a budget that do no harm."""
     kept = server.api.kept()
     for number in range(PAGE + 1):
@@ -135,19 +135,19 @@ def clusters(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fleet]:
     audit = (f"--audit-policy-file={directory / 'audit.json'}", "--audit-log-path=audit.log")
     beta = (f"--runtime-config={OLD_API}=true", "--feature-gates=VolumeAttributesClass=true")
     with ExitStack() as stack:
-        well = stack.enter_context(fleet.server(directory / "well", versions[0], *audit))
+        healthy = stack.enter_context(fleet.server(directory / "healthy", versions[0], *audit))
         sick = stack.enter_context(fleet.server(directory / "sick", versions[-1], *audit, *beta))
         give_role(sick)
-        token = give_role(well)
-        make_well(well)
+        token = give_role(healthy)
+        make_healthy(healthy)
         make_sick(sick)
         silent = stack.enter_context(socket.create_server((LOOPBACK, 0))).getsockname()[1]
-        proxy, off = stack.enter_context(gateways.proxy(well)), f"https://{LOOPBACK}:{free_port()}"
+        proxy, off = stack.enter_context(gateways.proxy(healthy)), f"https://{LOOPBACK}:{free_port()}"
         leaf = issue.Leaf("gateway", (), (), (LOOPBACK,), (issue.SERVER,))
-        (directory / "expired.pem").write_bytes(b"".join(well.issued(leaf, EXPIRED)))
+        (directory / "expired.pem").write_bytes(b"".join(healthy.issued(leaf, EXPIRED)))
         rancher, expired = (
-            f"https://{LOOPBACK}:{stack.enter_context(gateways.gateway(well, pem, OPAQUE_TOKEN))}{gateways.PREFIX}"
-            for pem in (well.directory / "server.pem", directory / "expired.pem")
+            f"https://{LOOPBACK}:{stack.enter_context(gateways.gateway(healthy, pem, OPAQUE_TOKEN))}{gateways.PREFIX}"
+            for pem in (healthy.directory / "server.pem", directory / "expired.pem")
         )
         credential = {
             "apiVersion": "client.authentication.k8s.io/v1",
@@ -155,35 +155,37 @@ def clusters(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fleet]:
             "status": {"token": token},
         }
         (directory / "credential").write_text(json.dumps(credential))
-        reader, admin = well.user("reader"), dict.fromkeys(("client-certificate", "client-key"), f"well/{IDENTITY}")
+        reader = healthy.user("reader")
+        admin = dict.fromkeys(("client-certificate", "client-key"), f"healthy/{IDENTITY}")
+        http_proxy = f"http://me:hunter2@{LOOPBACK}:{proxy}"
         working = {
             "sick": (sick.cluster(), sick.user("reader")),
-            "role": (well.cluster(), {"token": token}),
-            "exec": (well.cluster(), plugin("open('calls', 'a').write('x'); print(open('credential').read())")),
-            "relative": (well.cluster(), admin),
-            "http-proxy": (well.cluster(server=off, **{"proxy-url": f"http://me:hunter2@{LOOPBACK}:{proxy}"}), reader),
-            "socks": (well.cluster(server=off, **{"proxy-url": f"socks5://{LOOPBACK}:{proxy}"}), reader),
-            "rancher": (well.cluster(server=rancher), {"token": OPAQUE_TOKEN}),
-            MARKUP: (well.cluster(), well.user("nobody")),
+            "role": (healthy.cluster(), {"token": token}),
+            "exec": (healthy.cluster(), plugin("open('calls', 'a').write('x'); print(open('credential').read())")),
+            "relative": (healthy.cluster(), admin),
+            "http-proxy": (healthy.cluster(server=off, **{"proxy-url": http_proxy}), reader),
+            "socks": (healthy.cluster(server=off, **{"proxy-url": f"socks5://{LOOPBACK}:{proxy}"}), reader),
+            "rancher": (healthy.cluster(server=rancher), {"token": OPAQUE_TOKEN}),
+            MARKUP: (healthy.cluster(), healthy.user("nobody")),
         }  # fmt: skip
         failing = {
-            "off": (well.cluster(server=off), reader),
-            "silent": (well.cluster(server=f"https://{LOOPBACK}:{silent}"), reader),
-            "silent-too": (well.cluster(server=f"https://{LOOPBACK}:{silent}"), reader),
-            "old-login": (well.cluster(), well.user("reader", lifetime=EXPIRED)),
-            "old-server": (well.cluster(server=expired), {"token": OPAQUE_TOKEN}),
-            "sso": (well.cluster(), plugin("exit('The SSO session has expired')")),
-            "browser": (well.cluster(), plugin(f"open('hung', 'a'); import time; time.sleep(600)  # {directory}")),
-            "no-file": (well.cluster(), {"client-certificate": "gone.crt", "client-key": "gone.key"}),
+            "off": (healthy.cluster(server=off), reader),
+            "silent": (healthy.cluster(server=f"https://{LOOPBACK}:{silent}"), reader),
+            "silent-too": (healthy.cluster(server=f"https://{LOOPBACK}:{silent}"), reader),
+            "old-login": (healthy.cluster(), healthy.user("reader", lifetime=EXPIRED)),
+            "old-server": (healthy.cluster(server=expired), {"token": OPAQUE_TOKEN}),
+            "sso": (healthy.cluster(), plugin("exit('The SSO session has expired')")),
+            "browser": (healthy.cluster(), plugin(f"open('hung', 'a'); import time; time.sleep(600)  # {directory}")),
+            "no-file": (healthy.cluster(), {"client-certificate": "gone.crt", "client-key": "gone.key"}),
             "no-server": ({}, reader),
             "wrong-token": (sick.cluster(), {"token": token}),
-            "anonymous": (well.cluster(), {"username": "admin", "password": "hunter2"}),
-            "no-plugin": (well.cluster(), plugin("", "example-login")),
-            "no-plugin-file": (well.cluster(), plugin("", str(directory / "example-login"))),
-            **{name: (well.cluster(server=rancher), {"token": name}) for name in gateways.ERRORS},
+            "anonymous": (healthy.cluster(), {"username": "admin", "password": "hunter2"}),
+            "no-plugin": (healthy.cluster(), plugin("", "example-login")),
+            "no-plugin-file": (healthy.cluster(), plugin("", str(directory / "example-login"))),
+            **{name: (healthy.cluster(server=rancher), {"token": name}) for name in gateways.ERRORS},
         }
         files = [fleet.kubeconfig(directory / name, one) for name, one in (("working", working), ("failing", failing))]
-        yield Fleet(directory, sick, well, token, files)
+        yield Fleet(directory, sick, healthy, token, files)
 
 
 def save_result(clusters: Fleet) -> Path:
@@ -235,7 +237,7 @@ def test_every_kind_of_access_reads_everything(clusters: Fleet, rows: dict[str, 
     row = rows[name]
     unknown = {name for name, check in row["checks"].items() if check["unread"]}
     assert unknown == {"backups", "drift", *(["login"] if name == "rancher" else ())} and not rules(row)
-    assert (row["server_version"], len(row["nodes"])) == (clusters.well.version, PAGE + 1)
+    assert (row["server_version"], len(row["nodes"])) == (clusters.healthy.version, PAGE + 1)
     assert row["checks"]["server_certificate"]["summary"].startswith("kube-apiserver expires on")
     assert row["checks"]["login"]["figure"] in {"exec": ["plugin"], "rancher": ["unknown"]}.get(name, ["24 hours"])
     assert set(row["columns"]["Runtime"]) == {"containerd://2.2.5"}
@@ -289,7 +291,7 @@ def requests(clusters: Fleet) -> list[Data]:
     """Of all users but the API server itself and the tests' administrator."""
     lines = [
         line
-        for one in (clusters.sick, clusters.well)
+        for one in (clusters.sick, clusters.healthy)
         for line in (one.directory / "audit.log").read_text().splitlines()
     ]
     events = [json.loads(line) for line in lines if line.endswith("}")]
@@ -345,9 +347,9 @@ def test_the_page_in_a_browser(clusters: Fleet, tmp_path: Path, width: int) -> N
 def test_files_with_the_same_names_and_a_broken_one(clusters: Fleet) -> None:
     directory = clusters.directory / "files"
     directory.mkdir()
-    for server in (clusters.sick, clusters.well):
+    for server in (clusters.sick, clusters.healthy):
         fleet.kubeconfig(directory / server.directory.name, {"default": (server.cluster(), server.user("reader"))})
-    merged = fleet.check(clusters.directory, [directory / "well", directory / "sick"], "--check", dest="unwritten")
+    merged = fleet.check(clusters.directory, [directory / "healthy", directory / "sick"], "--check", dest="unwritten")
     assert merged.rc == 0 and not (clusters.directory / "unwritten").exists(), merged.tail()
     assert f"{directory}/sick was not checked" in " ".join(merged.output.split())
     (directory / "broken").write_text("clusters: [")
@@ -358,7 +360,7 @@ def test_files_with_the_same_names_and_a_broken_one(clusters: Fleet) -> None:
         for row in json.loads((clusters.directory / "each.json").read_text())["clusters"]
     } == {
         f"default ({directory}/sick)": clusters.sick.version,
-        f"default ({directory}/well)": clusters.well.version,
+        f"default ({directory}/healthy)": clusters.healthy.version,
         f"{directory}/broken": None,
     }
 
@@ -381,7 +383,7 @@ def test_a_kubeconfig_is_never_overwritten(clusters: Fleet) -> None:
 
 
 def test_a_cluster_without_etcd_is_an_error_even_for_a_user_without_permissions(clusters: Fleet) -> None:
-    server, etcd = clusters.well, int((clusters.well.directory / ETCD_PID).read_text())
+    server, etcd = clusters.healthy, int((clusters.healthy.directory / ETCD_PID).read_text())
     contexts = {name: (server.cluster(), server.user(name)) for name in ("reader", "nobody")}
     kubeconfig = fleet.kubeconfig(clusters.directory / "no-etcd", contexts)
     os.kill(etcd, signal.SIGSTOP)

@@ -77,7 +77,7 @@ def test_findings(facts: dict[str, Any], expected: str) -> None:
     inventory = Inventory({"control_plane": ["cp1"], "etcd": ["cp1"]}, variables)
     seen = Observed(inventory, Surroundings(date(2026, 9, 1), exists=lambda __: True), {"cp1": facts})
     found = [one for rule in (*rules_session.RULES, rules_cni.cilium_kernel) for one in rule(seen, Thresholds())]
-    assert [f"{one.level} {one.fix}"[: len(expected)] for one in found] == [expected] * bool(expected)
+    assert [f"{one.level} {one.fix}"[: len(expected)] for one in found] == ([expected] if expected else [])
 
 
 @pytest.mark.parametrize(

@@ -62,7 +62,7 @@ BLOCKS = {kubelet_managers.MEMORY: '{"policyName":"Static"}'}
 )
 def test_rules_judge_the_merged_settings(shared: Any, own: Any, expected: str) -> None:
     found = [*rules_pools.pools(inventory(shared, w1={NODE_KUBELET: own}), AROUND)]
-    assert [(one.hosts, one.variable) for one in found] == [(("w1",), NODE_KUBELET)] * bool(expected)
+    assert [(one.hosts, one.variable) for one in found] == ([(("w1",), NODE_KUBELET)] if expected else [])
     assert expected in str(found)
 
 
@@ -86,7 +86,7 @@ def test_settings_may_complete_each_other() -> None:
 def test_a_cluster_wide_variable_on_one_host(own: Any, fix: str) -> None:
     given = inventory({}, **own)
     found = [*rules_no_effect.of_other_hosts(given, {}), *rules_no_effect.of_roles(given)]
-    assert [(one.hosts, fix in one.fix) for one in found] == [(("w1",), True)] * bool(fix)
+    assert [(one.hosts, fix in one.fix) for one in found] == ([(("w1",), True)] if fix else [])
 
 
 @pytest.mark.parametrize(
@@ -114,7 +114,7 @@ def test_what_needs_a_drain(old: str, new: str, states: dict[str, str], reason: 
         Settings(text, [dashes + flag]) for text, dashes, flag in (one.partition("--") for one in (old, new))
     )
     found = kubelet_managers.outdated(before, after, states)
-    assert [reason in one for one in found.values()] == [True] * bool(reason)
+    assert [reason in one for one in found.values()] == ([True] if reason else [])
 
 
 @pytest.mark.parametrize("rule", [dry_start.RULE, kubelet_drain.RULE, "manual_settings", "rotation.unfinished"])

@@ -34,7 +34,7 @@ def inventory(shared: dict[str, Any], **own: dict[str, Any]) -> Inventory:
     return Inventory(groups, {host: {**base, "ansible_host": at, **own.get(host, {})} for host, at in hosts.items()})
 
 
-def said(shared: dict[str, Any], around: Surroundings = AROUND) -> list[str]:
+def findings_of(shared: dict[str, Any], around: Surroundings = AROUND) -> list[str]:
     found = rules.check(inventory(shared), around)
     return [f"{one.level} {one.value} {one.message}. {one.fix}" for one in found if one.rule != "version.unknown"]
 
@@ -133,9 +133,9 @@ def case(name: str) -> dict[str, Any]:
     ],
 )
 def test_findings(given: dict[str, Any], expected: list[str], fixed: dict[str, Any]) -> None:
-    found = said(given)
+    found = findings_of(given)
     assert len(found) == len(expected) and all(part in line for part, line in zip(expected, found)), found
-    assert said({**given, **fixed}) == []
+    assert findings_of({**given, **fixed}) == []
 
 
 @pytest.mark.parametrize(
@@ -150,7 +150,7 @@ def test_findings(given: dict[str, Any], expected: list[str], fixed: dict[str, A
 )
 def test_patch_targets(version: str, name: str, expected: str, tmp_path: Any) -> None:
     around = Surroundings(AROUND.today, exists=AROUND.exists, names=lambda __: [name])
-    found = "".join(said({"kubeops_version": version, "kubeops_patches": "/patches"}, around))
+    found = "".join(findings_of({"kubeops_version": version, "kubeops_patches": "/patches"}, around))
     assert expected in found and bool(found) == bool(expected)
     (tmp_path / name).write_text("{}")
     assert len(patch_files([str(tmp_path / name)], "/d")) == name.endswith(".yaml")

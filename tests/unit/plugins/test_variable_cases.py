@@ -181,4 +181,4 @@ def test_an_integer_that_yaml_changes_is_refused(line: str, fix: str, tmp_path: 
     given = Inventory({"workers": ["w1"]}, {"w1": loader.load_from_file(str(file))})
     files = inventory_sources.files({"ansible_inventory_sources": [str(tmp_path)]})
     found = rules_numbers.check(given, (path.read_bytes().decode() for path in files))
-    assert [one.fix for one in found] == [fix] * bool(fix)
+    assert [one.fix for one in found] == ([fix] if fix else [])

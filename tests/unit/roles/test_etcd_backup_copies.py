@@ -18,8 +18,8 @@ SECRET = "every Secret of the cluster"
 HOUR = 3600
 
 
-def bring(directory: Path, *then: Mapping[str, Any], **variables: Any) -> tuple[Rehearsal, str]:
-    """Brings a snapshot with become, and returns the output. The user becomes itself, so Ansible needs no sudo."""
+def download(directory: Path, *then: Mapping[str, Any], **variables: Any) -> tuple[Rehearsal, str]:
+    """Downloads a snapshot with become, and returns the output. The user becomes itself, so Ansible needs no sudo."""
     (directory / "copies").mkdir(exist_ok=True)
     (directory / NAME).write_text(SECRET)
     (directory / f"{NAME}.json").write_text("{}")
@@ -54,7 +54,7 @@ def test_a_snapshot_travels_as_a_file_and_only_abandoned_copies_go(tmp_path: Pat
     kept = {leave(copies / "kubeops-etcd-copy.young", hours_ago=1), leave(copies / "of-others", hours_ago=5)}
     # What a killed run leaves. mkdir fails if this run has left its own copy.
     abandon = {"raw": "mkdir {{ __etcd_backup_copy.path }} && touch -t 200001010000 {{ __etcd_backup_copy.path }}"}
-    scene, output = bring(tmp_path, abandon, role("etcd_backup", "left_copies"))
+    scene, output = download(tmp_path, abandon, role("etcd_backup", "left_copies"))
     assert "failed=0" in output, output
     assert (controller / NAME).read_text() == SECRET
     modes = {path.name: path.stat().st_mode & 0o777 for path in controller.iterdir()}
@@ -68,7 +68,7 @@ def test_a_snapshot_travels_as_a_file_and_only_abandoned_copies_go(tmp_path: Pat
 def test_a_failed_transfer_leaves_no_copy_and_forced_become_logs_no_content(tmp_path: Path) -> None:
     """Without no_log, ssh prints what slurp reads under -vvv. A directory blocks the manifest."""
     (tmp_path / "controller/.incoming" / f"{NAME}.json").mkdir(parents=True)
-    scene, output = bring(tmp_path, ansible_become=True)
+    scene, output = download(tmp_path, ansible_become=True)
     assert "failed=1" in output and "could not be copied to" in output, output
     assert {call.asked["_ansible_no_log"] for call in scene.calls if call.module == "slurp"} == {True}
     assert list((tmp_path / "copies").iterdir()) == []

@@ -105,4 +105,4 @@ def test_a_member_that_works_is_compared_where_it_may_be_replaced(
     monkeypatch.setattr(probe.Cluster, "alarms", lambda _cluster: [])
     result: dict[str, Any] = etcd_instance.run(cast(AnsibleModule, SimpleNamespace(params=params, check_mode=True)))
     assert [step["action"] for step in result["plan"]] == steps
-    assert [warning.partition(".")[0] for warning in result["warnings"]] == [said] * bool(said)
+    assert [warning.partition(".")[0] for warning in result["warnings"]] == ([said] if said else [])

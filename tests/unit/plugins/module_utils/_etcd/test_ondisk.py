@@ -93,7 +93,9 @@ def test_a_future_dated_snapshot_is_not_the_newest(
         if cluster:
             file.with_name(f"{file.name}.json").write_text(json.dumps({"cluster_name": cluster, "size": 4}))
     found, late = ondisk.newest(str(tmp_path), "prod")
-    assert [described["path"].split("-")[-2][:8] for described in ([found] if found else [])] == [newest] * bool(newest)
+    assert [described["path"].split("-")[-2][:8] for described in ([found] if found else [])] == (
+        [newest] if newest else []
+    )
     assert [described["path"].split("-")[-2][:8] for described in late] == postdated
     assert all(described["postdated"] for described in late)
 

@@ -90,8 +90,8 @@ def test_etcds_of_the_road_follow_each_other(server: str, etcd: str, target: str
     nodes = [{"name": "cp1", "control_plane": True, "components": {"kube-apiserver": server, "etcd": etcd}}]
     found = judge.judge_mapping({"nodes": nodes}, {"target": target}, TODAY).verdicts
     (floor,) = (entry for entry in found if entry.rule == "floor.etcd")
-    assert [finding.message.startswith(said) and way_out in finding.fix for finding in floor.findings] == [True] * bool(
-        said
+    assert [finding.message.startswith(said) and way_out in finding.fix for finding in floor.findings] == (
+        [True] if said else []
     )
 
 

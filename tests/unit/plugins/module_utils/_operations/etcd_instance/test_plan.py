@@ -181,7 +181,7 @@ def test_a_member_that_works_is_replaced_for_its_content(
     assert plan.to_compare(wanted, found) == (found.members or ())[2]
     decided = plan.plan(wanted, replace(found, content=Content(verdict, "hashes differ")))
     assert [step.action for step in decided.steps] == actions
-    assert [refused.rule for refused in decided.refusals] == [rule] * bool(rule)
+    assert [refused.rule for refused in decided.refusals] == ([rule] if rule else [])
     assert ("hashes differ" in str(decided.refusals)) is (rule == "etcd_content")
 
 
@@ -218,7 +218,7 @@ def test_a_member_does_not_move_with_its_data(wanted: plan.Wanted, actions: list
     found = observed(THREE, data=True, active=True, stale="settings changed")
     decided = plan.plan(wanted, found)
     assert [step.action for step in decided.steps] == actions
-    assert [refused.rule for refused in decided.refusals] == [rule] * bool(rule)
+    assert [refused.rule for refused in decided.refusals] == ([rule] if rule else [])
     assert not wanted.replace or plan.to_compare(wanted, found) is None
 
 

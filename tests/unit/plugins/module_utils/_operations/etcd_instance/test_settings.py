@@ -26,7 +26,7 @@ USAGE = """
     ],
 )
 def test_names_of_variables(name: str, meant: str | None) -> None:
-    assert [refused.fix for refused in settings.misspelled([name])] == [f"write {meant}"] * bool(meant)
+    assert [refused.fix for refused in settings.misspelled([name])] == ([f"write {meant}"] if meant else [])
 
 
 def test_flags_that_etcd_is_asked_about() -> None:

@@ -25,7 +25,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehear
 )
 def test_versions_below_the_minimum(running: str, brought: str, external: bool, said: str) -> None:
     found = list(upgrade.etcd_findings({"cp1": running}, brought, "v1.36.3", external=external))
-    assert [said in one.message for one in found] == [True] * bool(said)
+    assert [said in one.message for one in found] == ([True] if said else [])
 
 
 @pytest.mark.parametrize(("version", "refused"), [("v1.34.1", False), ("v1.34.2", True)])

@@ -144,7 +144,7 @@ def test_calicos_arp_table_is_deleted() -> None:
 )
 def test_what_only_a_restart_ends_is_named(interfaces: tuple[str, ...], who: str) -> None:
     warnings = plan.make(Observed(interfaces=interfaces)).warnings
-    assert [who in warning for warning in warnings] == [True] * bool(who)
+    assert [who in warning for warning in warnings] == ([True] if who else [])
 
 
 def test_names_of_hosts_go_from_the_hosts_file() -> None:

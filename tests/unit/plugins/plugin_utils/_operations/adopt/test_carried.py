@@ -178,7 +178,7 @@ def test_etcds_members(member: dict[str, Any], interrupted: bool, services: tupl
     found["cp1"]["interrupted"] = interrupted
     addresses = {name: theirs.ADDRESSES[name] for name in theirs.CONTROL_PLANES}
     problems = [text for failed, text, _fix in take_over.etcd_problems(addresses, found, ()) if failed]
-    assert [said in text for text in problems] == [True] * bool(said)
+    assert [said in text for text in problems] == ([True] if said else [])
 
 
 def test_only_the_etcd_flags_are_not_manual_edits() -> None:

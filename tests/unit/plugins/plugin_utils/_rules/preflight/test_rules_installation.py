@@ -162,4 +162,4 @@ def test_upgrade(node: str, source: str, bin_dir: str, refusal: str, files_statu
 def test_a_new_address_that_the_kubelet_would_ignore(node: str, wanted: str, source: str) -> None:
     seen = address.Node(frozenset({wanted}), other_node_ip=observed(node)["node_ip"])
     refusals = address.plan([wanted], "", seen).refusals
-    assert [source in one.evidence for one in refusals] == [True] * bool(source)
+    assert [source in one.evidence for one in refusals] == ([True] if source else [])

@@ -121,7 +121,9 @@ def test_docker_needs_a_repository_on_systems_with_dnf(
 )
 def test_missing_kernel_modules(system: str, missing: list[str], variables: dict[str, Any], command: str) -> None:
     found = found_about({"kernel": "6.12.0-55", "os": {"id": system}, "missing_kernel_modules": missing}, **variables)
-    assert [(finding.rule, finding.level) for finding in found] == [("node.kernel_modules", "error")] * bool(command)
+    assert [(finding.rule, finding.level) for finding in found] == (
+        [("node.kernel_modules", "error")] if command else []
+    )
     assert all(command in finding.fix for finding in found)
 
 

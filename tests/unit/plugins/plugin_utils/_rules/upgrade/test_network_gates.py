@@ -28,7 +28,7 @@ def test_pod_network(container: str, image: str, minor: int, words: str) -> None
     pods = [{"spec": {"containers": [{"name": container, "image": image}]}}] * 2
     found = network.gates({"pod_networks": compatibility.installed(pods)}, Minor(1, minor))[0]
     assert found.status == ("warning" if words else "ok")
-    assert [words in f"{one.message}; {one.fix}" for one in found.findings] == [True] * bool(words)
+    assert [words in f"{one.message}; {one.fix}" for one in found.findings] == ([True] if words else [])
     assert ("are not checked" in found.title) == (container == "kube-flannel")
 
 
