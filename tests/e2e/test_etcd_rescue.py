@@ -428,6 +428,30 @@ def test_no_member_up_and_one_disk_left(stacked: Cluster, tmp_path: Path) -> Non
     stacked.assert_healthy([*CONTROL_PLANES, "w1"])
 
 
+def test_a_file_with_the_variables_of_backups_and_restores_does_not_steer_a_rescue(
+    stacked: Cluster, tmp_path: Path
+) -> None:
+    """Extra variables outrank the variables that one role passes to another."""
+    backups, shared = tmp_path / "backups", tmp_path / "shared.json"
+    run = stacked.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(backups)})
+    assert run.rc == 0, run.tail()
+    (old,) = map(str, backups.glob("*.db"))
+    stacked.kubectl("cp1", "create configmap after-the-backup")
+    time.sleep(2)
+    crash(stacked, "cp2", "cp3")
+    rescue = {"kubeops_confirm": "kubernetes", "etcd_rescue_directory": str(tmp_path / "rescue")}
+    typed = stacked.run("-e", f"etcd_restore_snapshot={old}", playbook="rescue_etcd", extra=rescue)
+    assert typed.rc != 0 and "variables.unused" in typed.output and not typed.changed_hosts, typed.tail()
+    names = ("kubeops_snapshot", "etcd_restore_snapshot", "etcd_fetch_snapshot")
+    others = {"etcd_backup_controller_directory": str(backups), "kubeops_backup_key": str(tmp_path / "key.txt")}
+    shared.write_text(json.dumps({**dict.fromkeys(names, old), **others}))
+    run = stacked.run("-e", f"@{shared}", playbook="rescue_etcd", extra=rescue)
+    assert run.rc == 0, run.tail()
+    assert "after-the-backup" in config_maps(stacked)
+    assert len(list((tmp_path / "rescue").glob("*.db"))) == 1
+    stacked.assert_healthy([*CONTROL_PLANES, "w1"])
+
+
 def test_a_disk_that_is_ahead_of_the_member_that_runs(stacked: Cluster, tmp_path: Path) -> None:
     """cp3 missed the last writes and runs, cp1 is damaged, cp2 has them on its disk."""
     crash(stacked, "cp3")

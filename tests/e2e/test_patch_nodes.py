@@ -27,6 +27,8 @@ pytestmark = [
 NODES = ("cp1", "cp2", "cp3", "w1")
 TOOL = "lab-tool"
 STATE = f"cat /proc/sys/kernel/random/boot_id; dpkg-query --show {TOOL}; systemctl show containerd --property=MainPID"
+# A file of extra variables that upgrades share may have these.
+FOR_UPGRADES = {"upgrade_cluster_reboot": True, "upgrade_cluster_os_packages": False}
 
 
 @pytest.fixture(scope="module")
@@ -76,7 +78,7 @@ def test_each_node_gets_what_it_lacks(cluster: Cluster, tmp_path: Path) -> None:
     before = state(cluster)
     host, port = str(cluster.inventory_vars()["kubeops_endpoint"]).rsplit(":", 1)
     with Probe(host, int(port), of=cluster, writes=True).running() as probe:
-        run = cluster.run(playbook="patch_nodes", log=tmp_path / "patch.log")
+        run = cluster.run(playbook="patch_nodes", extra=FOR_UPGRADES, log=tmp_path / "patch.log")
     print(f"{run.seconds:.0f} s, {len(probe.failures)} of {probe.requests} failed, slowest {probe.slowest:.2f} s")
     assert run.rc == 0, run.tail()
     assert probe.failed_in_a_row < 2, probe.failures
