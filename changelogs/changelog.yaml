@@ -357,6 +357,14 @@ releases:
         - Inputs - a variable without a value no longer counts as the text ``None`` in
           ``check_certificates``, ``backup_etcd`` and ``list_backups``. It no longer ends
           ``diagnose_cluster`` with an error, or lets a refused ``plan_upgrade`` succeed.
+        - rescue_etcd - the extra variable ``etcd_restore_snapshot`` no longer replaces the
+          newest data with that snapshot. It is refused on the command line, and ignored
+          in a file. The extra variable ``etcd_backup_controller_directory`` no longer
+          makes the rescue fail.
+        - Restores and drills - the extra variable ``etcd_fetch_snapshot`` no longer
+          overrides the snapshot that was asked for.
+        - patch_nodes - extra variables for upgrades, such as ``upgrade_cluster_reboot``,
+          no longer cause reboots and installations that the plan does not show.
         - backup_etcd - with a null cluster name, retention no longer deletes another
           cluster's snapshots in the same directory. ``etcd_snapshot`` refuses to prune
           with an empty ``cluster_name``.
@@ -590,8 +598,8 @@ releases:
           ``kubeops_encryption_config``, ``kubeops_report``, ``kubeops_json`` and
           ``kubeops_metrics``. The earlier names keep working. Two names with different
           values are refused. The paths of a snapshot and its key can be relative
-          to the working directory. A playbook that changes the cluster refuses a
-          snapshot or key on the command line if it would ignore it.
+          to the working directory. A playbook that changes the cluster refuses the
+          shared name of a snapshot or key on the command line if it would ignore it.
         - Kubespray - ``adopt_cluster`` names every variable, key, host and group
           that it does not translate. It translates the bastion, ``ansible_ssh_host``,
           and old and new group names in one inventory.

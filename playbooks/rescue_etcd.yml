@@ -76,7 +76,7 @@
       ansible.builtin.include_role:
         name: kubeops.cluster.etcd_restore
       vars:
-        etcd_restore_snapshot: "{{ __etcd_rescue_snapshot }}"
+        __etcd_restore_source: "{{ __etcd_rescue_snapshot }}"
         etcd_restore_older: true
       when: __etcd_rescue_snapshot is defined
 

@@ -79,7 +79,7 @@ repeated at the end of the run.
 | input of a playbook that changes the cluster, misspelled or wrongly with `kubeops_` | -e kubeops_canary=1 | error |
 | a host for `reset_cluster` or `stop_cluster`, which act on all nodes | -e node=w1 | error |
 | `node` on the command line without `--limit`, for the playbooks below | -e node=w1 | error |
-| a snapshot or key on the command line of a change that ignores it | backup_etcd -e kubeops_backup_key=key | error |
+| a shared snapshot or key name, typed for a change that ignores it | backup_etcd -e kubeops_backup_key=x | error |
 | a request for a dry run without `--check`, in a playbook that changes the cluster | -e dry_run=true | error |
 | unknown `kubeops_*` variable | kubeops_pod_cidr | error when nodes are added, otherwise a warning |
 | any other near miss, in the inventory or with `-e` | etcd_backup_retension | warning |

@@ -27,7 +27,7 @@ SETTINGS = (
     "kubernetes_packages", "load_balancer", "node_prep", "preflight", "windows_worker", "worker",
 )  # fmt: skip
 # Read only by the playbooks that have them as inputs.
-ONLY_AS_INPUT = (*BACKUP, JSON, METRICS, "kubeops_extra_addons")
+ONLY_AS_INPUT = (*BACKUP, JSON, METRICS, "kubeops_extra_addons", "etcd_fetch_snapshot")
 # Variables that only the role of their prefix and this role read.
 BORROWED = {
     "control_plane": (

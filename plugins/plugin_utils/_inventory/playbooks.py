@@ -344,6 +344,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         role="etcd_rescue",
         shared={NODE: "member"},
         roles=RESTORE,
+        ignores=("etcd_restore_snapshot",),
         while_restoring=True,
         advised=("etcd_rescue_ignore", "etcd_rescue_directory", *TO_RESTART_ETCD),
     ),

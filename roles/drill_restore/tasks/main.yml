@@ -17,7 +17,7 @@
 - name: Get the snapshot from the backup targets
   ansible.builtin.include_role: {name: kubeops.cluster.etcd_fetch}
   vars:
-    etcd_fetch_snapshot: "{{ drill_restore_snapshot }}"
+    __etcd_fetch_snapshot: "{{ drill_restore_snapshot }}"
   register: __drill_restore_fetch
   when: drill_restore_snapshot is truthy and '/' not in drill_restore_snapshot and drill_restore_snapshot is not file
 

@@ -57,7 +57,7 @@
 - name: Get the snapshot
   ansible.builtin.include_role: {name: kubeops.cluster.etcd_fetch}
   vars:
-    etcd_fetch_snapshot: "{{ etcd_restore_snapshot }}"
+    __etcd_fetch_snapshot: "{{ __etcd_restore_source }}"
 
 - name: Find other snapshots on the controller
   kubeops.cluster.etcd_data_facts:

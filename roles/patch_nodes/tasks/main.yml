@@ -6,8 +6,8 @@
   vars:
     __upgrade_cluster_playbook: patch_nodes
     __upgrade_cluster_plan: patch
-    upgrade_cluster_os_packages: "{{ 'packages' in __patch_nodes_due }}"
-    upgrade_cluster_runtime: "{{ 'runtime' in __patch_nodes_due }}"
+    __upgrade_cluster_os_packages: "{{ 'packages' in __patch_nodes_due }}"
+    __upgrade_cluster_runtime: "{{ 'runtime' in __patch_nodes_due }}"
     # Packages may ask for a reboot when they are installed.
-    upgrade_cluster_reboot: false
-    upgrade_cluster_reboot_if_required: "{{ 'reboots' in (patch_nodes_only or ['reboots']) }}"
+    __upgrade_cluster_reboot: false
+    __upgrade_cluster_reboot_if_required: "{{ 'reboots' in (patch_nodes_only or ['reboots']) }}"

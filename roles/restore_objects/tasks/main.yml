@@ -8,7 +8,7 @@
   ansible.builtin.include_role:
     name: kubeops.cluster.etcd_fetch
   vars:
-    etcd_fetch_snapshot: "{{ restore_objects_snapshot }}"
+    __etcd_fetch_snapshot: "{{ restore_objects_snapshot }}"
 
 - name: Verify and unpack the snapshot
   kubeops.cluster.role_plan:

@@ -46,7 +46,7 @@
             container_runtime_step: install
             # The node has the sandbox image of this step, but not yet that of the final version.
             container_runtime_kubernetes_version: "{{ __upgrade_cluster_version }}"
-          when: upgrade_cluster_runtime | bool
+          when: __upgrade_cluster_runtime | bool
 
         - name: Set the sandbox image of the new version
           ansible.builtin.replace:
@@ -59,7 +59,7 @@
               {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:sandbox') }}
           register: __upgrade_cluster_sandbox
           when:
-            - upgrade_cluster_hop.to | length > 0 and not upgrade_cluster_runtime | bool
+            - upgrade_cluster_hop.to | length > 0 and not __upgrade_cluster_runtime | bool
             - __upgrade_cluster_options | length > 0
 
         # Not a handler: it must run while this node is drained, before its kubelet restarts.
@@ -107,7 +107,7 @@
           vars:
             __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'create/repositories.py:newest') }}"
           environment: "{{ __upgrade_cluster_environment }}"
-          when: upgrade_cluster_os_packages | bool
+          when: __upgrade_cluster_os_packages | bool
 
         - name: Harden the files that were replaced
           kubeops.cluster.node_hardening:
@@ -119,7 +119,7 @@
       vars:
         windows_worker_version: "{{ __upgrade_cluster_version }}"
         windows_worker_step: install
-        windows_worker_allow_runtime_change: "{{ upgrade_cluster_runtime | bool }}"
+        windows_worker_allow_runtime_change: "{{ __upgrade_cluster_runtime | bool }}"
       when: __upgrade_cluster_windows
 
     - name: Run the hook drained_node
@@ -133,7 +133,7 @@
           kubeops.cluster.patch_facts:
             packages: false
           register: __upgrade_cluster_pending
-          when: upgrade_cluster_reboot_if_required | bool
+          when: __upgrade_cluster_reboot_if_required | bool
 
         - name: Hand over etcd leadership and the virtual address
           kubeops.cluster.node_step:

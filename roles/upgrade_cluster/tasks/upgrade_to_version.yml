@@ -65,7 +65,7 @@
     container_runtime_allow_version_change: true
     container_runtime_step: download
     container_runtime_kubernetes_version: "{{ __upgrade_cluster_version }}"
-  when: upgrade_cluster_runtime | bool and not __upgrade_cluster_windows
+  when: __upgrade_cluster_runtime | bool and not __upgrade_cluster_windows
 
 - name: Continue only if all nodes are healthy
   ansible.builtin.include_tasks: check_health.yml

@@ -6,11 +6,15 @@ upgrade_cluster_hop: "{{ plan_upgrade_result.road.hops | first }}"
 __upgrade_cluster_version: >-
   {{ upgrade_cluster_hop.to or ansible_facts.kubeops_upgrade.binaries.kubelet | regex_replace('^v', '') }}
 __upgrade_cluster_reboots: >-
-  {{ upgrade_cluster_reboot | bool or __upgrade_cluster_pending.reboot | default([]) | length > 0 }}
+  {{ __upgrade_cluster_reboot | bool or __upgrade_cluster_pending.reboot | default([]) | length > 0 }}
 __upgrade_cluster_mode: "{{ upgrade_cluster_mode if __upgrade_cluster_playbook == 'upgrade_cluster' else 'upgrade' }}"
-# patch_nodes overrides these.
+# patch_nodes overrides these. It cannot override the public variables if they are extra variables.
 __upgrade_cluster_playbook: upgrade_cluster
 __upgrade_cluster_plan: main
+__upgrade_cluster_os_packages: "{{ upgrade_cluster_os_packages }}"
+__upgrade_cluster_runtime: "{{ upgrade_cluster_runtime }}"
+__upgrade_cluster_reboot: "{{ upgrade_cluster_reboot }}"
+__upgrade_cluster_reboot_if_required: "{{ upgrade_cluster_reboot_if_required }}"
 # Includes override these.
 __upgrade_cluster_hop_begun: true
 __upgrade_cluster_begins_group: false

@@ -304,14 +304,14 @@ def patching(directory: Path, **answers: dict[str, Any]) -> Rehearsal:
 
 @FULL_ONLY
 def test_the_course_of_patches(tmp_path: Path) -> None:
-    """The control plane lacks packages, and the worker another runtime."""
+    """The control plane lacks packages, and the worker another runtime. The options of upgrades have no effect."""
     stage = patching(tmp_path)
-    due = "{{ {'cp1': 'packages', 'w1': 'runtime'}[inventory_hostname] }}"
+    due = "{{ [{'cp1': 'packages', 'w1': 'runtime'}[inventory_hostname], 'reboots'] }}"
     run = stage.run(
         [{"include_role": {"name": "kubeops.cluster.patch_nodes"}}],
         kubeops_container_runtime_version="2.2.5",
         patch_nodes_only=due,
-        upgrade_cluster_reboot_if_required=True,
+        **{f"upgrade_cluster_{name}": True for name in ("reboot", "os_packages", "runtime")},
     )
     assert run.returncode == 0, run.stdout
     assert course(stage.calls).split() == PATCHED.split()

@@ -88,7 +88,8 @@ def choose(found: catalog.Catalog, wanted: Selector, now: datetime) -> Entry:
 
 def fetch(host: Host) -> dict[str, Any]:
     """Download the snapshot, unless it is a path. newer: the names of later snapshots on the targets."""
-    text = str(host["etcd_fetch_snapshot"])
+    # Other roles pass the internal variable, because an extra variable would override the public one.
+    text = str(host.get("__etcd_fetch_snapshot", host["etcd_fetch_snapshot"]))
     wanted = selector(text)
     if wanted is None:
         # Modules would resolve a relative path against the playbook's directory.

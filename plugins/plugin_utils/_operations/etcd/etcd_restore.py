@@ -34,9 +34,14 @@ def describe_external(host: Host) -> str:
     return "is set (etcd is externally managed)" if host.get("kubeops_external_etcd") else "is empty"
 
 
+def _source(host: Host) -> str:
+    """A rescue passes the internal variable: an extra variable must not replace the newest data with an old snapshot."""
+    return str(host.get("__etcd_restore_source") or host["etcd_restore_snapshot"] or "")
+
+
 def refuse_request(host: Host, *, identity: Result) -> None:
     """Require the confirmation, a snapshot, and every host."""
-    name, confirm, snapshot = (host[f"etcd_restore_{option}"] for option in ("cluster_name", "confirm", "snapshot"))
+    name, confirm, snapshot = host["etcd_restore_cluster_name"], host["etcd_restore_confirm"], _source(host)
     away = left_out(host)
     problems = {
         f"kubeops_confirm is {json.dumps(confirm)}": confirm != name,
@@ -242,7 +247,7 @@ def refuse_snapshot(
         {"path": name, "manifest": {"revision": "unknown"}} for name in (fetched["newer"][-1:] if fetched else ())
     ]
     # Whoever names a time does not want the snapshots after it.
-    in_time = Selector(before=(selector(host["etcd_restore_snapshot"]) or Selector()).before)
+    in_time = Selector(before=(selector(_source(host)) or Selector()).before)
     newer = [one for one in newer if all(map(in_time.matches, snapshot_store.named([one["path"]])))]
     if not host.yes("etcd_restore_older") and (newer or not origin["taken_at"]):
         raise Refusal(
@@ -273,7 +278,7 @@ def _key_stays(verified: Result, path: str) -> bool:
 
 
 def _path(host: Host, fetched: Result | None) -> str:
-    return str(fetched["path"] if fetched else host["etcd_restore_snapshot"])
+    return str(fetched["path"] if fetched else _source(host))
 
 
 def refuse_missing_keys(host: Host, verified: Result, disks: PerHost) -> None:

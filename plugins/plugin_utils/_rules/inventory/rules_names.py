@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ..._inventory import playbook_inputs as inputs
-from ..._inventory.playbooks import BACKUP, BY_NAME, READS
+from ..._inventory.playbooks import BACKUP, BY_NAME, READS, SNAPSHOT
 from ..._inventory.schema import FACTS, PREFIX
 from .rules_variables import meant_variable
 
@@ -36,6 +36,8 @@ INSTEAD = {
     ("patch_nodes", "upgrade_cluster_os_packages"): "patch_nodes_only=packages",
     ("patch_nodes", "upgrade_cluster_runtime"): "patch_nodes_only=runtime",
 }
+# They look like an input of every playbook that runs their role.
+SNAPSHOT_OF_A_ROLE = ("etcd_fetch_snapshot", "etcd_restore_snapshot")
 HOST_WORDS = ("node", "nodes", "host", "hosts")
 
 
@@ -90,11 +92,14 @@ def _ignored_host(name: str, given: Given) -> Finding | None:
 def _ignored_backup(name: str, given: Given) -> Finding | None:
     """The user would believe that the run has restored this snapshot, or has encrypted with this key."""
     changing = next((one for one in given.playbooks if BY_NAME[one].effect != READS), "")
-    if not (given.alone and changing and name in BACKUP and name in given.typed) or _is_read(name, given):
+    if not (given.alone and changing and name in given.typed):
+        return None
+    shared = SNAPSHOT if name in SNAPSHOT_OF_A_ROLE and inputs.prefix_of(name) in BY_NAME[changing].roles else name
+    if shared not in BACKUP or _is_read(name, given):
         return None
     instead = _instead(name, given)
-    readers = " or ".join(one for one in BY_NAME if name in BY_NAME[one].shared)
-    fix = f"remove it, and use {instead}" if instead else f"remove it, or run {readers}"
+    readers = ", ".join(one for one in BY_NAME if shared in BY_NAME[one].shared)
+    fix = f"remove it, and use {instead}" if instead else f"remove it; {shared} is for {readers}"
     return Finding(UNUSED, ERROR, f"is not an option of {changing}, which would ignore it", fix, variable=name)
 
 

@@ -67,6 +67,10 @@ def test_a_relative_path_starts_in_the_working_directory(text, tmp_path, monkeyp
     assert fetch(Host({"etcd_fetch_snapshot": text}))["path"] == str(tmp_path / text)
 
 
+def test_an_extra_variable_does_not_replace_the_snapshot_that_a_role_asks_for() -> None:
+    assert fetch(Host({"etcd_fetch_snapshot": "/old.db", "__etcd_fetch_snapshot": "/new.db"}))["path"] == "/new.db"
+
+
 @pytest.mark.parametrize("text", ["newest", NEW])
 def test_a_local_file_does_not_hide_the_targets(text, tmp_path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
