@@ -359,8 +359,17 @@ releases:
           ``diagnose_cluster`` with an error, or lets a refused ``plan_upgrade`` succeed.
         - rescue_etcd - the extra variable ``etcd_restore_snapshot`` no longer replaces the
           newest data with that snapshot. It is refused on the command line, and ignored
-          in a file. The extra variable ``etcd_backup_controller_directory`` no longer
-          makes the rescue fail.
+          in a file. The extra variables ``etcd_backup_controller_directory`` and
+          ``etcd_restore_older`` no longer make the rescue fail.
+        - Backups - with the extra variable ``etcd_backup_timer=present``, the backup at
+          the end of ``rotate_ca``, ``encrypt_secrets`` or ``move_endpoint`` left the timer
+          without a retention. If you ran that, update the timer with ``backup_etcd``.
+          These playbooks, ``stop_cluster`` and ``reset_cluster`` no longer change the timer.
+        - reset_cluster - saves the final snapshot in the directory where it looks for it,
+          also if ``etcd_backup_controller_directory`` is an extra variable. If that was
+          empty, an earlier snapshot could be taken for the final one.
+        - start_cluster - extra variables such as ``renew_certificates_names`` no longer
+          keep expired certificates from being renewed.
         - Restores and drills - the extra variable ``etcd_fetch_snapshot`` no longer
           overrides the snapshot that was asked for.
         - patch_nodes - extra variables for upgrades, such as ``upgrade_cluster_reboot``,

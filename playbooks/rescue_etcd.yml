@@ -76,8 +76,8 @@
       ansible.builtin.include_role:
         name: kubeops.cluster.etcd_restore
       vars:
-        __etcd_restore_source: "{{ __etcd_rescue_snapshot }}"
-        etcd_restore_older: true
+        __etcd_restore_requested: "{{ __etcd_rescue_snapshot }}"
+        __etcd_restore_older: true
       when: __etcd_rescue_snapshot is defined
 
 - name: Rescue - find stale nodes and phantom pods

@@ -71,8 +71,8 @@
           ansible.builtin.include_role:
             name: kubeops.cluster.etcd_backup
           vars:
-            etcd_backup_controller_directory: "{{ __reset_snapshot.directory }}"
-            etcd_backup_timer: unchanged
+            __etcd_backup_controller_directory: "{{ __reset_snapshot.directory }}"
+            __etcd_backup_timer: unchanged
       rescue:
         - name: Record why the snapshot failed
           ansible.builtin.set_fact:

@@ -24,7 +24,7 @@
         # The backup job may have a longer retention than this run.
         - name: Take a complete backup, and prune none
           ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup}
-          vars: {etcd_backup_retention: {}, etcd_backup_controller_retention: {}, etcd_backup_timer: unchanged}
+          vars: {__etcd_backup_retention: {}, __etcd_backup_controller_retention: {}, __etcd_backup_timer: unchanged}
 
         - name: Remove the record of the backup
           ansible.builtin.file:

@@ -444,7 +444,7 @@ def test_a_file_with_the_variables_of_backups_and_restores_does_not_steer_a_resc
     assert typed.rc != 0 and "variables.unused" in typed.output and not typed.changed_hosts, typed.tail()
     names = ("kubeops_snapshot", "etcd_restore_snapshot", "etcd_fetch_snapshot")
     others = {"etcd_backup_controller_directory": str(backups), "kubeops_backup_key": str(tmp_path / "key.txt")}
-    shared.write_text(json.dumps({**dict.fromkeys(names, old), **others}))
+    shared.write_text(json.dumps({**dict.fromkeys(names, old), **others, "etcd_restore_older": False}))
     run = stacked.run("-e", f"@{shared}", playbook="rescue_etcd", extra=rescue)
     assert run.rc == 0, run.tail()
     assert "after-the-backup" in config_maps(stacked)

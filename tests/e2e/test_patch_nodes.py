@@ -28,7 +28,7 @@ NODES = ("cp1", "cp2", "cp3", "w1")
 TOOL = "lab-tool"
 STATE = f"cat /proc/sys/kernel/random/boot_id; dpkg-query --show {TOOL}; systemctl show containerd --property=MainPID"
 # A file of extra variables that upgrades share may have these.
-FOR_UPGRADES = {"upgrade_cluster_reboot": True, "upgrade_cluster_os_packages": False}
+FOR_UPGRADES = {"upgrade_cluster_reboot": True, "upgrade_cluster_os_packages": True}
 
 
 @pytest.fixture(scope="module")

@@ -94,7 +94,9 @@ class TestTheEarlierStateReturns:
         power.expire(site, NODES)
         site.lab("stop", "--id", site.lab_id, "--all")
         site.lab("start", "--id", site.lab_id, *NODES[1:])
-        assert "Not started by this run: cp1" in succeeds(site, "start_cluster", start_cluster_timeout=120).output
+        for_renewals = {"renew_certificates_names": ["apiserver"], "renew_certificates_api_required": True}
+        started = succeeds(site, "start_cluster", start_cluster_timeout=120, **for_renewals)
+        assert "Not started by this run: cp1" in started.output
         site.lab("start", "--id", site.lab_id, "cp1")
         succeeds(site, "start_cluster")
         succeeds(site, "check_certificates", check_certificates_fail_on="expired")

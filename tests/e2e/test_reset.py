@@ -106,7 +106,7 @@ def test_a_killed_reset_is_run_again(small: Cluster) -> None:
 
 
 def test_a_cluster_goes_with_a_last_snapshot(small: Cluster, tmp_path: Path) -> None:
-    wanted = {**CONFIRMED, "reset_cluster_snapshot_directory": str(tmp_path)}
+    wanted = {**CONFIRMED, "reset_cluster_snapshot_directory": str(tmp_path), "etcd_backup_controller_directory": ""}
     refused = small.run(playbook="reset_cluster")
     assert "run with -e kubeops_confirm=kubernetes" in refused.refusals
     small.assert_healthy(["cp1"])

@@ -10,10 +10,12 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship.unit import SETTINGS
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.schema import VARIABLES
 
 from .cluster import FULL_ONLY, REPO, Cluster
 from .conftest import own_lab
+from .disaster import install_age, recipient
 from .outages import AGNHOST, create
 
 pytestmark = FULL_ONLY
@@ -238,3 +240,22 @@ def test_enabling_encryption_does_not_block_upgrades(made: Cluster) -> None:
         run = made.run(playbook=playbook)
         assert run.rc == 0, run.tail()
     assert re.search(r"^ok +gate.drift", run.output, re.MULTILINE)
+
+
+def test_the_backup_after_a_change_leaves_the_timer_alone(made: Cluster, tmp_path: Path) -> None:
+    """That backup prunes nothing, and the timer must not get this retention."""
+    made.created().extra_vars["kubeops_encryption_at_rest"] = True
+    install_age(made)
+    shared = {
+        "etcd_backup_recipients": [recipient(made)],
+        "etcd_backup_encryption": "age",
+        "etcd_backup_timer": "present",
+        "etcd_backup_controller_directory": str(tmp_path),
+    }
+    run = made.run(playbook="backup_etcd", extra=shared)
+    assert run.rc == 0, run.tail()
+    settings, before = made.sh("cp1", f"cat {SETTINGS}"), {*tmp_path.glob("*.json")}
+    now = f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
+    run = made.run(playbook="encrypt_secrets", extra={**shared, "encrypt_secrets_key_created_before": now})
+    assert run.rc == 0 and {*tmp_path.glob("*.json")} > before, run.tail()
+    assert made.sh("cp1", f"cat {SETTINGS}") == settings

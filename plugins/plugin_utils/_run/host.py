@@ -56,6 +56,10 @@ class Host:
         """The variable, or the default if it is not set."""
         return self.variables.get(name, default)
 
+    def passed(self, name: str) -> Any:
+        """A role's variable, unless its caller passes __NAME, which the user's extra variable cannot override."""
+        return self.variables.get(f"__{name}", self.variables[name])
+
     def setting(self, name: str) -> Any:
         """A collection-wide variable, or its default if it is empty or not set."""
         return self.variables.get(name) or BY_NAME[name].default

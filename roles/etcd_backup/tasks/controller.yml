@@ -10,7 +10,7 @@
 - name: Verify the copy
   kubeops.cluster.etcd_snapshot:
     state: stored
-    path: "{{ etcd_backup_controller_directory }}/{{ __etcd_backup_taken.snapshot | basename }}"
+    path: "{{ __etcd_backup_controller_directory }}/{{ __etcd_backup_taken.snapshot | basename }}"
   delegate_to: localhost
   become: false
   vars: {ansible_become: false}
@@ -19,8 +19,8 @@
   kubeops.cluster.etcd_snapshot:
     state: pruned
     cluster_name: "{{ etcd_backup_cluster_name }}"
-    directory: "{{ etcd_backup_controller_directory }}"
-    retention: "{{ etcd_backup_controller_retention }}"
+    directory: "{{ __etcd_backup_controller_directory }}"
+    retention: "{{ __etcd_backup_controller_retention }}"
   delegate_to: localhost
   become: false
   vars: {ansible_become: false}

@@ -16,7 +16,7 @@
     services: "{{ __etcd_backup_options.services }}"
   vars:
     __etcd_backup_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd_backup.py:keys_service') }}"
-  when: etcd_backup_timer == 'present'
+  when: __etcd_backup_timer == 'present'
 
 - name: Restart that service with a new program  # noqa: command-instead-of-module no-handler
   ansible.builtin.command:
@@ -29,4 +29,4 @@
 
 - name: Remove the service from control plane nodes
   ansible.builtin.include_tasks: timer_absent.yml
-  when: etcd_backup_timer == 'absent' and 'etcd' not in group_names
+  when: __etcd_backup_timer == 'absent' and 'etcd' not in group_names

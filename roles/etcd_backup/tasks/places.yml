@@ -5,6 +5,6 @@
   kubeops.cluster.etcd_ship:
     path: "{{ __etcd_backup_taken.snapshot | default(etcd_backup_directory, true) }}"
     targets: "{{ etcd_backup_targets }}"
-    retention: "{{ etcd_backup_retention }}"
+    retention: "{{ __etcd_backup_retention }}"
     https_proxy: "{{ kubeops_https_proxy | default(omit, true) }}"
     no_proxy: "{{ kubeops_no_proxy | default(omit, true) }}"

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Copies __etcd_backup_source, a snapshot on this host, and its manifest to __etcd_backup_destination. A
+# Copies __etcd_backup_source, a snapshot on this host, and its manifest to __etcd_backup_controller_directory. A
 # snapshot contains every Secret, so other users must never be able to read it.
 ---
 - name: Create the directory on the controller
   ansible.builtin.file:
-    path: "{{ __etcd_backup_destination }}/.incoming"
+    path: "{{ __etcd_backup_controller_directory }}/.incoming"
     state: directory
     mode: "0700"
   delegate_to: localhost
@@ -13,7 +13,7 @@
 
 - name: Find incomplete copies of interrupted runs
   ansible.builtin.find:
-    paths: "{{ __etcd_backup_destination }}/.incoming"
+    paths: "{{ __etcd_backup_controller_directory }}/.incoming"
     patterns: ['^etcd-{{ etcd_backup_cluster_name | regex_escape }}-\d{8}T.*$']
     use_regex: true
     age: "{{ __etcd_backup_abandoned }}"
@@ -66,7 +66,7 @@
     - name: Fetch the copies
       ansible.builtin.fetch:
         src: "{{ __etcd_backup_copy.path }}/{{ item | basename }}"
-        dest: "{{ __etcd_backup_destination }}/.incoming/"
+        dest: "{{ __etcd_backup_controller_directory }}/.incoming/"
         flat: true
       loop: ["{{ __etcd_backup_source }}", "{{ __etcd_backup_source }}.json"]
       become: false
@@ -79,7 +79,7 @@
     - name: Report the failed transfer
       ansible.builtin.fail:
         msg: >-
-          {{ __etcd_backup_source }} could not be copied to {{ __etcd_backup_destination }}. Seen:
+          {{ __etcd_backup_source }} could not be copied to {{ __etcd_backup_controller_directory }}. Seen:
           {{ ansible_failed_result.results | default([ansible_failed_result]) | map(attribute='msg', default='') | select
              | unique | join('; ') }}.
           Fix: check the free space in {{ __etcd_backup_copies }} on the node, and on the controller. The snapshot
@@ -95,7 +95,7 @@
 # fetch applies the umask, so until now only the directory protected the files.
 - name: Restrict the files to their owner
   ansible.builtin.file:
-    path: "{{ __etcd_backup_destination }}/.incoming/{{ item | basename }}"
+    path: "{{ __etcd_backup_controller_directory }}/.incoming/{{ item | basename }}"
     mode: "0600"
   loop: ["{{ __etcd_backup_source }}", "{{ __etcd_backup_source }}.json"]
   delegate_to: localhost
@@ -106,8 +106,8 @@
   ansible.builtin.command:
     argv:
       - mv
-      - "{{ __etcd_backup_destination }}/.incoming/{{ item | basename }}"
-      - "{{ __etcd_backup_destination }}/{{ item | basename }}"
+      - "{{ __etcd_backup_controller_directory }}/.incoming/{{ item | basename }}"
+      - "{{ __etcd_backup_controller_directory }}/{{ item | basename }}"
   loop: ["{{ __etcd_backup_source }}.json", "{{ __etcd_backup_source }}"]
   changed_when: true
   delegate_to: localhost

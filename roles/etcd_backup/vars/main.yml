@@ -4,6 +4,9 @@
 __etcd_backup_copies: /var/tmp
 # A newer copy may belong to another run that is still transferring it.
 __etcd_backup_abandoned: 4h
-# etcd_rescue overrides this. It cannot override the public variable if that is an extra variable.
-__etcd_backup_destination: "{{ etcd_backup_controller_directory }}"
+# Other playbooks override these. They cannot override the public variables if those are extra variables.
+__etcd_backup_timer: "{{ etcd_backup_timer }}"
+__etcd_backup_retention: "{{ etcd_backup_retention }}"
+__etcd_backup_controller_retention: "{{ etcd_backup_controller_retention }}"
+__etcd_backup_controller_directory: "{{ etcd_backup_controller_directory }}"
 __etcd_backup_program: /usr/local/lib/kubeops/etcd-backup

@@ -110,7 +110,7 @@
     name: kubeops.cluster.etcd_backup
     tasks_from: to_controller.yml
   vars:
-    __etcd_backup_destination: "{{ etcd_rescue_directory }}"
+    __etcd_backup_controller_directory: "{{ etcd_rescue_directory }}"
     __etcd_backup_source: "{{ __etcd_rescue_choice.snapshot }}"
   when: inventory_hostname == __etcd_rescue_choice.host
 

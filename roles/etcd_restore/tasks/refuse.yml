@@ -57,7 +57,7 @@
 - name: Get the snapshot
   ansible.builtin.include_role: {name: kubeops.cluster.etcd_fetch}
   vars:
-    __etcd_fetch_snapshot: "{{ __etcd_restore_source }}"
+    __etcd_fetch_snapshot: "{{ __etcd_restore_requested }}"
 
 - name: Find other snapshots on the controller
   kubeops.cluster.etcd_data_facts:

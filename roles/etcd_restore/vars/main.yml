@@ -9,4 +9,4 @@ __etcd_restore_bin: >-
 # The hosts that cannot start a member, if a rescue knows them. Otherwise bare.yml finds them.
 __etcd_restore_bare: null
 # rescue_etcd overrides this. It cannot override the public variable if that is an extra variable.
-__etcd_restore_source: "{{ etcd_restore_snapshot }}"
+__etcd_restore_requested: "{{ etcd_restore_snapshot }}"

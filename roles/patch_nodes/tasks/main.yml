@@ -6,8 +6,12 @@
   vars:
     __upgrade_cluster_playbook: patch_nodes
     __upgrade_cluster_plan: patch
-    __upgrade_cluster_os_packages: "{{ 'packages' in __patch_nodes_due }}"
-    __upgrade_cluster_runtime: "{{ 'runtime' in __patch_nodes_due }}"
-    # Packages may ask for a reboot when they are installed.
+    # An extra variable overrides the public ones. It can hold work back, but must not add any to the plan.
+    upgrade_cluster_os_packages: "{{ 'packages' in __patch_nodes_due }}"
+    upgrade_cluster_runtime: "{{ 'runtime' in __patch_nodes_due }}"
+    upgrade_cluster_reboot_if_required: "{{ __patch_nodes_may_reboot }}"
+    __upgrade_cluster_os_packages: "{{ upgrade_cluster_os_packages | bool and 'packages' in __patch_nodes_due }}"
+    __upgrade_cluster_runtime: "{{ upgrade_cluster_runtime | bool and 'runtime' in __patch_nodes_due }}"
+    __upgrade_cluster_reboot_if_required: "{{ upgrade_cluster_reboot_if_required | bool and __patch_nodes_may_reboot }}"
+    upgrade_cluster_reboot: false
     __upgrade_cluster_reboot: false
-    __upgrade_cluster_reboot_if_required: "{{ 'reboots' in (patch_nodes_only or ['reboots']) }}"

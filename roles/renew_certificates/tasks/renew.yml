@@ -3,14 +3,14 @@
 ---
 - name: Renew certificates and check that they are in use
   kubeops.cluster.cert_renew:
-    select: "{{ renew_certificates_select }}"
-    names: "{{ renew_certificates_names }}"
-    renew_before: "{{ renew_certificates_before }}"
+    select: "{{ __renew_certificates_select }}"
+    names: "{{ __renew_certificates_names }}"
+    renew_before: "{{ __renew_certificates_before }}"
     valid_for: "{{ renew_certificates_valid_for }}"
     max_outage: "{{ renew_certificates_max_outage }}"
-    api_required: "{{ renew_certificates_api_required }}"
+    api_required: "{{ __renew_certificates_api_required }}"
     kubeconfigs: "{{ renew_certificates_kubeconfigs }}"
     restore: "{{ renew_certificates_restore }}"
   register: __renew_certificates_result
   # If the cluster is down, no API server is ready before all are renewed.
-  throttle: "{{ 1 if renew_certificates_api_required | bool else 0 }}"
+  throttle: "{{ 1 if __renew_certificates_api_required | bool else 0 }}"

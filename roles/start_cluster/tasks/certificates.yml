@@ -23,8 +23,8 @@
 - name: Renew the control plane's certificates
   ansible.builtin.include_role: {name: kubeops.cluster.renew_certificates, tasks_from: renew}
   vars:
-    renew_certificates_select: due
-    renew_certificates_names: []
-    renew_certificates_before: "{{ __start_cluster_plan.renew_before }}"
-    renew_certificates_api_required: false
+    __renew_certificates_select: due
+    __renew_certificates_names: []
+    __renew_certificates_before: "{{ __start_cluster_plan.renew_before }}"
+    __renew_certificates_api_required: false
   when: "'control_plane' in group_names and inventory_hostname in __start_cluster_plan.expired"

@@ -304,7 +304,7 @@ def patching(directory: Path, **answers: dict[str, Any]) -> Rehearsal:
 
 @FULL_ONLY
 def test_the_course_of_patches(tmp_path: Path) -> None:
-    """The control plane lacks packages, and the worker another runtime. The options of upgrades have no effect."""
+    """The control plane lacks packages, and the worker another runtime. The options of upgrades add nothing."""
     stage = patching(tmp_path)
     due = "{{ [{'cp1': 'packages', 'w1': 'runtime'}[inventory_hostname], 'reboots'] }}"
     run = stage.run(
@@ -317,6 +317,16 @@ def test_the_course_of_patches(tmp_path: Path) -> None:
     assert course(stage.calls).split() == PATCHED.split()
     (kubelet,) = {call.asked["version"] for call in stage.calls if call.asked.get("state") == "running"}
     assert kubelet == "1.35.6"
+
+
+@FULL_ONLY
+def test_an_option_of_upgrades_holds_patches_back(tmp_path: Path) -> None:
+    stage = patching(tmp_path)
+    tasks = [{"include_role": {"name": "kubeops.cluster.patch_nodes"}}]
+    run = stage.run(tasks, upgrade_cluster_reboot_if_required=False)
+    assert run.returncode == 0, run.stdout
+    after_the_drain = course(stage.calls).partition("newest_packages")[2]
+    assert after_the_drain and "patch_facts" not in after_the_drain
 
 
 @FULL_ONLY

@@ -92,7 +92,7 @@ def keys_service(_host: Host) -> dict[str, Any]:
 
 def places(host: Host) -> dict[str, Any]:
     """Return the destinations of a snapshot; raises Refusal if there are none."""
-    due = {"controller": host["etcd_backup_controller_directory"], "places": host["etcd_backup_targets"]}
+    due = {"controller": host.passed("etcd_backup_controller_directory"), "places": host["etcd_backup_targets"]}
     if not any(due.values()):
         raise Refusal(
             "No backup destination is configured",
@@ -147,7 +147,7 @@ def refuse(host: Host) -> None:
         raise Refusal("The cluster's name has no value", fix=fix, rule="variables.blank")
     interval, delay = host["etcd_backup_timer_interval"], host["etcd_backup_timer_delay"]
     fits = SPAN.fullmatch(str(interval)) and FIVE_MINUTES.search(str(interval)) and SPAN.fullmatch(str(delay))
-    if host["etcd_backup_timer"] == "present" and not fits:
+    if host.passed("etcd_backup_timer") == "present" and not fits:
         raise Refusal(
             "The backup timer's interval or delay is invalid",
             f"etcd_backup_timer_interval is {json.dumps(interval)}, etcd_backup_timer_delay is {json.dumps(delay)}",
@@ -159,7 +159,7 @@ def refuse(host: Host) -> None:
             f"entry {', '.join(wrong)} is not one. It is not shown, because it may be a private key",
             "use the line that age-keygen -y FILE prints, which starts with age1",
         )
-    directory = str(host["etcd_backup_controller_directory"] or "")
+    directory = str(host.passed("etcd_backup_controller_directory") or "")
     if directory and not directory.startswith(("/", "~")):
         raise Refusal(
             "Copies on the controller need an absolute path",
@@ -197,17 +197,17 @@ def parts(host: Host, *, taken: Result, chosen: str) -> dict[str, Any]:
     Retention comes first, so that a slow target cannot cause this disk to fill up. unproven: why the test restore could
     not run. chosen: the host that was to take the snapshot.
     """
-    timer_state = host["etcd_backup_timer"]
+    timer_state = host.passed("etcd_backup_timer")
     there = "snapshot" in taken
     foreseen = host["ansible_check_mode"] and chosen == host.name
     due = {
         "retention": True,
-        "controller": there and host["etcd_backup_controller_directory"],
+        "controller": there and host.passed("etcd_backup_controller_directory"),
         "places": (there or foreseen) and host["etcd_backup_targets"],
         "metric": there and host["etcd_backup_metric_directory"],
         f"timer_{timer_state}": timer_state != "unchanged",
     }
-    directory = host["etcd_backup_controller_directory"]
+    directory = host.passed("etcd_backup_controller_directory")
     places = len(host["etcd_backup_targets"]) + bool(directory)
     line = status.line(taken["snapshot"], taken["manifest"], places) if there else ""
     if there and directory:
@@ -222,7 +222,7 @@ def parts(host: Host, *, taken: Result, chosen: str) -> dict[str, Any]:
 def outcome(host: Host, *, taken: Result, failures: Sequence[str]) -> dict[str, Any]:
     """Return the result for workflows. complete: any requested test restore passed, and all copies exist."""
     manifest = taken["manifest"]
-    directory = host["etcd_backup_controller_directory"]
+    directory = host.passed("etcd_backup_controller_directory")
     return reported(
         "backup",
         cluster=manifest["cluster_name"],

@@ -88,8 +88,7 @@ def choose(found: catalog.Catalog, wanted: Selector, now: datetime) -> Entry:
 
 def fetch(host: Host) -> dict[str, Any]:
     """Download the snapshot, unless it is a path. newer: the names of later snapshots on the targets."""
-    # Other roles pass the internal variable, because an extra variable would override the public one.
-    text = str(host.get("__etcd_fetch_snapshot", host["etcd_fetch_snapshot"]))
+    text = str(host.passed("etcd_fetch_snapshot"))
     wanted = selector(text)
     if wanted is None:
         # Modules would resolve a relative path against the playbook's directory.

@@ -10,6 +10,8 @@ from collections.abc import Mapping, Sequence
 from pathlib import PurePosixPath
 from typing import Any
 
+from ansible.module_utils.parsing.convert_bool import boolean
+
 from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._etcd import access, envelope, snapshot_store
@@ -35,8 +37,8 @@ def describe_external(host: Host) -> str:
 
 
 def _source(host: Host) -> str:
-    """A rescue passes the internal variable: an extra variable must not replace the newest data with an old snapshot."""
-    return str(host.get("__etcd_restore_source") or host["etcd_restore_snapshot"] or "")
+    """In a rescue, an extra variable must not replace the newest data with an old snapshot."""
+    return str(host.get("__etcd_restore_requested") or host["etcd_restore_snapshot"] or "")
 
 
 def refuse_request(host: Host, *, identity: Result) -> None:
@@ -249,7 +251,7 @@ def refuse_snapshot(
     # Whoever names a time does not want the snapshots after it.
     in_time = Selector(before=(selector(_source(host)) or Selector()).before)
     newer = [one for one in newer if all(map(in_time.matches, snapshot_store.named([one["path"]])))]
-    if not host.yes("etcd_restore_older") and (newer or not origin["taken_at"]):
+    if not boolean(host.passed("etcd_restore_older")) and (newer or not origin["taken_at"]):
         raise Refusal(
             f"Refused by rule older_snapshot (variable etcd_restore_older): {path} is not the newest snapshot, or its "
             "age is unknown",

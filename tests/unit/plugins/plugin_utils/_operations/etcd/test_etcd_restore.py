@@ -26,7 +26,7 @@ ASKED = {"etcd_restore_cluster_name": "prod", "etcd_restore_confirm": "prod", "e
         ({"etcd_restore_confirm": "lab"}, 'kubeops_confirm is "lab"'),
         ({"etcd_restore_snapshot": ""}, 'kubeops_snapshot is ""'),
         ({"etcd_restore_snapshot": "a.db"}, "The snapshot was not found"),
-        ({"etcd_restore_snapshot": "a.db", "__etcd_restore_source": "/rescued.db"}, ""),
+        ({"etcd_restore_snapshot": "a.db", "__etcd_restore_requested": "/rescued.db"}, ""),
         (
             {"ansible_play_hosts": ["e1"]},
             "leaves out e2. Fix: .* Remove permanently lost hosts from the inventory",
