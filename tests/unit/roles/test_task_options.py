@@ -107,9 +107,13 @@ def test_every_released_name_has_its_function() -> None:
 def test_steps_and_decisions_read_no_result_by_name() -> None:
     """They get results as inputs. Only observed.py names some: those that hold for the whole run."""
     files = [file for file in (paths.ROOT / "plugins/plugin_utils").rglob("*.py") if file.name != "observed.py"]
-    named = {(file.name, name) for file in files for name in re.findall(r"""["'](__[\w{}]+)["']""", file.read_text())}
-    assert len(files) > 50 and named
-    patterns = {(file, re.sub(r"\{\w+\}", r"\\w+", name)) for file, name in named}
+    texts = [(file.name, file.read_text()) for file in files]
+    named = {(file, name) for file, text in texts for name in re.findall(r"""["'](__[\w{}]+)["']""", text)}
+    # Host.passed reads the names that its callers give it.
+    named.remove(("host.py", "__{name}"))
+    passed = {(file, f"__{name}") for file, text in texts for name in re.findall(r'\.passed\(\s*f?"([\w{}]+)"', text)}
+    assert len(files) > 50 and named and passed
+    patterns = {(file, re.sub(r"\{\w+\}", r"\\w+", name)) for file, name in named | passed}
     assert [(file, one) for file, name in patterns for one in REGISTERED if re.fullmatch(name, str(one))] == []
 
 
