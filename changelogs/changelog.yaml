@@ -422,6 +422,9 @@ releases:
         - Preflight - accepts a small pod subnet if nodes get no pod CIDRs.
         - Rehearsals and drills - start dynamically linked binaries, and no longer
           take the device ``tunl0`` for a network leak.
+        - Repairs - ``repair_cluster`` restores a kubeadm ConfigMap with invalid YAML,
+          or with a placeholder in its server URL. A restored ``kubelet-config`` keeps
+          the default graceful node shutdown. Other playbooks name the unreadable ConfigMap.
         - Reset - keeps other programs' files with similar names in etcd's data directory
           and the kubelet's ``--root-dir``. An empty ``etcd_data_dir`` made it delete
           ``/restored*`` and ``/member``.

@@ -17,7 +17,9 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._core import clock
+from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.finding import some
+from ..module_utils._core.module_call import failure
 from ..module_utils._kubeadm import by_hand, cluster_configuration
 from ..module_utils._kubeadm.identity import Identity
 from ..plugin_utils._inventory import etcd_pin, extra_vars, live_settings
@@ -65,7 +67,10 @@ class ActionModule(ActionBase):
         super().run(tmp, task_vars)
         variables, began = task_vars or {}, clock.now().timestamp()
         host, answer = ControlPlanes(self, variables, may_be_empty=True).run(MODULE, {})
-        return {**self.evaluate(host, answer, variables, quiet=bool(variables.get(QUIET))), "observed_at": began}
+        try:
+            return {**self.evaluate(host, answer, variables, quiet=bool(variables.get(QUIET))), "observed_at": began}
+        except KubeopsError as error:
+            return {"failed": True, **failure(error)}
 
     def evaluate(
         self, host: str, answer: Mapping[str, Any], variables: Mapping[str, Any], *, quiet: bool
@@ -101,6 +106,7 @@ class ActionModule(ActionBase):
             "kept": kept,
             "manual": found.manual,
             "as_stored": found.as_stored,
+            "kubelet_config_lost": not answer["live"]["kubelet"].strip(),
             "encrypted": encrypted,
             **live_facts,
         }

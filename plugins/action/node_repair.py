@@ -14,6 +14,7 @@ from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..module_utils._operations.repair.model import BY_KUBEADM, COPY, GENERATE, INSTALL, ISSUE, RUNTIME
+from ..plugin_utils._operations.adopt import live_cluster
 from ..plugin_utils._operations.health import diagnosis, repair
 from ..plugin_utils._run import host, observed, role_defaults, several_lines
 from ..plugin_utils._run.control_plane import GROUP, ControlPlanes
@@ -55,6 +56,8 @@ class ActionModule(live_settings.ActionModule):
         owners = [variables, *(variables["hostvars"][one] for one in variables["groups"].get(GROUP, ()))]
         keeps = any(live_settings.MANUAL in one for one in owners)
         name, answer = peer_first.run(READER, {"read": "live", "content": {"manual": keeps}})
+        if answer.get("live"):
+            answer = {**answer, "live": live_cluster.without_damage(answer["live"])}
         result = {**self.evaluate(name, answer, variables, quiet=True), "observed_at": began}
         if name == peer and self._task.no_log:
             result["reference"] = answer.get("content")

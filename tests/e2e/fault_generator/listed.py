@@ -43,6 +43,7 @@ def listed(generated: Mapping[str, Fault]) -> Iterator[Fault]:
     for name, same in (
         ("blocked-kubelet-port", "block:w1:10250"),
         ("deleted-admin-binding", "delete:api:clusterrolebinding/kubeadm:cluster-admins"),
+        ("unreadable-proxy-config", "corrupt:api:configmap/kube-proxy"),
         ("empty-kubelet-config", "empty:w2:/var/lib/kubelet/config.yaml"),
     ):
         yield replace(generated[same], name=name, category="listed")

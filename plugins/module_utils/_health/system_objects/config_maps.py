@@ -30,6 +30,8 @@ KINDS = {
 }
 # Anchors, tags and several documents are valid, but simple_yaml does not read them.
 _ADVANCED_YAML = re.compile(r"[:-] +(&|!!)\w|^---", re.MULTILINE)
+# What a script or template leaves in a URL: $HOST, {{ host }} or <host>.
+_PLACEHOLDER = re.compile(r"[${<]")
 
 
 def faults(key: Key, live: Item | None, wanted: Item, log: str = "") -> Iterator[Fault]:
@@ -60,7 +62,8 @@ def defect(name: str, text: str, new: str = "") -> str:
         valid = code.count("{") == code.count("}") and bool(re.search(r"(^|[\s{])(kubernetes|import)\s", code))
     else:
         trusted = _authorities(new)
-        valid = "." in (server := kubeconfig.server(text)) or ":" in server
+        server = kubeconfig.server(text)
+        valid = ("." in server or ":" in server) and not _PLACEHOLDER.search(server)
         if valid and trusted and trusted.isdisjoint(_authorities(text)):
             return "lacks the cluster's CA"
     return "" if valid else f"has an invalid {name}"

@@ -10,9 +10,18 @@ from typing import Any
 
 import yaml
 
+from ....module_utils._core.errors import KubeopsError
+from ....module_utils._health.system_objects import config_maps
 from ....module_utils._network.cni import vxlan
 from ..._inventory.live_settings import LiveCluster
 from ..._run.control_plane import GROUP
+
+# The ConfigMap and the key that each document of the answer comes from.
+SOURCES = {
+    "cluster": ("kubeadm-config", "ClusterConfiguration"),
+    "kubelet": ("kubelet-config", "kubelet"),
+    "kube_proxy": ("kube-proxy", "config.conf"),
+}
 
 
 def read(answer: Mapping[str, Any], groups: Mapping[str, Any], known: Collection[str]) -> LiveCluster:
@@ -20,9 +29,9 @@ def read(answer: Mapping[str, Any], groups: Mapping[str, Any], known: Collection
     defaults = [document for document in yaml.safe_load_all(answer["defaults"]) if document]
     own_balancer = answer["balanced"] or "kubeops_vip" in known or bool(groups.get("load_balancers"))
     return LiveCluster(
-        cluster=yaml.safe_load(answer["cluster"]) or {},
-        kubelet=yaml.safe_load(answer["kubelet"]) or {},
-        kube_proxy=yaml.safe_load(answer["kube_proxy"]) or {},
+        cluster=_document(answer, "cluster"),
+        kubelet=_document(answer, "kubelet"),
+        kube_proxy=_document(answer, "kube_proxy"),
         defaults={document["kind"]: document for document in defaults},
         addons=tuple(answer["addons"]),
         api_port=answer["api_port"],
@@ -33,6 +42,37 @@ def read(answer: Mapping[str, Any], groups: Mapping[str, Any], known: Collection
         other_balancer=len(groups.get(GROUP, [])) > 1 and not own_balancer,
         etcd_hosts=bool(groups.get("etcd")),
         hardening=answer.get("hardening", ""),
+    )
+
+
+def without_damage(answer: Mapping[str, Any]) -> dict[str, Any]:
+    """For a repair: an unreadable document counts as missing, if the diagnosis also finds it damaged."""
+    usable = dict(answer)
+    for name, (__, key) in SOURCES.items():
+        try:
+            _document(answer, name)
+        except KubeopsError:
+            if config_maps.defect(key, answer[name]):
+                usable[name] = ""
+    return usable
+
+
+def _document(answer: Mapping[str, Any], name: str) -> dict[str, Any]:
+    """Raises KubeopsError. It does not quote the text, which may contain secrets."""
+    try:
+        document = yaml.safe_load(answer[name]) or {}
+    except (yaml.YAMLError, ValueError) as error:  # ValueError: a date that does not exist
+        mark = getattr(error, "problem_mark", None)
+        problem = f"is not valid YAML at line {mark.line + 1}" if mark else "is not valid YAML"
+    else:
+        if isinstance(document, dict):
+            return document
+        problem = "is not a YAML mapping"
+    config_map, key = SOURCES[name]
+    raise KubeopsError(
+        f"the ConfigMap {config_map} in kube-system cannot be read",
+        f"its key {key} {problem}",
+        f"correct it with kubectl -n kube-system edit configmap {config_map}, or run diagnose_cluster",
     )
 
 

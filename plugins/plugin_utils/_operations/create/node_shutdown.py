@@ -67,8 +67,8 @@ def _setting(host: Host, name: str) -> Mapping[str, Any]:
 
 
 def _has_defaults(host: Host) -> bool:
-    """From the cluster's configuration, or from the control planes' files while the API is down."""
-    if "as_stored" in host.live:
+    """From the cluster's configuration, or from the control planes' files if that is lost or the API is down."""
+    if "as_stored" in host.live and not host.live.get("kubelet_config_lost"):
         return bool(host.live["as_stored"].get("graceful_shutdown"))
     nodes = map(host.node_of, host.group("control_plane"))
     return any((node.get("automation") or {}).get("graceful_shutdown") for node in nodes)

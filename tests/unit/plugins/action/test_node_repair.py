@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from ansible.playbook.task import Task
 from ansible_collections.kubeops.cluster.plugins.action import live_settings, node_repair
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import host, observed
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.control_plane import ControlPlanes
 
@@ -24,13 +25,14 @@ class Nodes:
     def __init__(self) -> None:
         self.calls: list[tuple[str, str, Any]] = []
         self.down: list[str] = []
+        self.live = ANSWER
 
     def call(self, name: str, module: str, options: dict[str, Any]) -> dict[str, Any]:
         assert module in (node_repair.READER, live_settings.MODULE)
         self.calls.append((name, options.get("read", ""), options.get("content")))
         if name in self.down:
             return {"failed": True, "rule": "unreachable", "msg": "unreachable"}
-        return {"live": ANSWER, "content": REFERENCE, "facts": {"arch": "amd64"}}
+        return {"live": self.live, "content": REFERENCE, "facts": {"arch": "amd64"}}
 
     def run(self, kind: Any, given: dict[str, Any], no_log: bool = False, **options: Any) -> dict[str, Any]:
         task = Task()
@@ -54,6 +56,28 @@ def test_the_settings_are_those_of_live_settings(nodes: Nodes, down: list[str]) 
     nodes.down = down
     own, theirs = nodes.run(node_repair, {}, stage="settings", peer="cp1"), nodes.run(live_settings, {})
     assert {**own, "observed_at": 0} == {**theirs, "observed_at": 0}
+
+
+@pytest.mark.parametrize("text", ['token: s3cret\n}{: ["', "s3cret", "- s3cret", "token: s3cret\nday: 2027-13-45"])
+@pytest.mark.parametrize(
+    ("document", "config_map"),
+    [("cluster", "kubeadm-config"), ("kubelet", "kubelet-config"), ("kube_proxy", "kube-proxy")],
+)
+def test_only_a_repair_continues_without_an_unreadable_document(
+    nodes: Nodes, document: str, config_map: str, text: str
+) -> None:
+    nodes.live = {**ANSWER, document: ""}
+    without = nodes.run(node_repair, {}, stage="settings", peer="cp1")
+    nodes.live = {**ANSWER, document: text}
+    own, theirs = nodes.run(node_repair, {}, stage="settings", peer="cp1"), nodes.run(live_settings, {})
+    assert {**own, "observed_at": 0} == {**without, "observed_at": 0}
+    assert theirs["failed"] and f"ConfigMap {config_map} " in theirs["msg"] and "s3cret" not in str(theirs)
+
+
+def test_a_repair_does_not_drop_settings_that_may_work(nodes: Nodes) -> None:
+    nodes.live = {**ANSWER, "kubelet": "apiVersion: v1\nkind: KubeletConfiguration\n---\nmaxPods: 50\n"}
+    with pytest.raises(KubeopsError, match="kubelet-config"):
+        nodes.run(node_repair, {}, stage="settings", peer="cp1")
 
 
 @pytest.mark.parametrize("given", [{}, {live_settings.MANUAL: "keep"}])

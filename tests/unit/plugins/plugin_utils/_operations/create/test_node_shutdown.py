@@ -35,6 +35,8 @@ def settings(node: dict[str, Any], given: dict[str, Any]) -> tuple[dict[str, Any
         ({}, {}, {}, ""),
         ({"kubernetes": {"state": "partial", "markers": {"etcd_data": True}}}, {}, {}, ""),
         (NEW, {"__preflight_live": {"as_stored": {}}}, {}, ""),
+        (OURS, {"__preflight_live": {"as_stored": {}, "kubelet_config_lost": True}}, DEFAULTS, "120"),
+        (OLD, {"__preflight_live": {"as_stored": {}, "kubelet_config_lost": True}}, {}, ""),
         (OLD, {KUBELET: {PERIOD: "5m"}}, {PERIOD: "5m"}, ""),
         (OURS, {KUBELET: {PERIOD: "5m"}}, {PERIOD: "5m"}, "300"),
         (OURS, {KUBELET: {PERIOD: "0s"}}, {PERIOD: "0s"}, "120"),
