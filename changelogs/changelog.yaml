@@ -425,6 +425,8 @@ releases:
         - Repairs - ``repair_cluster`` restores a kubeadm ConfigMap with invalid YAML,
           or with a placeholder in its server URL. A restored ``kubelet-config`` keeps
           the default graceful node shutdown. Other playbooks name the unreadable ConfigMap.
+          A new ``kubeadm-config`` without the cluster's encryption at rest, pod subnet
+          or DNS domain is refused.
         - Reset - keeps other programs' files with similar names in etcd's data directory
           and the kubelet's ``--root-dir``. An empty ``etcd_data_dir`` made it delete
           ``/restored*`` and ``/member``.

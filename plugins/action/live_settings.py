@@ -20,6 +20,7 @@ from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.finding import some
 from ..module_utils._core.module_call import failure
+from ..module_utils._health.system_objects import config_maps
 from ..module_utils._kubeadm import by_hand, cluster_configuration
 from ..module_utils._kubeadm.identity import Identity
 from ..plugin_utils._inventory import etcd_pin, extra_vars, live_settings
@@ -106,7 +107,7 @@ class ActionModule(ActionBase):
             "kept": kept,
             "manual": found.manual,
             "as_stored": found.as_stored,
-            "kubelet_config_lost": not answer["live"]["kubelet"].strip(),
+            "kubelet_config_lost": bool(config_maps.defect("kubelet", answer["live"]["kubelet"])),
             "encrypted": encrypted,
             **live_facts,
         }

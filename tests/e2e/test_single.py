@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import re
+import shlex
 from collections.abc import Callable
 from datetime import datetime, timezone
 from pathlib import Path
@@ -259,3 +260,24 @@ def test_the_backup_after_a_change_leaves_the_timer_alone(made: Cluster, tmp_pat
     run = made.run(playbook="encrypt_secrets", extra={**shared, "encrypt_secrets_key_created_before": now})
     assert run.rc == 0 and {*tmp_path.glob("*.json")} > before, run.tail()
     assert made.sh("cp1", f"cat {SETTINGS}") == settings
+
+
+def test_a_repair_does_not_drop_what_only_the_cluster_knows(made: Cluster) -> None:
+    known = {**NOT_DEFAULT, "kubeops_encryption_at_rest": True}
+    made.created().extra_vars.update(known)
+    assert made.run(playbook="encrypt_secrets").rc == 0
+    get = "-n kube-system get configmap kubeadm-config -o jsonpath={.data.ClusterConfiguration}"
+    stored = made.kubectl("cp1", get)
+    patch = json.dumps({"data": {"ClusterConfiguration": stored.replace("dnsDomain: ", 'dnsDomain: "')}})
+    made.kubectl("cp1", f"-n kube-system patch configmap kubeadm-config -p {shlex.quote(patch)}")
+    wrong = {
+        "kubeops_dns_domain": "cluster.local",
+        "kubeops_encryption_at_rest": False,
+        "kubeops_pod_subnet": "10.245.0.0/16",
+    }
+    refused = {name: made.run(playbook="repair_cluster", extra={name: value}) for name, value in wrong.items()}
+    repaired = made.run(playbook="repair_cluster")
+    for name, run in refused.items():
+        assert run.rc and f"repair.lost_settings (variable {name})" in run.output, run.tail()
+    assert repaired.rc == 0, repaired.tail()
+    assert all(value in made.kubectl("cp1", get) for value in ("one.test", "encryption-provider-config"))

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from ..._core import clock, files, paths, simple_yaml
@@ -69,12 +69,29 @@ def _refusals(api: ApiClient, faults: Sequence[Fault], documents: Sequence[confi
         seen = f"the {lost[0].key} can only be generated from the inventory"
         return (Refused("repair.lost_settings", seen, "", "use the inventory that the cluster was created with"),)
     new = next((one.repaired for one in lost if one.key == model.KUBEADM_CONFIG), None)
-    running = static_pod.parse(files.read_text(API_SERVER_MANIFEST) or "").argument("service-cluster-ip-range")
-    if new and (subnet := simple_yaml.top_level(new["data"][probe.CLUSTER], "networking")["serviceSubnet"]) != running:
-        seen = f"the inventory has the Service subnet {subnet}, but the cluster has {running}"
-        fix = "make the inventory describe this cluster, because kubeadm-config is generated from it"
-        return (Refused("repair.lost_settings", seen, "kubeops_service_subnet", fix),)
-    return ()
+    fix = "make the inventory describe this cluster, because kubeadm-config is generated from it"
+    found = _contradictions(new["data"][probe.CLUSTER]) if new else ()
+    return tuple(Refused("repair.lost_settings", seen, variable, fix) for variable, seen in found)
+
+
+def _contradictions(new: str) -> Iterator[tuple[str, str]]:
+    """The variables in which a new ClusterConfiguration differs from this node's manifests, each with the difference.
+
+    The next join or upgrade would apply it. See getAPIServerCommand and getControllerManagerCommand in kubeadm.
+    """
+    api_server = static_pod.parse(files.read_text(API_SERVER_MANIFEST) or "")
+    manager = static_pod.parse(files.read_text(f"{paths.MANIFESTS}/kube-controller-manager.yaml") or "")
+    running = api_server.argument("service-cluster-ip-range")
+    if (subnet := simple_yaml.top_level(new, "networking")["serviceSubnet"]) != running:
+        yield "kubeops_service_subnet", f"the inventory has the Service subnet {subnet}, but the cluster has {running}"
+    domain = api_server.argument("service-account-issuer").partition("//kubernetes.default.svc.")[2]
+    for variable, what, value in (
+        ("kubeops_pod_subnet", "pod subnet", manager.argument("cluster-cidr")),
+        ("kubeops_dns_domain", "DNS domain", domain),
+        ("kubeops_encryption_at_rest", "encryption configuration", api_server.argument("encryption-provider-config")),
+    ):
+        if value not in new:
+            yield variable, f"the cluster has the {what} {value}, but the inventory does not"
 
 
 def act(runner: Runner, planned: Plan) -> None:

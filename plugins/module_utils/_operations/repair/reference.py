@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ..._health.system_objects.config_maps import defect
 from ..._host import static_pods
 from ..._kube.api import config_map_data
 from ..._kubeadm.privileged import privileged
@@ -21,8 +22,9 @@ def read() -> dict[str, Any]:
             key: config_map_data(api, name).get(key, "")
             for name, key in (("kubeadm-config", "ClusterConfiguration"), ("kubelet-config", "kubelet"))
         }
+    usable = all("\nkind: " in text for text in stored.values()) and not defect("kubelet", stored["kubelet"])
     return {
-        "documents": list(stored.values()) if all("\nkind: " in text for text in stored.values()) else [],
+        "documents": list(stored.values()) if usable else [],
         "manifests": {name: static_pods.manifest_text(name) for name in STATIC_PODS},
         "name": own_node_name(),
     }

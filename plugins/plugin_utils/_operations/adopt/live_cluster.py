@@ -47,14 +47,15 @@ def read(answer: Mapping[str, Any], groups: Mapping[str, Any], known: Collection
 
 def without_damage(answer: Mapping[str, Any]) -> dict[str, Any]:
     """For a repair: an unreadable document counts as missing, if the diagnosis also finds it damaged."""
-    usable = dict(answer)
-    for name, (__, key) in SOURCES.items():
-        try:
-            _document(answer, name)
-        except KubeopsError:
-            if config_maps.defect(key, answer[name]):
-                usable[name] = ""
-    return usable
+    return {**answer, **{name: "" for name in SOURCES if _is_lost(answer, name)}}
+
+
+def _is_lost(answer: Mapping[str, Any], name: str) -> bool:
+    try:
+        _document(answer, name)
+    except KubeopsError:
+        return bool(config_maps.defect(SOURCES[name][1], answer[name]))
+    return False
 
 
 def _document(answer: Mapping[str, Any], name: str) -> dict[str, Any]:
