@@ -271,7 +271,7 @@ def test_a_repair_does_not_drop_what_only_the_cluster_knows(made: Cluster) -> No
     patch = json.dumps({"data": {"ClusterConfiguration": stored.replace("dnsDomain: ", 'dnsDomain: "')}})
     made.kubectl("cp1", f"-n kube-system patch configmap kubeadm-config -p {shlex.quote(patch)}")
     wrong = {
-        "kubeops_dns_domain": "cluster.local",
+        "kubeops_dns_domain": "another.one.test",
         "kubeops_encryption_at_rest": False,
         "kubeops_pod_subnet": "10.245.0.0/16",
     }

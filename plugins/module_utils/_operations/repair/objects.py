@@ -85,12 +85,13 @@ def _contradictions(new: str) -> Iterator[tuple[str, str]]:
     if (subnet := simple_yaml.top_level(new, "networking")["serviceSubnet"]) != running:
         yield "kubeops_service_subnet", f"the inventory has the Service subnet {subnet}, but the cluster has {running}"
     domain = api_server.argument("service-account-issuer").partition("//kubernetes.default.svc.")[2]
+    words = {word.strip("\"'") for word in new.split()}
     for variable, what, value in (
         ("kubeops_pod_subnet", "pod subnet", manager.argument("cluster-cidr")),
         ("kubeops_dns_domain", "DNS domain", domain),
         ("kubeops_encryption_at_rest", "encryption configuration", api_server.argument("encryption-provider-config")),
     ):
-        if value not in new:
+        if value and value not in words:
             yield variable, f"the cluster has the {what} {value}, but the inventory does not"
 
 
