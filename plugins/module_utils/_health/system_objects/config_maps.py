@@ -73,7 +73,7 @@ def _is_document(text: str, kind: str) -> bool:
     try:
         document = simple_yaml.parse(text)
     except simple_yaml.NotRead:
-        return kind in text and bool(_ADVANCED_YAML.search(text))
+        return kind in text and bool(_ADVANCED_YAML.search(text.lstrip().removeprefix("---")))
     return isinstance(document, dict) and document.get("kind") == kind and "apiVersion" in document
 
 

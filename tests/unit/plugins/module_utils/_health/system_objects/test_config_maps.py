@@ -21,3 +21,10 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.system_obj
 def test_a_placeholder_is_no_server(address: str, damaged: bool) -> None:
     text = f"apiVersion: v1\nkind: Config\nclusters:\n- cluster:\n    server: https://{address}\n  name: default\n"
     assert config_maps.defect("kubeconfig.conf", text) == ("has an invalid kubeconfig.conf" if damaged else "")
+
+
+@pytest.mark.parametrize("start", ["", "---\n"])
+@pytest.mark.parametrize(("end", "damaged"), [("", False), ("a: &b c\n", False), ('typo: "\n', True)])
+def test_a_document_start_marker_makes_no_difference(start: str, end: str, damaged: bool) -> None:
+    text = f"{start}apiVersion: v1\nkind: KubeletConfiguration\n{end}"
+    assert bool(config_maps.defect("kubelet", text)) == damaged
