@@ -12,16 +12,14 @@ import yaml
 
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._health.system_objects import config_maps
+from ....module_utils._health.system_objects.model import KUBEADM_CONFIG, KUBELET_CONFIG, PROXY_CONFIG
 from ....module_utils._network.cni import vxlan
+from ....module_utils._operations.restored.model import SETTINGS
 from ..._inventory.live_settings import LiveCluster
 from ..._run.control_plane import GROUP
 
-# The ConfigMap and the key that each document of the answer comes from.
-SOURCES = {
-    "cluster": ("kubeadm-config", "ClusterConfiguration"),
-    "kubelet": ("kubelet-config", "kubelet"),
-    "kube_proxy": ("kube-proxy", "config.conf"),
-}
+# The ConfigMap that each document of the answer comes from.
+SOURCES = {"cluster": KUBEADM_CONFIG, "kubelet": KUBELET_CONFIG, "kube_proxy": PROXY_CONFIG}
 
 
 def read(answer: Mapping[str, Any], groups: Mapping[str, Any], known: Collection[str]) -> LiveCluster:
@@ -54,7 +52,7 @@ def _is_lost(answer: Mapping[str, Any], name: str) -> bool:
     try:
         _document(answer, name)
     except KubeopsError:
-        return bool(config_maps.defect(SOURCES[name][1], answer[name]))
+        return bool(config_maps.defect(SETTINGS[SOURCES[name]], answer[name]))
     return False
 
 
@@ -69,7 +67,7 @@ def _document(answer: Mapping[str, Any], name: str) -> dict[str, Any]:
         if isinstance(document, dict):
             return document
         problem = "is not a YAML mapping"
-    config_map, key = SOURCES[name]
+    config_map, key = SOURCES[name].name, SETTINGS[SOURCES[name]]
     raise KubeopsError(
         f"the ConfigMap {config_map} in kube-system cannot be read",
         f"its key {key} {problem}",
