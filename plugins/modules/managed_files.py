@@ -107,8 +107,9 @@ options:
           - V(reported) restarts nothing. If the unit must be started or restarted, also because its binary was
             replaced, RV(restarts_due) lists it. A later task can then restart it, such as
             M(kubeops.cluster.runtime_restart) with C(throttle).
+          - V(untouched) neither starts nor restarts the unit, and does not list it. It was added in 1.3.0.
         type: str
-        choices: [restarted, reloaded, reported]
+        choices: [restarted, reloaded, reported, untouched]
         default: restarted
       when_changed:
         description: Paths that this unit depends on. Empty means all files of this call.

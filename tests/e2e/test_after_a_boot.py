@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from . import repairs
-from .cluster import FULL_ONLY, REPO, Cluster
+from .cluster import FULL_ONLY, Cluster
 from .conftest import own_lab
 from .faults import KUBECTL
 from .outages import AGNHOST, Outage, create, until
@@ -26,15 +26,26 @@ def signed(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Cl
     return cluster.created(kubeops_kubelet_serving_certificates=True)
 
 
-def test_the_guide_adds_the_retries_of_a_new_host(signed: Cluster) -> None:
-    section = (REPO / "docs/power.md").read_text().partition("## Network interfaces that appear late")[2]
-    show = "systemctl cat keepalived kubeops-pod-routes"
-    signed.sh("w1", "systemctl daemon-reload")
-    new = signed.sh("w1", show)
-    signed.sh("w1", "cd /etc/systemd/system; rm keepalived*/*-retry.conf; sed -i /^Restart/d kubeops-pod-routes.*")
-    assert "Restart" not in signed.sh("w1", f"systemctl daemon-reload; {show}")
-    signed.sh("w1", section.split("```")[1].removeprefix("sh"))
-    assert signed.sh("w1", show) == new
+def test_hosts_of_an_earlier_release_get_the_files_without_a_restart(signed: Cluster) -> None:
+    units = "keepalived kubeops-pod-routes kubelet haproxy containerd"
+    files = f"systemctl cat {units}; cat /etc/systemd/logind.conf.d/zz-kubeops.conf"
+    states = f"systemctl show --property=Id,InvocationID,Restart,NeedDaemonReload {units}"
+
+    def observed() -> list[str]:
+        return [signed.sh(node, command) for node in ("cp1", "w1") for command in (files, states)]
+
+    before = observed()
+    for node in ("cp1", "w1"):
+        signed.sh(node, "cd /etc/systemd; rm system/*.d/*-kubeops-retry.conf system/*.d/*-kubeops-cni.conf")
+        signed.sh(node, "cd /etc/systemd; rm logind.conf.d/zz-kubeops.conf")
+        signed.sh(node, "sed -i /^Restart/d /etc/systemd/system/kubeops-pod-routes.service; systemctl daemon-reload")
+    predicted = signed.run("--check", extra={"kubeops_fail_on_drift": True})
+    assert predicted.rc == 0, predicted.tail()
+    run = signed.run()
+    assert (run.rc, run.changed_tasks) == (0, predicted.changed_tasks), run.tail()
+    assert observed() == before
+    again = signed.run()
+    assert (again.rc, again.changed_tasks) == (0, set()), again.tail()
 
 
 def test_services_start_when_their_interface_appears(signed: Cluster) -> None:

@@ -78,7 +78,7 @@ def test_needrestart_defers_the_services_of_the_cluster(tmp_path: Path) -> None:
     existing = {"kubernetes": {"state": "complete"}, "load_balancer": "central"}
     facts = {"kubeops_node": stamped({"automation": {"needrestart": True}, **existing})}
     for step in service_policy.STEPS.values():
-        (file,) = step.options(host(step.role, ansible_facts=facts))["files"]
+        file, *__ = step.options(host(step.role, ansible_facts=facts))["files"]
         (tmp_path / file["path"][1:]).write_text(file["content"])
     assert to_restart() == {"etcd-exporter"}
     assert "needrestart: haproxy uses outdated libraries" in reboot.parse_needrestart(run(" ".join(reboot.NEEDRESTART)))

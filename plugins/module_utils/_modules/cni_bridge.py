@@ -56,9 +56,11 @@ def run(module: Call) -> dict[str, Any]:
     # Write the CNI configuration last: once it exists, the kubelet reports the node as Ready.
     contents = {
         bridge.ROUTES: bridge.routes_file(routes),
-        bridge.UNIT: bridge.unit(runner.which("ip") or "/sbin/ip", read_text(bridge.UNIT)),
+        bridge.UNIT: bridge.unit(runner.which("ip") or "/sbin/ip"),
         **({} if params["only_routes"] else {bridge.CONFLIST: bridge.conflist(own, params["mtu"])}),
     }
+    if params["only_routes"] and bridge.only_lacks_retry(read_text(bridge.UNIT), contents[bridge.UNIT]):
+        del contents[bridge.UNIT]
 
     def observed_plan() -> Plan:
         return plan.make(contents, routes, node.observe(runner, contents))

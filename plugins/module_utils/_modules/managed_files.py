@@ -31,7 +31,7 @@ FILE_OPTIONS: dict[str, Any] = {
 }
 SERVICE_OPTIONS: dict[str, Any] = {
     "name": {"type": "str", "required": True},
-    "state": {"type": "str", "choices": ["restarted", "reloaded", "reported"], "default": "restarted"},
+    "state": {"type": "str", "choices": ["restarted", "reloaded", "reported", "untouched"], "default": "restarted"},
     "when_changed": {"type": "list", "elements": "path", "default": []},
     "daemon_reload": {"type": "bool", "default": True},
     "enabled": {"type": "bool"},

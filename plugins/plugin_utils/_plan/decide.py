@@ -6,10 +6,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from typing import Any
 
+from ...module_utils._core import paths
 from ...module_utils._core.finding import some
+from ...module_utils._host.files.plan import DAEMON_RELOAD, MISSING
+from ...module_utils._network.cni.bridge import ADDS_RETRY
 from . import typical
 
 COMPLETE = "complete"
@@ -28,6 +31,15 @@ REFUSED_SETTINGS = (
 )
 # Old copies expire without any change, so their removal is not drift.
 HOUSEKEEPING = ("old_copies",)
+# Files that hosts of an earlier release lack, with their reason in the plan. The inventory has not changed, so adding
+# one is not drift. A file with other content is.
+ADDITIONS = {
+    paths.CNI_CLEANUP: "deletes CNI results that a power cut has left empty; restarts nothing",
+    paths.KEEPALIVED_RETRY: ADDS_RETRY,
+    paths.LOGIND: "lets the kubelet delay a shutdown; restarts nothing",
+}
+# The parts that write them, and reload systemd for them.
+POLICIES = ("node_policy", "load_balancer_policy")
 # Nodes that are only in the cluster or only in the inventory. They are reported, but never changed.
 MEMBERSHIP = "membership"
 MEMBERSHIP_RULES = ("node_unknown", "node_missing")
@@ -178,18 +190,29 @@ def _of_node(node: Node, roles: Mapping[str, str]) -> Iterator[Change]:
     for reason in node.unsure:
         yield Change(node.role, node.host, "check during the run", reason, typical.seconds(node.role), drift=False)
     for name, part in (node.parts or {}).items():
-        yield from _of_part(node.host, roles[name], part)
+        yield from _of_part(node.host, roles[name], part, is_policy=name in POLICIES)
 
 
-def _of_part(host: str, role: str, part: Mapping[str, Any]) -> Iterator[Change]:
+def _of_part(host: str, role: str, part: Mapping[str, Any], *, is_policy: bool = False) -> Iterator[Change]:
     if part.get("failed"):
         change = "apply the new settings" if part.get("rule") in REFUSED_SETTINGS else NOT_CHECKED
         yield _change(role, host, change, str(part["msg"]))
     elif part.get("plan"):
         for step in part["plan"]:
-            yield _change(role, host, f"{step['action']} {step['target']}", step["reason"])
+            planned = _change(role, host, f"{step['action']} {step['target']}", step["reason"])
+            reason = _addition(step, is_policy)
+            yield replace(planned, reason=reason, drift=False) if reason else planned
     elif part["changed"] or any(_found_in(part, name) for name in FINDINGS):
         yield _change(role, host, "update to match the inventory", _found(part))
+
+
+def _addition(step: Mapping[str, str], is_policy: bool) -> str:
+    """The reason for a step that only brings a host up to this release; empty for other steps."""
+    if step["reason"] == ADDS_RETRY:
+        return ADDS_RETRY
+    if is_policy and step["action"] == DAEMON_RELOAD:
+        return f"{step['reason']}; restarts nothing"
+    return ADDITIONS.get(step["target"], "") if step["reason"] == MISSING else ""
 
 
 def _found_in(part: Mapping[str, Any], name: str) -> Sequence[Any]:

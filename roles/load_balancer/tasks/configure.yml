@@ -38,6 +38,7 @@
 - name: Configure needrestart and systemd for haproxy and keepalived
   kubeops.cluster.managed_files:
     files: "{{ __load_balancer_options.files }}"
+    services: "{{ __load_balancer_options.services }}"
   vars:
     __load_balancer_options: "{{ lookup('kubeops.cluster.module_options', 'create/service_policy.py:of_load_balancer') }}"
   when: __load_balancer_options | length > 0

@@ -49,9 +49,9 @@
 - name: Configure needrestart and systemd for the kubelet and the container runtime
   kubeops.cluster.managed_files:
     files: "{{ __node_prep_options.files }}"
+    services: "{{ __node_prep_options.services }}"
   vars:
     __node_prep_options: "{{ lookup('kubeops.cluster.module_options', 'create/service_policy.py:of_node') }}"
-  when: __node_prep_options | length > 0
 
 - name: Install distribution packages
   kubeops.cluster.packages:

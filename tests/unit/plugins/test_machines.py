@@ -11,14 +11,28 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths, session_proxy
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._host import cloud_init
-from ansible_collections.kubeops.cluster.plugins.module_utils._host.files.model import with_block
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.files.model import (
+    ABSENT,
+    FileRequest,
+    FileState,
+    ServiceRequest,
+    with_block,
+)
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.files.plan import (
+    plan_files,
+    plan_service,
+    restart_due,
+)
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.systemd.unit import UnitState
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.endpoint.plan import direct_endpoints
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.reset import plan as reset
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model import Inventory, Surroundings
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import node_prep, service_policy
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.nodes import endpoint
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan import decide
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.preflight import rules_cni, rules_session
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.preflight.model import Observed, Thresholds
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed import stamped
@@ -106,7 +120,7 @@ def test_entries_go_into_the_template_until_a_reset() -> None:
 @pytest.mark.parametrize(
     ("step", "name", "expected"),
     [
-        ("node_policy", "w1", ["kubeops-node.conf"]),
+        ("node_policy", "w1", ["kubeops-node.conf", "15-kubeops-cni.conf"]),
         ("load_balancer_policy", "cp1", ["kubeops-load-balancer.conf"]),
         ("load_balancer_policy", "w1", []),
         ("etcd_policy", "cp1", ["kubeops-etcd.conf", "20-kubeops-selinux.conf"]),
@@ -118,12 +132,8 @@ def test_service_policies(step: str, name: str, expected: list[str]) -> None:
     facts = {"kubeops_node": stamped({**joined, "automation": {"needrestart": True}, "selinux": True})}
     options = found.options(host(found.role, name, ansible_facts=facts)) or {"files": []}
     assert [Path(one["path"]).name for one in options["files"]] == expected
-    assert found.options(host(found.role, name, ansible_facts={"kubeops_node": stamped(joined)})) is None
-
-
-def test_a_new_node_deletes_empty_cni_results() -> None:
-    facts = {"kubeops_node": stamped({"kubernetes": {"state": "absent"}})}
-    assert service_policy.CNI_CLEANUP in service_policy.of_node(host("node_prep", "w1", ansible_facts=facts))["files"]
+    plain = found.options(host(found.role, name, ansible_facts={"kubeops_node": stamped(joined)})) or {"files": []}
+    assert plain["files"] == ([service_policy.CNI_CLEANUP] if step == "node_policy" else [])
 
 
 @pytest.mark.parametrize(
@@ -155,10 +165,28 @@ def test_an_endpoint_that_cilium_uses(server: Any, old: list[str], named: bool, 
         endpoint.refuse_dropping(node, balancers=balancers, config_maps=config_maps)
 
 
-@pytest.mark.parametrize(
-    ("found", "vip", "retries"), [("", "10.0.0.9", True), ("central", "10.0.0.9", False), ("", "", False)]
-)
-def test_keepalived_retries_on_new_load_balancers(found: str, vip: str, retries: bool) -> None:
-    facts = {"kubeops_node": stamped({"load_balancer": found})}
-    options = service_policy.of_load_balancer(host("load_balancer", "cp1", ansible_facts=facts, load_balancer_vip=vip))
-    assert options == ({"files": [service_policy.KEEPALIVED_RETRY]} if retries else None)
+@pytest.mark.parametrize(("found", "drift"), [(ABSENT, False), (FileState(b"edited", 0o644), True)])
+def test_drop_ins_reach_a_running_host_without_a_restart(found: FileState, drift: bool) -> None:
+    joined = {
+        "kubernetes": {"state": "complete"},
+        "load_balancer": "central",
+        "automation": {"graceful_shutdown": True},
+    }
+    here = host("load_balancer", "cp1", ansible_facts={"kubeops_node": stamped(joined)}, load_balancer_vip="10.0.0.9")
+    running, parts = UnitState("unit", loaded=True, active_state="active"), {}
+    for name in decide.POLICIES:
+        options = service_policy.STEPS[name].options(here)
+        written = [file["path"] for file in options["files"]]
+        steps = plan_files([FileRequest(**file) for file in options["files"]], dict.fromkeys(written, found))
+        for service in (ServiceRequest(**one) for one in options["services"]):
+            steps += plan_service(service, running, written, {})
+            assert not restart_due(service, running, written, {})
+        parts[name] = Plan(steps).as_result()
+    roles = {name: step.role for name, step in service_policy.STEPS.items()}
+    planned = decide.decide([decide.Node("cp1", "control_plane", "complete", parts=parts)], {}, roles)
+    assert {change.change: change.drift for change in planned.changes} == {
+        **{f"write {path}": drift for path in decide.ADDITIONS},
+        "daemon-reload kubelet": False,
+        "daemon-reload keepalived": False,
+    }
+    assert planned.setup == ("cp1",)

@@ -16,6 +16,9 @@ SECRET_CONTENT, SECRET_CHANGED = "(secret content)\n", "(secret content, changed
 HIDDEN_LINE = "(hidden line)"
 # The state of a unit whose restart is only reported, because another task restarts it.
 REPORTED = "reported"
+# The state of a unit that needs its changed files only at its next start.
+UNTOUCHED = "untouched"
+MISSING = "missing"
 WRITE, ATTRIBUTES, REMOVE = "write", "set attributes", "remove"
 ENABLE, DISABLE, RESTART, RELOAD, START, DAEMON_RELOAD = (
     "enable",
@@ -32,7 +35,7 @@ def plan_file(wanted: FileRequest, seen: FileState) -> Step | None:
     if not wanted.present:
         return Step(REMOVE, wanted.path, "no longer needed") if seen.content is not None else None
     if seen.content is None:
-        return Step(WRITE, wanted.path, "missing")
+        return Step(WRITE, wanted.path, MISSING)
     if seen.content != wanted.content.encode():
         return Step(WRITE, wanted.path, "content differs")
     if seen.mode != wanted.mode:
@@ -66,7 +69,7 @@ def plan_service(
         steps.append(Step(DAEMON_RELOAD, service.name, "unit files changed"))
     if service.enabled is not None and unit.enabled is not None and unit.enabled != service.enabled:
         steps.append(Step(ENABLE if service.enabled else DISABLE, service.name, f"unit is {unit.unit_file_state}"))
-    if service.state == REPORTED:
+    if service.state in (REPORTED, UNTOUCHED):
         return tuple(steps)
     if not unit.active and unit.condition_met and service.start:
         steps.append(Step(START, service.name, f"unit is {unit.active_state or 'unknown'}"))

@@ -22,6 +22,8 @@ CNI_VERSION = "1.0.0"
 # network-online.target does not wait for an interface whose driver loads late.
 # The pause keeps the unit below the start limit. Type=oneshot allows this since systemd 244: systemd.service(5).
 RETRY = "Restart=on-failure\nRestartSec=5\n"
+# The reason in a plan for a unit that differs in nothing else. That is neither drift nor a fault.
+ADDS_RETRY = "retries if a network interface appears late; restarts nothing"
 NETWORK = "kubeops-bridge"
 INTERFACE = "kubeops0"
 CONFLIST = f"/etc/cni/net.d/10-{NETWORK}.conflist"
@@ -126,14 +128,14 @@ def routes_file(wanted: Iterable[Route]) -> str:
     return "".join(lines)
 
 
-def unit(ip: str, installed: str | None = None) -> str:
-    """The service that sets the routes at boot; ip is the absolute path of the program.
+def unit(ip: str) -> str:
+    """The service that sets the routes at boot; ip is the absolute path of the program."""
+    return _UNIT.format(ip=ip)
 
-    The installed unit of an earlier release is kept, as a change would be drift.
-    """
-    text = _UNIT.format(ip=ip)
-    earlier = text.replace(RETRY, "")
-    return earlier if installed == earlier else text
+
+def only_lacks_retry(installed: str | None, wanted: str) -> bool:
+    """Whether a file is this unit as an earlier release wrote it."""
+    return RETRY in wanted and installed == wanted.replace(RETRY, "")
 
 
 def from_kernel(shown: Iterable[Mapping[str, Any]]) -> tuple[Route, ...]:

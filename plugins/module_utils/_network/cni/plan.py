@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from ..._core.plan import Plan, Step
-from .bridge import CONFLIST, ROUTES, SERVICE, Route, routes_file
+from .bridge import ADDS_RETRY, CONFLIST, ROUTES, SERVICE, Route, only_lacks_retry, routes_file
 
 # The only step that check mode can report for a node that has not joined.
 WITHOUT_CLUSTER = Plan((Step("write", CONFLIST, "this node gets its pod CIDR when it has joined the cluster"),))
@@ -39,10 +39,16 @@ def make(files: Mapping[str, str], wanted: Iterable[Route], observed: Observed) 
 
 def _file_steps(files: Mapping[str, str], observed: Observed) -> list[Step]:
     return [
-        Step("write", path, "the file is missing" if observed.files.get(path) is None else "its content differs")
+        Step("write", path, _reason(observed.files.get(path), content))
         for path, content in files.items()
         if observed.files.get(path) != content
     ]
+
+
+def _reason(installed: str | None, wanted: str) -> str:
+    if installed is None:
+        return "the file is missing"
+    return ADDS_RETRY if only_lacks_retry(installed, wanted) else "its content differs"
 
 
 def _service_steps(observed: Observed) -> list[Step]:

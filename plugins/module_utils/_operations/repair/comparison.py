@@ -19,6 +19,7 @@ from ..._core.errors import KubeopsError
 from ..._core.module_call import Call
 from ..._core.runner import Runner
 from ..._kubeadm import logs
+from ..._network.cni.bridge import ADDS_RETRY
 from . import ages, installed
 from .model import APPLY, BY_KUBEADM, STEPS_OF, Difference
 
@@ -74,7 +75,7 @@ def _plan(module: Call, code: Any, options: Mapping[str, Any]) -> list[Mapping[s
 def differences_of(name: str, plan: Iterable[Mapping[str, Any]]) -> Iterator[Difference]:
     """The plan of one of create_cluster's steps as differences (pure)."""
     owners = [one for one, steps in STEPS_OF.items() if name in steps]
-    for step in (step for step in plan if step["action"] not in _NO_DIFFERENCE):
+    for step in (step for step in plan if step["action"] not in _NO_DIFFERENCE and step["reason"] != ADDS_RETRY):
         component = next((one for one in owners if one in step["target"]), owners[0])
         target = f"the route to {step['target']}" if step["action"] == "replace_route" else step["target"]
         problem = f"differs from the inventory ({step['reason']})"

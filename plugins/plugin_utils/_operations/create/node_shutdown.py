@@ -43,19 +43,17 @@ def for_kubelets(host: Host) -> dict[str, str]:
 
 
 def logind_files(host: Host) -> list[dict[str, str]]:
-    """The drop-in that raises logind's limit. A node that joined without it does not get it, as that would be drift.
+    """The drop-in that raises logind's limit.
 
     The kubelet writes 99-kubelet.conf, but the 30 s of unattended-upgrades-logind-maxdelay.conf are read after that.
     The kubelet then gives up graceful shutdown: https://github.com/kubernetes/kubernetes/issues/102818
     """
     exists = (host.node.get("automation") or {}).get("logind")
-    if not exists and host.member:
-        return []
     own = (_setting(host, "kubelet_config"), _setting(host, "kubeadm_extra").get(KIND), host.get(OF_NODE[0]))
     seconds = max(shutdown_seconds(overlay.read(KIND, fields or {}).fields) for fields in own)
     if any("shutdownGracePeriod" in text for text in _patches(host, map(host.get, PATCHES))):
         seconds = max(seconds, PATCHED_SECONDS)
-    if not (exists or seconds or _has_defaults(host) or _is_new_cluster(host)):
+    if not (exists or seconds or _has_defaults(host) or (_is_new_cluster(host) and not host.member)):
         return []
     limit = math.ceil(max(seconds, shutdown_seconds(DEFAULTS)))
     return [{"path": paths.LOGIND, "content": f"# {MARKER}\n[Login]\nInhibitDelayMaxSec={limit}\n"}]

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from ....module_utils._core.paths import CNI_RESULTS
+from ....module_utils._core import paths
 from ....module_utils._host.files.model import MARKER
+from ....module_utils._host.files.plan import UNTOUCHED
 from ....module_utils._host.reboot import NEEDRESTART_DROP_INS
 from ..._run.host import Host
 from ..._run.step import RoleStep, Steps
@@ -21,16 +22,15 @@ ETCD_LABEL = {
     "path": "/etc/systemd/system/etcd.service.d/20-kubeops-selinux.conf",
     "content": f"# {MARKER}\n[Service]\nExecStartPre=-+/usr/bin/chcon --recursive --type=bin_t /usr/local/lib/etcd\n",
 }
-# The next two are needed only at a boot, so systemd is not reloaded for them.
 KEEPALIVED_RETRY = {
-    "path": "/etc/systemd/system/keepalived.service.d/20-kubeops-retry.conf",
+    "path": paths.KEEPALIVED_RETRY,
     # keepalived 2.2.4 exits with status 0 if its interface is missing.
     "content": f"# {MARKER}\n[Service]\nRestart=always\nRestartSec=5\n",
 }
 CNI_CLEANUP = {
-    "path": "/etc/systemd/system/kubelet.service.d/15-kubeops-cni.conf",
+    "path": paths.CNI_CLEANUP,
     "content": f"# {MARKER}\n[Service]\n"
-    f"ExecStartPre=-/bin/sh -c 'find {CNI_RESULTS} -type f -empty -delete 2>/dev/null || true'\n",
+    f"ExecStartPre=-/bin/sh -c 'find {paths.CNI_RESULTS} -type f -empty -delete 2>/dev/null || true'\n",
 }
 
 
@@ -44,20 +44,25 @@ def _needrestart(host: Host, name: str, *units: str) -> list[dict[str, str]]:
     return [file] if (host.node.get("automation") or {}).get("needrestart") else []
 
 
-def of_node(host: Host) -> dict[str, Any] | None:
+def _read_by_systemd(unit: str, drop_in: dict[str, str]) -> dict[str, Any]:
+    """Reloads systemd if the unit is already installed."""
+    return {"name": unit, "state": UNTOUCHED, "optional": True, "when_changed": [drop_in["path"]]}
+
+
+def of_node(host: Host) -> dict[str, Any]:
     """needrestart's own configuration already excludes Docker Engine."""
     files = _needrestart(host, "node", "containerd", "crio", "cri-docker", "kubelet") + node_shutdown.logind_files(host)
-    if not host.member:  # on a node that joined without it, it would be drift
-        files.append(CNI_CLEANUP)
-    return {"files": files} if files else None
+    return {"files": [*files, CNI_CLEANUP], "services": [_read_by_systemd("kubelet", CNI_CLEANUP)]}
 
 
 def of_load_balancer(host: Host) -> dict[str, Any] | None:
     """Only where the collection runs haproxy."""
     files = _needrestart(host, "load-balancer", "haproxy", "keepalived")
-    if host["load_balancer_vip"] and not host.node.get("load_balancer"):  # on an existing one, it would be drift
+    services = []
+    if host["load_balancer_vip"]:
         files.append(KEEPALIVED_RETRY)
-    return {"files": files} if files and load_balancer.here(host) else None
+        services.append(_read_by_systemd("keepalived", KEEPALIVED_RETRY))
+    return {"files": files, "services": services} if files and load_balancer.here(host) else None
 
 
 def of_etcd(host: Host) -> dict[str, Any] | None:

@@ -8,8 +8,9 @@ from typing import Any, cast
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._modules import cni_bridge
-from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni import bridge, plan
+from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni import bridge, node, plan
 from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni.bridge import Node, Route
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.repair.comparison import differences_of
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import cni_manifest
 
 CP1 = Node("cp1", ("192.0.2.11",), ("10.244.0.0/24",))
@@ -137,8 +138,16 @@ def test_check_mode_foretells_a_node_that_has_not_joined(nodes: list[dict[str, A
     assert cni_bridge.run(cast(Any, module))["changed"]
 
 
-def test_the_unit_retries_unless_an_earlier_release_wrote_it() -> None:
-    new = bridge.unit("/sbin/ip")
-    earlier = new.replace("Restart=on-failure\nRestartSec=5\n", "")
-    assert earlier != new
-    assert [bridge.unit("/sbin/ip", text) for text in (earlier, new, "", "edited")] == [earlier, new, new, new]
+@pytest.mark.parametrize(("only_routes", "reasons"), [(False, [bridge.ADDS_RETRY]), (True, [])])
+def test_the_unit_of_an_earlier_release_gets_its_retry_unless_only_routes_are_set(
+    monkeypatch: pytest.MonkeyPatch, only_routes: bool, reasons: list[str]
+) -> None:
+    earlier = bridge.unit("/sbin/ip").replace("Restart=on-failure\nRestartSec=5\n", "")
+    files = {bridge.UNIT: earlier, bridge.ROUTES: "", bridge.CONFLIST: bridge.conflist(CP1)}
+    monkeypatch.setattr(cni_bridge, "read_text", files.get)
+    monkeypatch.setattr(node, "observe", lambda *_: plan.Observed(files, enabled=True))
+    params = {"node_name": "cp1", "nodes": [CP1.as_dict()], "mtu": 0, "only_routes": only_routes}
+    module = SimpleNamespace(params=params, check_mode=True, get_bin_path=lambda *_, **__: "/sbin/ip")
+    steps = cni_bridge.run(cast(Any, module))["plan"]
+    assert [step["reason"] for step in steps] == reasons
+    assert not list(differences_of("bridge", steps)), "the diagnosis would name it as a cause"
