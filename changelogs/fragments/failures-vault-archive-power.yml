@@ -7,6 +7,8 @@ security_fixes:
 bugfixes:
   - A refused plan of ``plan_upgrade``, ``upgrade_cluster`` or ``patch_nodes`` is printed once. A short task then fails
     with the first error and its fix. In a ``rescue``, read the whole plan from ``plan_upgrade_result``.
+  - Preflight refuses an invalid option of a playbook once. Each host printed the role's whole argument spec. A refused
+    restore or rescue is also printed for only one host.
   - Inline ``!vault`` values were refused as not being strings before ansible-core 2.19.
   - stop_cluster - Rook's Ceph daemons stop after their clients in any namespace, and the pod network stops after
     storage even if its namespace has a CSI driver.

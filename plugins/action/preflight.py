@@ -196,7 +196,13 @@ class ActionModule(OnceForAllHosts):
         for host in samples.variables if run.selected else ():
             found += extra_vars.wrong_types(host, variables["hostvars"][host])
         if run.selected:
-            found += ignored_variables(variables, self._loader, {*samples.hosts}, check_mode=self._task.check_mode)
+            raw = {host: observed.raw(variables["hostvars"], host) for host in variables["groups"].get("all", ())}
+            members = {*samples.hosts}
+            found += ignored_variables(variables, raw, self._loader, members, check_mode=self._task.check_mode)
+            in_run = {host: raw[host] for host in variables["ansible_play_hosts_all"] if host in members}
+            reported_errors = {one.variable for one in found if one.level == ERROR}
+            invalid = role_arguments.of_playbooks(playbooks(self._loader)[0], in_run, self._templar, variables)
+            found += [one for one in invalid if one.variable not in reported_errors]
         if not variables["groups"].get("all"):
             found = [*not_plain(inventories(), self._loader)] or found
         declared, here = BY_NAME.get(options["playbook"]) if run.selected else None, of_task(self, variables)
@@ -333,17 +339,20 @@ def errors_left(found: list[Finding], ignore: Mapping[str, str]) -> list[Finding
 
 
 def ignored_variables(
-    variables: Mapping[str, Any], loader: DataLoader, members: Collection[str], *, check_mode: bool
+    variables: Mapping[str, Any],
+    raw: Mapping[str, Mapping[str, Any]],
+    loader: DataLoader,
+    members: Collection[str],
+    *,
+    check_mode: bool,
 ) -> list[Finding]:
     """Findings about variables that would have no effect on this run, or are null on a member of the cluster."""
     extra = extra_vars.current()
     names: set[str] = set()
     templates = set(templates_in(dict(extra)))
-    hostvars = variables["hostvars"]
     overridden: set[str] = set()
     null: dict[str, list[str]] = {}
-    for host in variables["groups"].get("all", ()):
-        own = observed.raw(hostvars, host)
+    for host, own in raw.items():
         names.update(own)
         for name in (name for name, value in own.items() if value is None and host in members):
             null.setdefault(name, []).append(host)

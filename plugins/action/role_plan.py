@@ -11,7 +11,6 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils._core.errors import KubeopsError
-from ..module_utils._core.module_call import failure
 from ..plugin_utils._operations.registry import function
 from ..plugin_utils._operations.released_names import DECISIONS
 from ..plugin_utils._run import host, inputs, output_path, several_lines
@@ -42,7 +41,7 @@ class ActionModule(ActionBase):
                 if path and not self._task.check_mode:
                     output_path.write(path, text)
         except KubeopsError as error:
-            return several_lines.shown({**result, "failed": True, **failure(error)})
+            return several_lines.refused(result, error)
         for line in decided.get(SHOWN, ()):
             display.display(line)
         return {**result, "changed": False, **decided}

@@ -14,7 +14,6 @@ from ansible.utils.display import Display
 
 from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError, Refusal
-from ..module_utils._core.module_call import failure
 from ..plugin_utils._plan import document, sources, typical
 from ..plugin_utils._plan.decide import Change
 from ..plugin_utils._run import approval, controller_file, host, observed, settings_fingerprint, several_lines
@@ -52,7 +51,7 @@ class ActionModule(OnceForAllHosts):
             if required and not self._task.check_mode:
                 result["approved_by"] = approval.require(here, plan)
         except KubeopsError as error:
-            return several_lines.shown({**result, "failed": True, **failure(error)})
+            return several_lines.refused(result, error)
         if not self._task.check_mode:
             display.display(document.summary(plan))
         return result

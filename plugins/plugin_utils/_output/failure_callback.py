@@ -23,6 +23,7 @@ ROWS, COLUMNS = 18, 80
 BANNER_ROWS = 2
 # A long message begins with its cause and ends with its fix. A log may be between them.
 FIRST_LINES, LAST_LINES = 5, 8
+TO_REACH = "start the host, or correct its address and login in the inventory; then run again"
 
 
 class FailureCallback(CallbackBase):
@@ -78,9 +79,10 @@ class FailureCallback(CallbackBase):
 def _reasons(task: Any, found: Mapping[str, Any]) -> Iterator[tuple[str, Sequence[str]]]:
     """Each reason, with the hosts that it is about if these are not the task's."""
     findings = found.get("findings") or () if task.action.startswith(COLLECTION) else ()
-    about = [one.get("hosts", ()) for one in findings if one["level"] == ERROR]
+    about = [one.get("hosts") or ("inventory",) for one in findings if one["level"] == ERROR]
     for index, one in enumerate(failures(task, {**found, "findings": findings})):
-        lines = [one.rule or one.task, one.message, f"Fix: {one.fix}" if one.fix else ""]
+        fix = one.fix or (TO_REACH if found.get("unreachable") else "")
+        lines = [one.rule or one.task, one.message, f"Fix: {fix}" if fix else ""]
         yield harmless("\n".join(filter(None, lines))), about[index] if about else ()
 
 

@@ -107,7 +107,8 @@ def failures(task: Any, found: Mapping[str, Any]) -> Iterator[Failure]:
     """All reasons why a task failed: each preflight error, and each failed loop item."""
     name, errors = str(task.name or task.action), [one for one in found.get("findings") or () if one["level"] == ERROR]
     for error in errors:
-        value = f"{error['variable']} = {error['value']}: " if error["variable"] else ""
+        setting = " = ".join(filter(None, (error["variable"], error["value"])))
+        value = f"{setting}: " if error["variable"] else ""
         yield Failure((), name, f"{value}{error['message']}", error["fix"], error["rule"])
     if not errors:
         items = [one for one in found.get("results") or () if isinstance(one, Mapping) and one.get("failed")]

@@ -12,13 +12,14 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.parsing.dataloader import DataLoader
 
-from ...module_utils._core.finding import some
+from ...module_utils._core.finding import ERROR, Finding, some
 from .._ansible.inline_vault import as_strings, is_in
-from .._inventory import secret_text
-from .._inventory.extra_vars import role_options
+from .._inventory import playbook_inputs, playbooks, secret_text
+from .._inventory.extra_vars import role_option, role_options
 from .._inventory.schema import BY_NAME
 from . import observed
 from .host import ROLES
+from .templating import templates_in
 
 FAILED = "Validation of arguments failed:"
 
@@ -39,6 +40,34 @@ def refusals(hosts_of: Mapping[str, Iterable[str]], templar: Any, variables: Map
         for error, affected in _wrong(role, hosts, templar, variables).items():
             wrong.setdefault(error, set()).update(affected)
     return [f"{FAILED} {error} ({some(sorted(hosts))})." for error, hosts in wrong.items()]
+
+
+def of_playbooks(
+    names: Iterable[str], given: Mapping[str, Mapping[str, Any]], templar: Any, variables: Mapping[str, Any]
+) -> Iterator[Finding]:
+    """Invalid options of these playbooks. given: the untemplated variables of each host.
+
+    Ansible would report them for each host, with the role's whole argument spec. Templates are left to it, as they may
+    need facts.
+    """
+    declared = [playbooks.BY_NAME[name] for name in names]
+    options = {name for name in set().union(*given.values()) if any(_is_option(one, name) for one in declared)}
+    for name in sorted(options - {*_outranking({}, options, variables)}):
+        spec, wrong = {name: role_option(name)}, dict[str, list[str]]()
+        for host, own in given.items():
+            value = own.get(name)
+            is_literal = value is not None and not is_in(value) and not templates_in(value)
+            for error in errors(spec, {name: value}, templar) if is_literal else ():
+                wrong.setdefault(error, []).append(host)
+        fix = f"correct it, or remove it to get the default: see roles/{playbook_inputs.prefix_of(name)}/README.md"
+        for error, hosts in wrong.items():
+            yield Finding("variables.type", ERROR, error, fix, tuple(hosts), name)
+
+
+def _is_option(playbook: playbooks.Playbook, name: str) -> bool:
+    """Whether the variable belongs to one of the playbook's own roles."""
+    is_own = playbook_inputs.prefix_of(name) in (*playbook.prefixes, *playbook.roles)
+    return is_own and bool(role_option(name)) and playbook_inputs.reads(playbook.name, name)
 
 
 def _wrong(role: str, hosts: Iterable[str], templar: Any, variables: Mapping[str, Any]) -> dict[str, list[str]]:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from ansible import constants
@@ -12,7 +13,8 @@ from ansible.plugins.action import ActionBase
 from ansible.release import __version__
 from ansible.utils.display import Display
 
-from ...module_utils._core.errors import VERBOSE
+from ...module_utils._core.errors import VERBOSE, KubeopsError
+from ...module_utils._core.module_call import failure
 from ...module_utils._version.version import numbers
 from . import output
 
@@ -30,6 +32,12 @@ def shown(result: dict[str, Any]) -> dict[str, Any]:
         display.display(message, color=constants.COLOR_ERROR)
         result["msg"] = " | ".join(" ".join(line.split()) for line in message.splitlines() if line.strip())
     return result
+
+
+def refused(result: Mapping[str, Any], error: KubeopsError) -> dict[str, Any]:
+    """The result of a decision that ends the run. Ansible prints every key, so none repeats a part of the message."""
+    keys = {key: value for key, value in failure(error).items() if key not in ("what", "seen", "fix")}
+    return shown({**result, "failed": True, **keys})
 
 
 class ShownAction(ActionBase):

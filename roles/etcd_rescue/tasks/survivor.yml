@@ -18,6 +18,7 @@
     function: etcd/etcd_rescue.py:refuse_request
     inputs:
       identity: "{{ __etcd_rescue_identity }}"
+  run_once: true
 
 - name: Read disks and members
   ansible.builtin.include_tasks: ask.yml

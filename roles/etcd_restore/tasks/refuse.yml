@@ -16,6 +16,7 @@
     function: etcd/etcd_restore.py:refuse_request
     inputs:
       identity: "{{ __etcd_restore_identity }}"
+  run_once: true
 
 - name: Inspect the etcd data directories
   kubeops.cluster.etcd_data_facts:

@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output import failure_callback
 
+from tests.benchmarks import scale
 from tools import paths
 
 pytestmark = pytest.mark.oldest_core
@@ -25,10 +26,15 @@ def output(directory: Path, tasks: list[dict[str, Any]], **variables: Any) -> st
     (directory / "play.json").write_text(json.dumps([{"hosts": "all", "gather_facts": False, "tasks": tasks}]))
     hosts = {"hosts": {"cp1": None, "cp2": None}}
     (directory / "hosts.json").write_text(json.dumps({"control_plane": {**hosts, "vars": variables}}))
+    return failed(directory, "-c", "local", "play.json")
+
+
+def failed(directory: Path, *arguments: str) -> str:
     (directory / "ansible.cfg").touch()
     environment = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")}
     environment["ANSIBLE_COLLECTIONS_PATH"] = str(paths.ROOT / ".build/collections")
-    argv = [str(Path(sys.executable).with_name("ansible-playbook")), "-i", "hosts.json", "-c", "local", "play.json"]
+    environment.update(ANSIBLE_CONNECTION_PLUGINS=str(scale.RECORDED / "connection"), ANSIBLE_PIPELINING="1")
+    argv = [str(Path(sys.executable).with_name("ansible-playbook")), "-i", "hosts.json", *arguments]
     done = subprocess.run(
         argv, cwd=directory, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False
     )
@@ -59,6 +65,35 @@ def test_a_refused_plan_is_printed_once_and_keeps_its_result(tmp_path: Path) -> 
     assert printed.count(result["table"].splitlines()[-1]) == 1 and '"verdicts"' not in printed
     last_screen = "\n".join(printed.splitlines()[-24:])
     assert all(error["findings"][0][key] in last_screen for key in ("message", "fix"))
+
+
+@pytest.mark.parametrize(
+    ("playbook", "variables", "cause", "fix", "in_result"),
+    [
+        ("patch_nodes", {"upgrade_cluster_drain_timeout": "soon"}, "convert to int", "roles/upgrade_cluster/README", 2),
+        ("restore_etcd", {}, "it needs a confirmation", "-e kubeops_confirm=kubernetes", 1),
+    ],
+    ids=["invalid option, in msg and findings", "no confirmation"],
+)
+def test_one_host_of_fifty_reports_a_refusal(
+    tmp_path: Path, playbook: str, variables: dict[str, str], cause: str, fix: str, in_result: int
+) -> None:
+    inventory = scale.inventory(50, new=False)
+    inventory["all"]["vars"].update(variables)
+    inventory["all"]["vars"]["answers"]["cluster_identity"] = {"text": "the cluster kubernetes"}
+    (tmp_path / "hosts.json").write_text(json.dumps(inventory))
+    printed = failed(tmp_path, f"kubeops.cluster.{playbook}").splitlines()
+    (result,) = (line for line in printed if line.startswith("fatal:"))
+    assert result.count(fix) == in_result and "argument_spec_data" not in result
+    last_screen = "\n".join(printed[-24:])
+    assert cause in last_screen and fix in last_screen
+
+
+def test_ansibles_own_validation_is_repeated_without_the_argument_spec(tmp_path: Path) -> None:
+    spec = {"size": {"type": "int", "description": "A long text. " * 200}}
+    printed = output(tmp_path, [{"validate_argument_spec": {"argument_spec": spec}}], size="large")
+    repeated = printed.partition(BANNER)[2]
+    assert repeated.count("argument 'size'") == 1 and "A long text" not in repeated
 
 
 @pytest.mark.parametrize("later_tasks", [0, 6])

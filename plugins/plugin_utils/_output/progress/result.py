@@ -22,7 +22,7 @@ _NOT_SHOWN = frozenset(
         "ansible_facts", "ansible_index_var", "ansible_loop", "ansible_loop_var", "attempts", "changed", "delta",
         "deprecations", "diff", "end", "evaluated_to", "exception", "failed", "failed_when_result", "invocation",
         "item", "msg", "results", "retries", "skip_reason", "skipped", "start", "stderr_lines", "stdout_lines",
-        "unreachable", "warnings",
+        "unreachable", "warnings", "argument_errors", "argument_spec_data", "validate_args_context",
     ]
 )  # fmt: skip
 # Modules of this collection put everything into the message but for these.
