@@ -10,6 +10,7 @@ bugfixes:
     containers and of a working haproxy are no longer evidence.
   - diagnose_cluster - does not wait for a host that has just booted if waiting cannot end the cause, and repeats a
     probe that has failed in an otherwise working cluster.
+  - rescue_etcd - if voters disagree (``etcd_content``), the fix is to replace the wrong one, and no longer a restore.
   - repair_cluster - restores an edited scheduler or controller manager manifest on the only control plane node.
   - rescue_etcd - replacing a stacked member no longer idles for minutes. Before a kubelet restarts on a node whose etcd
     is down, the API server that would keep it waiting is stopped.

@@ -15,4 +15,5 @@ bugfixes:
   - preflight - no longer warns that Debian 13 is not tested.
 minor_changes:
   - A failed playbook ends with the cause and the fix, if later output has pushed them off the screen.
-  - A wait for Ceph that times out names the failing health checks, and the command that unsets flags such as ``noout``.
+  - A failed wait for Ceph names the failing health checks. If only a flag such as ``noout`` remains, the wait ends at
+    Rook's next status update, with the command that unsets it.

@@ -337,7 +337,7 @@ def _await_conditions(module: AnsibleModule, client: api.ApiClient, names: list[
     if unmet and not module.check_mode:
         what = "storage is not healthy" if params["wait_for"] is None else "the conditions of wait_for are not met"
         raise Refusal(
-            f"{some(names)} cannot be drained: {what} after {seconds} s",
+            f"{some(names)} cannot be drained: {what}{conditions.waited(unmet, seconds)}",
             seen=some(unmet, 10),
             fix="repair it or let it recover, then run again. To wait longer or to accept this state, set "
             "upgrade_cluster_wait_timeout or upgrade_cluster_wait_for (for removals: remove_node_wait_timeout or "
@@ -353,7 +353,7 @@ def _settled(module: AnsibleModule, client: api.ApiClient) -> dict[str, Any]:
     unmet = conditions.wait(client, wanted, seconds, fresh=not module.check_mode, unless=lambda: False)
     if unmet and not module.check_mode:
         raise Refusal(
-            f"storage or applications are not healthy after {seconds} s",
+            f"storage or applications are not healthy{conditions.waited(unmet, seconds)}",
             seen=some(unmet, 10),
             fix="repair them or let them recover, then run again",
             rule="drain.wait_for",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Write container images and bundles without a container runtime. docs/bundle.md describes the format."""
+"""Write container images and bundles without a container runtime. docs/details/bundle.md has the format."""
 
 from __future__ import annotations
 

@@ -23,7 +23,14 @@ _FIELD = re.compile(rf"{_PART.pattern}(?:\.{_PART.pattern})*")
 # Rook copies Ceph's health checks into the status of a CephCluster: CephStatus in pkg/apis/ceph.rook.io/v1/types.go.
 CEPH_HEALTH = "status.ceph.health"
 # Health checks for flags that an operator has set: https://docs.ceph.com/en/latest/rados/operations/health-checks/
+_FLAGS_CHECK = "OSDMAP_FLAGS"
 _CEPH_FLAGS = re.compile(r"([\w,-]+) flag\(s\) set")
+
+
+class Lasting(str):
+    """The description of an unmet condition that waiting cannot end."""
+
+    __slots__ = ()
 
 
 @dataclass(frozen=True)
@@ -92,7 +99,9 @@ def unmet(api: ApiClient, conditions: Sequence[Condition], heartbeats: dict[str,
 def wait(
     api: ApiClient, conditions: Sequence[Condition], seconds: float, *, fresh: bool, unless: Callable[[], bool]
 ) -> list[str]:
-    """Poll until all conditions are met, or unless() is true; returns what is still unmet at the timeout.
+    """Poll until all conditions are met, or unless() is true; returns what is unmet at the timeout.
+
+    It ends earlier if waiting cannot help.
 
     fresh: whether to require a status that was published after this call began.
     """
@@ -102,7 +111,16 @@ def wait(
         found = unmet(api, conditions, heartbeats)
         return [] if found and unless() else found
 
-    return clock.watch(remaining, lambda found: not found, seconds, POLL_SECONDS)
+    return clock.watch(remaining, lambda found: not found or _lasts(found), seconds, POLL_SECONDS)
+
+
+def waited(found: Sequence[str], seconds: float) -> str:
+    """The end of a message about the result of wait."""
+    return ", and waiting cannot help" if _lasts(found) else f" after {seconds} s"
+
+
+def _lasts(found: Sequence[str]) -> bool:
+    return any(isinstance(one, Lasting) for one in found)
 
 
 def _objects(api: ApiClient, condition: Condition) -> list[dict[str, Any]]:
@@ -125,24 +143,31 @@ def _unmet(
         yield f"{kind} {condition.name} does not exist"
     for item in items:
         label = f"{kind} {'/'.join(filter(None, (item['metadata'].get('namespace'), item['metadata']['name'])))}"
-        found, stale = value(item, condition.field), False
+        found, stale, is_current = value(item, condition.field), False, False
         if condition.heartbeat_field and heartbeats is not None:
             beat = value(item, condition.heartbeat_field)
             stale = heartbeats.setdefault(f"{label} {condition.heartbeat_field}", beat) == beat
+            is_current = not stale
         if found not in condition.expected:
             expected = " or ".join(one or "unset" for one in condition.expected)
-            yield f"{label}: {condition.field} is {found or 'unset'}, expected {expected}{_reasons(item, condition)}"
+            checks = _ceph_checks(item, condition)
+            text = f"{label}: {condition.field} is {found or 'unset'}, expected {expected}{_reasons(checks)}"
+            # An older status may show a flag that is gone. With other checks, it may be too early to unset it.
+            yield Lasting(text) if is_current and [*checks] == [_FLAGS_CHECK] else text
         elif stale:
             yield f"{label}: its status is out of date, {condition.heartbeat_field} has not changed"
 
 
-def _reasons(item: Mapping[str, Any], condition: Condition) -> str:
+def _ceph_checks(item: Mapping[str, Any], condition: Condition) -> Mapping[str, Any]:
+    return (item.get("status", {}).get("ceph", {}).get("details") or {}) if condition.field == CEPH_HEALTH else {}
+
+
+def _reasons(checks: Mapping[str, Any]) -> str:
     """Ceph's failing health checks, and how to end those that never end by themselves."""
-    checks = item.get("status", {}).get("ceph", {}).get("details") if condition.field == CEPH_HEALTH else None
     if not checks:
         return ""
     reasons = [f"{name}: {check.get('message', '')}" for name, check in sorted(checks.items())]
-    if flags := _CEPH_FLAGS.fullmatch(checks.get("OSDMAP_FLAGS", {}).get("message", "")):
+    if flags := _CEPH_FLAGS.fullmatch(checks.get(_FLAGS_CHECK, {}).get("message", "")):
         # One command, pause, sets both pauserd and pausewr.
         names = dict.fromkeys("pause" if flag.startswith("pause") else flag for flag in flags[1].split(","))
         commands = " && ".join(f"ceph osd unset {name}" for name in names)

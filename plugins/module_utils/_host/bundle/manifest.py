@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The bundle manifest: its files, the nodes that need them, and their checksums (pure).
 
-Format 1 is documented in docs/bundle.md.
+Format 1 is documented in docs/details/bundle.md.
 """
 
 from __future__ import annotations

@@ -80,7 +80,8 @@ class Kubectl:
             raise KubeopsError(
                 "other field managers own fields that the manifest sets differently",
                 seen=error.seen,
-                fix="copy their values into the manifest, or apply with force_conflicts",
+                fix="copy their values into the manifest, or overwrite them with -e cni_force_conflicts=true for the "
+                "pod network or -e addons_force_conflicts=true for add-ons (the module's option force_conflicts)",
             ) from error
         return from_answer(answer)
 

@@ -183,9 +183,10 @@ def _inside(wanted: Wanted, observed: Observed, member: Member) -> Plan:
             "etcd_content",
             f"{wanted.name} is running, but its data could not be compared with the other members': "
             f"{observed.content.seen}",
-            "first make sure that the other members are up and run the same version; to replace it anyway, stop etcd "
-            "on this host (stacked etcd with the static_pods module); if no quorum has the same data, run the "
-            "playbook restore_etcd",
+            "start the members that are down, make sure that all run the same version, and run again. If voters "
+            "disagree, decide which is wrong, stop etcd on that host (stacked etcd with the static_pods module), and "
+            "replace that member. If the others are no quorum, run rescue_etcd without node, and with "
+            "etcd_rescue_ignore=HOST for the wrong one",
         )
     reason = moved or _discard_reason(observed, member)
     if wanted.replace and reason:

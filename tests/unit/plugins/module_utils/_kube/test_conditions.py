@@ -86,3 +86,28 @@ def test_cephs_health_checks_are_named(check: str, message: str, end: str) -> No
     ceph = {"health": "HEALTH_WARN", "details": {check: {"severity": "HEALTH_WARN", "message": message}}}
     (text,) = conditions.unmet(serving("cephclusters", ceph=ceph), HEALTHY)
     assert f"{check}: {message}" in text and text.endswith(end)
+
+
+@pytest.mark.parametrize(
+    ("updates", "ends_early"),
+    [
+        ([("1", ["OSDMAP_FLAGS"]), ("2", ["OSDMAP_FLAGS"])], True),
+        ([("1", ["OSDMAP_FLAGS"]), ("1", ["OSDMAP_FLAGS"]), ("2", [])], False),
+        ([("1", ["OSD_DOWN"]), ("2", ["OSDMAP_FLAGS", "OSD_DOWN"]), ("3", [])], False),
+    ],
+    ids=["only the flag remains", "the status is older than the wait", "an OSD is still down"],
+)
+def test_a_wait_for_ceph_ends_when_only_a_flag_remains(
+    monkeypatch: pytest.MonkeyPatch, updates: list[tuple[str, list[str]]], ends_early: bool
+) -> None:
+    def get(path: str) -> Any:
+        at, checks = updates.pop(0)
+        details = {name: {"message": "noout flag(s) set"} for name in checks}
+        ceph = {"health": "HEALTH_WARN" if checks else "HEALTH_OK", "lastChecked": at, "details": details}
+        return serving("cephclusters", ceph=ceph).get(path)
+
+    monkeypatch.setattr(conditions, "POLL_SECONDS", 0)
+    api: Any = SimpleNamespace(get=get)
+    found = conditions.wait(api, HEALTHY[1:], 600, fresh=True, unless=lambda: False)
+    assert not updates and ["ceph osd unset noout" in text for text in found] == [True] * ends_early
+    assert ("600 s" in conditions.waited(found, 600)) is not ends_early
