@@ -271,8 +271,6 @@ releases:
         - Ansible Vault - inventories that ``adopt_cluster`` or ``take_over_cluster``
           wrote may have encrypted values in clear text. Check them.
         - Backups - if you use the timer, update it with ``backup_etcd -e etcd_backup_timer=present``.
-        - Boots - existing hosts need the commands in ``docs/power.md`` to retry keepalived
-          and the routes of ``bridge``.
         - Create and sign approved plans again after the update.
         - Drift - the first ``create_cluster`` writes a file for needrestart, and
           one more if CoreDNS or kube-proxy has a kubeadm patch. It also applies such
@@ -295,10 +293,8 @@ releases:
         - Windows - the next ``create_cluster`` labels managed workers with ``kubeops.io/windows-worker``.
           Their flannel and kube-proxy pods restart once if the cluster has an unmanaged
           Windows node, or if the role ``cni`` runs without ``preflight``.
-        - rebuild_cluster, restore_objects - in production, a rebuild and a restore
-          that overwrites objects need a second person's approval. Earlier builds
-          of 1.2.0 did not enforce that. Set ``kubeops_approvers`` before you need
-          it.
+        - rebuild_cluster, restore_objects - in production, a rebuild and a restore that overwrites
+          objects need a second person's approval. Set ``kubeops_approvers`` before you need it.
         - rescue_etcd - a rescue after members were removed from the inventory can require
           ``etcd_rescue_gone``.
         - restore_etcd - if all control plane nodes were reset, use ``rebuild_cluster``.
@@ -328,8 +324,8 @@ releases:
         - Backups - manifests record the UID of kube-system, so that clusters with
           the same name no longer prune each other's snapshots. ``list_backups``,
           ``newest`` and ``before:`` warn about them.
-        - Boots - keepalived and the routes of the pod network ``bridge`` start again
-          if their network interface appears late. For existing hosts, see ``docs/power.md``.
+        - Boots - on new hosts, keepalived and the routes of the pod network ``bridge`` start again
+          if their network interface appears late.
         - Certificates - no longer need the module ``dsa`` of ``cryptography``, which
           is deprecated.
         - Checks no longer leave directories of kubeadm's dry runs in ``/etc/kubernetes/tmp``.
@@ -430,22 +426,6 @@ releases:
         - Reset - keeps other programs' files with similar names in etcd's data directory
           and the kubelet's ``--root-dir``. An empty ``etcd_data_dir`` made it delete
           ``/restored*`` and ``/member``.
-        - Since earlier builds of 1.2.0 - ``check_fleet`` reports an error for a cluster
-          whose etcd is down, whose lists fail, or that rejects the login. It names
-          a missing login plugin, and warns about a vendor's version that is long
-          past upstream's end of life.
-        - Since earlier builds of 1.2.0 - ``rebuild_cluster`` refuses a backup whose
-          keys were rotated, unless ``rebuild_cluster_retired_keys`` is set. It keeps
-          an inherited proxy, lets reset workers join, and registers Windows workers
-          that the backup lacks.
-        - Since earlier builds of 1.2.0 - ``restore_objects`` skips custom resources
-          that have finished or that a controller creates, lets operators adopt their
-          claims, and removes a claim's missing data source. It names missing references,
-          and what it leaves out.
-        - Since earlier builds of 1.2.0 - with Windows workers in the inventory, the
-          extra variable ``ansible_become`` outranks the ``host_vars`` of Linux hosts
-          again. ``--become`` and a play's ``become`` enable ``runas`` on Windows
-          again.
         - Upgrades - a control plane node that is rolled back gets its kubelet's files
           back, and the ``cri-socket`` annotation that kubeadm 1.33 needs. ``create_cluster``
           then reinstalls the cluster's kubeadm, instead of refusing.
@@ -556,19 +536,25 @@ releases:
         - take_over_cluster - keeps every previous version of ``group_vars/all.yml``.
         - verify_pods - reports a change when it removes the taint ``kubeops.io/unverified``.
       major_changes:
-        - check_fleet - new playbook that checks all clusters of your kubeconfigs
-          and lists the most urgent first, in the terminal, as HTML, as JSON and as
-          metrics. It is tested only with kubeadm clusters.
+        - check_fleet - new playbook that checks all clusters of your kubeconfigs and lists the most
+          urgent first, in the terminal, as HTML, as JSON and as metrics. It reports lost etcd,
+          failing lists, rejected logins, missing login plugins and versions past their end of life.
+          It is tested only with kubeadm clusters.
         - maintain_etcd - new playbook that compacts and defragments etcd, and clears
           the ``NOSPACE`` alarm. If live data fills the quota, it names the resources
           and namespaces that take the space.
-        - rebuild_cluster - new playbook that rebuilds a lost control plane on empty
-          machines from a backup, while the workers' pods keep running.
+        - rebuild_cluster - new playbook that rebuilds a lost control plane on empty machines from a
+          backup, while the workers' pods keep running. A backup whose keys were rotated needs
+          ``rebuild_cluster_retired_keys``.
+          It keeps an inherited proxy, and takes in reset workers and Windows workers that the
+          backup lacks.
         - repair_cluster - new playbook that restores the manifests, certificates,
           keys, configuration files, binaries and API objects that the diagnosis names
           as causes. It repairs files without an API server, and keeps what it replaces.
-        - restore_objects - new playbook that compares an etcd snapshot with the running
-          cluster, and recreates or exports missing objects, such as a deleted namespace.
+        - restore_objects - new playbook that compares an etcd snapshot with the running cluster,
+          and recreates or exports missing objects, such as a deleted namespace. It skips custom
+          resources that have finished or that a controller creates, and names what it leaves out.
+          Operators adopt their claims, and a claim's missing data source is removed.
         - stop_cluster, start_cluster - new playbooks that back up a cluster and shut
           it down in order, and start it again, also after a power cut or with expired
           certificates. Other changes to a stopped cluster are refused, except resets
@@ -712,7 +698,6 @@ releases:
       - boot.yml
       - controller.yml
       - diagnosis.yml
-      - earlier-builds.yml
       - inputs.yml
       - maintenance.yml
       - network-and-addons.yml
