@@ -516,6 +516,7 @@ def observe(variables: Mapping[str, Any], inventory: Inventory, around: Surround
         rotating_ca=bool(live.get("rotating_ca")),
         proxy_server=str(live.get("proxy_server") or ""),
         taking_over=bool(variables.get("playbook_takes_over")),
+        migrating=bool(variables.get("__migrate_cluster_runs")),
         rebuilding="__rebuild_cluster" in variables,
     )
 

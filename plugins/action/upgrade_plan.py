@@ -68,6 +68,7 @@ SPEC: dict[str, Any] = {
     "cluster_error": {"type": "str", "default": ""},
     "target": {"type": "str"},
     "work": {"type": "dict"},
+    "migration": {"type": "dict"},
     "available": {"type": "list", "elements": "str", "default": []},
     "bundle": {"type": "dict", "default": {}},
     "workers": {"type": "str", "choices": ["every_hop", "last_hop"], "default": "every_hop"},
@@ -105,7 +106,8 @@ def patched(variables: Mapping[str, Any], given: Mapping[str, Any]) -> patch.Pat
     require_known(given["groups"], variables["groups"]["all"])
     require_reasons(given["skip"])
     order = ordering(variables, given)
-    wanted = patch.Options(limits(given), given["skip"], lambda hop: order(hop)["drains"], accepted(given))
+    migration = patch.Migration.of(given["migration"]) if given.get("migration") else None
+    wanted = patch.Options(limits(given), given["skip"], lambda hop: order(hop)["drains"], accepted(given), migration)
     seen = observed(variables, given["cluster"])
     if not given["cluster"]:
         return patch.plan_without_cluster(seen, given["cluster_error"], wanted)

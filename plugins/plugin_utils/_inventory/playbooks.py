@@ -266,6 +266,14 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         inputs=("maintain_etcd_free_share", "maintain_etcd_free_mib"),
     ),
     Playbook(
+        "migrate_cluster", CHANGES, STANDARD, windows=REFUSES, unmanaged_windows=REFUSES,
+        inputs=("upgrade_cluster_at_once", "upgrade_cluster_canary", "kubeops_approved_plan"),
+        ignores=tuple(name for name in ONLY_UPGRADES if name not in ("kubeops_version", "upgrade_cluster_snapshot*")),
+        roles=("plan_upgrade", "upgrade_cluster"),
+        advised=("plan_upgrade_skip", "preflight_ignore", *TO_DRAIN, *TO_PACE),
+        for_one_node=LIMIT,
+    ),
+    Playbook(
         "move_endpoint", CHANGES, STANDARD, windows=REFUSES, unmanaged_windows=REFUSES,
         inputs=("kubeops_old_endpoints",),
         roles=("control_plane",),

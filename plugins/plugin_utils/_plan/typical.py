@@ -46,6 +46,7 @@ ONE_AT_A_TIME = frozenset(
         "etcd",
         "kubelet_client",
         "maintain_etcd",
+        "migrate_cluster",
         "node_address",
         "patch_nodes",
         "remove_node",

@@ -32,30 +32,8 @@
   run_once: true
 
 - name: Plan the patching
-  kubeops.cluster.upgrade_plan:
-    cluster: "{{ __plan_upgrade_seen.cluster | default({}, true) }}"
-    cluster_error: "{{ __plan_upgrade_seen.msg | default('', true) }}"
-    work: "{{ __plan_upgrade_options.work }}"
-    workers: "{{ plan_upgrade_workers }}"
-    workers_at_once: "{{ plan_upgrade_workers_at_once }}"
-    max_unavailable: "{{ plan_upgrade_max_unavailable }}"
-    canary: "{{ plan_upgrade_canary }}"
-    groups: "{{ plan_upgrade_groups }}"
-    drain: "{{ plan_upgrade_drain }}"
-    delete_empty_dir: "{{ plan_upgrade_delete_empty_dir }}"
-    evict_unmanaged: "{{ plan_upgrade_evict_unmanaged }}"
-    end_of_life: "{{ plan_upgrade_end_of_life }}"
-    skip: "{{ plan_upgrade_skip }}"
-    disk_free_mib: "{{ plan_upgrade_disk_free_mib }}"
-    certificate_hours: "{{ plan_upgrade_certificate_hours }}"
-    fail: false
+  ansible.builtin.import_tasks: work.yml
   vars:
-    __plan_upgrade_options: >-
+    __plan_upgrade_work: >-
       {{ lookup('kubeops.cluster.module_options', 'upgrade/patch.py:plan',
                 per_host={'needed': '__plan_upgrade_needs'}) }}
-  run_once: true
-  register: plan_upgrade_result
-
-- name: Fail if the plan has errors
-  ansible.builtin.import_tasks: refuse.yml
-  when: plan_upgrade_result.allowed is false

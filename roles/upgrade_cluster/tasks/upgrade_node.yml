@@ -123,6 +123,10 @@
         - name: Harden the files that were replaced
           kubeops.cluster.node_hardening:
 
+    - name: Migrate the node
+      ansible.builtin.include_role: {name: kubeops.cluster.migrate_cluster, tasks_from: change_node}
+      when: __upgrade_cluster_migrates
+
     - name: Install the new software on Windows
       ansible.builtin.include_role:
         name: kubeops.cluster.windows_worker
@@ -207,6 +211,10 @@
     server: "{{ upgrade_cluster_endpoint }}"
     hours: 72
   when: __upgrade_cluster_rebooted.rebooted | default(false) and inventory_hostname == __upgrade_cluster_run.probe_host
+
+- name: Test the migrated node
+  ansible.builtin.include_role: {name: kubeops.cluster.migrate_cluster, tasks_from: test_node}
+  when: __upgrade_cluster_migrates and not ansible_check_mode
 
 - name: Uncordon the node
   kubeops.cluster.node_drain:

@@ -72,7 +72,13 @@
 
 - name: Take a snapshot of etcd
   ansible.builtin.include_tasks: snapshot_etcd.yml
-  when: upgrade_cluster_snapshot | bool and upgrade_cluster_hop.control_planes | length > 0
+  when:
+    - upgrade_cluster_snapshot | bool
+    - upgrade_cluster_hop.control_planes | length > 0 or __upgrade_cluster_begins_migration
+
+- name: Begin the migration
+  ansible.builtin.include_role: {name: kubeops.cluster.migrate_cluster, tasks_from: begin}
+  when: __upgrade_cluster_begins_migration
 
 - name: Control planes, one after the other
   vars:
@@ -133,6 +139,10 @@
   run_once: true
   register: __upgrade_cluster_done
 
+- name: Finish the migration
+  ansible.builtin.include_role: {name: kubeops.cluster.migrate_cluster, tasks_from: finish}
+  when: __upgrade_cluster_migrates
+
 - name: Update the image of the DNS cache
   kubeops.cluster.node_step: {function: "create/dns.py:only_cache"}
   run_once: true
@@ -150,6 +160,8 @@
     cluster_verify_version: "{{ __upgrade_cluster_done.version }}"
     # kube-proxy, CoreDNS and the kubelets have changed, so earlier pod tests do not count.
     cluster_verify_depth: "{{ upgrade_cluster_verify_depth }}"
+  # Until a migration has finished, the cluster does not match the inventory. Each changed node has been tested.
+  when: __migrate_cluster_outcome.finishes | default(true)
 
 # Workers that wait for the last step do not need this step's binaries either.
 - name: Remove downloaded binaries

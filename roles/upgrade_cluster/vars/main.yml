@@ -8,7 +8,9 @@ __upgrade_cluster_version: >-
 __upgrade_cluster_reboots: >-
   {{ __upgrade_cluster_reboot | bool or __upgrade_cluster_pending.reboot | default([]) | length > 0 }}
 __upgrade_cluster_mode: "{{ upgrade_cluster_mode if __upgrade_cluster_playbook == 'upgrade_cluster' else 'upgrade' }}"
-# patch_nodes overrides these. It cannot override the public variables if they are extra variables.
+__upgrade_cluster_migrates: "{{ __upgrade_cluster_playbook == 'migrate_cluster' }}"
+__upgrade_cluster_begins_migration: "{{ __upgrade_cluster_migrates and __migrate_cluster_plan.begins }}"
+# patch_nodes and migrate_cluster override these. They cannot override the public variables if they are extra variables.
 __upgrade_cluster_playbook: upgrade_cluster
 __upgrade_cluster_plan: main
 __upgrade_cluster_os_packages: "{{ upgrade_cluster_os_packages }}"

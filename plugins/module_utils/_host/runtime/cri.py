@@ -27,6 +27,7 @@ LOG_TAIL = 16 * 1024
 _LOG_PREFIX = re.compile(r"^\S+ std(?:out|err) [FP] ")
 _RUNNING, _EXITED = 1, 2  # ContainerState
 _READY = 0  # PodSandboxState
+_NODE = 2  # NamespaceMode
 _NANOSECONDS = 1_000_000_000
 
 
@@ -106,6 +107,13 @@ class Client:
     def sandboxes(self) -> list[Sandbox]:
         """All pod sandboxes, ready or not."""
         return parse_sandboxes(self._call("RuntimeService/ListPodSandbox"))
+
+    def uses_host_network(self, sandbox: str) -> bool:
+        """Whether status.linux.namespaces.options.network is NODE."""
+        message = self._call("RuntimeService/PodSandboxStatus", _naming(sandbox))
+        for number in (1, 6, 1, 2):
+            message = grpc.field(message, number)
+        return grpc.number(message, 1) == _NODE
 
     def stop_sandbox(self, sandbox: str) -> None:
         """Kill the pod's containers and release its network."""

@@ -74,6 +74,23 @@ def of_chains(saved: str, pattern: re.Pattern[str]) -> Iterator[Removal]:
             yield Removal(table, jumps, tuple(chains))
 
 
+def of_network(saved: str, pattern: re.Pattern[str], names: Collection[str]) -> Iterator[Removal]:
+    """Removals of one pod network. pattern: how its chains and comments begin. names: of its CNI configuration."""
+    for table, lines in _tables(saved):
+        rules = [line[len("-A ") :] for line in lines if line.startswith("-A ")]
+        own = {_target(rule) for rule in rules if _network(rule) in names and _target(rule).startswith(CNI)}
+        listed = (line[1:].split()[0] for line in lines if line.startswith(":"))
+        chains = dict.fromkeys(name for name in listed if name in own or pattern.match(name))
+        others = (rule for rule in rules if rule.split()[0] not in chains)
+        going = tuple(rule for rule in others if _target(rule) in chains or pattern.match(_comment(rule)))
+        if going or chains:
+            yield Removal(table, going, tuple(chains))
+
+
+def _comment(rule: str) -> str:
+    return rule.partition("--comment ")[2].lstrip('"')
+
+
 def _goes(rule: str, chains: Collection[str]) -> bool:
     return _target(rule) in chains or ownership.is_rule(rule)
 

@@ -48,6 +48,7 @@ UNITS = {
     "haproxy": HAPROXY_CONFIG,
     "kubelet": "",
     bridge.SERVICE: "",
+    "kubeops-migration": "",
     "etcd": etcd_unit.SERVICE,
 }
 
@@ -144,7 +145,8 @@ IPIP_TUNNEL = "tunl0"
 # flannel's plugin lets the plugin bridge make it. Others may call theirs so, too.
 FLANNEL_BRIDGE = "cni0"
 # Calico's Felix, beside ours: https://docs.tigera.io/calico/latest/reference/felix/configuration (DeviceRouteProtocol)
-ROUTE_PROTOCOLS = (str(bridge.PROTOCOL), "80")
+CALICO_PROTOCOL = "80"
+ROUTE_PROTOCOLS = (str(bridge.PROTOCOL), CALICO_PROTOCOL)
 
 # Names of networks in the manifests that flannel, Calico and Cilium publish.
 NETWORKS = frozenset({bridge.NETWORK, "cbr0", "k8s-pod-network", "cilium"})

@@ -57,7 +57,7 @@ def observe(runner: Runner, request: Request) -> Observed:
         mounts=mounted(),
         interfaces=tuple(interfaces(runner)),
         tunnel_in_use=bool(runner.run(["ip", "-4", "address", "show", ownership.IPIP_TUNNEL], check=False).stdout),
-        routes=tuple(_routes(runner)),
+        routes=tuple(routes(runner)),
         saved=saved_rules(runner),
         tables=netlink.tables(),
         sets=netlink.sets() if Path("/sys/module/ip_set").exists() else (),
@@ -133,7 +133,8 @@ def interfaces(runner: Runner) -> list[str]:
     return [link["ifname"] for link in json.loads(runner.run(["ip", "-json", "link", "show"]).stdout or "[]")]
 
 
-def _routes(runner: Runner) -> Iterator[tuple[str, str]]:
+def routes(runner: Runner) -> Iterator[tuple[str, str]]:
+    """The destination and the protocol of each route."""
     for family in FAMILIES:
         shown = runner.run(["ip", "-json", family, "route", "show"], check=False).stdout
         for entry in json.loads(shown.strip() or "[]"):

@@ -308,11 +308,11 @@ def components(host: Host) -> dict[str, Any] | None:
     return {"node_name": node_name(host)} if host.name in host.group("control_plane") else None
 
 
-def test_paths(host: Host, started: Result) -> dict[str, Any]:
-    """Options of node_paths for this node, from a result of verify_pods; empty if that has started nothing."""
+def test_paths(host: Host, started: Result, other: str = "") -> dict[str, Any]:
+    """Options of node_paths for this host or the other, from a result of verify_pods; empty if that started nothing."""
     if "targets" not in started:
         return {}
-    name, found = node_name(host), dict(started["targets"])
+    (name,), found = node_names([other or host.name], host.hostvars), dict(started["targets"])
     servers, clients = ([pod for pod in started[role] if pod["node"] == name] for role in ("pods", "clients"))
     peers = int(host["cluster_verify_peers"]) * max(len(servers), 1)
     found["test_pods"] = [*servers, *neighbours(name, started["pods"], peers)]

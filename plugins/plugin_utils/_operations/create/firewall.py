@@ -111,7 +111,7 @@ def _ports(host: Host) -> Iterator[str]:
     """What only the cluster's hosts may reach."""
     if _is_node(host):
         yield f"{KUBELET}/tcp"
-        yield from _pod_network(host)
+        yield from pod_network_ports(host, str(host.setting("kubeops_cni")))
         yield from reading.read(host.setting("kubeops_firewall_ports"), "list")
     if host.name in host.group("etcd"):
         client, peer = access.PORTS
@@ -122,8 +122,8 @@ def _ports(host: Host) -> Iterator[str]:
         yield from (f"{_monitor_port(host)}/tcp", "vrrp")
 
 
-def _pod_network(host: Host) -> list[str]:
-    plugin = str(host.setting("kubeops_cni"))
+def pod_network_ports(host: Host, plugin: str) -> list[str]:
+    """What the agents of this pod network need between the nodes."""
     if plugin == "flannel" and vxlan.for_windows(host.setting("kubeops_flannel_vxlan"), bool(host.group(WINDOWS))):
         return [f"{vxlan.PORT}/udp"]
     ports = [f"{port}/{protocol}" for port, protocol in POD_NETWORK.get(plugin, ())]

@@ -63,12 +63,17 @@ def remove(control_planes: ControlPlanes, _host: Host, _options: Mapping[str, An
 
 def paths(host: Host, *, started: PerHost) -> dict[str, Any] | None:
     """Options of node_paths; None on a node without test pods."""
-    found = cluster.test_paths(host, started[host.name])
+    return paths_from(host, started[host.name], host.name)
+
+
+def paths_from(host: Host, started: Result, name: str) -> dict[str, Any] | None:
+    """The same for any host."""
+    found = cluster.test_paths(host, started, name)
     if "pod" not in found:
         return None
-    left = SETTLE_SECONDS - int(clock.now().timestamp() - started[host.name]["time"])
+    left = SETTLE_SECONDS - int(clock.now().timestamp() - started["time"])
     # The pods of a machine that stays down remain endpoints for most of a minute.
-    running = {pod["node"] for pod in started[host.name]["pods"]}
+    running = {pod["node"] for pod in started["pods"]}
     return {
         **found,
         "dns_pods": [pod for pod in found["dns_pods"] if pod["node"] in running],
@@ -93,16 +98,21 @@ def outcome(host: Host, started: Result, probes: Mapping[str, Any]) -> PodTest:
     )
 
 
+def failures(found: PodTest, probes: Mapping[str, Any]) -> str:
+    """The first pods and paths that have failed; empty without any."""
+    failed = [f"{name}, test pod: {reason}" for name, reason in found.failed.items()]
+    failed += [quote_path(name, probe) for name, own in probes.items() for probe in own if probe["seen"]]
+    return "; ".join(failed[:SHOWN]) + (f"; and {len(failed) - SHOWN} more" if len(failed) > SHOWN else "")
+
+
 def require(host: Host, *, started: Result, probed: PerHost, done: str) -> dict[str, Any]:
     """Raise KubeopsError if the test has failed, and say what it has left out. done: what the run has achieved."""
     probes = {name: probed[name].get("paths") or () for name in cluster.in_run(host)}
     found = outcome(host, started, probes)
-    failed = [f"{name}, test pod: {reason}" for name, reason in found.failed.items()]
-    failed += [quote_path(name, probe) for name, own in probes.items() for probe in own if probe["seen"]]
-    if failed:
+    if failed := failures(found, probes):
         raise KubeopsError(
             f"{done}, but the test with pods has failed",
-            "; ".join(failed[:SHOWN]) + (f"; and {len(failed) - SHOWN} more" if len(failed) > SHOWN else ""),
+            failed,
             "do not repeat this playbook. Run diagnose_cluster, which finds the cause",
         )
     passed = [f"Pods on {some(sorted(found.nodes))} reach each other, a new Service, DNS and the API."]

@@ -15,6 +15,7 @@ from ....module_utils._core.finding import WARNING, some
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.etcd_pin import etcd_pin
 from ..._rules.upgrade import installed, network
+from ..._rules.upgrade.patch import MIGRATION
 from ..._run.host import Host, unique
 from ..._run.inputs import Result
 from ..._run.run_result import reported
@@ -165,6 +166,7 @@ def announcement(host: Host) -> str:
     batches = ", then ".join(" and ".join(batch) for batch in turns["batches"])
     runtime = f"; with the container runtime {host.get('kubeops_container_runtime_version', '')}"
     way = f"From {ahead['from']} to {ahead['to']}" if ahead["to"] else "No Kubernetes upgrade"
+    way = "Migration" if ahead.get("kind") == MIGRATION else way
     control_planes = turns["control_planes"] if ahead["to"] else turns["kubelets"]
     return (
         f"{way}: control planes {', '.join(control_planes) or 'none'}; "

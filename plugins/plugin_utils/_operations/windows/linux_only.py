@@ -16,12 +16,12 @@ def windows_workers(host: Host) -> list[str]:
     return unique(host.group(WINDOWS), host.group(LEFT_ALONE)) or list(host.live.get("windows_nodes") or ())
 
 
-def refuse_windows(host: Host, playbook: str) -> None:
+def refuse_windows(host: Host, playbook: str, harm: str = "they would lose their connection to the API server") -> None:
     """Raise a Refusal if there are Windows workers."""
     names = windows_workers(host)
     if names:
         raise Refusal(
-            f"{playbook} cannot update Windows workers, so they would lose their connection to the API server",
+            f"{playbook} cannot update Windows workers, so {harm}",
             f"the Windows workers are {some(names)}",
             "remove them with remove_node, or with the tool that manages them, and delete them from the inventory; "
             "join them again afterwards",

@@ -45,6 +45,7 @@ class Observed:
     live_networks: the pod networks that the cluster has.
     proxy_server: the API server URL in kube-proxy's kubeconfig.
     taking_over: the run is take_over_cluster, which brings etcd, endpoint and kubelets in line with the inventory.
+    migrating: the run is migrate_cluster, whose plan judges the settings that it changes.
     rebuilding: the role rebuild_cluster has planned to restore the control plane from a backup.
     rotating_ca: the cluster has two CAs, because rotate_ca has not finished.
     """
@@ -60,6 +61,7 @@ class Observed:
     live_nodes: Sequence[Facts] = ()
     proxy_server: str = ""
     taking_over: bool = False
+    migrating: bool = False
     live_networks: Sequence[str] = ()
     rebuilding: bool = False
     rotating_ca: bool = False

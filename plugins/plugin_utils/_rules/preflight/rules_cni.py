@@ -61,7 +61,7 @@ def kube_proxy(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 def second_network(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """Nothing removes the old pod network. What the user's own manifest installs is not known, so it gets a warning."""
     plugin, running = observed.inventory.value("kubeops_cni"), observed.live_networks
-    if running and plugin not in (*running, "none", "manifest"):
+    if running and plugin not in (*running, "none", "manifest") and not observed.migrating:
         level = WARNING if observed.inventory.is_given("cni_manifest") else ERROR
         message = f"the cluster has {' and '.join(running)}, so this would install a second pod network beside it"
         same = f"{running[0]} or none" if running[0] in BY_NAME["kubeops_cni"].choices else "none"

@@ -445,6 +445,8 @@ def immutable_settings(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         wanted_here = replace(_wanted(observed.inventory), address=own)
         if observed.taking_over:
             wanted_here = replace(wanted_here, etcd="", endpoint="", cgroup_driver="")
+        if observed.migrating:
+            wanted_here = replace(wanted_here, pod_subnet=live.get("pod_subnet", ""), cgroup_driver="")
         for refused in made_with.refusals(wanted_here, made_with.MadeWith(**live)):
             override = _override(observed.inventory, refused.variable)
             yield Finding(

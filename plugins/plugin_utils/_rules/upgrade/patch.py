@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The plan for patching nodes without changing the Kubernetes version (pure).
+"""The plan for patching or migrating nodes without changing the Kubernetes version (pure).
 
 It has the structure of an upgrade plan, with one step that keeps the version.
 """
@@ -19,10 +19,12 @@ from ....module_utils._version import judge
 from ....module_utils._version.verdict import Verdict, verdict
 from ....module_utils._version.version import Minor
 from ..._plan import typical
+from ..._plan.decide import CLUSTER
 from .gates import KUBEADM_UPGRADE, Limits, drain_gate, gates, gates_without_cluster, no_cluster, without_skipped
 from .plan import Batches, disruption_lines
 
-KIND = "patch_nodes"
+KIND, MIGRATION = "patch_nodes", "migrate_cluster"
+MIGRATION_GUIDE = "docs/migrations.md"
 # The other gates concern kubeadm's files or a new version.
 GATES = frozenset(
     f"gate.{name}"
@@ -36,14 +38,31 @@ Work = Mapping[str, Sequence[Mapping[str, Any]]]
 
 
 @dataclass(frozen=True)
+class Migration:
+    """What a migration has beside the work on nodes. text: its changes; empty if it has none."""
+
+    text: str = ""
+    before: Sequence[Mapping[str, Any]] = ()
+    after: Sequence[Mapping[str, Any]] = ()
+    findings: Sequence[Finding] = ()
+
+    @classmethod
+    def of(cls, given: Mapping[str, Any]) -> Migration:
+        """From plain data."""
+        findings = [Finding(**{**one, "hosts": tuple(one["hosts"])}) for one in given["findings"]]
+        return cls(given["text"], given["before"], given["after"], findings)
+
+
+@dataclass(frozen=True)
 class Hop:
     """The nodes that need maintenance."""
 
     nodes: tuple[str, ...]
+    kind: str = KIND
 
     def as_dict(self) -> dict[str, Any]:
         """In the format of an upgrade step, without versions and without control plane upgrades."""
-        same = {"kind": KIND, "from": "", "to": "", "control_planes": [], "steps": []}
+        same = {"kind": self.kind, "from": "", "to": "", "control_planes": [], "steps": []}
         return {**same, "kubelets": list(self.nodes)}
 
 
@@ -66,6 +85,7 @@ class Options:
     skip: Mapping[str, str]
     batches: Callable[[Hop], Batches]
     accepted: Accepted | None = None
+    migration: Migration | None = None
 
 
 @dataclass(frozen=True)
@@ -76,6 +96,24 @@ class PatchPlan:
     work: Work = field(default_factory=dict)
     disruption: Mapping[str, Any] = field(default_factory=dict)
     drained: Mapping[str, str] = field(default_factory=dict)
+    migration: Migration | None = None
+
+    @property
+    def kind(self) -> str:
+        """The playbook."""
+        return MIGRATION if self.migration else KIND
+
+    @property
+    def is_due(self) -> bool:
+        """A migration may have nothing to do on nodes."""
+        return bool(self.work or (self.migration and self.migration.text))
+
+    @property
+    def changes(self) -> list[dict[str, Any]]:
+        """In their order."""
+        before, after = (self.migration.before, self.migration.after) if self.migration else ((), ())
+        hosts = ((CLUSTER, before), *self.work.items(), (CLUSTER, after))
+        return [{"stage": self.kind, "host": host, **one} for host, work in hosts for one in work]
 
     @property
     def errors(self) -> list[Verdict]:
@@ -85,7 +123,7 @@ class PatchPlan:
     @property
     def path(self) -> UpgradePath:
         """The nodes to patch, as an upgrade path."""
-        return UpgradePath((Hop(tuple(self.work)),) if self.work else ())
+        return UpgradePath((Hop(tuple(self.work), self.kind),) if self.is_due else ())
 
     def as_dict(self) -> dict[str, Any]:
         """Plain data, with the keys of an upgrade's plan."""
@@ -96,7 +134,7 @@ class PatchPlan:
             "support": {},
             "disruption": dict(self.disruption),
             "diffs": {},
-            "changes": [{"stage": KIND, "host": node, **one} for node, work in self.work.items() for one in work],
+            "changes": self.changes,
             "table": table(self),
         }
 
@@ -111,7 +149,8 @@ def plan(seen: Seen, work: Work, options: Options) -> PatchPlan:
     if options.accepted is not None and due:
         verdicts.append(drain_gate(seen, batches, options.accepted))
     return PatchPlan(
-        verdicts=(*without_skipped(verdicts, options.skip), _whole(seen, list(due))),
+        verdicts=(*without_skipped(verdicts, options.skip), _whole(seen, list(due)), *_migration(options.migration)),
+        migration=options.migration,
         work=due,
         disruption=_disruption(seen, list(due), seconds),
         drained={name: _drained(seen, name) for name in due},
@@ -121,6 +160,12 @@ def plan(seen: Seen, work: Work, options: Options) -> PatchPlan:
 def plan_without_cluster(seen: Seen, why: str, options: Options) -> PatchPlan:
     """A refusal with the findings that need only node facts."""
     return PatchPlan((*without_skipped(gates_without_cluster(seen, options.limits), options.skip), no_cluster(why)))
+
+
+def _migration(migration: Migration | None) -> Iterator[Verdict]:
+    """It cannot be skipped."""
+    if migration:
+        yield verdict("migration", "the cluster can make these changes in place", MIGRATION_GUIDE, migration.findings)
 
 
 def _ordered(seen: Seen) -> list[str]:
@@ -179,18 +224,27 @@ def _drained(seen: Seen, name: str) -> str:
 
 def table(patching: PatchPlan) -> str:
     """The plan as text; empty if there is nothing to report."""
-    if not patching.work and not patching.errors:
+    if not patching.is_due and not patching.errors:
         return ""
-    lines = [judge.as_table(judge.Judgement(patching.verdicts)), "", "Nodes to patch"]
+    lines, migration = [judge.as_table(judge.Judgement(patching.verdicts))], patching.migration or Migration()
+    lines += _section("Before the first node", migration.before)
+    lines += ["", "Nodes to patch"] if not patching.migration else ["", "Nodes to migrate"] if patching.work else []
     for node, work in patching.work.items():
         lines.append(f"  {node}: {typical.about(_seconds(work))}, {patching.drained[node]}")
         lines += [f"    {one['change']}: {one['reason']}" for one in work]
+    lines += _section("After the last node" if patching.work else "Without a drain", migration.after)
     if patching.work:
         lines += ["", *disruption_lines(patching.disruption)]
     return "\n".join([*lines, "", _conclusion(patching)])
 
 
+def _section(title: str, work: Sequence[Mapping[str, Any]]) -> list[str]:
+    return ["", title, *(f"    {one['change']}: {one['reason']}" for one in work)] if work else []
+
+
 def _conclusion(patching: PatchPlan) -> str:
     if patching.errors:
         return f"Refused by {', '.join(entry.rule for entry in patching.errors)}. Nothing has been changed."
+    if patching.migration:
+        return f"The migration may go ahead: {patching.migration.text}. This plan has changed nothing."
     return "The nodes may be patched. Nothing has been changed."

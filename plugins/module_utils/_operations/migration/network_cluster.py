@@ -1,0 +1,287 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The cluster's side of a change of the pod network or of its addresses."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Mapping
+from ipaddress import ip_network
+from typing import Any, TypedDict
+
+from ..._core import clock, paths, simple_yaml
+from ..._core.errors import KubeopsError
+from ..._core.finding import some
+from ..._core.ip import as_address
+from ..._core.runner import Runner
+from ..._health.verify import addresses
+from ..._kube import workload
+from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, config_map_data, object_path, ready_url
+from ..._kube.apply.kubectl import Kubectl
+from ..._kube.apply.objects import key
+from ..._kubeadm import command, config, stored_configuration
+from ..._network.cni import bridge, calico_probe, installed
+from ..endpoint.certificate import node_document
+from ..endpoint.cluster import PROXY, PROXY_CONFIG, UPLOAD_SECONDS
+from . import calico_pools, flannel, network_settings, node_object
+from .network_model import CALICO, FLANNEL, LABEL, Move
+
+Settings = Mapping[str, Any]
+Object = Mapping[str, Any]
+
+DAEMON_SETS = object_path("daemonsets", "", group=workload.APPS)
+PROXY_KEY = "config.conf"
+# On kube-proxy's pod template, so that its pods restart when these settings change.
+PROXY_SETTINGS = "kubeops.io/pod-subnet"
+# What the agents write to their Node: its annotations, and the reasons of the condition NetworkUnavailable.
+ANNOTATIONS = {FLANNEL: "flannel.alpha.coreos.com/", CALICO: "projectcalico.org/"}
+UNAVAILABLE = "NetworkUnavailable"
+ROLLOUT_SECONDS, SECONDS_PER_NODE = 180.0, 30.0
+
+
+class Node(TypedDict):
+    """labelled: it has LABEL."""
+
+    addresses: list[str]
+    pod_cidrs: list[str]
+    labelled: bool
+    finalizers: list[str]
+
+
+class Pool(TypedDict):
+    """One of Calico's IP pools."""
+
+    cidr: str
+    selector: str
+    block_size: int
+
+
+class State(TypedDict):
+    """networks: those that run. subnet, flags: as kubeadm has stored them for the controller manager.
+
+    policies: the number of NetworkPolicies by namespace. flannel: its API objects.
+    absent: those of the new network's objects that do not exist.
+    """
+
+    networks: list[str]
+    subnet: str
+    flags: dict[str, str]
+    detect_local: str
+    nodes: dict[str, Node]
+    pools: list[Pool]
+    policies: dict[str, int]
+    flannel: list[dict[str, Any]]
+    flannel_backend: dict[str, Any]
+    absent: list[dict[str, Any]]
+
+
+def observe(runner: Runner, api: ApiClient, settings: Settings) -> State:
+    """settings: may have the objects of the wanted pod network, as references."""
+    daemon_sets, stored = api.items(DAEMON_SETS), _stored(api)
+    agents = next((one for one in daemon_sets if _network_of(one) == FLANNEL), None)
+    networks = installed.networks(daemon_sets)
+    wanted = settings.get("objects", ()) if settings.get("plugin") not in networks else ()
+    existing = _kubectl(runner).live(wanted)
+    policies = api.items(object_path("networkpolicies", "", group="networking.k8s.io/v1"))
+    return {
+        "networks": networks,
+        "subnet": (stored.get("networking") or {}).get("podSubnet", ""),
+        "flags": network_settings.stored_flags(stored),
+        "detect_local": network_settings.scalar(
+            config_map_data(api, "kube-proxy").get(PROXY_KEY, ""), "detectLocalMode"
+        ),
+        "nodes": {item["metadata"]["name"]: _node(item) for item in api.items(object_path("nodes", ""))},
+        "pools": [_pool(item["spec"]) for item in calico_probe.custom(api, "ippools")],
+        "policies": dict(Counter(item["metadata"]["namespace"] for item in policies)),
+        "flannel": flannel.objects(api, agents) if agents else [],
+        "flannel_backend": flannel.backend(api, agents) if agents else {},
+        "absent": [item for item in wanted if key(item) not in existing],
+    }
+
+
+def _node(item: Object) -> Node:
+    (found,) = bridge.from_api({"items": [item]})
+    return {
+        "addresses": list(found.addresses),
+        "pod_cidrs": list(found.pod_cidrs),
+        "labelled": LABEL in item["metadata"].get("labels", ()),
+        "finalizers": item["metadata"].get("finalizers", []),
+    }
+
+
+def _pool(spec: Object) -> Pool:
+    selector = spec.get("nodeSelector") or calico_pools.ALL
+    return {"cidr": spec["cidr"], "selector": selector, "block_size": spec.get("blockSize", 0)}
+
+
+def _network_of(daemon_set: Object) -> str:
+    return installed.BY_DAEMON_SET.get(daemon_set["metadata"]["name"], "")
+
+
+def _stored(api: ApiClient) -> dict[str, Any]:
+    found: Any = simple_yaml.parse(stored_configuration.read(api))
+    return dict(found)
+
+
+def _kubectl(runner: Runner) -> Kubectl:
+    return Kubectl(runner, paths.ADMIN_CONF, server=ready_url())
+
+
+def accept_addresses(runner: Runner, api: ApiClient, settings: Settings) -> bool:
+    """Let kube-proxy and the pod network work with the addresses of both states."""
+    move = Move.of(settings)
+    _store(runner, api, move, final=False)
+    if move.plugin == CALICO:
+        calico_pools.accept_both(api, move)
+    elif move.plugin == FLANNEL and move.renumbers:
+        names = [item["metadata"]["name"] for item in api.items(object_path("nodes", ""))]
+        flannel.set_subnets(api, names, move.entry["old"]["subnets"], replace=False)
+        flannel.use_own_configurations(api)
+    return True
+
+
+def wait_for_agents(_runner: Runner, api: ApiClient, _settings: Settings) -> bool:
+    """Wait until kube-proxy and the agents of every pod network are up to date and ready."""
+
+    def own() -> list[Object]:
+        return [one for one in api.items(DAEMON_SETS) if _network_of(one) or one["metadata"]["name"] == "kube-proxy"]
+
+    def unfinished() -> list[Object]:
+        return [one for one in own() if not workload.rolled_out(one)]
+
+    nodes = max((one.get("status", {}).get("desiredNumberScheduled", 0) for one in own()), default=0)
+    for item in clock.watch(unfinished, lambda found: not found, ROLLOUT_SECONDS + SECONDS_PER_NODE * nodes, 0.5):
+        namespace, name = item["metadata"]["namespace"], item["metadata"]["name"]
+        raise KubeopsError(
+            f"the DaemonSet {namespace}/{name} is not ready",
+            workload.pending(item),
+            f"find the cause with kubectl -n {namespace} describe pods. Correct it, or put the old values back, and "
+            "run migrate_cluster again",
+        )
+    return False
+
+
+def switch_node(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
+    """Give a drained node's API objects the wanted state."""
+    move, node = Move.of(settings), settings["node"]
+    if move.replaces_plugin:
+        return move.plugin == FLANNEL and move.forward and _label(api, node, "true")
+    if move.plugin == FLANNEL:
+        flannel.set_subnets(api, [node], move.wanted["subnets"], replace=True)
+    if move.entry["retired_pools"]:
+        _label(api, node, "true" if move.forward else None)
+    if ranges := move.ranges(node):
+        node_object.recreate(api, node, ranges)
+    return True
+
+
+def _label(api: ApiClient, node: str, value: str | None) -> bool:
+    return bool(api.patch(object_path("nodes", node), {"metadata": {"labels": {LABEL: value}}}, MERGE_PATCH))
+
+
+def require_unused(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
+    """Raise KubeopsError while a pod has an address that is about to stop working."""
+    subnets = [ip_network(subnet) for subnet in Move.of(settings).wanted["subnets"]]
+    unwanted = [ip_network(subnet) for subnet in Move.of(settings).unwanted["subnets"]]
+
+    def stranded() -> list[str]:
+        pods = addresses.pods_from_api(api.get(object_path("pods", "")) or {})
+        found = {pod.label: as_address(pod.address) for pod in pods if not pod.host_network}
+        return [
+            label
+            for label, address in found.items()
+            if address and any(address in one for one in unwanted) and not any(address in one for one in subnets)
+        ]
+
+    if left := clock.watch(stranded, lambda found: not found, SECONDS_PER_NODE):
+        raise KubeopsError(
+            "pods still have addresses of the subnet that is to be removed",
+            some(left),
+            "remove annotations that choose their address or IP pool, delete these pods, and run migrate_cluster again",
+        )
+    return False
+
+
+def remove_network(runner: Runner, api: ApiClient, settings: Settings) -> bool:
+    """Delete the old network's objects. Its agents need their permissions until they have ended."""
+    move = Move.of(settings)
+    kubectl, objects = _kubectl(runner), move.entry["objects"].get(move.unwanted["plugin"], [])
+    workloads = [item for item in objects if item["kind"] in ("DaemonSet", "Deployment")]
+    for item in workloads:
+        resource, metadata = f"{item['kind'].lower()}s", item["metadata"]
+        path = object_path(resource, metadata["name"], metadata["namespace"], workload.APPS)
+        api.delete(f"{path}?propagationPolicy=Foreground")
+    if not clock.until(lambda: not kubectl.live(workloads), ROLLOUT_SECONDS):
+        fix = "check why they are still terminating, then run migrate_cluster again"
+        raise KubeopsError(f"the pods of {move.unwanted['plugin']} have not ended", fix=fix)
+    for node in api.items(object_path("nodes", "")):
+        _forget(api, node, move.unwanted["plugin"])
+    if objects:
+        kubectl.delete(objects)
+    return bool(objects)
+
+
+def _forget(api: ApiClient, node: Object, plugin: str) -> None:
+    """calico-node reports the network as unavailable when it ends, which taints the Node (lifecycle/shutdown)."""
+    path = object_path("nodes", node["metadata"]["name"])
+    if own := [
+        name for name in node["metadata"].get("annotations", ()) if name.startswith(ANNOTATIONS.get(plugin, " "))
+    ]:
+        api.patch(path, {"metadata": {"annotations": dict.fromkeys(own)}}, MERGE_PATCH)
+    for condition in node["status"].get("conditions", ()):
+        if condition["type"] == UNAVAILABLE and condition.get("reason", "").lower().startswith(plugin):
+            api.patch(f"{path}/status", {"status": {"conditions": [{"type": UNAVAILABLE, "$patch": "delete"}]}})
+
+
+def keep_addresses(runner: Runner, api: ApiClient, settings: Settings) -> bool:
+    """Make the wanted addresses the only ones. The manifest of the pod network has been applied."""
+    move = Move.of(settings)
+    _store(runner, api, move, final=True)
+    if move.plugin == CALICO:
+        calico_pools.finish(api, move)
+    elif move.plugin == FLANNEL:
+        flannel.use_shared_configuration(api, move.wanted["subnets"])
+    return True
+
+
+def clean(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
+    """Remove what only the migration needed."""
+    move = Move.of(settings)
+    if move.plugin == CALICO:
+        calico_pools.release(api)
+    elif move.plugin == FLANNEL and not move.replaces_plugin:
+        flannel.remove_own_configurations(api)
+    for node in api.items(f"{object_path('nodes', '')}?labelSelector={LABEL}"):
+        _label(api, node["metadata"]["name"], None)
+    return True
+
+
+def _store(runner: Runner, api: ApiClient, move: Move, *, final: bool) -> None:
+    """kubeadm uploads its configuration itself, so that it has the form that it would generate."""
+    stored = _stored(api)
+    wanted = network_settings.cluster_configuration(stored, move, final=final)
+    if wanted != stored:
+        with command.config_file(node_document(api) + config.dump([wanted])) as path:
+            command.run(runner, ["init", "phase", "upload-config", "kubeadm", "--config", path], UPLOAD_SECONDS)
+    old = config_map_data(api, "kube-proxy").get(PROXY_KEY, "")
+    new = network_settings.kube_proxy(old, move, final=final)
+    if new != old:
+        api.patch(PROXY_CONFIG + AS_KUBEADM, {"data": {PROXY_KEY: new}}, MERGE_PATCH)
+    if old and (final or move.renumbers):
+        annotations = {
+            PROXY_SETTINGS: ",".join(move.wanted["subnets"] if final else move.subnets)
+            + ("" if final else " (migrating)")
+        }
+        api.patch(PROXY + AS_KUBEADM, {"spec": {"template": {"metadata": {"annotations": annotations}}}})
+
+
+STEPS: dict[str, Callable[[Runner, ApiClient, Settings], bool]] = {
+    "accept_addresses": accept_addresses,
+    "wait_for_agents": wait_for_agents,
+    "switch_node": switch_node,
+    "require_unused": require_unused,
+    "remove_network": remove_network,
+    "keep_addresses": keep_addresses,
+    "clean_cluster": clean,
+}

@@ -1,0 +1,136 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Removes what one pod network has on a node, with the steps of a reset, and leaves the other network running.
+
+The sources of these names are in reset/ownership.py.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from ..._core import files
+from ..._core.plan import Step
+from ..._core.runner import Runner
+from ..._host.firewall import netlink
+from ..._network.cni import bridge
+from ..reset import act, firewall, mounts, ownership, plan, probe
+from .network_model import BRIDGE, CALICO, FLANNEL, INTERFACES, NETWORK_NAMES
+
+CNI_BINARIES = ("/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni")
+FLANNEL_SUBNET = "/run/flannel/subnet.env"
+
+
+@dataclass(frozen=True)
+class Traces:
+    """tunnels, rules, tables, sets: regular expressions for names; rules also for the comment of a rule.
+
+    protocol: that of its routes. unit: its systemd service.
+    """
+
+    paths: tuple[str, ...]
+    binaries: tuple[str, ...] = ()
+    tunnels: str = "$^"
+    rules: str = "$^"
+    tables: str = "$^"
+    sets: str = "$^"
+    protocol: str = ""
+    unit: str = ""
+
+
+TRACES = {
+    BRIDGE: Traces((bridge.ROUTES, bridge.UNIT), protocol=str(bridge.PROTOCOL), unit=bridge.SERVICE),
+    FLANNEL: Traces(
+        ("/run/flannel", f"{ownership.CNI_STATE}/flannel"),
+        binaries=("flannel",),
+        tunnels=r"flannel[.-]",
+        rules="FLANNEL-|flanneld ",
+        tables=r"ip6? flannel-",
+    ),
+    CALICO: Traces(
+        (
+            "/run/calico",
+            "/run/nodeagent",
+            ownership.CALICO_STATE,
+            "/var/log/calico",
+            f"{ownership.CNI_CONFIGURATION}/calico-kubeconfig",
+            "/sys/fs/bpf/calico",
+        ),
+        binaries=("calico", "calico-ipam"),
+        tunnels=r"vxlan(-v6)?\.calico",
+        rules="cali[-:]",
+        tables=r"\w+ calico",
+        sets="cali[46]0",
+        protocol=ownership.CALICO_PROTOCOL,
+    ),
+}
+
+
+def remove_pod_state(runner: Runner, plugin: str) -> None:
+    """The bridge or the interfaces of pods that have ended, and the addresses that host-local has given them."""
+    name = next(name for name, owner in NETWORK_NAMES.items() if owner == plugin)
+    found = (one for one in probe.interfaces(runner) if one.startswith(INTERFACES[plugin]))
+    _carry_out(
+        runner, [*_steps(plan.INTERFACE, found), *_steps(plan.DELETE, [f"{ownership.CNI_STATE}/networks/{name}"])]
+    )
+
+
+def remove_addresses(runner: Runner, plugin: str) -> None:
+    """What a network that stays has with the node's old pod CIDR.
+
+    flanneld keeps an address outside its network on its tunnel (EnsureV4AddressOnLink in pkg/ip/iface.go). Without its
+    file, no pod starts until it has written the new one.
+    """
+    remove_pod_state(runner, plugin)
+    if plugin == FLANNEL:
+        files.remove(FLANNEL_SUBNET)
+        _carry_out(runner, [*_tunnels(runner, TRACES[plugin]), *_rules(runner, plugin)])
+
+
+def remove_all(runner: Runner, plugin: str, keep: str) -> None:
+    """Everything, after its pods and its agent have ended. keep: a CNI configuration that is not its own."""
+    traces = TRACES[plugin]
+    if traces.unit and Path(bridge.UNIT).exists():
+        act.stop(runner, [Step(plan.STOP, traces.unit, "", {"enabled": True})])
+    for path in probe.configurations():
+        if str(path) != keep and NETWORK_NAMES.get(ownership.pod_network(files.read_text(str(path)) or "")) == plugin:
+            files.remove(str(path), backup=True)
+    remove_pod_state(runner, plugin)
+    routes = [f"{to} proto {protocol}" for to, protocol in probe.routes(runner) if protocol == traces.protocol != ""]
+    mounted = {path: mounts.below(probe.mounted(), path) for path in traces.paths}
+    binaries = (f"{directory}/{name}" for directory in CNI_BINARIES for name in traces.binaries)
+    steps = [
+        *_tunnels(runner, traces),
+        Step(plan.ROUTES, plugin, "", {"routes": routes}),
+        *_rules(runner, plugin),
+        *(Step(plan.UNMOUNT, f"{path}/*", "", {"mounts": found}) for path, found in mounted.items() if found),
+        *_steps(plan.DELETE, [*traces.paths, *binaries]),
+    ]
+    _carry_out(runner, steps)
+
+
+def _tunnels(runner: Runner, traces: Traces) -> list[Step]:
+    return _steps(plan.INTERFACE, filter(re.compile(traces.tunnels).match, probe.interfaces(runner)))
+
+
+def _rules(runner: Runner, plugin: str) -> Iterator[Step]:
+    traces, names = TRACES[plugin], [name for name, owner in NETWORK_NAMES.items() if owner == plugin]
+    for program, saved in probe.saved_rules(runner).items():
+        for removal in firewall.of_network(saved, re.compile(traces.rules), names):
+            yield Step(plan.RULES, program, "", {"program": program, "removal": removal})
+    yield from _steps(plan.TABLE, filter(re.compile(traces.tables).match, netlink.tables()))
+    sets = netlink.sets() if Path("/sys/module/ip_set").exists() else ()
+    yield from _steps(plan.SET, filter(re.compile(traces.sets).match, sets))
+
+
+def _steps(action: str, targets: Iterable[str]) -> list[Step]:
+    return [Step(action, target, "") for target in targets]
+
+
+def _carry_out(runner: Runner, steps: list[Step]) -> None:
+    if steps:
+        act.carry_out(runner, steps)

@@ -1,0 +1,238 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A node's side of a change of the pod network or of its addresses."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterator, Mapping
+from functools import partial
+from pathlib import Path
+from typing import Any, TypedDict
+
+from ..._core import clock, files, side_by_side
+from ..._core.errors import KubeopsError
+from ..._core.runner import Runner
+from ..._host import static_pods
+from ..._host.runtime import cri
+from ..._kubeadm import component, journal, kubelet_unit
+from ..._network.cni import bridge
+from ..._network.cni.node import FAMILIES
+from ..reset import ownership
+from ..reset import probe as reset_probe
+from . import network_leftovers, network_settings
+from .network_model import BRIDGE, CALICO, FLANNEL, INTERFACES, NETWORK_NAMES, Move
+
+Settings = Mapping[str, Any]
+
+# Container runtimes use the first configuration in the directory.
+CHOICE = f"{ownership.CNI_CONFIGURATION}/00-kubeops-migration.conflist"
+SERVICE = "kubeops-migration"
+UNIT = f"/etc/systemd/system/{SERVICE}.service"
+CONTROLLER_MANAGER = "kube-controller-manager"
+MANIFEST = str(static_pods.manifest(CONTROLLER_MANAGER))
+AGENTS = {FLANNEL: "kube-flannel", CALICO: "calico-node"}
+RP_FILTER = Path("/proc/sys/net/ipv4/conf")
+STRICT, LOOSE = "1", "2"
+CONFIGURATION_SECONDS = 300.0
+GRACE_SECONDS = 10
+LOCK_SECONDS = 300.0
+
+
+class State(TypedDict):
+    """active: the pod network of new pods, or the path of another CNI configuration.
+
+    routes: the destinations that belong to no pod network, each with its interface.
+    editable: whether the manifest of the controller manager can be edited, if the node has one.
+    """
+
+    active: str
+    routes: dict[str, str]
+    editable: bool
+
+
+def observe(runner: Runner, _settings: Settings) -> State:
+    """Read the node's CNI configuration and routes."""
+    manifest = files.read_text(MANIFEST)
+    shown = (runner.run(["ip", "-json", family, "route", "show", "table", "all"], check=False) for family in FAMILIES)
+    return {
+        "active": next((_plugin(path) or str(path) for path in reset_probe.configurations()), ""),
+        "routes": other_routes([route for one in shown for route in json.loads(one.stdout.strip() or "[]")]),
+        "editable": manifest is None or network_settings.is_editable(manifest),
+    }
+
+
+def other_routes(shown: list[Mapping[str, Any]]) -> dict[str, str]:
+    """Of what `ip -json route` shows, the routes that neither a pod network nor kube-proxy has set (pure)."""
+    return {
+        route["dst"]: route.get("dev") or route.get("type", "")
+        for route in shown
+        if route["dst"] != "default" and route.get("table") != "local"
+        if str(route.get("protocol")) not in (*ownership.ROUTE_PROTOCOLS, "bird")
+        if not _is_for_pods(route.get("dev", ""))
+    }
+
+
+def _is_for_pods(interface: str) -> bool:
+    own = (ownership.FLANNEL_BRIDGE, ownership.IPIP_TUNNEL)
+    return ownership.is_interface(interface) or interface in own or interface.startswith("cali")
+
+
+def _plugin(path: Path) -> str:
+    return NETWORK_NAMES.get(ownership.pod_network(files.read_text(str(path)) or ""), "")
+
+
+def _configuration(plugin: str) -> str:
+    """The CNI configuration that this pod network has written; empty without one."""
+    own = (path for path in reset_probe.configurations() if str(path) != CHOICE and _plugin(path) == plugin)
+    return next((files.read_text(str(path)) or "" for path in own), "")
+
+
+def prepare(runner: Runner, settings: Settings) -> bool:
+    """Keep the node's pods in their network when a second one is deployed, and let them talk to those of the other."""
+    move, changed = Move.of(settings), False
+    if move.replaces_plugin and not Path(CHOICE).exists():
+        files.write_atomic(CHOICE, _required_configuration(move.entry["old"]["plugin"], 0))
+        changed = True
+    if not Path(UNIT).exists():
+        files.write_atomic(UNIT, unit(dict(_commands(runner, move))))
+        changed = True
+    runner.run(["systemctl", "enable", "--now", SERVICE])
+    return changed
+
+
+def unit(commands: Mapping[str, str]) -> str:
+    """A service that outlives reboots (pure). commands: each with the one that reverts it."""
+    lines = "".join(f"ExecStart={start}\nExecStop=-{stop}\n" for start, stop in commands.items())
+    return (
+        "# Managed by kubeops.cluster: migrate_cluster removes it at its end.\n"
+        "[Unit]\nDescription=Traffic between the pods of a cluster that is being migrated\n"
+        "After=systemd-sysctl.service firewalld.service ufw.service\nBefore=kubelet.service\n\n"
+        f"[Service]\nType=oneshot\nRemainAfterExit=yes\n{lines or 'ExecStart=/bin/true' + chr(10)}\n"
+        "[Install]\nWantedBy=multi-user.target\n"
+    )
+
+
+def _commands(runner: Runner, move: Move) -> Iterator[tuple[str, str]]:
+    """A pod network masquerades what leaves the range that it knows, and NetworkPolicies need the pods' addresses.
+
+    kube-proxy and the plugin portmap mark what they have to masquerade, in the lower 16 bits.
+    """
+    for source, destination in ((one, other) for one in move.subnets for other in move.subnets):
+        program = runner.which("ip6tables" if ":" in source else "iptables")
+        if program and (":" in source) == (":" in destination):
+            rule = f"POSTROUTING -s {source} -d {destination} -m mark --mark 0/0xffff -j ACCEPT"
+            yield f"{program} --wait -t nat -I {rule}", f"{program} --wait -t nat -D {rule}"
+    # A request may arrive through one network, and its reply leave through the other. The kernel uses the higher of
+    # the values for all and for the interface: Documentation/networking/ip-sysctl.rst.
+    modes = {path.parent.name: (files.read_text(str(path)) or "").strip() for path in RP_FILTER.glob("*/rp_filter")}
+    if move.replaces_plugin and STRICT in modes.values() and modes["all"] != LOOSE:
+        write = f"/bin/sh -c 'echo {{}} > {RP_FILTER}/all/rp_filter'"
+        yield write.format(LOOSE), write.format(modes["all"])
+
+
+def _required_configuration(plugin: str, seconds: float) -> str:
+    found = clock.watch(partial(_configuration, plugin), bool, seconds, 0.5)
+    if not found:
+        raise KubeopsError(
+            f"{plugin} has written no CNI configuration to {ownership.CNI_CONFIGURATION}",
+            fix="check its pod on this node with kubectl describe, then run migrate_cluster again",
+        )
+    return found
+
+
+def switch(runner: Runner, settings: Settings) -> bool:
+    """Restart the remaining pods of a drained node in the wanted network.
+
+    The container runtime releases a pod's address with the configuration that is active at that moment
+    (teardownPodNetwork in containerd's internal/cri/server/sandbox_stop.go), so this comes before any other change.
+    """
+    move = Move.of(settings)
+    chosen = _required_configuration(move.plugin, CONFIGURATION_SECONDS) if move.replaces_plugin else ""
+    with journal.exclusive(LOCK_SECONDS):
+        kubelet_unit.stop(runner)
+        try:
+            _stop_pods(move)
+            if move.replaces_plugin:
+                network_leftovers.remove_pod_state(runner, move.unwanted["plugin"])
+                files.write_atomic(CHOICE, chosen)
+            else:
+                network_leftovers.remove_addresses(runner, move.plugin)
+                if move.plugin == BRIDGE:
+                    _renumber_bridge(move.ranges(settings["node"]), settings["node"])
+        finally:
+            kubelet_unit.start(runner)
+    return True
+
+
+def _renumber_bridge(ranges: list[str], name: str) -> None:
+    current = json.loads(files.read_text(bridge.CONFLIST) or "{}").get("plugins", [{}])[0]
+    files.write_atomic(bridge.CONFLIST, bridge.conflist(bridge.Node(name, (), tuple(ranges)), current.get("mtu", 0)))
+
+
+def _stop_pods(move: Move) -> None:
+    """Those in the pod network. With new addresses also its agent, which reads them only when it starts."""
+    runtime = cri.local()
+    own = [one for one in runtime.sandboxes() if one.ready and not runtime.uses_host_network(one.id)]
+    names = {(one.namespace, one.name) for one in own}
+    running = [one for one in runtime.containers() if one.running]
+    # Errors do not matter here, because stopping a sandbox kills what is left in it.
+    side_by_side.read(
+        {
+            one.id: partial(runtime.stop_container, one.id, GRACE_SECONDS)
+            for one in running
+            if (one.namespace, one.pod) in names
+        }
+    )
+    for sandbox in own:
+        runtime.stop_sandbox(sandbox.id)
+    for agent in () if move.replaces_plugin else running:
+        if agent.name == AGENTS.get(move.plugin):
+            runtime.stop_container(agent.id, GRACE_SECONDS)
+
+
+def require_switched(runner: Runner, settings: Settings) -> bool:
+    """Raise KubeopsError if pods have started in the old network: cri-dockerd reads a new configuration late."""
+    move = Move.of(settings)
+    old = INTERFACES[move.unwanted["plugin"]]
+    if move.replaces_plugin and (found := [name for name in reset_probe.interfaces(runner) if name.startswith(old)]):
+        raise KubeopsError(
+            f"pods on this node still use {move.unwanted['plugin']}",
+            f"it has the interface {found[0]}",
+            "run migrate_cluster again, which restarts them",
+        )
+    return False
+
+
+def controller_manager(runner: Runner, settings: Settings) -> bool:
+    """Give this node's controller manager the flags for the time of the migration, or the final ones."""
+
+    with journal.exclusive(LOCK_SECONDS):
+        old = files.read_text(MANIFEST) or ""
+        new = network_settings.controller_manager(old, Move.of(settings), final=settings["final"])
+        if new != old:
+            component.StaticPod(runner, CONTROLLER_MANAGER).replace({MANIFEST: new})
+    return new != old
+
+
+def clean(runner: Runner, settings: Settings) -> bool:
+    """Remove the old pod network, whose agent has ended, and what prepare has added."""
+    move, changed = Move.of(settings), Path(UNIT).exists()
+    if move.replaces_plugin:
+        network_leftovers.remove_all(runner, move.unwanted["plugin"], keep=CHOICE)
+        files.remove(CHOICE)
+    if changed:
+        runner.run(["systemctl", "disable", "--now", SERVICE])
+        files.remove(UNIT)
+        runner.run(["systemctl", "daemon-reload"])
+    return changed
+
+
+STEPS: dict[str, Callable[[Runner, Settings], bool]] = {
+    "prepare_network": prepare,
+    "switch_network": switch,
+    "require_network": require_switched,
+    "controller_manager": controller_manager,
+    "clean_network": clean,
+}

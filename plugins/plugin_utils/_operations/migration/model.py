@@ -1,0 +1,68 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What each kind of change gets to plan a migration, and what it returns (pure)."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, TypedDict
+
+from ....module_utils._core.finding import Finding
+from ....module_utils._operations.migration.record import Record
+from ....module_utils._operations.migration.steps import ClusterState, NodeState
+from ..._run.host import Host
+
+
+class Work(TypedDict):
+    """One line of the plan. seconds: how long it typically takes, on a node with its drain."""
+
+    change: str
+    reason: str
+    seconds: int
+
+
+def work(change: str, reason: str, seconds: int) -> Work:
+    """A line of the plan."""
+    return {"change": change, "reason": reason, "seconds": seconds}
+
+
+@dataclass(frozen=True)
+class Scene:
+    """host: any host of the run, with the variables of the roles. nodes: the joined hosts of this run, by name."""
+
+    host: Host
+    nodes: Mapping[str, NodeState]
+    cluster: ClusterState
+    record: Record | None
+
+    def entry(self, kind: str) -> Any:
+        """What the record has of this kind of change; None if that has not begun."""
+        return self.record["kinds"].get(kind) if self.record else None
+
+    def given(self, name: str, variable: str) -> Any:
+        """A host's value in the inventory; None if it is unset, or kept from the cluster."""
+        kept = (self.host.live.get("kept") or {}).get(name) or {}
+        return None if variable in kept else self.host.hostvars[name].get(variable)
+
+
+@dataclass(frozen=True)
+class Part:
+    """One kind of change. Without an entry, it has nothing to do.
+
+    entry: for the record, with a description as `text`. It stays the same until the migration ends.
+    wanted: plain data that differs between the two directions.
+    settings: for the steps of this kind; the role's tasks read them.
+    nodes: the work of each host that has to be drained. reboots: those of them that have to reboot.
+    before, after: the work before the first node, and after the last.
+    """
+
+    entry: Mapping[str, Any] = field(default_factory=dict)
+    wanted: Any = None
+    settings: Mapping[str, Any] = field(default_factory=dict)
+    nodes: Mapping[str, Sequence[Work]] = field(default_factory=dict)
+    reboots: Collection[str] = ()
+    before: Sequence[Work] = ()
+    after: Sequence[Work] = ()
+    findings: Sequence[Finding] = ()

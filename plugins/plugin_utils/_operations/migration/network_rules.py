@@ -1,0 +1,167 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What forbids a change of the pod network or of its addresses, and what the plan has to say about it (pure)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from ipaddress import ip_network
+
+from ....module_utils._core.finding import ERROR, WARNING, Finding, counted, some
+from ....module_utils._network.cni import calico, vxlan
+from ....module_utils._operations.migration.calico_pools import ALL
+from ....module_utils._operations.migration.network_cluster import State
+from ....module_utils._operations.migration.network_model import BRIDGE, CALICO, FLANNEL, Entry, Move, Side
+from . import pod_ranges
+from .model import Scene
+
+CNI, SUBNET = "kubeops_cni", "kubeops_pod_subnet"
+CLUSTER = ("cluster",)
+SUPPORTED = ((FLANNEL, CALICO), (BRIDGE, CALICO), (BRIDGE, FLANNEL))
+CILIUM_GUIDE = "https://docs.cilium.io/en/stable/installation/k8s-install-migration/"
+# A node's tunnel and 110 pods need two of Calico's blocks, which have 64 addresses.
+CALICO_ADDRESSES = 128
+
+
+def unsupported(scene: Scene, state: State, old: Side, new: Side) -> Iterator[Finding]:
+    """Changes that a migration does not make."""
+    before, after = old["plugin"] or "an unknown pod network", new["plugin"]
+    subnet, keep = ",".join(new["subnets"]), f"set it back to {','.join(old['subnets'])}"
+    if "cilium" in (before, after):
+        message = "migrate_cluster changes neither to Cilium, nor a cluster that has it"
+        fix = f"put the old values back, and follow Cilium's guide: {CILIUM_GUIDE}"
+        yield Finding("migration.network", ERROR, message, fix, CLUSTER)
+    elif old["plugin"] == after and (after not in (BRIDGE, FLANNEL, CALICO) or scene.host["cni_plugin"] != after):
+        message = f"the addresses of {before} cannot be changed, because this collection does not manage it"
+        own = f", or set {CNI} to {after} and run create_cluster first" if after in (FLANNEL, CALICO) else ""
+        yield Finding("migration.network", ERROR, message, keep + own, variable=SUBNET, value=subnet)
+    elif old["plugin"] != after and (before, after) not in SUPPORTED:
+        message = (
+            f"the cluster has {before}; a migration goes from flannel or bridge to calico, or from bridge to flannel"
+        )
+        same = before if before in (BRIDGE, FLANNEL, CALICO) else "none"
+        yield Finding("migration.network", ERROR, message, f"set it to {same}", variable=CNI, value=after)
+    elif old["plugin"] != after and old["subnets"] != new["subnets"]:
+        message = "the pod network and the pod subnet cannot change in the same migration"
+        fix = f"{keep} and run migrate_cluster; then change it, and run migrate_cluster again"
+        yield Finding("migration.network", ERROR, message, fix, variable=SUBNET, value=subnet)
+    elif [":" in one for one in old["subnets"]] != [":" in one for one in new["subnets"]]:
+        message = "a migration keeps the IP families and their order"
+        yield Finding("migration.network", ERROR, message, keep, variable=SUBNET, value=subnet)
+    elif after == FLANNEL == before and not _is_ours(state):
+        message = "flannel's objects do not have the names of its manifest"
+        fix = f"{keep}, and run create_cluster first"
+        yield Finding("migration.network", ERROR, message, fix, variable=SUBNET, value=subnet)
+
+
+def _is_ours(state: State) -> bool:
+    return {"name": "kube-flannel-ds", "namespace": "kube-flannel"} in (one["metadata"] for one in state["flannel"])
+
+
+def no_room(new: Side, nodes: int) -> Finding:
+    """Old and new ranges are in use at the same time."""
+    message = f"has no room for new pod CIDRs of {counted(nodes, 'node')} beside those that are in use"
+    fix = "choose a larger subnet, or one that does not overlap the current one"
+    return Finding("migration.room", ERROR, message, fix, variable=SUBNET, value=",".join(new["subnets"]))
+
+
+def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
+    """Why this cluster cannot begin the change."""
+    if entry["old"]["plugin"] != entry["new"]["plugin"]:
+        yield from _configurations(scene, entry["old"]["plugin"])
+        yield from _calico(scene, state, entry) if entry["new"]["plugin"] == CALICO else ()
+        return
+    yield from _routes(scene, entry)
+    yield from _pools(state, entry)
+    for host, node in scene.nodes.items():
+        if not node["kinds"]["network"]["editable"]:
+            message = "the manifest of kube-controller-manager is not formatted as kubeadm writes it"
+            fix = "put the old values back, and run create_cluster, which regenerates it"
+            yield Finding("migration.layout", ERROR, message, fix, (host,))
+    for name in entry["ranges"]:
+        if finalizers := state["nodes"][name]["finalizers"]:
+            message = f"the Node has to be created again, but the finalizer {finalizers[0]} would act on its deletion"
+            fix = "detach the cluster from the controller that has set it, for the time of the migration"
+            yield Finding("migration.finalizer", ERROR, message, fix, (name,))
+
+
+def _configurations(scene: Scene, plugin: str) -> Iterator[Finding]:
+    for host, node in scene.nodes.items():
+        if (active := node["kinds"]["network"]["active"]) != plugin:
+            message = f"the node's pods use {active or 'no CNI configuration'}, and not {plugin}"
+            fix = "uninstall plugins such as Multus for the time of the migration. Otherwise, run diagnose_cluster"
+            yield Finding("migration.cni_configuration", ERROR, message, fix, (host,))
+
+
+def _calico(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
+    encapsulation = str(scene.host.get("kubeops_calico_encapsulation") or "")
+    if calico.needs_bgp(encapsulation, scene.host.get("kubeops_calico_bgp_peers")):
+        message = "BGP would also announce the routes of the old pod network"
+        fix = "remove kubeops_calico_encapsulation and kubeops_calico_bgp_peers until the migration has finished"
+        yield Finding("migration.calico", ERROR, message, fix, CLUSTER)
+    if state["flannel_backend"].get("Port") == vxlan.PORT:
+        message = f"flannel uses the UDP port {vxlan.PORT}, which Calico needs beside it"
+        fix = f"set {CNI} to flannel and kubeops_flannel_vxlan to linux, and run create_cluster first"
+        yield Finding("migration.calico", ERROR, message, fix, CLUSTER)
+    if state["pools"]:
+        message = f"an earlier installation of Calico has left the IP pool {state['pools'][0]['cidr']}"
+        fix = "delete its CRDs: kubectl get crd -o name | grep projectcalico.org | xargs kubectl delete"
+        yield Finding("migration.calico", ERROR, message, fix, CLUSTER)
+    for subnet in map(ip_network, entry["new"]["subnets"]):
+        ranges = (ip_network(one) for node in state["nodes"].values() for one in node["pod_cidrs"])
+        free = subnet.num_addresses - sum(one.num_addresses for one in ranges if one.overlaps(subnet))
+        if free < CALICO_ADDRESSES * len(state["nodes"]):
+            message = (
+                f"has {free} addresses outside the nodes' pod CIDRs, but Calico needs {CALICO_ADDRESSES} for each node"
+            )
+            fix = f"set {CNI} back to {entry['old']['plugin']}, and migrate to a larger pod subnet first"
+            yield Finding("migration.room", ERROR, message, fix, variable=SUBNET, value=str(subnet))
+
+
+def _routes(scene: Scene, entry: Entry) -> Iterator[Finding]:
+    """Pods would hide these destinations. What lies in the old subnet is hidden already, or is a route to pods."""
+    before, after = ([ip_network(one) for one in side["subnets"]] for side in (entry["old"], entry["new"]))
+    for host, node in scene.nodes.items():
+        for destination, interface in node["kinds"]["network"]["routes"].items():
+            route = ip_network(destination, strict=False)
+            # Some VPNs replace the default route with its two halves.
+            if route.prefixlen > 1 and not any(pod_ranges.inside(route, one) for one in before):
+                for subnet in (one for one in after if one.overlaps(route) and one not in before):
+                    message = f"overlaps the node's route to {destination} ({interface}), which pods would hide"
+                    fix = "choose a subnet that none of the routes in `ip route show table all` overlaps"
+                    yield Finding("migration.routes", ERROR, message, fix, (host,), SUBNET, str(subnet))
+
+
+def _pools(state: State, entry: Entry) -> Iterator[Finding]:
+    if entry["new"]["plugin"] != CALICO:
+        return
+    before, after = ([ip_network(one) for one in side["subnets"]] for side in (entry["old"], entry["new"]))
+    for pool in state["pools"]:
+        cidr, retired = ip_network(pool["cidr"]), pool["cidr"] in entry["retired_pools"]
+        own = any(map(cidr.overlaps, before))
+        if (retired or not own) and any(map(cidr.overlaps, after)):
+            message = f"overlaps Calico's IP pool {cidr}"
+            fix = "choose a subnet that contains the current one, or that overlaps no IP pool"
+            yield Finding("migration.calico", ERROR, message, fix, variable=SUBNET, value=",".join(map(str, after)))
+        elif own and pool["selector"] != ALL:
+            message = f"the IP pool {cidr} has the node selector {pool['selector']}, which new pools would not have"
+            fix = f"set its nodeSelector to {ALL} with kubectl edit ippools"
+            yield Finding("migration.calico", ERROR, message, fix, CLUSTER)
+
+
+def policies(state: State, move: Move) -> Iterator[Finding]:
+    """Neither flannel nor bridge enforces NetworkPolicies."""
+    if not (move.replaces_plugin and state["policies"] and CALICO in (move.plugin, move.unwanted["plugin"])):
+        return
+    found = f"{sum(state['policies'].values())} NetworkPolicies in {some(sorted(state['policies']), 10)}"
+    if move.plugin == CALICO:
+        message = (
+            f"{move.unwanted['plugin']} ignores the cluster's {found}. They begin to apply to a pod when it starts on "
+            "a changed node, so from the second drain on"
+        )
+        fix = "check that they allow what the applications need, DNS included: kubectl get networkpolicies -A -o yaml"
+    else:
+        message = f"{move.plugin} will ignore the cluster's {found}, and Calico's own policies are deleted at the end"
+        fix = "save Calico's own policies, if you have written any"
+    yield Finding("migration.network_policies", WARNING, message, fix, CLUSTER)

@@ -1,0 +1,149 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The plan of a migration: what each kind of change needs, and whether the run can begin or finish it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any, TypedDict
+
+from ....module_utils._core import clock
+from ....module_utils._core.finding import ERROR, Finding, some
+from ....module_utils._operations.migration import record
+from ....module_utils._operations.migration.record import BEGIN, FINISH, NODES, Record
+from ..._run import commands
+from ..._run.host import Host
+from ..._run.inputs import PerHost, Result
+from . import network
+from .model import Part, Scene, Work
+
+# In the order in which a node gets them.
+KINDS: dict[str, Callable[[Scene], Part]] = {
+    "network": network.plan,
+}
+# What a kind wants to know of the cluster, beyond what is always observed.
+QUESTIONS: dict[str, Callable[[Host], Mapping[str, Any]]] = {
+    "network": network.questions,
+}
+
+
+class Plan(TypedDict):
+    """records: what to store, by phase; empty without a migration. settings: by kind, for its steps.
+
+    due: the kinds of change of each host. pending: the hosts that an interrupted run has left unfinished.
+    begins: the cluster has to be prepared. absent: the Nodes outside this run, without which it cannot finish.
+    work, before, after, findings: for upgrade_plan.
+    """
+
+    text: str
+    records: dict[str, Record]
+    kinds: list[str]
+    settings: dict[str, Mapping[str, Any]]
+    due: dict[str, list[str]]
+    reboots: list[str]
+    pending: list[str]
+    begins: bool
+    absent: list[str]
+    work: dict[str, list[Work]]
+    before: list[Work]
+    after: list[Work]
+    findings: list[dict[str, Any]]
+
+
+def questions(host: Host) -> dict[str, Any]:
+    """Options of the observation of the cluster."""
+    return {"step": "observe_cluster", "settings": {kind: ask(host) for kind, ask in QUESTIONS.items()}}
+
+
+def plan(host: Host, *, nodes: PerHost, cluster: Result) -> Plan:
+    """nodes, cluster: the results of the observations."""
+    states = {name: nodes[name]["state"] for name in host["ansible_play_hosts"] if nodes[name]["state"]["name"]}
+    records = [cluster["state"]["record"], *(state["record"] for state in states.values())]
+    scene = Scene(host, states, cluster["state"], record.newest(records))
+    return combined(scene, {kind: plan_kind(scene) for kind, plan_kind in KINDS.items()})
+
+
+def combined(scene: Scene, planned: Mapping[str, Part]) -> Plan:
+    """The plan for the parts of all kinds."""
+    parts = {kind: part for kind, part in planned.items() if part.entry}
+    phase = scene.record["phase"] if scene.record else BEGIN
+    absent = sorted({*scene.cluster["nodes"]} - {state["name"] for state in scene.nodes.values()})
+    findings = [finding for part in planned.values() for finding in part.findings]
+    findings += _conflicts(scene, parts, absent if parts and phase == BEGIN else [])
+    due = {
+        name: [kind for kind, part in parts.items() if name in part.nodes or kind in state["pending"]]
+        for name, state in scene.nodes.items()
+    }
+    records = _records(scene, parts)
+    refused = any(finding.level == ERROR for finding in findings)
+    return {
+        "text": record.describe(records[BEGIN]) if records else "",
+        "records": records,
+        "kinds": list(parts),
+        "settings": {kind: part.settings for kind, part in parts.items()},
+        "due": due,
+        "reboots": [name for name in due if any(name in part.reboots for part in parts.values())],
+        "pending": [name for name, state in scene.nodes.items() if state["pending"] and due[name] and not refused],
+        "begins": bool(parts) and phase == BEGIN,
+        "absent": absent,
+        "work": {name: [one for part in parts.values() for one in part.nodes.get(name, ())] for name in due},
+        "before": [one for part in parts.values() for one in part.before] if phase == BEGIN else [],
+        "after": [] if absent else [one for part in parts.values() for one in part.after],
+        "findings": [finding.as_dict() for finding in findings],
+    }
+
+
+def _records(scene: Scene, parts: Mapping[str, Part]) -> dict[str, Record]:
+    if not parts:
+        return {}
+    first: Record = scene.record or {
+        "format": record.FORMAT,
+        "phase": BEGIN,
+        "started": f"{clock.now():%Y-%m-%dT%H:%M:%SZ}",
+        "kinds": {kind: dict(part.entry) for kind, part in parts.items()},
+        "final": {},
+    }
+    final = {kind: part.wanted for kind, part in parts.items()}
+    return {BEGIN: first, NODES: {**first, "phase": NODES}, FINISH: {**first, "phase": FINISH, "final": final}}
+
+
+def _conflicts(scene: Scene, parts: Mapping[str, Part], absent: list[str]) -> Iterator[Finding]:
+    if absent:
+        message = f"a migration begins on all nodes, but {some(absent)} do not take part in this run"
+        fix = (
+            "run without --limit, and make sure that the inventory has these nodes and Ansible can reach them. Once "
+            "the first node has been changed, --limit works"
+        )
+        yield Finding("migration.left_out", ERROR, message, fix, ("cluster",))
+    if not scene.record:
+        return
+    begun = record.describe(scene.record)
+    again = commands.of_run().playbook("migrate_cluster")
+    for kind, part in parts.items():
+        if kind not in scene.record["kinds"]:
+            message = f"the inventory also asks for {part.entry['text']}, but this migration is unfinished: {begun}"
+            fix = f"put that value back until this command has finished: {again}"
+            yield Finding("migration.other", ERROR, message, fix, ("cluster",))
+        elif scene.record["phase"] == FINISH and part.wanted != scene.record["final"][kind]:
+            message = f"every node has been changed, and the removal of the other state has begun: {part.entry['text']}"
+            fix = f"put back the values of the last run, and finish it: {again}"
+            yield Finding("migration.finishing", ERROR, message, fix, ("cluster",))
+
+
+def work(_host: Host, *, planned: Result) -> dict[str, Any]:
+    """Options of upgrade_plan."""
+    return {
+        "work": planned["work"],
+        "migration": {name: planned[name] for name in ("text", "before", "after", "findings")},
+    }
+
+
+def outcome(host: Host, *, planned: Result) -> dict[str, Any]:
+    """finishes: whether every node has been changed and tested. planned: the plan after the run's last node."""
+    left = [*(name for name, kinds in planned["due"].items() if kinds), *planned["absent"]]
+    if not left:
+        return {"finishes": True, "shown": []}
+    again = commands.of_run().playbook("migrate_cluster")
+    line = f"The migration is unfinished: {some(left)} were left out or are unchanged. To go on, run {again}"
+    return {"finishes": False, "shown": [] if host["ansible_check_mode"] else [line]}

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Allow both pod networks and subnets in the firewall
+  kubeops.cluster.node_firewall:
+    sources: "{{ __migrate_cluster_options.sources }}"
+    own_subnets: "{{ __migrate_cluster_options.own_subnets }}"
+    ports: "{{ __migrate_cluster_options.ports }}"
+    public_ports: "{{ __migrate_cluster_options.public_ports }}"
+    public: "{{ __migrate_cluster_options.public }}"
+    pod_subnets: "{{ __migrate_cluster_options.pod_subnets }}"
+    service_subnets: "{{ __migrate_cluster_options.service_subnets }}"
+    interface: "{{ __migrate_cluster_options.interface }}"
+  vars:
+    __migrate_cluster_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'migration/steps.py:firewall_for_both',
+                settings=__migrate_cluster_network) }}
+  when: __migrate_cluster_options | length > 0
+
+- name: Keep pods in their network, and let them reach those of the other
+  kubeops.cluster.migration:
+    step: prepare_network
+    settings: "{{ __migrate_cluster_network }}"
+  when: __migrate_cluster_network.mixes
+
+- name: Deploy the new pod network
+  when: __migrate_cluster_network.deploys
+  block:
+    - name: Import its images from the bundle
+      ansible.builtin.include_role: {name: kubeops.cluster.kubernetes_packages, tasks_from: bundle}
+      when: upgrade_cluster_package_source == 'bundle'
+
+    - name: Apply its manifest beside the old network
+      kubeops.cluster.node_step:
+        function: migration/steps.py:deploy_network
+        inputs: {nodes: "{{ __migrate_cluster_state.state.kinds.network.nodes }}"}
+      run_once: true
+
+- name: Let kube-proxy and the pod network use the addresses of both states
+  kubeops.cluster.node_step:
+    function: migration/steps.py:in_cluster
+    options:
+      step: accept_addresses
+      settings: "{{ __migrate_cluster_network }}"
+  run_once: true
+  when: not __migrate_cluster_network.replaces_plugin
+
+- name: Stop the allocation of pod CIDRs, one controller manager at a time
+  kubeops.cluster.migration:
+    step: controller_manager
+    settings: "{{ __migrate_cluster_network | combine({'final': false}) }}"
+  throttle: 1
+  when: __migrate_cluster_network.renumbers and inventory_hostname in groups['control_plane']
+
+- name: Route the old and the new pod CIDRs
+  kubeops.cluster.cni_bridge:
+    node_name: "{{ __migrate_cluster_options.node_name }}"
+    nodes: "{{ __migrate_cluster_options.nodes }}"
+    only_routes: true
+  vars:
+    __migrate_cluster_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'migration/steps.py:routes_for_both',
+                settings=__migrate_cluster_network, nodes=__migrate_cluster_state.state.kinds.network.nodes) }}
+  when: __migrate_cluster_network.renumbers and __migrate_cluster_network.keeps_bridge
+
+- name: Wait for kube-proxy and the agents of the pod network
+  kubeops.cluster.node_step:
+    function: migration/steps.py:in_cluster
+    options:
+      step: wait_for_agents
+      settings: "{{ __migrate_cluster_network }}"
+  run_once: true
+  when: __migrate_cluster_network.forward

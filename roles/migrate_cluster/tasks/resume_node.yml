@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Finish this node
+  any_errors_fatal: true
+  vars:
+    __upgrade_cluster_batch: ["{{ inventory_hostname }}"]
+  block:
+    - name: Take the API server of the unfinished node out of service
+      kubeops.cluster.node_step: {function: "nodes/maintenance.py:begin"}
+      when: inventory_hostname in groups['control_plane']
+
+    - name: Drain it, in case it has been uncordoned
+      kubeops.cluster.node_drain:
+        batches: [["{{ __migrate_cluster_node }}"]]
+        reason: upgrade_cluster
+        timeout: "{{ upgrade_cluster_drain_timeout }}"
+        delete_empty_dir: "{{ upgrade_cluster_delete_empty_dir }}"
+        evict_unmanaged: "{{ upgrade_cluster_evict_unmanaged }}"
+        wait_for: []
+      when: upgrade_cluster_drain | bool
+
+    - name: Change it
+      ansible.builtin.import_tasks: change_node.yml
+
+    - name: Return its API server to the load balancers
+      kubeops.cluster.node_step: {function: "nodes/maintenance.py:end"}
+      when: inventory_hostname in groups['control_plane']
+
+    - name: Test it
+      ansible.builtin.import_tasks: test_node.yml

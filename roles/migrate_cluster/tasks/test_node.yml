@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Wait until the node and the agents of its pod network are ready
+  kubeops.cluster.node_step:
+    function: migration/steps.py:in_cluster
+    options:
+      step: wait_for_node
+      settings: {node: "{{ __migrate_cluster_node }}", timeout: "{{ cluster_verify_timeout }}"}
+
+- name: Test the node with pods
+  kubeops.cluster.node_step:
+    function: migration/steps.py:test_node
+    inputs:
+      due: "{{ __migrate_cluster_plan.due }}"
+      order: "{{ plan_upgrade_result.order | default({}) }}"
+      batch: "{{ __upgrade_cluster_batch }}"
+
+- name: Check that no pod has started in the old network
+  kubeops.cluster.migration:
+    step: require_network
+    settings: "{{ __migrate_cluster_network }}"
+  when: "'network' in __migrate_cluster_due"
+
+- name: Record that the node has passed
+  kubeops.cluster.migration:
+    step: mark
+    settings: {kinds: []}

@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The kinds of change that this node needs, and the settings of each kind.
+__migrate_cluster_due: "{{ __migrate_cluster_plan.due[inventory_hostname] | default([]) }}"
+__migrate_cluster_network: "{{ __migrate_cluster_plan.settings.network | default({}) }}"
+__migrate_cluster_node: "{{ __migrate_cluster_node_state.state.name }}"
