@@ -23,6 +23,7 @@ from .network_model import BRIDGE, CALICO, FLANNEL, INTERFACES, NETWORK_NAMES
 
 CNI_BINARIES = ("/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni")
 FLANNEL_SUBNET = "/run/flannel/subnet.env"
+NOTHING = "(?!)"
 
 
 @dataclass(frozen=True)
@@ -34,10 +35,10 @@ class Traces:
 
     paths: tuple[str, ...]
     binaries: tuple[str, ...] = ()
-    tunnels: str = "$^"
-    rules: str = "$^"
-    tables: str = "$^"
-    sets: str = "$^"
+    tunnels: str = NOTHING
+    rules: str = NOTHING
+    tables: str = NOTHING
+    sets: str = NOTHING
     protocol: str = ""
     unit: str = ""
 

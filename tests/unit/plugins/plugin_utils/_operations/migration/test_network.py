@@ -1,0 +1,197 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The plan of a migration of the pod network or of its addresses, from its first run to its last."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.migration import record
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.migration import network, plan, steps
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.migration.model import Scene
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
+
+HOSTS = ("cp1", "w1", "w2")
+SUBNET = "10.244.0.0/16"
+FLANNEL = [
+    {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "kube-flannel-ds", "namespace": "kube-flannel"}}
+]
+POOL = {"cidr": SUBNET, "selector": "all()", "block_size": 26}
+MASK = {"kubeops_controller_manager_extra_args": {"node-cidr-mask-size": 25}}
+
+
+def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=HOSTS, **inventory):
+    """nodes: by host, what differs in its observation, or in that of its Node."""
+    own = {name: (nodes or {}).get(name, {}) for name in HOSTS}
+    given = {"kubeops_cni": running, "kubeops_pod_subnet": SUBNET, **inventory}
+    roles = {"cni_plugin": given["kubeops_cni"] or "flannel", "cni_pod_subnet": given["kubeops_pod_subnet"]}
+    host = Host({**given, **roles, "inventory_hostname": "cp1", "hostvars": dict.fromkeys(HOSTS, given)})
+    node = {"addresses": [], "labelled": False, "finalizers": []}
+    state = {
+        "networks": [running], "subnet": SUBNET, "flags": {}, "detect_local": "", "policies": {}, "absent": [],
+        "nodes": {name: {**node, "pod_cidrs": [f"10.244.{at}.0/24"], **own[name]} for at, name in enumerate(HOSTS)},
+        "pools": [POOL] if running == "calico" else [], "flannel": FLANNEL, "flannel_backend": {}, **(cluster or {}),
+    }  # fmt: skip
+    seen = {"active": running, "routes": {}, "editable": True}
+    states = {
+        name: {"name": name, "pending": own[name].get("pending", []), "kinds": {"network": {**seen, **own[name]}}}
+        for name in hosts
+    }
+    scene = Scene(host, states, {"nodes": list(HOSTS), "kinds": {"network": state}}, stored)
+    return plan.combined(scene, {"network": network.plan(scene)})
+
+
+def errors(found):
+    return [one["rule"] for one in found["findings"] if one["level"] == "error"]
+
+
+def due(found):
+    return [name for name, kinds in found["due"].items() if kinds]
+
+
+def begun(phase="nodes", running="flannel", **inventory):
+    """The record as the next run reads it."""
+    return record.parse(json.dumps(planned(running, **inventory)["records"][phase]))
+
+
+@pytest.mark.parametrize(
+    ("running", "inventory"),
+    [
+        ("flannel", {}),
+        ("flannel", {"kubeops_cni": None}),
+        ("flannel", {"kubeops_cni": "none"}),
+        ("cilium", {}),
+        ("calico", MASK),
+        ("flannel", {"kubeops_pod_subnet": "no subnet, which preflight reports"}),
+    ],
+)
+def test_nothing_to_do(running, inventory):
+    found = planned(running, **inventory)
+    assert (found["records"], found["findings"], due(found), found["begins"]) == ({}, [], [], False)
+
+
+@pytest.mark.parametrize(
+    ("running", "inventory", "text", "drained"),
+    [
+        ("flannel", {"kubeops_cni": "calico"}, "the pod network from flannel to calico", HOSTS),
+        ("bridge", {"kubeops_cni": "flannel"}, "the pod network from bridge to flannel", HOSTS),
+        ("bridge", MASK, "each node's pod CIDR from /24 to /25", HOSTS),
+        ("flannel", {"kubeops_pod_subnet": "10.244.0.0/15"}, f"the pod subnet from {SUBNET} to 10.244.0.0/15", ()),
+        ("calico", {"kubeops_pod_subnet": "10.244.0.0/15"}, f"the pod subnet from {SUBNET} to 10.244.0.0/15", ()),
+        ("calico", {"kubeops_pod_subnet": "10.9.0.0/16"}, f"the pod subnet from {SUBNET} to 10.9.0.0/16", HOSTS),
+    ],
+)
+def test_only_nodes_whose_pods_must_move_are_drained(running, inventory, text, drained):
+    found = planned(running, **inventory)
+    assert (found["text"], due(found), errors(found), found["begins"]) == (text, list(drained), [], True)
+    assert found["after"]
+
+
+def test_calico_gets_pools_for_what_a_larger_subnet_adds():
+    entry = begun(running="calico", kubeops_pod_subnet="10.244.0.0/15")["kinds"]["network"]
+    assert (entry["retired_pools"], entry["added_pools"]) == ([], ["10.245.0.0/16"])
+
+
+def test_nodes_are_resized_although_create_cluster_has_stored_the_size():
+    found = planned(
+        cluster={"flags": {"node-cidr-mask-size": "25"}}, nodes={"w2": {"pod_cidrs": ["10.244.9.0/25"]}}, **MASK
+    )
+    assert due(found) == ["cp1", "w1"]
+
+
+CALICO, OTHER = {"kubeops_cni": "calico"}, {"kubeops_pod_subnet": "172.20.0.0/16"}
+
+
+@pytest.mark.parametrize(
+    ("rule", "words", "arguments"),
+    [
+        ("network", "docs.cilium.io", {"kubeops_cni": "cilium"}),
+        ("network", "docs.cilium.io", {"running": "cilium", **OTHER}),
+        ("network", "set it to calico", {"running": "calico", "kubeops_cni": "flannel"}),
+        ("network", "set it to none", {"running": "weave", **CALICO}),
+        ("network", "same migration", {**CALICO, **OTHER}),
+        ("network", "does not manage", {"kubeops_cni": "none", **OTHER}),
+        ("network", "IP families", {"kubeops_pod_subnet": "172.20.0.0/16,fd00::/56"}),
+        ("network", "names of its manifest", {"cluster": {"flannel": []}, **OTHER}),
+        ("room", "larger subnet", {"kubeops_pod_subnet": "172.20.0.0/23"}),
+        (
+            "room",
+            "larger pod subnet first",
+            {"cluster": {"subnet": "10.244.0.0/22"}, "kubeops_pod_subnet": "10.244.0.0/22", **CALICO},
+        ),
+        ("routes", "172.20.5.0/24 (wg0)", {"nodes": {"w1": {"routes": {"172.20.5.0/24": "wg0"}}}, **OTHER}),
+        ("routes", "172.16.0.0/12", {"nodes": {"w1": {"routes": {"172.16.0.0/12": "eth1"}}}, **OTHER}),
+        ("finalizer", "wrangler", {"nodes": {"w1": {"finalizers": ["wrangler.cattle.io/node"]}}, **OTHER}),
+        ("layout", "kube-controller-manager", {"nodes": {"cp1": {"editable": False}}, **OTHER}),
+        ("cni_configuration", "Multus", {"nodes": {"w1": {"active": "/etc/cni/net.d/00-multus.conf"}}, **CALICO}),
+        ("calico", "BGP", {"kubeops_calico_encapsulation": "ipip", **CALICO}),
+        ("calico", "4789", {"cluster": {"flannel_backend": {"Port": 4789}}, **CALICO}),
+        ("calico", "earlier installation", {"cluster": {"pools": [POOL]}, **CALICO}),
+        ("calico", "overlaps Calico's IP pool", {"running": "calico", "kubeops_pod_subnet": "10.244.0.0/17"}),
+        ("calico", "rack", {"running": "calico", "cluster": {"pools": [{**POOL, "selector": "rack == 'a'"}]}, **OTHER}),
+        ("left_out", "w2", {"hosts": HOSTS[:2], **CALICO}),
+    ],
+)
+def test_refusals(rule, words, arguments):
+    found = planned(**arguments)
+    assert errors(found) == [f"migration.{rule}"]
+    assert words in json.dumps(found["findings"])
+
+
+@pytest.mark.parametrize("destination", ["128.0.0.0/1", "10.244.7.0/24", "192.168.0.0/16"])
+def test_routes_that_pods_do_not_hide(destination):
+    assert errors(planned(nodes={"w1": {"routes": {destination: "eth0"}}}, **OTHER)) == []
+
+
+def test_the_plan_says_when_network_policies_begin_to_apply():
+    (finding,) = planned(cluster={"policies": {"shop": 2, "db": 1}}, **CALICO)["findings"]
+    assert finding["level"] == "warning" and "3 NetworkPolicies in db, shop" in finding["message"]
+
+
+HALF = {"cluster": {"networks": ["calico", "flannel"]}, "nodes": {"cp1": {"active": "calico"}}}
+
+
+def test_the_next_run_goes_on_or_back():
+    stored = begun(**CALICO)
+    on, back = planned(stored=stored, **HALF, **CALICO), planned(stored=stored, **HALF)
+    assert (due(on), on["begins"], on["settings"]["network"]["forward"]) == (["w1", "w2"], False, True)
+    assert (due(back), errors(back), back["settings"]["network"]["forward"]) == (["cp1"], [], False)
+    assert "remove calico" in back["after"][0]["change"]
+
+
+def test_a_node_gets_its_own_old_range_back():
+    back = planned(stored=begun(**OTHER), nodes={"w1": {"pod_cidrs": ["172.20.1.0/24"]}})
+    assert due(back) == ["w1"] and "10.244.1.0/24" in back["work"]["w1"][0]["change"]
+
+
+def test_a_later_run_may_be_limited_but_does_not_finish():
+    found = planned(stored=begun(**CALICO), hosts=["w1"], **CALICO)
+    assert (errors(found), found["absent"], found["after"]) == ([], ["cp1", "w2"], [])
+
+
+def test_a_node_that_has_not_passed_its_test_is_due_first():
+    found = planned(stored=begun(**CALICO), nodes={"w1": {"active": "calico", "pending": ["network"]}}, **CALICO)
+    assert found["pending"] == ["w1"] and "w1" in due(found)
+
+
+@pytest.mark.parametrize("inventory", [{"kubeops_cni": "bridge"}, {"kubeops_cni": None}, {**CALICO, **OTHER}])
+def test_other_values_are_refused_meanwhile_and_resume_no_node(inventory):
+    found = planned(stored=begun(**CALICO), nodes={"w1": {"pending": ["network"]}}, **inventory)
+    assert (errors(found), found["pending"]) == (["migration.other"], [])
+
+
+def test_there_is_no_way_back_once_the_old_state_is_being_removed():
+    stored = begun("finish", **CALICO)
+    assert errors(planned(stored=stored)) == ["migration.finishing"]
+    assert errors(planned(stored=stored, **CALICO)) == []
+
+
+def test_the_latest_phase_of_any_control_plane_node_counts():
+    assert record.newest([begun("nodes", **CALICO), None, begun("finish", **CALICO)])["phase"] == "finish"
+
+
+@pytest.mark.parametrize(
+    ("name", "busy", "expected"), [("a", [], ["b"]), ("b", ["b", "c"], ["a", "d"]), ("d", [], ["c"])]
+)
+def test_a_node_is_tested_with_its_neighbours_in_the_order(name, busy, expected):
+    assert steps.peers(name, "abcd", busy) == expected
