@@ -69,6 +69,7 @@ JOBS = {
     ),
     "list_backups": Job(refusal="No backup target is configured"),
     "maintain_etcd": Job({"maintain_etcd_free_mib": "50"}),
+    "migrate_cluster": Job({"upgrade_cluster_at_once": "50%"}, CHECK),
     "move_endpoint": Job(options=CHECK),
     "patch_nodes": Job({"patch_nodes_only": "runtime,reboots"}, CHECK),
     "plan_upgrade": Job({"kubeops_version": "{version}"}, writes="upgrade-plan.json"),

@@ -85,8 +85,8 @@ repeated at the end of the run.
 | any other near miss, in the inventory or with `-e` | etcd_backup_retension | warning |
 | extra variable that this playbook does not read | `patch_nodes -e upgrade_cluster_reboot=true` | warning |
 
-`patch_nodes`, `upgrade_cluster`, `renew_certificates`, `restore_etcd` and `rebuild_cluster` act on all nodes, so they
-refuse `node` there. In a file or an AWX survey, it only causes a warning.
+`patch_nodes`, `upgrade_cluster`, `migrate_cluster`, `renew_certificates`, `restore_etcd` and `rebuild_cluster` act on
+all nodes, so they refuse `node` there. In a file or an AWX survey, it only causes a warning.
 
 Your own variables are accepted if a template in the inventory uses them. If your playbook has plays of its own, the
 first two rows are only warnings, and the next four and the last are not checked. To skip these checks, add

@@ -28,6 +28,7 @@
 ---
 - name: Refuse unusable hooks and maintenance windows
   kubeops.cluster.role_plan: {function: "upgrade/upgrade.py:refuse_request"}
+  run_once: true
 
 - name: Take the cluster lock
   kubeops.cluster.node_step: {function: "nodes/maintenance.py:lock"}

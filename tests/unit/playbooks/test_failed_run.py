@@ -72,11 +72,12 @@ def test_a_refused_plan_is_printed_once_and_keeps_its_result(tmp_path: Path) -> 
     [
         ("patch_nodes", {"upgrade_cluster_drain_timeout": "soon"}, "convert to int", "roles/upgrade_cluster/README", 2),
         ("restore_etcd", {}, "it needs a confirmation", "-e kubeops_confirm=kubernetes", 1),
+        ("migrate_cluster", {"upgrade_cluster_hooks": {"before": "/hook.yml"}}, "not a known hook", "Use absolute", 1),
     ],
-    ids=["invalid option, in msg and findings", "no confirmation"],
+    ids=["invalid option, in msg and findings", "no confirmation", "unknown hook"],
 )
 def test_one_host_of_fifty_reports_a_refusal(
-    tmp_path: Path, playbook: str, variables: dict[str, str], cause: str, fix: str, in_result: int
+    tmp_path: Path, playbook: str, variables: dict[str, Any], cause: str, fix: str, in_result: int
 ) -> None:
     inventory = scale.inventory(50, new=False)
     inventory["all"]["vars"].update(variables)

@@ -18,7 +18,7 @@ UNLOCKED = {
     "list_backups", "plan_upgrade", "ship_backup", "verify_windows",
 }  # fmt: skip
 # Through create_cluster, or the role upgrade_cluster; the role maintain_etcd locks only if something is due.
-INDIRECT = {"add_nodes", "maintain_etcd", "patch_nodes", "upgrade_cluster"}
+INDIRECT = {"add_nodes", "maintain_etcd", "migrate_cluster", "patch_nodes", "upgrade_cluster"}
 
 
 @pytest.mark.parametrize("name", sorted(path.stem for path in (paths.ROOT / "playbooks").glob("*.yml")))

@@ -101,8 +101,9 @@ def refuse_mode(host: Host) -> None:
 
 
 def refuse_hooks(host: Host) -> None:
-    """Refuse an unknown hook, or one whose file is not on the controller."""
-    for moment, file in host["upgrade_cluster_hooks"].items():
+    """Refuse an unknown hook, or one whose file is not on the controller. Groups and hosts may have their own."""
+    others = (host.hostvars[name].get("upgrade_cluster_hooks") or {} for name in host["ansible_play_hosts"])
+    for moment, file in (hook for hooks in (host["upgrade_cluster_hooks"], *others) for hook in hooks.items()):
         fault = f"{moment} is {file}, which does not exist on the controller"
         if moment not in MOMENTS:
             fault = f"{moment} is not a known hook"

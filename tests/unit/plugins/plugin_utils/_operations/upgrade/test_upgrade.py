@@ -92,6 +92,12 @@ def test_hooks_are_looked_at_first(tmp_path: Path, moment: str, file: str, said:
     assert found.startswith(said) and bool(found) == bool(said)
 
 
+def test_one_host_checks_the_hooks_of_all() -> None:
+    here = host(playbook_dir="/", upgrade_cluster_hooks={})
+    here["hostvars"][WORKERS[-1]]["upgrade_cluster_hooks"] = {"after_node": "/hooks/missing.yml"}
+    assert "/hooks/missing.yml, which does not exist" in refused(upgrade.refuse_hooks, here)
+
+
 def test_who_takes_part() -> None:
     """w2 is out of reach, and w3 is in no cluster yet. cp1 does not answer either, which is no matter of workers."""
     here = host(ansible_play_hosts=["cp2", "w1", "w3", "w4", "w5"])
