@@ -13,6 +13,15 @@
 - name: Remove the old state
   when: __migrate_cluster_outcome.finishes and not ansible_check_mode
   block:
+    - name: Refuse while a pod has an address that would stop working
+      kubeops.cluster.node_step:
+        function: migration/steps.py:in_cluster
+        options:
+          step: require_unused
+          settings: "{{ __migrate_cluster_network }}"
+      run_once: true
+      when: not __migrate_cluster_network.replaces_plugin | default(true)
+
     - name: Record that there is no way back
       kubeops.cluster.migration:
         step: record

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Such a node may be broken, so it comes before the gates of the plan. It gets only values that the record has, and so
-# were approved. The role upgrade_cluster uncordons it afterwards.
+# were approved.
 ---
 - name: Create Nodes that an interrupted run has deleted
   kubeops.cluster.node_step:

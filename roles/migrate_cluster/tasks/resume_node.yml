@@ -3,6 +3,7 @@
 - name: Finish this node
   any_errors_fatal: true
   vars:
+    upgrade_cluster_group: "{{ 'control_plane' if inventory_hostname in groups['control_plane'] else 'workers' }}"
     __upgrade_cluster_batch: ["{{ inventory_hostname }}"]
   block:
     - name: Take the API server of the unfinished node out of service
@@ -22,9 +23,36 @@
     - name: Change it
       ansible.builtin.import_tasks: change_node.yml
 
+    - name: Run the hook drained_node
+      ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.drained_node }}"
+      when: upgrade_cluster_hooks.drained_node is defined
+
     - name: Return its API server to the load balancers
       kubeops.cluster.node_step: {function: "nodes/maintenance.py:end"}
       when: inventory_hostname in groups['control_plane']
 
     - name: Test it
       ansible.builtin.import_tasks: test_node.yml
+
+    - name: Uncordon it
+      kubeops.cluster.node_drain:
+        batches: [["{{ __migrate_cluster_node }}"]]
+        reason: upgrade_cluster
+        state: schedulable
+        wait_timeout: "{{ upgrade_cluster_wait_timeout }}"
+
+    - name: Run the hook after_node
+      ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.after_node }}"
+      when: upgrade_cluster_hooks.after_node is defined
+  rescue:
+    - name: Record the failure
+      kubeops.cluster.role_plan: {function: "upgrade/upgrade.py:last_failure"}
+      register: __migrate_cluster_failure
+
+    - name: Return the API server to the load balancers after the failure
+      kubeops.cluster.node_step: {function: "nodes/maintenance.py:abort"}
+      when: inventory_hostname in groups['control_plane']
+
+    - name: Report the failure
+      ansible.builtin.fail:
+        msg: "{{ __migrate_cluster_failure.cause }}"

@@ -5,7 +5,10 @@
     function: migration/steps.py:in_cluster
     options:
       step: wait_for_node
-      settings: {node: "{{ __migrate_cluster_node }}", timeout: "{{ cluster_verify_timeout }}"}
+      settings:
+        node: "{{ __migrate_cluster_node }}"
+        plugin: "{{ __migrate_cluster_network.plugin | default('') }}"
+        timeout: "{{ cluster_verify_timeout }}"
 
 - name: Test the node with pods
   kubeops.cluster.node_step:

@@ -74,5 +74,5 @@ def prerequisites(items: Iterable[Object]) -> list[Object]:
 
 def custom_kinds(items: Iterable[Object]) -> dict[tuple[str, str], Key]:
     """(group, kind) of every custom resource that the manifest itself defines, and its definition."""
-    definitions = [item for item in items if item.get("kind") == "CustomResourceDefinition"]
+    definitions = [item for item in items if item.get("kind") == "CustomResourceDefinition" and "spec" in item]
     return {(item["spec"]["group"], item["spec"]["names"]["kind"]): key(item) for item in definitions}

@@ -45,6 +45,12 @@ def accept_both(api: ApiClient, move: Move) -> None:
     _select(api, move.entry["retired_pools"], f"!has({LABEL})")
 
 
+def close_added(api: ApiClient, move: Move) -> None:
+    """On the way back from a larger subnet, give no more addresses from what it has added."""
+    if not move.forward and not move.entry["retired_pools"]:
+        _select(api, move.entry["added_pools"], f"!{ALL}")
+
+
 def finish(api: ApiClient, move: Move) -> None:
     """Keep the wanted pools for all nodes, and delete the others with their blocks, which no pod uses any more."""
     old, new = move.entry["retired_pools"], move.entry["added_pools"]

@@ -182,8 +182,10 @@ def _label(api: ApiClient, node: str, value: str | None) -> bool:
 
 def require_unused(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
     """Raise KubeopsError while a pod has an address that is about to stop working."""
-    subnets = [ip_network(subnet) for subnet in Move.of(settings).wanted["subnets"]]
-    unwanted = [ip_network(subnet) for subnet in Move.of(settings).unwanted["subnets"]]
+    move = Move.of(settings)
+    subnets, unwanted = ([ip_network(one) for one in side["subnets"]] for side in (move.wanted, move.unwanted))
+    if move.plugin == CALICO:
+        calico_pools.close_added(api, move)
 
     def stranded() -> list[str]:
         pods = addresses.pods_from_api(api.get(object_path("pods", "")) or {})

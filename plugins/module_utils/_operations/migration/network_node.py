@@ -6,7 +6,9 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterator, Mapping
+import time
+from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any, TypedDict
@@ -16,9 +18,12 @@ from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._host import static_pods
 from ..._host.runtime import cri
+from ..._kube.api import object_path
+from ..._kube.kubelet_api import as_kubelet
 from ..._kubeadm import component, journal, kubelet_unit
 from ..._network.cni import bridge
 from ..._network.cni.node import FAMILIES
+from ..reset import act as reset_act
 from ..reset import ownership
 from ..reset import probe as reset_probe
 from . import network_leftovers, network_settings
@@ -34,9 +39,12 @@ CONTROLLER_MANAGER = "kube-controller-manager"
 MANIFEST = str(static_pods.manifest(CONTROLLER_MANAGER))
 AGENTS = {FLANNEL: "kube-flannel", CALICO: "calico-node"}
 RP_FILTER = Path("/proc/sys/net/ipv4/conf")
+PROXY_CHAIN = "KUBE-POSTROUTING"
 STRICT, LOOSE = "1", "2"
 CONFIGURATION_SECONDS = 300.0
 GRACE_SECONDS = 10
+# For the EndpointSlice controller, and for kube-proxy's minSyncPeriod of one second.
+WITHDRAW_SECONDS = 3
 LOCK_SECONDS = 300.0
 
 
@@ -117,13 +125,19 @@ def unit(commands: Mapping[str, str]) -> str:
 def _commands(runner: Runner, move: Move) -> Iterator[tuple[str, str]]:
     """A pod network masquerades what leaves the range that it knows, and NetworkPolicies need the pods' addresses.
 
-    kube-proxy and the plugin portmap mark what they have to masquerade, in the lower 16 bits.
+    kube-proxy and the plugin portmap mark what they have to masquerade, in the lower 16 bits. In the IPVS mode, a pod's
+    requests to itself have no mark (KUBE-LOOP-BACK in pkg/proxy/ipvs/proxier.go), so kube-proxy's chain comes first.
     """
+    targets = ["ACCEPT", *([PROXY_CHAIN] if "kube-ipvs0" in reset_probe.interfaces(runner) else ())]
     for source, destination in ((one, other) for one in move.subnets for other in move.subnets):
         program = runner.which("ip6tables" if ":" in source else "iptables")
         if program and (":" in source) == (":" in destination):
-            rule = f"POSTROUTING -s {source} -d {destination} -m mark --mark 0/0xffff -j ACCEPT"
-            yield f"{program} --wait -t nat -I {rule}", f"{program} --wait -t nat -D {rule}"
+            nat = f"{program} --wait -t nat"
+            for target in targets:
+                if target == PROXY_CHAIN:  # after a boot, it does not exist yet
+                    yield f"-{nat} -N {target}", "/bin/true"
+                rule = f"POSTROUTING -s {source} -d {destination} -m mark --mark 0/0xffff -j {target}"
+                yield f"{nat} -I {rule}", f"{nat} -D {rule}"
     # A request may arrive through one network, and its reply leave through the other. The kernel uses the higher of
     # the values for all and for the interface: Documentation/networking/ip-sysctl.rst.
     modes = {path.parent.name: (files.read_text(str(path)) or "").strip() for path in RP_FILTER.glob("*/rp_filter")}
@@ -142,54 +156,72 @@ def _required_configuration(plugin: str, seconds: float) -> str:
     return found
 
 
-def switch(runner: Runner, settings: Settings) -> bool:
-    """Restart the remaining pods of a drained node in the wanted network.
+def leave(runner: Runner, settings: Settings) -> bool:
+    """Stop the kubelet of a drained node, and the pods that are left in the pod network, such as those of DaemonSets.
 
     The container runtime releases a pod's address with the configuration that is active at that moment
     (teardownPodNetwork in containerd's internal/cri/server/sandbox_stop.go), so this comes before any other change.
+    With new addresses, the network's agent stops too, because it reads them only when it starts.
     """
     move = Move.of(settings)
-    chosen = _required_configuration(move.plugin, CONFIGURATION_SECONDS) if move.replaces_plugin else ""
+    if move.replaces_plugin:
+        _required_configuration(move.plugin, CONFIGURATION_SECONDS)
     with journal.exclusive(LOCK_SECONDS):
         kubelet_unit.stop(runner)
-        try:
-            _stop_pods(move)
-            if move.replaces_plugin:
-                network_leftovers.remove_pod_state(runner, move.unwanted["plugin"])
-                files.write_atomic(CHOICE, chosen)
-            else:
-                network_leftovers.remove_addresses(runner, move.plugin)
-                if move.plugin == BRIDGE:
-                    _renumber_bridge(move.ranges(settings["node"]), settings["node"])
-        finally:
-            kubelet_unit.start(runner)
+        runtime, agent = cri.local(), "" if move.replaces_plugin else AGENTS.get(move.plugin)
+        own = [one for one in runtime.sandboxes() if one.ready and not runtime.uses_host_network(one.id)]
+        pods = {(one.namespace, one.name) for one in own}
+        running = [one for one in runtime.containers() if one.running]
+        ending = [one for one in running if (one.namespace, one.pod) in pods]
+        agents = [one for one in running if one.name == agent]
+        _withdraw({*pods, *((one.namespace, one.pod) for one in agents)})
+        # Errors do not matter here, because stopping a sandbox kills what is left in it.
+        side_by_side.read({one.id: partial(runtime.stop_container, one.id, GRACE_SECONDS) for one in ending})
+        for sandbox in own:
+            _stop_sandbox(runtime, sandbox.id, move)
+        for container in agents:
+            runtime.stop_container(container.id, GRACE_SECONDS)
+    return True
+
+
+def _withdraw(pods: Collection[tuple[str, str]]) -> None:
+    """Report these pods as not ready, so that no Service sends them requests. The kubelet corrects that later."""
+    condition = {"type": "Ready", "status": "False", "reason": "Migration"}
+    with suppress(KubeopsError), as_kubelet() as api:  # the change must also work on a node that is broken
+        for namespace, name in pods:
+            api.patch(f"{object_path('pods', name, namespace)}/status", {"status": {"conditions": [condition]}})
+    time.sleep(WITHDRAW_SECONDS if pods else 0)
+
+
+def _stop_sandbox(runtime: cri.Client, sandbox: str, move: Move) -> None:
+    """The way back must not need the plugin that is broken."""
+    try:
+        runtime.stop_sandbox(sandbox)
+    except KubeopsError:
+        if not move.replaces_plugin:
+            raise
+        files.write_atomic(CHOICE, reset_act.STAND_IN_TEXT)
+        clock.watch(partial(runtime.stop_sandbox, sandbox), lambda _done: True, reset_act.NETWORK_SECONDS)
+
+
+def join(runner: Runner, settings: Settings) -> bool:
+    """Give the node the wanted network, and start its kubelet, which starts the pods again."""
+    move = Move.of(settings)
+    with journal.exclusive(LOCK_SECONDS):
+        if move.replaces_plugin:
+            network_leftovers.remove_pod_state(runner, move.unwanted["plugin"])
+            files.write_atomic(CHOICE, _required_configuration(move.plugin, 0))
+        else:
+            network_leftovers.remove_addresses(runner, move.plugin)
+            if move.plugin == BRIDGE and (ranges := move.ranges(settings["node"])):
+                _renumber_bridge(ranges, settings["node"])
+        kubelet_unit.start(runner)
     return True
 
 
 def _renumber_bridge(ranges: list[str], name: str) -> None:
     current = json.loads(files.read_text(bridge.CONFLIST) or "{}").get("plugins", [{}])[0]
     files.write_atomic(bridge.CONFLIST, bridge.conflist(bridge.Node(name, (), tuple(ranges)), current.get("mtu", 0)))
-
-
-def _stop_pods(move: Move) -> None:
-    """Those in the pod network. With new addresses also its agent, which reads them only when it starts."""
-    runtime = cri.local()
-    own = [one for one in runtime.sandboxes() if one.ready and not runtime.uses_host_network(one.id)]
-    names = {(one.namespace, one.name) for one in own}
-    running = [one for one in runtime.containers() if one.running]
-    # Errors do not matter here, because stopping a sandbox kills what is left in it.
-    side_by_side.read(
-        {
-            one.id: partial(runtime.stop_container, one.id, GRACE_SECONDS)
-            for one in running
-            if (one.namespace, one.pod) in names
-        }
-    )
-    for sandbox in own:
-        runtime.stop_sandbox(sandbox.id)
-    for agent in () if move.replaces_plugin else running:
-        if agent.name == AGENTS.get(move.plugin):
-            runtime.stop_container(agent.id, GRACE_SECONDS)
 
 
 def require_switched(runner: Runner, settings: Settings) -> bool:
@@ -231,7 +263,8 @@ def clean(runner: Runner, settings: Settings) -> bool:
 
 STEPS: dict[str, Callable[[Runner, Settings], bool]] = {
     "prepare_network": prepare,
-    "switch_network": switch,
+    "leave_network": leave,
+    "join_network": join,
     "require_network": require_switched,
     "controller_manager": controller_manager,
     "clean_network": clean,

@@ -12,13 +12,13 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 from typing import Any
+from urllib.parse import quote
 
 from ..._core import clock
 from ..._core.errors import KubeopsError
-from ..._core.finding import some
-from ..._health.verify.probe import pods_of
 from ..._kube import api_object
 from ..._kube.api import ApiClient, object_path
+from ..._network.cni.installed import BY_DAEMON_SET
 
 NAMESPACE = "kube-system"
 # The label of the ConfigMap that has the Node while it does not exist.
@@ -80,15 +80,19 @@ def _create(api: ApiClient, saved: Mapping[str, Any]) -> None:
     api.delete(object_path("configmaps", name, NAMESPACE))
 
 
-def wait(api: ApiClient, name: str, timeout: float) -> bool:
-    """Wait until the Node is Ready, and the agents of its pod network are too."""
+def wait(api: ApiClient, name: str, timeout: float, plugin: str) -> bool:
+    """Wait until the Node is Ready, and the agent of this pod network is too; without one, the agents of all."""
 
     def problem() -> str:
         node = api.get(object_path("nodes", name))
         if not api_object.is_ready(node):
             return f"it is not Ready: {api_object.ready_condition(node).get('message', 'it has no status')}"
-        agents = [f"{pod.namespace}/{pod.name}" for pod in pods_of(api, name) if pod.agent and not pod.ready]
-        return f"these pods are not ready: {some(agents)}" if agents else ""
+        pods = api.items(f"{object_path('pods', '')}?fieldSelector=spec.nodeName%3D{quote(name)}")
+        agents = [pod for pod in pods if (own := _network_of(pod)) and plugin in ("", own)]
+        if not agents and plugin in BY_DAEMON_SET.values():
+            return f"it has no pod of {plugin}"
+        unready = (pod for pod in agents if not api_object.is_ready(pod))
+        return "; ".join(f"{pod['metadata']['name']}: {api_object.unready_reason(pod)}" for pod in unready)
 
     if seen := clock.watch(problem, lambda found: not found, timeout, 0.5):
         raise KubeopsError(
@@ -97,3 +101,8 @@ def wait(api: ApiClient, name: str, timeout: float) -> bool:
             "run diagnose_cluster. Then correct the cause, or put the old values back, and run migrate_cluster again",
         )
     return False
+
+
+def _network_of(pod: Mapping[str, Any]) -> str:
+    owners = (one["name"] for one in pod["metadata"].get("ownerReferences", ()) if one["kind"] == "DaemonSet")
+    return BY_DAEMON_SET.get(next(owners, ""), "")

@@ -50,7 +50,9 @@ ON_NODE: dict[str, Callable[[Runner, Settings], bool]] = {
 }
 IN_CLUSTER: dict[str, Callable[[Runner, ApiClient, Settings], bool]] = {
     "restore_nodes": lambda _runner, api, _settings: node_object.restore(api),
-    "wait_for_node": lambda _runner, api, settings: node_object.wait(api, settings["node"], settings["timeout"]),
+    "wait_for_node": lambda _runner, api, settings: node_object.wait(
+        api, settings["node"], float(settings["timeout"]), settings["plugin"]
+    ),
     **network_cluster.STEPS,
 }
 

@@ -55,6 +55,7 @@ class Part:
     wanted: plain data that differs between the two directions.
     settings: for the steps of this kind; the role's tasks read them.
     nodes: the work of each host that has to be drained. reboots: those of them that have to reboot.
+    prepares: whether its begin.yml does all that the new state needs. On the way back, it may do less.
     before, after: the work before the first node, and after the last.
     """
 
@@ -63,6 +64,7 @@ class Part:
     settings: Mapping[str, Any] = field(default_factory=dict)
     nodes: Mapping[str, Sequence[Work]] = field(default_factory=dict)
     reboots: Collection[str] = ()
+    prepares: bool = True
     before: Sequence[Work] = ()
     after: Sequence[Work] = ()
     findings: Sequence[Finding] = ()

@@ -71,8 +71,9 @@ def plan(scene: Scene) -> Part:
     return Part(
         entry=entry,
         wanted=move.wanted,
-        settings={"entry": entry, "forward": move.forward, "masks": masks, **_switches(move)},
+        settings={"entry": entry, "forward": move.forward, "masks": masks, "plugin": move.plugin, **_switches(move)},
         nodes=nodes,
+        prepares=move.forward,
         before=list(_before(move)),
         after=list(_after(move)),
         findings=[*findings, *(network_rules.policies(state, move) if nodes else ())],

@@ -75,6 +75,7 @@ def combined(scene: Scene, planned: Mapping[str, Part]) -> Plan:
         name: [kind for kind, part in parts.items() if name in part.nodes or kind in state["pending"]]
         for name, state in scene.nodes.items()
     }
+    findings += _without_drain(scene.host) if any(due.values()) else ()
     records = _records(scene, parts)
     refused = any(finding.level == ERROR for finding in findings)
     return {
@@ -105,7 +106,14 @@ def _records(scene: Scene, parts: Mapping[str, Part]) -> dict[str, Record]:
         "final": {},
     }
     final = {kind: part.wanted for kind, part in parts.items()}
-    return {BEGIN: first, NODES: {**first, "phase": NODES}, FINISH: {**first, "phase": FINISH, "final": final}}
+    prepared = NODES if all(part.prepares for part in parts.values()) else first["phase"]
+    return {BEGIN: first, NODES: {**first, "phase": prepared}, FINISH: {**first, "phase": FINISH, "final": final}}
+
+
+def _without_drain(host: Host) -> Iterator[Finding]:
+    if "upgrade_cluster_drain" in host.variables and not host.yes("upgrade_cluster_drain"):
+        message = "a migration stops every pod of a node, so it has to evict them first"
+        yield Finding("migration.drain", ERROR, message, "remove it", variable="upgrade_cluster_drain", value="false")
 
 
 def _conflicts(scene: Scene, parts: Mapping[str, Part], absent: list[str]) -> Iterator[Finding]:

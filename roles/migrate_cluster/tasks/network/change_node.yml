@@ -1,13 +1,32 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Give the node's API objects the wanted network and addresses
-  kubeops.cluster.node_step:
-    function: migration/steps.py:in_cluster
-    options:
-      step: switch_node
-      settings: "{{ __migrate_cluster_network | combine({'node': __migrate_cluster_node}) }}"
+- name: Move the node's remaining pods to the wanted network
+  vars:
+    __migrate_cluster_settings: "{{ __migrate_cluster_network | combine({'node': __migrate_cluster_node}) }}"
+  block:
+    - name: Start the agent of the wanted pod network on the node
+      kubeops.cluster.node_step:
+        function: migration/steps.py:in_cluster
+        options: {step: switch_node, settings: "{{ __migrate_cluster_settings }}"}
+      when: __migrate_cluster_network.replaces_plugin
 
-- name: Restart the node's remaining pods in the wanted network
-  kubeops.cluster.migration:
-    step: switch_network
-    settings: "{{ __migrate_cluster_network | combine({'node': __migrate_cluster_node}) }}"
+    - name: Stop the kubelet and the node's remaining pods
+      kubeops.cluster.migration:
+        step: leave_network
+        settings: "{{ __migrate_cluster_settings }}"
+
+    - name: Give the node's API objects the wanted addresses
+      kubeops.cluster.node_step:
+        function: migration/steps.py:in_cluster
+        options: {step: switch_node, settings: "{{ __migrate_cluster_settings }}"}
+      when: not __migrate_cluster_network.replaces_plugin
+
+    - name: Restart the node's remaining pods in the wanted network
+      kubeops.cluster.migration:
+        step: join_network
+        settings: "{{ __migrate_cluster_settings }}"
+  always:
+    - name: Leave no node without its kubelet
+      ansible.builtin.systemd_service:
+        name: kubelet
+        state: started

@@ -1,14 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Refuse while a pod has an address that would stop working
-  kubeops.cluster.node_step:
-    function: migration/steps.py:in_cluster
-    options:
-      step: require_unused
-      settings: "{{ __migrate_cluster_network }}"
-  run_once: true
-  when: __migrate_cluster_network.renumbers
-
 - name: Delete the old pod network's objects
   kubeops.cluster.node_step:
     function: migration/steps.py:in_cluster
