@@ -13,6 +13,7 @@ fleet         check_fleet with 50 contexts against one, and its memory for a clu
 growth        create_cluster, fresh and with nothing to do, by the number of workers
 idle          create_cluster with nothing to do against `ansible all -m ping`; also with Ansible's default settings
               and 100 ms of round-trip time
+migrate       migrate_cluster to another pod subnet and to Calico against patch_nodes with reboots, and failed requests
 node_facts    one node_facts call per node against `command: true` and `setup`
 preflight     the inventory phase of preflight for 1,000 hosts against 100: processor time
 plan_upgrade  plan_upgrade on five nodes against one
@@ -30,8 +31,8 @@ they then share one cluster. The output of each run on a cluster is kept in .bui
 
 KUBEOPS_E2E_VERSIONS     the Kubernetes version, which is the target of an upgrade (the newest of the bundle)
 KUBEOPS_E2E_KEEP         leave the last nodes in the lab "bench"
-KUBEOPS_BENCH_LAB        changes, diagnosis, idle, rotate_ca: use and change this lab's cluster instead of a new one
-KUBEOPS_BENCH_VARIABLES  changes, diagnosis, idle, rotate_ca: extra variables of that cluster, as JSON
+KUBEOPS_BENCH_LAB        changes, diagnosis, idle, migrate, rotate_ca: use and change this lab's cluster, not a new one
+KUBEOPS_BENCH_VARIABLES  changes, diagnosis, idle, migrate, rotate_ca: extra variables of that cluster, as JSON
 KUBEOPS_BENCH_ROUNDS     create, idle, plan_upgrade: rounds, of which the median counts (3)
 KUBEOPS_BENCH_WORKERS    growth: numbers of workers (2,8,25)
 KUBEOPS_BENCH_HOSTS      scale: numbers of hosts (10,100,1000)
@@ -56,6 +57,7 @@ from . import (
     fleet,
     growth,
     idle,
+    migrate,
     node_facts,
     preflight,
     rebuild,
@@ -71,6 +73,7 @@ ON_A_CLUSTER = {
     "idle": idle.main,
     "changes": changes.settings,
     "rotate_ca": changes.rotation,
+    "migrate": migrate.main,
     "upgrade": upgrade.main,
     "upgrade_old": upgrade.whole_way,
     "plan_upgrade": upgrade.plan,

@@ -14,6 +14,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._host.bundle impor
 
 from tests.e2e.cluster import BUNDLE, FIVE_NODES, KUBEADM_EXTRA, Cluster, Probe
 from tests.e2e.conftest import KEEP, wanted_versions
+from tests.e2e.migration import Network
 from tests.lab import cgroups
 from tests.lab.paths import Paths
 from tools.lab_bundle.images import ARCH
@@ -74,8 +75,7 @@ class Lab:
         self._favor()
         cluster = Cluster(lab_id, "")
         cluster.version = cluster.nodes()["cp1"]["version"].removeprefix("v")
-        if "flannel" in cluster.sh("cp1", "ls /etc/cni/net.d"):
-            cluster.extra_vars["kubeops_cni"] = "flannel"
+        cluster.extra_vars.update(Network.live(cluster).variables())
         if KUBEADM_EXTRA in cluster.inventory_vars():
             pin_etcd(cluster, etcd_image(cluster))
         return cluster

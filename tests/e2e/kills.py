@@ -19,6 +19,11 @@ TASKS = {
     "add_nodes": ("Binaries, CNI plugins and images", "Join as a control plane"),
     "upgrade_cluster": ("Upgrade the control plane", "Drain the node", "Uncordon the node"),
     "patch_nodes": ("Drain the node", "Install the newest packages", "Reboot", "Uncordon the node"),
+    "migrate_cluster": (
+        "Apply its manifest beside the old network",
+        "Restart the node's remaining pods",
+        "Delete the old pod network's objects",
+    ),
     "remove_node": ("Drain the node", "Remove the etcd member", "Delete the Node object"),
     "replace_control_plane": ("Remove the etcd member", "Delete the Node object", "Join as a control plane"),
     "take_over_cluster": ("Restart the kubelet with", "Replace the etcd service", "Point the API server"),
