@@ -74,7 +74,8 @@ ansible_facts:
     kubeops_upgrade:
       description:
         - C(name) of the Node, C(state), C(busy) (another run still works on it), C(kubelet_healthy), C(api_ready),
-          C(binaries) (version by name), C(runtime), C(cgroup), C(cgroup_v1_accepted), C(flags) and C(gates) by
+          C(binaries) (version by name), C(runtime), C(cgroup), C(cgroup_driver),
+          C(cgroup_v1_accepted), C(flags) and C(gates) by
           component, C(local) (components that speak to this node's own API server), C(disk) (MiB by path),
           C(etcd_data_mib), C(certificates) (C(name), C(path), C(verdict), C(seconds_left)), C(drift) (a diff by
           component), C(kubelet_drift) (a diff of the kubelet's configuration with what kubeadm would write from the

@@ -90,7 +90,7 @@ node.files: files of a component differ from what kubeadm and the roles would wr
 node.kubelet_files: the kubelet does not read kubeadm's files, so the inventory's kubelet settings have no effect
 node.kubelet_replaced: packages or a bundle would replace the kubelet's own settings
 node.kubelet_unit: a new node with preinstalled binaries has no usable kubelet unit
-node.made_with: a setting differs that cannot be changed after the cluster's creation
+node.made_with: a setting differs that create_cluster cannot change; the fix names the playbook that can
 node.process: a component's process is stopped, frozen or blocked
 node.role: the node has another role in the cluster than in the inventory
 node_version: the kubelet runs another version than expected

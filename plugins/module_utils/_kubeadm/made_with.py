@@ -66,6 +66,7 @@ _KEPT = (
     ("address", "kubeops_node_ip", "this node's certificates and the other etcd members know only the current address"),
 )  # fmt: skip
 # Settings that can be changed, but not by create_cluster.
+MIGRATE = "to change it, run the migrate_cluster playbook (docs/migrations.md)"
 _BY_HAND = {
     "cgroup_driver": "to change it, drain one node at a time and change the runtime and the kubelet together: "
     "https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/configure-cgroup-driver/",
@@ -138,7 +139,7 @@ def _kept(wanted: MadeWith, live: MadeWith) -> list[Refused]:
         known = new or (name == "pod_subnet" and wanted.service_subnet)
         if known and old and not _goes_on(name, new, old):
             what = name.replace("_", " ")
-            fix = f"set {variable} back to {old}; {_BY_HAND.get(name, 'changing it requires a new cluster')}"
+            fix = f"set {variable} back to {old}; {_how_to_change(name, new, old)}"
             if name == "etcd":
                 fix = (
                     "empty the etcd group and kubeops_external_etcd"
@@ -148,6 +149,16 @@ def _kept(wanted: MadeWith, live: MadeWith) -> list[Refused]:
             evidence = f"the running cluster's {what} is {old}, but the inventory wants {new or 'none'}: {harm}"
             refused.append(Refused("made_with", evidence, variable, fix))
     return refused
+
+
+def _how_to_change(name: str, new: str, old: str) -> str:
+    """A migration keeps the IP families, and never leads to cgroupfs."""
+    families = [[":" in part for part in subnet.split(",") if part] for subnet in (new, old)]
+    if (name, new) == ("cgroup_driver", "systemd") or (name == "pod_subnet" and families[0] == families[1]):
+        return MIGRATE
+    if name == "service_subnet":
+        return "replacing it requires a new cluster, but the migrate_cluster playbook adds ranges (docs/migrations.md)"
+    return _BY_HAND.get(name, "changing it requires a new cluster")
 
 
 def _goes_on(name: str, new: str, old: str) -> bool:

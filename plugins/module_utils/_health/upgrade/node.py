@@ -125,6 +125,7 @@ def _running(
         "binaries": {name: found["version"] for name, found in (seen.get("binaries") or {}).items()},
         "runtime": seen.get("runtime") or {},
         "cgroup": (seen.get("cgroup") or {}).get("version", 0),
+        "cgroup_driver": yaml_scalar(kubelet, "cgroupDriver"),
         "cgroup_v1_accepted": yaml_scalar(kubelet, "failCgroupV1") == "false",
         "flags": {**{name: sorted(pod.arguments) for name, pod in pods.items()}, "kubelet": flag_names(options)},
         "gates": {

@@ -18,6 +18,8 @@ from dataclasses import dataclass
 from typing import Any, TypedDict
 
 BRIDGE, FLANNEL, CALICO = "bridge", "flannel", "calico"
+# From which pod network to which.
+SUPPORTED = ((FLANNEL, CALICO), (BRIDGE, CALICO), (BRIDGE, FLANNEL))
 # On Nodes that have flannel beside bridge, or use Calico's new IP pools.
 LABEL = "kubeops.io/migrated"
 ALLOCATE = "allocate-node-cidrs"

@@ -12,13 +12,12 @@ from ....module_utils._core.finding import ERROR, WARNING, Finding, counted, som
 from ....module_utils._network.cni import calico, vxlan
 from ....module_utils._operations.migration.calico_pools import ALL
 from ....module_utils._operations.migration.network_cluster import State
-from ....module_utils._operations.migration.network_model import BRIDGE, CALICO, FLANNEL, Entry, Move, Side
+from ....module_utils._operations.migration.network_model import BRIDGE, CALICO, FLANNEL, SUPPORTED, Entry, Move, Side
 from . import pod_ranges
 from .model import Scene
 
 CNI, SUBNET = "kubeops_cni", "kubeops_pod_subnet"
 CLUSTER = ("cluster",)
-SUPPORTED = ((FLANNEL, CALICO), (BRIDGE, CALICO), (BRIDGE, FLANNEL))
 CILIUM_GUIDE = "https://docs.cilium.io/en/stable/installation/k8s-install-migration/"
 # A node's tunnel and 110 pods need two of Calico's blocks, which have 64 addresses.
 CALICO_ADDRESSES = 128

@@ -9,7 +9,9 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._core.ip import as_address
+from ....module_utils._kubeadm.made_with import MIGRATE
 from ....module_utils._kubeadm.state import ABSENT
+from ....module_utils._operations.migration.network_model import SUPPORTED
 from ....module_utils._version.version import numbers
 from ..._inventory.model import networks_or_none
 from ..._inventory.schema import BY_NAME
@@ -59,13 +61,15 @@ def kube_proxy(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 
 
 def second_network(observed: Observed, __: Thresholds) -> Iterator[Finding]:
-    """Nothing removes the old pod network. What the user's own manifest installs is not known, so it gets a warning."""
+    """Only a migration removes the old one. What the user's own manifest installs is unknown, so that is a warning."""
     plugin, running = observed.inventory.value("kubeops_cni"), observed.live_networks
     if running and plugin not in (*running, "none", "manifest") and not observed.migrating:
         level = WARNING if observed.inventory.is_given("cni_manifest") else ERROR
         message = f"the cluster has {' and '.join(running)}, so this would install a second pod network beside it"
         same = f"{running[0]} or none" if running[0] in BY_NAME["kubeops_cni"].choices else "none"
         fix = f"set it to {same}. To migrate, add network.second to preflight_ignore, and remove the old one afterwards"
+        if (*running, plugin) in SUPPORTED:
+            fix = f"set it back to {running[0]}; {MIGRATE}"
         yield Finding("network.second", level, message, fix, variable="kubeops_cni", value=plugin)
 
 

@@ -58,7 +58,7 @@ def _heading(step: int, hops: Sequence[Hop]) -> str:
 
 def _finding(finding: Finding) -> Iterator[str]:
     """Commands are not wrapped, so that they can be pasted."""
-    text, *commands = finding.fix.splitlines() if isinstance(finding, Obstacle) else [finding.fix]
+    text, *commands = finding.fix.splitlines() or [""]
     yield findings.table([replace(finding, fix=text)])
     yield from (COMMAND_INDENT + command for command in commands)
 

@@ -20,7 +20,7 @@ from ....module_utils._version import judge, upgrade_path
 from ....module_utils._version.model import APISERVER, ETCD, KUBELET, Observation
 from ....module_utils._version.verdict import OK, SKIPPED, Verdict
 from ..commands import Commands
-from . import breaking_changes, etcd_pin, network, obstacles, runtime, setting_fixes
+from . import breaking_changes, etcd_pin, migrations, network, obstacles, runtime, setting_fixes
 from .gates import Limits, drain_gate, gates, gates_without_cluster, no_cluster, without_skipped
 
 Batches = Sequence[Sequence[str]]
@@ -118,8 +118,11 @@ def plan(seen: Seen, clients: Mapping[str, str], options: Options, today: date) 
     disturbs = {**disruption(found, seen, options), "drains_saved_by_last_hop": _saved(observed, found, wishes)}
     line, running = wishes.target.line, min(observed.versions(APISERVER), default=wishes.target)
     minors = [hop.to.line for hop in intended.hops if hop.kind == upgrade_path.MINOR and not hop.trial]
+    # The inventory may have the target version already, which these playbooks refuse.
+    apply = partial(options.commands.playbook, "create_cluster", kubeops_version=str(running))
+    migrate = options.commands.playbook("migrate_cluster", kubeops_version=str(running))
     verdicts = [
-        *judged.verdicts,
+        *migrations.with_command(judged.verdicts, migrate),
         pin,
         *gates(
             seen,
@@ -129,12 +132,11 @@ def plan(seen: Seen, clients: Mapping[str, str], options: Options, today: date) 
             not intended.hops,
         ),
         *network.gates(seen.cluster, line, running.line),
-        runtime.gate(observed.nodes, minors, options.commands),
+        runtime.gate(observed.nodes, minors, options.commands, migrate),
+        migrations.cgroup_driver(seen, migrate),
         *breaking_changes.gates(seen, wishes.target, observed.oldest() or line),
         *_drains(intended, seen, options),
     ]
-    # The inventory may have the target version already, which create_cluster refuses.
-    apply = partial(options.commands.playbook, "create_cluster", kubeops_version=str(running))
     mixed = any(version != running for __, version in observed.running(KUBELET))
     return UpgradePlan(
         verdicts=tuple(without_skipped(setting_fixes.with_commands(verdicts, seen, apply, mixed=mixed), options.skip)),

@@ -13,6 +13,7 @@ from ....module_utils._version.model import Node
 from ....module_utils._version.verdict import Obstacle, Verdict, unread, verdict
 from ....module_utils._version.version import Minor, numbers
 from ..commands import Commands
+from .migrations import advice
 
 RULE = "gate.container_runtime"
 SOURCE = "https://github.com/containerd/containerd/blob/main/RELEASES.md#kubernetes-support"
@@ -31,10 +32,17 @@ RECOMMENDED = {
 ADVISED = "2.3.4"
 
 
-def gate(nodes: Sequence[Node], minors: Sequence[Minor], commands: Commands) -> Verdict:
-    """minors: those that the steps lead to. Only warnings, because other versions may work."""
+def gate(nodes: Sequence[Node], minors: Sequence[Minor], commands: Commands, migrate: str) -> Verdict:
+    """Only warnings, because other versions may work.
+
+    minors: those that the steps lead to. migrate: the command that runs migrate_cluster.
+    """
+    instead = advice("kubeops_container_runtime", "containerd", migrate)
     known = [node for node in nodes if node.runtime in ("containerd", "crio") and numbers(node.runtime_version)]
-    findings = [finding for node in known for finding in _findings(node, minors, commands)]
+    findings = [finding for node in known for finding in _findings(node, minors, commands, instead)]
+    message = "Docker Engine needs cri-dockerd, and is not checked against the Kubernetes versions"
+    fix = f"to change to containerd, {instead}"
+    findings += [Finding(RULE, WARNING, message, fix, (node.name,)) for node in nodes if node.runtime == "docker"]
     missing = [minor for minor in minors if minor not in RECOMMENDED]
     unknown = unread("a containerd or CRI-O version", [node.name for node in nodes if node not in known and minors])
     if missing and any(node.runtime == "containerd" for node in known):
@@ -42,7 +50,7 @@ def gate(nodes: Sequence[Node], minors: Sequence[Minor], commands: Commands) -> 
     return verdict(RULE, "the container runtime is recommended for every step", SOURCE, findings, unknown)
 
 
-def _findings(node: Node, minors: Sequence[Minor], commands: Commands) -> Iterator[Finding]:
+def _findings(node: Node, minors: Sequence[Minor], commands: Commands, instead: str) -> Iterator[Finding]:
     running = numbers(node.runtime_version)
     since = next((minor for minor in minors if not _fits(node.runtime, running, minor)), None)
     if since is None:
@@ -51,7 +59,7 @@ def _findings(node: Node, minors: Sequence[Minor], commands: Commands) -> Iterat
         message = f"CRI-O {node.runtime_version} is older than Kubernetes {since}, but follows its minor versions"
         fix = (
             "upgrade one minor version at a time, each with upgrade_cluster_runtime: true and that minor version's "
-            "release in kubeops_container_runtime_version"
+            f"release in kubeops_container_runtime_version. Or, to change to containerd, {instead}"
         )
     else:
         listed = ", ".join(f"{etcd.shown(least)}+" for least in RECOMMENDED[since])

@@ -134,3 +134,19 @@ def test_an_etcd_on_the_loopback_address(endpoint: str, has_manifest: bool, ca: 
     pods = {name: static_pod.parse(text) for name, text in texts.items() if has_manifest or name != "etcd"}
     configuration = endpoint and f"etcd:\n  external:\n    endpoints:\n    - https://{endpoint}:2379\n"
     assert made_with.observe(pods, KUBELET, configuration).etcd == expected
+
+
+@pytest.mark.parametrize(
+    ("name", "old", "new", "migrates"),
+    [
+        ("pod_subnet", "10.244.0.0/16", "10.244.0.0/15", True),
+        ("pod_subnet", "10.244.0.0/16", "fd00::/56", False),
+        ("pod_subnet", "10.244.0.0/16,fd00::/56", "10.244.0.0/16", False),
+        ("cgroup_driver", "cgroupfs", "systemd", True),
+        ("cgroup_driver", "systemd", "cgroupfs", False),
+        ("dns_domain", "cluster.local", "corp.local", False),
+    ],
+)
+def test_the_fix_names_migrate_cluster_where_it_helps(name: str, old: str, new: str, migrates: bool) -> None:
+    (refused,) = made_with.refusals(made_with.MadeWith(**{name: new}), made_with.MadeWith(**{name: old}))
+    assert ("migrate_cluster" in refused.fix) == migrates

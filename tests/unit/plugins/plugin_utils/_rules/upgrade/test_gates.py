@@ -458,7 +458,8 @@ def test_each_fault_has_its_gate_with_a_fix(fault: Callable[[Data, Data], None],
         (
             not_observed,
             "floor.container_runtime floor.cgroup removed.flags removed.feature_gates gate.manifests gate.disk "
-            "gate.certificates gate.drift gate.container_runtime gate.subordinate_ids removed.scheduler_plugins",
+            "gate.certificates gate.drift gate.container_runtime gate.subordinate_ids removed.scheduler_plugins "
+            "gate.cgroup_driver",
         ),
     ],
 )

@@ -90,6 +90,33 @@ def test_every_obstacle_is_listed_before_its_step() -> None:
     assert all(line in map(str.strip, lines) for one in found["obstacles"] for line in one["commands"])
 
 
+@pytest.mark.parametrize(
+    ("facts", "rule", "line"),
+    [
+        ({"cgroup_driver": "cgroupfs"}, "gate.cgroup_driver", "kubeops_cgroup_driver: systemd"),
+        ({"runtime": {"name": "docker", "version": "24.0.7"}}, "gate.container_runtime", "runtime: containerd"),
+        ({"runtime": {"name": "crio", "version": "1.29.1"}}, "gate.container_runtime", "runtime: containerd"),
+    ],
+)
+def test_the_plan_prints_a_migration(facts: Data, rule: str, line: str) -> None:
+    cluster, nodes = old()
+    assert "migrate_cluster" not in planned(cluster, nodes)["table"]
+    nodes["w1"].update(facts)
+    found = planned(cluster, nodes)
+    (due,) = (one for one in found["obstacles"] if one["rule"] == rule)
+    assert (due["level"], due["hosts"], line in due["fix"]) == ("warning", ["w1"], True)
+    assert due["commands"] == [CREATE.replace("create_cluster", "migrate_cluster")]
+    assert due["commands"][0] in map(str.strip, found["table"].splitlines())
+
+
+def test_cgroup_v1_needs_a_migration_before_the_step_that_refuses_it() -> None:
+    cluster, nodes = old()
+    nodes["w1"]["cgroup"] = 1
+    found = planned(cluster, nodes, target="1.35.6", available=[*ETCD, "1.35.6"])
+    (due,) = (one for one in found["obstacles"] if one["rule"] == "floor.cgroup")
+    assert (due["step"], due["commands"]) == (6, [CREATE.replace("create_cluster", "migrate_cluster")])
+
+
 def test_the_command_depends_on_where_a_setting_was_made() -> None:
     cluster, nodes = neglected()
     commands = {one["rule"]: one["commands"] for one in planned(cluster, nodes)["obstacles"]}
