@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Mapping
 from ipaddress import ip_network
 from typing import Any, TypedDict
@@ -60,7 +59,7 @@ class Pool(TypedDict):
 class State(TypedDict):
     """networks: those that run. subnet, flags: as kubeadm has stored them for the controller manager.
 
-    policies: the number of NetworkPolicies by namespace. flannel: its API objects.
+    policies: the names of the NetworkPolicies. flannel: its API objects.
     absent: those of the new network's objects that do not exist.
     """
 
@@ -70,7 +69,7 @@ class State(TypedDict):
     detect_local: str
     nodes: dict[str, Node]
     pools: list[Pool]
-    policies: dict[str, int]
+    policies: list[str]
     flannel: list[dict[str, Any]]
     flannel_backend: dict[str, Any]
     absent: list[dict[str, Any]]
@@ -93,7 +92,7 @@ def observe(runner: Runner, api: ApiClient, settings: Settings) -> State:
         ),
         "nodes": {item["metadata"]["name"]: _node(item) for item in api.items(object_path("nodes", ""))},
         "pools": [_pool(item["spec"]) for item in calico_probe.custom(api, "ippools")],
-        "policies": dict(Counter(item["metadata"]["namespace"] for item in policies)),
+        "policies": [f"{item['metadata']['namespace']}/{item['metadata']['name']}" for item in policies],
         "flannel": flannel.objects(api, agents) if agents else [],
         "flannel_backend": flannel.backend(api, agents) if agents else {},
         "absent": [item for item in wanted if key(item) not in existing],

@@ -153,7 +153,7 @@ def policies(state: State, move: Move) -> Iterator[Finding]:
     """Neither flannel nor bridge enforces NetworkPolicies."""
     if not (move.replaces_plugin and state["policies"] and CALICO in (move.plugin, move.unwanted["plugin"])):
         return
-    found = f"{sum(state['policies'].values())} NetworkPolicies in {some(sorted(state['policies']), 10)}"
+    found = f"NetworkPolicies: {some(state['policies'], 10)}"
     if move.plugin == CALICO:
         message = (
             f"{move.unwanted['plugin']} ignores the cluster's {found}. They begin to apply to a pod when it starts on "

@@ -28,7 +28,7 @@ def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=H
     host = Host({**given, **roles, "inventory_hostname": "cp1", "hostvars": dict.fromkeys(HOSTS, given)})
     node = {"addresses": [], "labelled": False, "finalizers": []}
     state = {
-        "networks": [running], "subnet": SUBNET, "flags": {}, "detect_local": "", "policies": {}, "absent": [],
+        "networks": [running], "subnet": SUBNET, "flags": {}, "detect_local": "", "policies": [], "absent": [],
         "nodes": {name: {**node, "pod_cidrs": [f"10.244.{at}.0/24"], **own[name]} for at, name in enumerate(HOSTS)},
         "pools": [POOL] if running == "calico" else [], "flannel": FLANNEL, "flannel_backend": {}, **(cluster or {}),
     }  # fmt: skip
@@ -144,8 +144,8 @@ def test_routes_that_pods_do_not_hide(destination):
 
 
 def test_the_plan_says_when_network_policies_begin_to_apply():
-    (finding,) = planned(cluster={"policies": {"shop": 2, "db": 1}}, **CALICO)["findings"]
-    assert finding["level"] == "warning" and "3 NetworkPolicies in db, shop" in finding["message"]
+    (finding,) = planned(cluster={"policies": ["db/deny", "shop/web"]}, **CALICO)["findings"]
+    assert finding["level"] == "warning" and "NetworkPolicies: db/deny, shop/web. They begin" in finding["message"]
 
 
 HALF = {"cluster": {"networks": ["calico", "flannel"]}, "nodes": {"cp1": {"active": "calico"}}}
