@@ -55,6 +55,7 @@ class Part:
     wanted: plain data that differs between the two directions.
     settings: for the steps of this kind; the role's tasks read them.
     nodes: the work of each host that has to be drained. reboots: those of them that have to reboot.
+    stops_static_pods: whether the work on a control plane node stops its API server.
     prepares: whether its begin.yml does all that the new state needs. On the way back, it may do less.
     before, after: the work before the first node, and after the last.
     """
@@ -65,6 +66,7 @@ class Part:
     nodes: Mapping[str, Sequence[Work]] = field(default_factory=dict)
     reboots: Collection[str] = ()
     prepares: bool = True
+    stops_static_pods: bool = True
     before: Sequence[Work] = ()
     after: Sequence[Work] = ()
     findings: Sequence[Finding] = ()

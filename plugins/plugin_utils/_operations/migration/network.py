@@ -74,6 +74,7 @@ def plan(scene: Scene) -> Part:
         settings={"entry": entry, "forward": move.forward, "masks": masks, "plugin": move.plugin, **_switches(move)},
         nodes=nodes,
         prepares=move.forward,
+        stops_static_pods=False,
         before=list(_before(move)),
         after=list(_after(move)),
         findings=[*findings, *(network_rules.policies(state, move) if nodes else ())],

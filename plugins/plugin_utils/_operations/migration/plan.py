@@ -33,7 +33,7 @@ class Plan(TypedDict):
 
     due: the kinds of change of each host. pending: the hosts that an interrupted run has left unfinished.
     begins: the cluster has to be prepared. absent: the Nodes outside this run, without which it cannot finish.
-    work, before, after, findings: for upgrade_plan.
+    work, before, after, stops_static_pods, findings: for upgrade_plan.
     """
 
     text: str
@@ -48,6 +48,7 @@ class Plan(TypedDict):
     work: dict[str, list[Work]]
     before: list[Work]
     after: list[Work]
+    stops_static_pods: bool
     findings: list[dict[str, Any]]
 
 
@@ -91,6 +92,7 @@ def combined(scene: Scene, planned: Mapping[str, Part]) -> Plan:
         "work": {name: [one for part in parts.values() for one in part.nodes.get(name, ())] for name in due},
         "before": [one for part in parts.values() for one in part.before] if phase == BEGIN else [],
         "after": [] if absent else [one for part in parts.values() for one in part.after],
+        "stops_static_pods": any(part.stops_static_pods and part.nodes for part in parts.values()),
         "findings": [finding.as_dict() for finding in findings],
     }
 
@@ -143,7 +145,7 @@ def work(_host: Host, *, planned: Result) -> dict[str, Any]:
     """Options of upgrade_plan."""
     return {
         "work": planned["work"],
-        "migration": {name: planned[name] for name in ("text", "before", "after", "findings")},
+        "migration": {name: planned[name] for name in ("text", "before", "after", "findings", "stops_static_pods")},
     }
 
 

@@ -45,12 +45,13 @@ class Migration:
     before: Sequence[Mapping[str, Any]] = ()
     after: Sequence[Mapping[str, Any]] = ()
     findings: Sequence[Finding] = ()
+    stops_static_pods: bool = True
 
     @classmethod
     def of(cls, given: Mapping[str, Any]) -> Migration:
         """From plain data."""
         findings = [Finding(**{**one, "hosts": tuple(one["hosts"])}) for one in given["findings"]]
-        return cls(given["text"], given["before"], given["after"], findings)
+        return cls(given["text"], given["before"], given["after"], findings, given["stops_static_pods"])
 
 
 @dataclass(frozen=True)
@@ -152,7 +153,7 @@ def plan(seen: Seen, work: Work, options: Options) -> PatchPlan:
         verdicts=(*without_skipped(verdicts, options.skip), _whole(seen, list(due)), *_migration(options.migration)),
         migration=options.migration,
         work=due,
-        disruption=_disruption(seen, list(due), seconds),
+        disruption=_disruption(seen, list(due), seconds, (options.migration or Migration()).stops_static_pods),
         drained={name: _drained(seen, name) for name in due},
     )
 
@@ -198,9 +199,9 @@ def _begun(seen: Seen, due: Sequence[str]) -> Iterator[Finding]:
             yield Finding("upgrade_begun", ERROR, message, "finish the upgrade with upgrade_cluster first", (name,))
 
 
-def _disruption(seen: Seen, due: Sequence[str], seconds: int) -> dict[str, Any]:
+def _disruption(seen: Seen, due: Sequence[str], seconds: int, restarts: bool) -> dict[str, Any]:
     """The disruption estimate, with the same keys as for an upgrade."""
-    servers = [name for name in due if name in seen.control_planes]
+    servers = [name for name in due if restarts and name in seen.control_planes]
     return {
         "api_server_restarts": len(servers),
         "nodes_drained": list(due),
