@@ -28,9 +28,9 @@ def stop(name: str, grace: int = 0) -> None:
         cri.local().stop_container(container, grace)
 
 
-def require_image(image: str) -> None:
+def require_image(image: str, runtime: cri.Client | None = None) -> None:
     """Pull an image that is missing. The kubelet would pull it only after it has stopped the old pod."""
-    runtime = cri.local()
+    runtime = runtime or cri.local()
     try:
         if not runtime.image_id(image):
             runtime.pull_image(image)

@@ -28,6 +28,7 @@ _LOG_PREFIX = re.compile(r"^\S+ std(?:out|err) [FP] ")
 _RUNNING, _EXITED = 1, 2  # ContainerState
 _READY = 0  # PodSandboxState
 _NODE = 2  # NamespaceMode
+_CGROUPFS = 1  # CgroupDriver
 _NANOSECONDS = 1_000_000_000
 
 
@@ -80,6 +81,11 @@ class Client:
     def info(self) -> dict[str, str]:
         """The runtime's verbose status, with its configuration as JSON."""
         return _mapping(self._call("RuntimeService/Status", grpc.with_number(1, 1)), 2)
+
+    def cgroup_driver(self) -> str:
+        """The driver that the runtime reports to the kubelet. containerd 1.x lacks this call."""
+        linux = grpc.field(self._call("RuntimeService/RuntimeConfig"), 1)
+        return "cgroupfs" if grpc.number(linux, 1) == _CGROUPFS else "systemd"
 
     def containers(self) -> list[Container]:
         """All containers, running or not, oldest first."""

@@ -29,6 +29,7 @@ DOCKER_CONFIG = "/etc/docker/daemon.json"
 CRIO_MIRRORS = "/etc/containers/registries.conf.d/50-kubeops.conf"
 CRIO_AUTH = "/etc/crio/kubeops-auth.json"
 CONTAINERD_CONFIG = "/etc/containerd/config.toml"
+CRICTL_CONFIG = "/etc/crictl.yaml"
 CRIO_CONFIG = "/etc/crio/crio.conf.d/10-kubeops.conf"
 # Files that follow the order of the inventory's keys, and need a restart. In hosts.toml, the order ranks the mirrors.
 ANY_ORDER: dict[str, dict[str, Any]] = {
@@ -255,4 +256,4 @@ def _certificate(text: str) -> str:
 def _crictl(settings: Settings) -> dict[str, Any]:
     endpoint = "unix://" + RUNTIMES[settings.name].socket
     content = f"{HEADER}runtime-endpoint: {endpoint}\nimage-endpoint: {endpoint}\ntimeout: 10\n"
-    return _file("/etc/crictl.yaml", content, restart=False)
+    return _file(CRICTL_CONFIG, content, restart=False)

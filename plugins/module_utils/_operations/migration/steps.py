@@ -12,7 +12,7 @@ from ..._core.runner import Runner
 from ..._kube import api_object
 from ..._kube.api import METADATA, ApiClient, decoded, object_path
 from ..._kubeadm.probe import own_node_name
-from . import network_cluster, network_node, node_object, record
+from . import network_cluster, network_node, node_object, record, runtime_node, runtime_probe
 from .record import Record
 
 Settings = Mapping[str, Any]
@@ -38,15 +38,18 @@ class ClusterState(TypedDict):
 # By kind of change. They get the settings of that kind, and change nothing.
 OBSERVED_ON_NODE: dict[str, Callable[[Runner, Settings], Mapping[str, Any]]] = {
     "network": network_node.observe,
+    "runtime": runtime_probe.observe,
 }
 OBSERVED_IN_CLUSTER: dict[str, Callable[[Runner, ApiClient, Settings], Mapping[str, Any]]] = {
     "network": network_cluster.observe,
+    "cgroup_driver": runtime_probe.observe_cluster,
 }
 # By step. Each can be repeated, and returns whether it has changed anything.
 ON_NODE: dict[str, Callable[[Runner, Settings], bool]] = {
     "record": lambda _runner, settings: record.write(settings),
     "mark": lambda _runner, settings: record.mark(settings["kinds"]),
     **network_node.STEPS,
+    **runtime_node.STEPS,
 }
 IN_CLUSTER: dict[str, Callable[[Runner, ApiClient, Settings], bool]] = {
     "restore_nodes": lambda _runner, api, _settings: node_object.restore(api),
@@ -54,6 +57,7 @@ IN_CLUSTER: dict[str, Callable[[Runner, ApiClient, Settings], bool]] = {
         api, settings["node"], float(settings["timeout"]), settings["plugin"]
     ),
     **network_cluster.STEPS,
+    **runtime_node.CLUSTER_STEPS,
 }
 
 

@@ -66,7 +66,8 @@ def _bundled(host: Host) -> str:
     A joined node keeps its version, unless it came from a bundle and the inventory requests another one.
     """
     asked, replaceable = _asked(host), str(program(host).get("path")).startswith(BUNDLED)
-    if host.member and not (replaceable and asked not in ("", found_version(host))):
+    new = not host.member or (replaces(host) and (replaceable or not program(host)))
+    if not new and not (replaceable and asked not in ("", found_version(host))):
         return ""
     ours = host["container_runtime_name"] == "containerd" and host.get("kubeops_package_source") == "bundle"
     if (
@@ -76,7 +77,9 @@ def _bundled(host: Host) -> str:
     ):
         return ""
     versions = bundled_runtime.offered(manifest(host["container_runtime_bundle"]), str(host.node.get("arch")))
-    return bundled_runtime.choose(versions, found_version(host), asked, live(host, "runtime_version"))
+    running = live(host, "runtime_version")
+    running = "" if replaces(host) and not running.startswith("containerd:") else running
+    return bundled_runtime.choose(versions, found_version(host), asked, running)
 
 
 def live(host: Host, name: str) -> str:
@@ -100,9 +103,14 @@ def lacks_cri_dockerd(host: Host) -> bool:
     return new and bool(program(host)) and "cri-dockerd" not in host.node["binaries"]
 
 
+def replaces(host: Host) -> bool:
+    """Whether migrate_cluster prepares this runtime beside the one that the kubelet uses."""
+    return bool(host.get("__container_runtime_replaces"))
+
+
 def in_use(host: Host) -> str:
-    """The runtime that the kubelet of a joined node uses."""
-    return str((host.node.get("runtime") or {}).get("name") or "") if host.member else ""
+    """The runtime that the kubelet of a joined node uses, unless it is being replaced."""
+    return str((host.node.get("runtime") or {}).get("name") or "") if host.member and not replaces(host) else ""
 
 
 def externally_managed(host: Host) -> bool:
@@ -140,10 +148,10 @@ def version(host: Host) -> str:
 
 def imports_drop_ins(host: Host) -> bool:
     """Whether containerd's configuration imports conf.d. A joined node is not restarted for an empty directory."""
-    runtime = host.node.get("runtime") or {}
-    if conflicting_drop_ins(runtime, version(host), joined=host.member):
+    runtime, joined = host.node.get("runtime") or {}, host.member and not replaces(host)
+    if conflicting_drop_ins(runtime, version(host), joined=joined):
         return False
-    return not host.member or runtime.get("drop_ins") in ("imported", "ignored")
+    return not joined or runtime.get("drop_ins") in ("imported", "ignored")
 
 
 def extra_handlers(host: Host) -> tuple[handlers.Handler, ...]:

@@ -44,6 +44,7 @@ PACKAGES = {
 OF_DOCKER = "containerd.io"
 # These packages have the runtime's version number.
 VERSIONED = ("containerd", "containerd.io", "cri-o")
+MIGRATE = "run the migrate_cluster playbook, which drains and changes one node at a time"
 NO_CRI_DOCKERD = (
     "set container_runtime_repository to a repository that has it, install Docker Engine and cri-dockerd and set "
     "container_runtime_source=preinstalled, or set kubeops_container_runtime=containerd"
@@ -67,10 +68,11 @@ def refusals(host: Host) -> Iterator[Refusal]:
     """The reasons why the role must not continue."""
     name, used, version = host["container_runtime_name"], in_use(host), wanted_version(host)
     if used not in ("", name):
+        way = MIGRATE if name == "containerd" else "remove the node from the cluster and join it again"
         yield Refusal(
             "the container runtime of a joined node cannot be replaced: the new one would not know its running pods",
             seen=f"container_runtime_name is {name}, and this node runs on {used}",
-            fix=f"set kubeops_container_runtime={used}, or remove the node from the cluster and join it again",
+            fix=f"set kubeops_container_runtime={used}, or {way}",
             rule="runtime-change",
         )
     if program(host).get("error") and not externally_managed(host):

@@ -120,6 +120,7 @@ def test_crio_comes_from_the_repository_of_its_minor() -> None:
     assert found and found["fallback"]["repository"]["url"].endswith("/isv:/cri-o:/stable:/v1.36/{format}/")
 
 
+FROM_CRIO = {"__container_runtime_replaces": True, "__preflight_live": {"runtime_version": "cri-o://1.33.5"}}
 BUNDLE = {
     "files": [
         {"kind": "runtime", "name": name, "version": version, "arch": "amd64"}
@@ -150,6 +151,9 @@ BUNDLE = {
         ),
         ("complete", "1.6.20", {}, ("package", "", False)),
         ("complete", "2.2.5", {}, ("package", "", False)),
+        ("complete", "", FROM_CRIO, ("bundle", "2.3.4", True)),
+        ("complete", "2.3.4", FROM_CRIO, ("bundle", "2.3.4", False)),
+        ("complete", "1.6.20", FROM_CRIO, ("package", "", False)),
         ("complete", "2.2.5", {"container_runtime_version": "2.3.4"}, ("bundle", "2.3.4", True)),
     ],
 )
@@ -235,6 +239,12 @@ def test_a_bundle_for_another_architecture_or_without_runc_has_none() -> None:
         == bundled_runtime.offered({"files": BUNDLE["files"][:2]}, "amd64")
         == []
     )
+
+
+def test_a_migration_configures_containerd_beside_an_externally_managed_runtime() -> None:
+    other = {"name": "crio", "managed": False}
+    here = node("container_runtime", "complete", "2.1.4", runtime=other, **FROM_CRIO)
+    assert not list(container_runtime_program.refusals(here)) and not container_runtime.externally_managed(here)
 
 
 def test_a_runtime_that_does_not_answer_is_not_configured_as_an_old_one() -> None:

@@ -1,0 +1,119 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Edits the runtime's endpoint and the cgroup driver in a node's files, and nothing else (pure).
+
+Generating the files would also apply every other pending change, and drop the settings of an adopted cluster.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable
+
+from ..._core import paths
+from ..._host.runtime.files import CONTAINERD_CONFIG, DOCKER_CONFIG
+from ..._host.runtime.model import DROP_INS
+
+CONTAINERD, CRIO, DOCKER = "containerd", "crio", "docker"
+CGROUPFS, SYSTEMD = "cgroupfs", "systemd"
+# Later files take precedence. kubeadm copies instance-config.yaml into config.yaml at each upgrade.
+KUBELET_FILES = (
+    f"{paths.KUBELET}/instance-config.yaml",
+    paths.KUBELET_CONFIG,
+    paths.KUBELET_FLAGS,
+    "/etc/default/kubelet",
+    "/etc/sysconfig/kubelet",
+)
+# Where each runtime may have its cgroup driver, as patterns.
+RUNTIME_FILES = {
+    CONTAINERD: (CONTAINERD_CONFIG, DROP_INS),
+    CRIO: ("/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*"),
+    DOCKER: (DOCKER_CONFIG,),
+}
+_VALUE = r"""["']?(?:[=:][ \t]*|[ \t]+)["']?"""
+_ENDPOINT = re.compile(rf"(container-?runtime-?endpoint{_VALUE})(?:unix://)?(/[^\s\"']+)", re.IGNORECASE)
+# Also the kubelet's image service, and both settings of crictl.
+_ENDPOINTS = re.compile(rf"((?:runtime|service|image)-?endpoint{_VALUE})(?:unix://)?(/[^\s\"']+)", re.IGNORECASE)
+_DRIVER = re.compile(rf"((?:cgroupDriver|--cgroup-driver){_VALUE})({CGROUPFS}|{SYSTEMD})")
+_COMMENT = re.compile(r"^\s*#.*", re.MULTILINE)
+_DOCKER_OPTION = "native.cgroupdriver="
+
+
+def runtime_at(socket: str) -> str:
+    """The name of the runtime with this socket; empty for an unknown one."""
+    return next((name for name, path in paths.CRI_SOCKETS.items() if socket in (path, f"/var{path}")), "")
+
+
+def socket(texts: Iterable[str]) -> str:
+    """The kubelet's endpoint in these texts, of which the last takes precedence; empty if none has it."""
+    return _last(_ENDPOINT, texts)
+
+
+def driver(texts: Iterable[str]) -> str:
+    """The same for its cgroup driver."""
+    return _last(_DRIVER, texts)
+
+
+def _last(pattern: re.Pattern[str], texts: Iterable[str]) -> str:
+    found = pattern.findall(_COMMENT.sub("", "\n".join(texts)))
+    return str(found[-1][1]) if found else ""
+
+
+def with_runtime(text: str, name: str) -> str:
+    """A file of the kubelet or of crictl in which every endpoint is this runtime's."""
+    return _ENDPOINTS.sub(
+        lambda found: found[0] if runtime_at(found[2]) == name else f"{found[1]}unix://{paths.CRI_SOCKETS[name]}", text
+    )
+
+
+def with_driver(text: str, wanted: str, *, add: bool = False) -> str:
+    """A file of the kubelet with this cgroup driver. add: it is a KubeletConfiguration in YAML that must name one."""
+    if add and not driver([text]):
+        return text.rstrip("\n") + f"\ncgroupDriver: {wanted}\n"
+    return _DRIVER.sub(rf"\g<1>{wanted}", text)
+
+
+def runtime_with_driver(name: str, text: str, wanted: str) -> str:
+    """A file of this runtime with the cgroup driver, as the role container_runtime writes it."""
+    if name == DOCKER:
+        return _docker_with_driver(text, wanted)
+    if name == CONTAINERD:
+        return _with_toml(text, "SystemdCgroup", json.dumps(wanted == SYSTEMD))
+    text = _with_toml(text, "cgroup_manager", f'"{wanted}"')
+    return _with_toml(text, "conmon_cgroup", '"system.slice"' if wanted == SYSTEMD else '"pod"')
+
+
+def _with_toml(text: str, key: str, value: str) -> str:
+    return re.sub(rf"^([ \t]*{key}[ \t]*=[ \t]*)[^\s#]+", rf"\g<1>{value}", text, flags=re.MULTILINE)
+
+
+def _docker_with_driver(text: str, wanted: str) -> str:
+    try:
+        daemon = json.loads(text.strip() or "{}")
+    except ValueError:
+        return text
+    given = daemon.get("exec-opts") or []
+    if _DOCKER_OPTION + wanted in given:
+        return text
+    others = [option for option in given if not option.startswith(_DOCKER_OPTION)]
+    return json.dumps({**daemon, "exec-opts": [*others, _DOCKER_OPTION + wanted]}, indent=2) + "\n"
+
+
+def has_driver(name: str, texts: Iterable[str]) -> bool:
+    """Whether runtime_with_driver finds a place for the driver in these files."""
+    return any(runtime_with_driver(name, text, CGROUPFS) != runtime_with_driver(name, text, SYSTEMD) for text in texts)
+
+
+def sandbox_image(containerd_config: str) -> str:
+    """Of containerd 1.x or 2.x; empty if it uses its default."""
+    found = re.search(r"^\s*sandbox(?:_image)?\s*=\s*[\"']([^\"']+)", containerd_config, re.MULTILINE)
+    return found[1] if found else ""
+
+
+def data_directory(containerd_config: str) -> str:
+    """containerd's setting root."""
+    top = re.split(r"^\s*\[", containerd_config, maxsplit=1, flags=re.MULTILINE)[0]
+    found = re.search(r"^\s*root\s*=\s*[\"']([^\"']+)", top, re.MULTILINE)
+    return found[1] if found else "/var/lib/containerd"
