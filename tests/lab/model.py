@@ -12,7 +12,7 @@ from tests.lab.errors import LabError
 
 GROUPS = ("control_plane", "workers", "etcd", "load_balancers")
 IP_FAMILIES = {"ipv4": (4,), "dual": (4, 6), "ipv6": (6,)}
-VM_FEATURES = ("swap", "two-cards", "two-cpus", "firewalld", "ufw", "selinux", "network-manager")
+VM_FEATURES = ("swap", "two-cards", "two-cpus", "firewalld", "ufw", "selinux", "network-manager", "grub", "cgroup-v1")
 HOST_OCTET = 1
 DHCP_OCTET = 2
 FIRST_OCTET = 11

@@ -44,6 +44,8 @@ debugfs -w -R "ea_set / security.selinux system_u:object_r:root_t:s0" "disk.new?
 # norandmaps: with random addresses, QEMU 7.2 translates each program again at every start, and then searches all those
 # copies whenever it runs. tsc: the kernel must not fall back to a clock that costs a system call to read.
 FOR_SPEED = "mitigations=off init_on_alloc=0 norandmaps tsc=reliable"
+ROOT = "root=LABEL=root rw"
+PARAMETERS = {"selinux": "security=selinux", "cgroup-v1": "systemd.unified_cgroup_hierarchy=0"}
 JOIN_CGROUPS = 'for procs in $NODE_CGROUPS; do echo $$ > "$procs"; done; exec "$@"'
 
 
@@ -63,7 +65,24 @@ def system_files(machine: Machine) -> dict[str, str]:
         *(["/dev/vda2 none swap sw 0 0"] if "swap" in _features(machine) else []),
     ]
     network_files = _keyfiles if "network-manager" in _features(machine) else _networkd_files
-    return {"etc/fstab": "\n".join(fstab) + "\n", **network_files(machine)}
+    grub = _grub_files(machine) if "grub" in _features(machine) else {}
+    return {"etc/fstab": "\n".join(fstab) + "\n", **network_files(machine), **grub}
+
+
+def _kernel_parameters(machine: Machine) -> str:
+    of_features = [parameter for feature, parameter in PARAMETERS.items() if feature in _features(machine)]
+    return " ".join(["console=ttyS0", "quiet", FOR_SPEED, *of_features])
+
+
+def _grub_files(machine: Machine) -> dict[str, str]:
+    """update-grub needs the disk, so the first grub.cfg is written here."""
+    parameters = _kernel_parameters(machine)
+    return {
+        "etc/default/grub": f'GRUB_TIMEOUT=0\nGRUB_TERMINAL=console\nGRUB_CMDLINE_LINUX="{parameters}"\n',
+        "boot/grub/grub.cfg": (
+            f"set timeout=0\nmenuentry Debian {{\n\tlinux /vmlinuz {ROOT} {parameters}\n\tinitrd /initrd.img\n}}\n"
+        ),
+    }
 
 
 def _static_ipv6(machine: Machine) -> list[tuple[str, str]]:
@@ -166,17 +185,22 @@ def _accelerator(machine: Machine) -> list[str]:
     return ["-accel", "tcg", "-cpu", "Westmere", "-smp", "2" if "two-cpus" in _features(machine) else "1"]
 
 
+def _boot(machine: Machine) -> list[str]:
+    if "grub" in _features(machine):
+        return ["-kernel", str(machine.base / vm_image.GRUB_CORE)]
+    kernel = ["-kernel", str(machine.base / "vmlinuz"), "-initrd", str(machine.base / "initrd.img")]
+    return [*kernel, "-append", f"{ROOT} {_kernel_parameters(machine)}"]
+
+
 def qemu_arguments(machine: Machine) -> list[str]:
     name, names, features = machine.node.name, machine.names, _features(machine)
     cards = {network.port(machine.node): names.mac(name)}
     if "two-cards" in features:
         cards[network.public_port(machine.node)] = public_mac(names, name)
-    security = "security=selinux" if "selinux" in features else ""
     arguments = [
         *("-nodefaults", "-display", "none", "-serial", "stdio", "-m", str(MEMORY_MIB)),
         *("-uuid", str(names.product_uuid(name)), "-device", "virtio-rng-pci"),
-        *("-kernel", str(machine.base / "vmlinuz"), "-initrd", str(machine.base / "initrd.img")),
-        *("-append", f"root=LABEL=root rw console=ttyS0 quiet {FOR_SPEED} {security}"),
+        *_boot(machine),
         # A power cut kills QEMU but not the host, so writes need not reach the host's disk.
         *("-drive", "file=disk,format=raw,if=virtio,cache=unsafe"),
         *("-drive", "file=bundle-disk,format=raw,if=virtio,readonly=on"),

@@ -20,7 +20,7 @@ PACKAGES = (
     *("firewalld", "ufw", "network-manager"),
     *("selinux-policy-default", "policycoreutils", "policycoreutils-python-utils", "selinux-utils", "auditd"),
     *("zram-tools", "systemd-zram-generator", "dphys-swapfile"),
-    "unattended-upgrades",
+    *("unattended-upgrades", "grub2-common", "grub-pc-bin"),
 )
 DISABLED = (
     *("lab-boot.service", "firewalld.service", "ufw.service", "auditd.service", "systemd-timesyncd.service"),
@@ -37,11 +37,18 @@ FILES = {
 # These keep a container away from the host's kernel.
 REMOVED = ("etc/systemd/journald.conf.d/lab.conf", "etc/sysctl.d/50-pid-max.conf")
 FILE_CONTEXTS = "/etc/selinux/default/contexts/files/file_contexts"
+# GRUB's core image, which QEMU loads in place of a boot sector. It reads its modules and grub.cfg from the disk.
+GRUB_CORE = "boot/grub/i386-pc/core.img"
+INSTALL_GRUB = f"""\
+mkdir -p /boot/grub
+cp -r /usr/lib/grub/i386-pc /boot/grub/
+grub-mkimage -O i386-pc -p '(hd0,gpt1)/boot/grub' -o /{GRUB_CORE} biosdisk part_gpt ext2
+"""
 
 
 def ensure_base(paths: Paths, container_base: Path) -> Path:
     """Path of the base; built first if this recipe's is not cached."""
-    digest = hashlib.sha256(json.dumps((PACKAGES, DISABLED, FILES, REMOVED)).encode()).hexdigest()[:12]
+    digest = hashlib.sha256(json.dumps((PACKAGES, DISABLED, FILES, REMOVED, INSTALL_GRUB)).encode()).hexdigest()[:12]
     base = paths.cache / f"vm-{container_base.name}-{digest}"
     # Its own lock: labs of containers need not wait for this build.
     with locked(paths.cache / "vm-lock"):
@@ -67,6 +74,7 @@ def _build(root: Path, suite: str) -> None:
     shutil.copy("/etc/resolv.conf", root / "etc/resolv.conf")
     image.run_in(root, "apt-get", "update")
     image.install_packages(root, PACKAGES)
+    image.run_in(root, "sh", "-ec", INSTALL_GRUB)
     (root / "etc/apt/apt.conf.d/lab").unlink()
     write(root / "etc/apt/sources.list", "")
     run([*systemctl, "disable", *DISABLED])
