@@ -36,6 +36,10 @@ ETCD_FIRST = (
 )
 # The first version of each runtime that reports its cgroup driver to the kubelet (RUNTIME_KEP).
 ANSWERS_RUNTIME_CONFIG = {"containerd": (2, 0), "crio": (1, 28)}
+# From this guide; Docker Engine and runc from docs/cgroup-v2.md of runc, and Docker's release notes.
+CGROUP_V2_GUIDE = "https://kubernetes.io/docs/concepts/architecture/cgroups/"
+CGROUP_V2_KERNEL = (5, 8)
+CGROUP_V2_PROGRAMS = {"containerd": (1, 4), "crio": (1, 20), "docker": (20, 10), "runc": (1, 0)}
 FLAGS, GATES = "removed.flags", "removed.feature_gates"
 
 
@@ -223,7 +227,7 @@ def _cgroup(observed: Observation, line: Minor) -> Iterator[Finding]:
     for node in observed.nodes:
         if node.cgroup == 1 and line >= CGROUP_V1_REFUSED_SINCE:
             level = WARNING if node.cgroup_v1_accepted else ERROR
-            fix = "boot the node with cgroup v2 (kernel parameter systemd.unified_cgroup_hierarchy=1)"
+            fix = "set kubeops_cgroup_version to 2 and run migrate_cluster"
             fix += "" if node.cgroup_v1_accepted else ", or set failCgroupV1: false in kubeops_kubelet_config"
             message = f"the node uses cgroup v1, on which kubelet {line} does not start unless failCgroupV1 is false"
             yield Obstacle("floor.cgroup", level, message, fix, (node.name,), since=CGROUP_V1_REFUSED_SINCE)

@@ -14,6 +14,7 @@ GROUPS = (CONTROL_PLANE, WORKERS, "windows_workers", "etcd", "load_balancers")
 PREFIX = "kubeops_"
 NODE_KUBELET = "kubeops_node_kubelet_config"
 NODE_RUNTIMES = "kubeops_node_runtimes"
+CGROUP_VERSION = "kubeops_cgroup_version"
 # Group of the Windows workers without connection settings in the inventory. Playbooks skip them.
 LEFT_ALONE = "kubeops_left_alone"
 
@@ -236,6 +237,15 @@ VARIABLES: tuple[Variable, ...] = (
         "cgroup driver of the kubelet and the container runtime.",
         choices=("systemd", "cgroupfs"),
         control_plane_same=True,
+    ),
+    Variable(
+        CGROUP_VERSION,
+        "int",
+        0,
+        "cgroup version that a Linux node must have; 0 accepts either. The playbook migrate_cluster changes a node "
+        "from 1 to 2, with a reboot.",
+        choices=(0, 1, 2),
+        per_host=True,
     ),
     Variable(
         "kubeops_registry_mirrors",

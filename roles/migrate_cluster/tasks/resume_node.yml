@@ -27,6 +27,24 @@
       ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.drained_node }}"
       when: upgrade_cluster_hooks.drained_node is defined
 
+    # On the way back, the node may work again only after this.
+    - name: Reboot it, if its change needs that
+      when: inventory_hostname in __migrate_cluster_plan.reboots
+      block:
+        - name: Hand over its etcd leadership and virtual address
+          kubeops.cluster.node_step: {function: "nodes/maintenance.py:prepare_shutdown"}
+          when: inventory_hostname in groups['control_plane']
+
+        - name: Hand over the virtual address of an unfinished worker
+          kubeops.cluster.virtual_address:
+          when:
+            - inventory_hostname not in groups['control_plane']
+            - inventory_hostname in groups['load_balancers'] | default([])
+
+        - name: Reboot the unfinished node
+          ansible.builtin.reboot:
+            reboot_timeout: "{{ upgrade_cluster_reboot_timeout }}"
+
     - name: Return its API server to the load balancers
       kubeops.cluster.node_step: {function: "nodes/maintenance.py:end"}
       when: inventory_hostname in groups['control_plane']

@@ -1,5 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+- name: Check that the node has booted with the wanted cgroup version
+  kubeops.cluster.migration:
+    step: require_cgroup_version
+    settings: "{{ __migrate_cluster_plan.settings.cgroup_version[inventory_hostname] }}"
+  when: "'cgroup_version' in __migrate_cluster_due"
+
 - name: Wait until the node and the agents of its pod network are ready
   kubeops.cluster.node_step:
     function: migration/steps.py:in_cluster

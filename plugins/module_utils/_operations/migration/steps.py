@@ -12,7 +12,7 @@ from ..._core.runner import Runner
 from ..._kube import api_object
 from ..._kube.api import METADATA, ApiClient, decoded, object_path
 from ..._kubeadm.probe import own_node_name
-from . import network_cluster, network_node, node_object, record, runtime_node, runtime_probe
+from . import cgroup_version, network_cluster, network_node, node_object, record, runtime_node, runtime_probe
 from .record import Record
 
 Settings = Mapping[str, Any]
@@ -39,6 +39,7 @@ class ClusterState(TypedDict):
 OBSERVED_ON_NODE: dict[str, Callable[[Runner, Settings], Mapping[str, Any]]] = {
     "network": network_node.observe,
     "runtime": runtime_probe.observe,
+    "cgroup_version": cgroup_version.observe,
 }
 OBSERVED_IN_CLUSTER: dict[str, Callable[[Runner, ApiClient, Settings], Mapping[str, Any]]] = {
     "network": network_cluster.observe,
@@ -50,6 +51,7 @@ ON_NODE: dict[str, Callable[[Runner, Settings], bool]] = {
     "mark": lambda _runner, settings: record.mark(settings["kinds"]),
     **network_node.STEPS,
     **runtime_node.STEPS,
+    **cgroup_version.STEPS,
 }
 IN_CLUSTER: dict[str, Callable[[Runner, ApiClient, Settings], bool]] = {
     "restore_nodes": lambda _runner, api, _settings: node_object.restore(api),

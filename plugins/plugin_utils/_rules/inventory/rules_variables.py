@@ -92,7 +92,7 @@ def _against_schema(variable: Variable, value: Any, host: str) -> Iterator[Findi
         seen = type(value).__name__
         message = f"must be {_article(variable.type)}, but is {_article(seen)}"
         yield _about(variable, value, host, "variables.type", message, _type_fix(variable, value))
-    elif variable.choices and value not in variable.choices:
+    elif variable.choices and str(value) not in map(str, variable.choices):
         choices = ", ".join(map(as_yaml, variable.choices))
         close = difflib.get_close_matches(str(value), [str(choice) for choice in variable.choices], n=1)
         hint = f"did you mean {as_yaml(close[0])}? Choices: {choices}" if close else f"use one of {choices}"

@@ -8,9 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding
+from ....module_utils._kubeadm.state import COMPLETE
 from ....module_utils._network.cni import calico
 from ....module_utils._version.releases import CGROUP_V1_REFUSED_SINCE, floors
 from ....module_utils._version.version import Minor, numbers
+from ..._inventory.model import as_int
+from ..._inventory.schema import CGROUP_VERSION
 from ..inventory.rules_pools import patched
 from ..inventory.rules_version import line
 from .model import Facts, Observed, Thresholds, section
@@ -20,6 +23,7 @@ DNF_SYSTEMS = ("almalinux", "amzn", "centos", "fedora", "ol", "rhel", "rocky")
 KERNEL_WARNING_SINCE = Minor(1, 34)
 # NFTablesKubeProxyKernelVersion in pkg/util/kernel/constants.go
 NFTABLES_KERNEL = (5, 13)
+BOOT_WITH_V2 = "add systemd.unified_cgroup_hierarchy=1 to the kernel's command line and reboot"
 MODULES = ("overlay", "br_netfilter")
 # Of those that kubeadm requires (DefaultSysSpec in k8s.io/system-validators), the ones that both cgroup versions list.
 CONTROLLERS = ("cpu", "cpuset", "memory", "pids")
@@ -67,12 +71,12 @@ def cgroup(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """KEP-5573: from 1.35 the kubelet does not start on cgroup v1 unless failCgroupV1 is false."""
     minor = line(observed.inventory)
     for host, facts in observed.nodes():
-        if section(facts, "cgroup").get("version") != 1:
+        if section(facts, "cgroup").get("version") != 1 or _wanted_cgroup(observed, host) == 2:
             continue
         overlay = patched(*(observed.inventory.value(f"kubeops_{own}kubelet_config", host) for own in ("", "node_")))
         allowed = isinstance(overlay, Mapping) and overlay.get("failCgroupV1") is False
         refused = minor >= CGROUP_V1_REFUSED_SINCE and not allowed
-        fix = "add systemd.unified_cgroup_hierarchy=1 to the kernel's command line and reboot"
+        fix = f"set {CGROUP_VERSION} to 2 and run migrate_cluster" if _migrates(observed, host) else BOOT_WITH_V2
         if refused:
             message = f"the node uses cgroup v1, and the kubelet of Kubernetes {minor} does not start on it"
             fix += ", or set failCgroupV1: false in kubeops_kubelet_config"
@@ -94,6 +98,27 @@ def cgroup(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             variable="kubeops_kubelet_config" if refused else "",
             value="failCgroupV1: true (the default)" if refused else "",
         )
+
+
+def cgroup_version(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Only a migration reboots a node for it."""
+    for host, facts in () if observed.migrating else observed.nodes():
+        has, wanted = section(facts, "cgroup").get("version"), _wanted_cgroup(observed, host)
+        if has and wanted in (1, 2) and has != wanted:
+            keep = f"set {CGROUP_VERSION} to {has} for this host"
+            fix = "run migrate_cluster, which drains and reboots it" if _migrates(observed, host) else BOOT_WITH_V2
+            fix = f"{fix}; or {keep}" if wanted == 2 else keep
+            message = f"the node uses cgroup v{has}"
+            yield Finding("node.cgroup_version", ERROR, message, fix, (host,), CGROUP_VERSION, str(wanted))
+
+
+def _wanted_cgroup(observed: Observed, host: str) -> int:
+    return as_int(observed.inventory.value(CGROUP_VERSION, host), 0)
+
+
+def _migrates(observed: Observed, host: str) -> bool:
+    """migrate_cluster changes only nodes that have joined."""
+    return observed.state(host) == COMPLETE
 
 
 def swap(observed: Observed, __: Thresholds) -> Iterator[Finding]:
@@ -184,4 +209,4 @@ def cgroup_controllers(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         )
 
 
-RULES = (kernel, nftables, cgroup, cgroup_controllers, modules, swap)
+RULES = (kernel, nftables, cgroup, cgroup_version, cgroup_controllers, modules, swap)

@@ -132,3 +132,18 @@ def test_a_disabled_memory_cgroup_is_refused_with_the_boot_option() -> None:
     (finding,) = found_about({"cgroup": {"version": 2, "controllers": ["cpuset", "cpu", "io", "pids"]}})
     assert (finding.rule, finding.level) == ("node.cgroup_controllers", "error")
     assert "`cgroup_enable=memory`" in finding.fix
+
+
+@pytest.mark.parametrize(
+    ("has", "wanted", "state", "fix"),
+    [
+        (1, 2, "complete", "run migrate_cluster"),
+        (1, "2", "absent", "add systemd.unified_cgroup_hierarchy=1"),
+        (2, 1, "complete", "set kubeops_cgroup_version to 2"),
+        (2, 2, "complete", ""),
+        (2, None, "complete", ""),
+    ],
+)
+def test_the_wanted_cgroup_version(has: int, wanted: Any, state: str, fix: str) -> None:
+    found = found_about({"cgroup": {"version": has}, "kubernetes": {"state": state}}, kubeops_cgroup_version=wanted)
+    assert [(one.rule, one.fix[: len(fix)]) for one in found] == ([("node.cgroup_version", fix)] if fix else [])

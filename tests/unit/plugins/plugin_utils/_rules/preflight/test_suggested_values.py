@@ -49,6 +49,7 @@ CASES: list[tuple[str, Data, Fault]] = [
     ("version.too_old", {"kubeops_version": "1.32.3"}, no_fault),
     ("node.swap", {}, set_on("w1", "swap", {"active": ["/dev/sda2"]})),
     ("node.cgroup", {}, set_on("w1", "cgroup", {"version": 1})),
+    ("node.cgroup_version", {"kubeops_cgroup_version": 1}, no_fault),
     ("node.nftables", {"kubeops_kube_proxy_config": {"mode": "nftables"}}, set_on("w1", "kernel", "5.10.0")),
     ("node.preinstalled", {"kubeops_package_source": "preinstalled"}, no_fault),
     ("node.runtime_packages", {"kubeops_container_runtime": "docker"}, set_on("w1", "os.id", "rocky")),
