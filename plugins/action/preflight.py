@@ -513,6 +513,8 @@ def observe(variables: Mapping[str, Any], inventory: Inventory, around: Surround
         live_runtime=str(live.get("runtime_version") or ""),
         live_nodes=live.get("pod_subnets") or (),
         live_networks=live.get("networks") or (),
+        live_service_subnets=live.get("service_subnets"),
+        in_service=bool(live.get("in_service")),
         rotating_ca=bool(live.get("rotating_ca")),
         proxy_server=str(live.get("proxy_server") or ""),
         taking_over=bool(variables.get("playbook_takes_over")),

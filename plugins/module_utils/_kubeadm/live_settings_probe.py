@@ -18,6 +18,7 @@ from .._host.hardening import probe as hardening
 from .._host.packages.repositories import of_apt
 from .._kube import api_object, kubeconfig, nvidia_plugin, static_pod
 from .._kube.api import admin, config_map_data, object_path
+from .._network import service_ranges
 from .._network.cni import bridge, calico, installed, vxlan, windows_manifest
 from .._version.version import minor_of
 from . import by_hand, cluster_configuration, generate, journal
@@ -51,6 +52,7 @@ def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
         daemon_sets = api.items(DAEMON_SETS)
         pods = api.items(STATIC_PODS)
         windows = windows_manifest.windows_nodes(items, api.items(windows_manifest.FLANNEL_PODS))
+        ranges = service_ranges.read(api)
         flannel = config_map_data(api, "kube-flannel-cfg", "kube-flannel")
         coredns = api.get(object_path("deployments", "coredns", NAMESPACE, "apps/v1"))
     if not texts["kubeadm-config"]:
@@ -78,6 +80,7 @@ def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
         "runtime": RUNTIMES.get(node["runtime_version"].partition(":")[0], ""),
         "network": network(daemon_sets, node["ready"]),
         "networks": installed.networks(daemon_sets),
+        "service_subnets": service_ranges.extra(ranges),
         "in_service": node["ready"] and (coredns is None or bool(coredns.get("status", {}).get("availableReplicas"))),
         "vxlan": vxlan.of_network(flannel.get("net-conf.json", "")),
         "calico_encapsulation": calico.live_encapsulation(daemon_sets),

@@ -157,7 +157,10 @@ def _how_to_change(name: str, new: str, old: str) -> str:
     if (name, new) == ("cgroup_driver", "systemd") or (name == "pod_subnet" and families[0] == families[1]):
         return MIGRATE
     if name == "service_subnet":
-        return "replacing it requires a new cluster, but the migrate_cluster playbook adds ranges (docs/migrations.md)"
+        return (
+            "replacing it requires a new cluster, but the migrate_cluster playbook adds the ranges in "
+            "kubeops_extra_service_subnets (docs/migrations.md)"
+        )
     return _BY_HAND.get(name, "changing it requires a new cluster")
 
 

@@ -34,6 +34,8 @@ OLDEST = Minor(1, 33)
 OLDEST_MANAGED = Minor(1, 29)
 
 CGROUP_V1_REFUSED_SINCE = Minor(1, 35)
+# ServiceCIDR in networking.k8s.io/v1: https://kep.k8s.io/1880
+SERVICE_CIDRS_SINCE = Minor(1, 33)
 CONTAINERD_2_WANTED_SINCE = Minor(1, 34)
 CONTAINERD_2_REQUIRED_SINCE = Minor(1, 38)
 # The release data has the minimum external etcd of each minor's newest patch. These patches raised it, from this value

@@ -24,7 +24,7 @@ from ...module_utils._kubeadm.by_hand import Settings
 from ...module_utils._kubeadm.config import ADDONS, ADMISSION, API_SERVER_VOLUME, NODE_RESTRICTION, Document
 from ...module_utils._network.dns.cache import nameservers
 from . import stored_fields, suggestions
-from .schema import BY_NAME
+from .schema import BY_NAME, EXTRA_SERVICE_SUBNETS
 
 Given = Mapping[str, Any]
 
@@ -81,6 +81,7 @@ class LiveCluster:
         other_balancer: the API servers are behind an externally managed load balancer.
         etcd_hosts: the inventory has hosts for etcd.
         hardening: name of the hardening profile, whose settings are not attributed to other variables.
+        service_subnets: those of additional ServiceCIDR objects.
     """
 
     cluster: Document
@@ -96,6 +97,7 @@ class LiveCluster:
     other_balancer: bool = False
     etcd_hosts: bool = False
     hardening: str = ""
+    service_subnets: tuple[str, ...] = ()
 
 
 def kept(live: LiveCluster, given: Given) -> dict[str, Any]:
@@ -249,6 +251,7 @@ def _scalars(live: LiveCluster) -> dict[str, Any]:
         "kubeops_image_repository": live.cluster.get("imageRepository"),
         "kubeops_pod_subnet": canonical(networking.get("podSubnet")),
         "kubeops_service_subnet": canonical(networking.get("serviceSubnet")),
+        EXTRA_SERVICE_SUBNETS: list(live.service_subnets),
         "kubeops_dns_domain": networking.get("dnsDomain"),
         "kubeops_api_server_extra_sans": (live.cluster.get("apiServer") or {}).get("certSANs"),
         "kubeops_dns_cache": _has_dns_cache(live),

@@ -99,6 +99,10 @@ class Inventory:
         value = self.value(name)
         return value if isinstance(value, Mapping) else {}
 
+    def networks(self, name: str) -> list[Network]:
+        """The valid CIDRs of a variable of the cluster."""
+        return (listed_networks if BY_NAME[name].type == "list" else networks_or_none)(self.value(name))
+
     def is_given(self, name: str) -> bool:
         """Whether any host sets the variable."""
         return name in self._first_values
@@ -201,6 +205,12 @@ def networks_or_none(text: Any) -> list[Network]:
         return as_networks(text)
     except ValueError:
         return []
+
+
+def listed_networks(entries: Any) -> list[Network]:
+    """The entries of a list that are one CIDR each. Another rule reports the others."""
+    texts = map(str, entries) if isinstance(entries, (list, tuple)) else ()
+    return [network for text in texts if "/" in text and "," not in text for network in networks_or_none(text)]
 
 
 def as_int(value: Any, default: int) -> int:

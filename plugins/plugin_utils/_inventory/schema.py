@@ -14,6 +14,7 @@ GROUPS = (CONTROL_PLANE, WORKERS, "windows_workers", "etcd", "load_balancers")
 PREFIX = "kubeops_"
 NODE_KUBELET = "kubeops_node_kubelet_config"
 NODE_RUNTIMES = "kubeops_node_runtimes"
+EXTRA_SERVICE_SUBNETS = "kubeops_extra_service_subnets"
 CGROUP_VERSION = "kubeops_cgroup_version"
 # Group of the Windows workers without connection settings in the inventory. Playbooks skip them.
 LEFT_ALONE = "kubeops_left_alone"
@@ -141,6 +142,14 @@ VARIABLES: tuple[Variable, ...] = (
         "str",
         "10.96.0.0/12",
         "Service CIDR. For dual-stack, give two comma-separated CIDRs.",
+        same=True,
+    ),
+    Variable(
+        EXTRA_SERVICE_SUBNETS,
+        "list",
+        [],
+        "More Service CIDRs, one in each entry, for Kubernetes 1.33 or newer. In a running cluster, the playbook "
+        "migrate_cluster adds and removes them. If unset, the cluster keeps those that it has.",
         same=True,
     ),
     Variable("kubeops_dns_domain", "str", "cluster.local", "Cluster DNS domain.", same=True),

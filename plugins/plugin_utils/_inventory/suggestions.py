@@ -15,6 +15,7 @@ import yaml
 
 from ...module_utils._core.ip import as_address, bracket
 from .model import Inventory, Network, as_int, networks_or_none, overlap
+from .schema import EXTRA_SERVICE_SUBNETS
 
 POD_SUBNET, SERVICE_SUBNET = "kubeops_pod_subnet", "kubeops_service_subnet"
 # By default, kube-controller-manager assigns each node a /24 (IPv4) or a /64 (IPv6).
@@ -62,6 +63,15 @@ def subnets(
     return ",".join(str(kept.get(family) or subnet(inventory, variable, family)) for family in families or (4,))
 
 
+def other_subnet(inventory: Inventory, variable: str, network: Network, avoid: Sequence[Network] = ()) -> str:
+    """The fix that replaces one network of the pod subnet, of the service subnet, or of the additional ones."""
+    if variable != EXTRA_SERVICE_SUBNETS:
+        return write(variable, subnets(inventory, variable, network, avoid))
+    free = subnet(inventory, SERVICE_SUBNET, network.version, [*avoid, *inventory.networks(SERVICE_SUBNET)])
+    other = ip_network(f"{free[0]}/{max(free.prefixlen, network.prefixlen)}")
+    return write(variable, [str(other if one == network else one) for one in inventory.networks(variable)])
+
+
 def subnet(inventory: Inventory, variable: str, family: int, avoid: Sequence[Network] = ()) -> Network:
     """A private network with room for all nodes that overlaps neither the other subnet nor an address in use."""
     usual = ip_network(USUAL[variable, family])
@@ -69,7 +79,7 @@ def subnet(inventory: Inventory, variable: str, family: int, avoid: Sequence[Net
     if variable == POD_SUBNET:
         prefix = max(0, min(prefix, _node_prefix(inventory, family) - len(inventory.nodes).bit_length()))
     used = [ip for host in inventory.hosts for ip in inventory.node_ips(host)] + [str(inventory.value("kubeops_vip"))]
-    taken = [*avoid, *networks_or_none(inventory.value(_other(variable)))]
+    taken = [*avoid, *inventory.networks(_other(variable)), *inventory.networks(EXTRA_SERVICE_SUBNETS)]
     taken += [ip_network(address) for address in map(as_address, used) if address]
     first = usual.supernet(new_prefix=prefix)
     candidates = (first, *_private(family, prefix))

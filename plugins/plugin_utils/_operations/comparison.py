@@ -54,6 +54,7 @@ ORDER = (
     "metadata",
     "kubelet_requests",
     "kube_proxy_mode",
+    "service_subnets",
     "pod_network",
     "windows_pods",
     "unneeded_windows",

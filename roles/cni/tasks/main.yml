@@ -10,6 +10,12 @@
     inputs: {switched: "{{ __cni_proxy_mode | default({}) }}"}
   run_once: true
 
+# Before the pod network, after which preflight leaves them to migrate_cluster.
+- name: Create the ServiceCIDRs of a new cluster
+  kubeops.cluster.node_step:
+    function: create/service_subnets.py:missing
+  run_once: true
+
 - name: Apply the pod network manifest
   kubeops.cluster.node_step:
     function: create/network_rollout.py:apply_pod_network

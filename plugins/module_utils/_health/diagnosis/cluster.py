@@ -18,6 +18,7 @@ from ..._kube.drain import extended
 from ..._kubeadm import addons, cluster_configuration, config, logs
 from ..._kubeadm.privileged import privileged
 from ..._kubeadm.probe import READY_SECONDS, own_node_name
+from ..._network import service_ranges
 from .. import state
 from ..job import probe as job
 from ..job.sample import RUNNING
@@ -56,6 +57,7 @@ def collect(earlier: Sequence[str] = ()) -> dict[str, Any]:
             "workloads": workloads.collect,
             "requests": _requests,
             "tokens": _tokens,
+            "service_subnets": lambda api: service_ranges.extra(service_ranges.read(api)),
             "idle_services": services.idle,
             "webhooks": partial(extensions.webhooks, node=own_node_name()),
             "aggregated_apis": extensions.aggregated_apis,

@@ -260,6 +260,7 @@ class Cluster(TypedDict, total=False):
     workloads: list[Workload]
     requests: list[Request]
     tokens: int
+    service_subnets: list[str]
     idle_services: list[Backend]
     webhooks: list[Webhook]
     aggregated_apis: list[AggregatedApi]

@@ -86,13 +86,14 @@ def unrestricted(daemon_sets: Iterable[Mapping[str, Any]]) -> bool:
 
 
 def _cni(pod_subnet: str, service_subnet: str) -> Document:
-    """flannel.ps1 replaces NODE_IP with the node's address."""
-    settings = {
-        "OutBoundNAT": {"Exceptions": [pod_subnet, service_subnet]},
-        "SDNRoute": {"DestinationPrefix": service_subnet, "NeedEncap": True},
-        "ProviderAddress": {"ProviderAddress": "NODE_IP"},
-    }
-    policies = [{"name": "EndpointPolicy", "value": {"Type": name, "Settings": settings[name]}} for name in settings]
+    """flannel.ps1 replaces NODE_IP with the node's address. service_subnet: may be several, separated by commas."""
+    services = service_subnet.split(",")
+    settings = [
+        ("OutBoundNAT", {"Exceptions": [pod_subnet, *services]}),
+        *(("SDNRoute", {"DestinationPrefix": subnet, "NeedEncap": True}) for subnet in services),
+        ("ProviderAddress", {"ProviderAddress": "NODE_IP"}),
+    ]
+    policies = [{"name": "EndpointPolicy", "value": {"Type": name, "Settings": own}} for name, own in settings]
     plugin = {
         "type": "flannel",
         "capabilities": {"portMappings": True, "dns": True},

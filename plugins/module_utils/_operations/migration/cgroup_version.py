@@ -17,8 +17,6 @@ from ..._core import files
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._health.node_facts import probe_node
-from ..._health.upgrade.settings import yaml_scalar
-from ..._kubeadm import kubelet_settings
 
 Settings = Mapping[str, Any]
 
@@ -38,7 +36,7 @@ class State(TypedDict):
     """version: 0 if it is unknown. tool: the one that configures the boot loader; empty if none is supported.
 
     booted, configured: the parameter NAME with its value, of this boot and of the next; empty without one.
-    programs: versions of the container runtime and of runc, by name. driver: the kubelet's cgroup driver.
+    programs: versions of the container runtime and of runc, by name.
     """
 
     version: int
@@ -48,7 +46,6 @@ class State(TypedDict):
     booted: str
     configured: str
     programs: dict[str, str]
-    driver: str
 
 
 def observe(runner: Runner, _settings: Settings) -> State:
@@ -65,7 +62,6 @@ def observe(runner: Runner, _settings: Settings) -> State:
         "booted": parameter(files.read_text(COMMAND_LINE) or ""),
         "configured": _configured(runner, tool) if tool else "",
         "programs": {name: version for name, version in programs.items() if name and version},
-        "driver": yaml_scalar(kubelet_settings.config(), "cgroupDriver") or "cgroupfs",
     }
 
 

@@ -12,7 +12,7 @@ from ..._core.runner import Runner
 from ..._kube import api_object
 from ..._kube.api import METADATA, ApiClient, decoded, object_path
 from ..._kubeadm.probe import own_node_name
-from . import cgroup_version, network_cluster, network_node, node_object, record, runtime_node, runtime_probe
+from . import cgroup_version, network_cluster, network_node, node_object, record, runtime_node, runtime_probe, services
 from .record import Record
 
 Settings = Mapping[str, Any]
@@ -44,6 +44,7 @@ OBSERVED_ON_NODE: dict[str, Callable[[Runner, Settings], Mapping[str, Any]]] = {
 OBSERVED_IN_CLUSTER: dict[str, Callable[[Runner, ApiClient, Settings], Mapping[str, Any]]] = {
     "network": network_cluster.observe,
     "cgroup_driver": runtime_probe.observe_cluster,
+    "services": services.observe,
 }
 # By step. Each can be repeated, and returns whether it has changed anything.
 ON_NODE: dict[str, Callable[[Runner, Settings], bool]] = {
@@ -60,6 +61,7 @@ IN_CLUSTER: dict[str, Callable[[Runner, ApiClient, Settings], bool]] = {
     ),
     **network_cluster.STEPS,
     **runtime_node.CLUSTER_STEPS,
+    **services.STEPS,
 }
 
 

@@ -39,6 +39,7 @@ def read(answer: Mapping[str, Any], groups: Mapping[str, Any], known: Collection
         calico_encapsulation=answer.get("calico_encapsulation", "") if answer["network"] == "calico" else "",
         other_balancer=len(groups.get(GROUP, [])) > 1 and not own_balancer,
         etcd_hosts=bool(groups.get("etcd")),
+        service_subnets=tuple(answer.get("service_subnets", ())),
         hardening=answer.get("hardening", ""),
     )
 

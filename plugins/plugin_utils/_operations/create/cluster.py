@@ -15,7 +15,9 @@ from ....module_utils._health.verify.local import neighbours
 from ....module_utils._health.verify.pods import NAME as SERVER
 from ....module_utils._network.cni import vxlan
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
+from ..._inventory.model import listed_networks
 from ..._inventory.node_metadata import node_metadata
+from ..._inventory.schema import EXTRA_SERVICE_SUBNETS
 from ..._rules.preflight.rules_cni import other_family_first
 from ..._run import observed
 from ..._run.host import WINDOWS, Host, unique
@@ -125,9 +127,14 @@ def windows(host: Host) -> dict[str, Any]:
     workers = bool(host.group(WINDOWS))
     return {
         "windows": vxlan.for_windows(host["cni_flannel_vxlan"], workers),
-        "service_subnet": host["cni_service_subnet"] if workers else "",
+        "service_subnet": _service_subnets(host) if workers else "",
         "also_on": windows_worker.also_on(host) if workers else [],
     }
+
+
+def _service_subnets(host: Host) -> str:
+    extra = listed_networks(host.get(EXTRA_SERVICE_SUBNETS))
+    return ",".join([host["cni_service_subnet"], *sorted(map(str, extra))])
 
 
 def pod_network(host: Host) -> dict[str, Any] | None:
@@ -166,7 +173,7 @@ def windows_pods(host: Host) -> dict[str, Any] | None:
     joining = set(host.joining or ()) & set(host.group(WINDOWS))
     if not joining or host["cni_plugin"] != "flannel":
         return None
-    content = only_for_windows(host["cni_pod_subnet"], host["cni_service_subnet"], windows_worker.also_on(host))
+    content = only_for_windows(host["cni_pod_subnet"], _service_subnets(host), windows_worker.also_on(host))
     return {"content": content, "force_conflicts": host["cni_force_conflicts"]}
 
 

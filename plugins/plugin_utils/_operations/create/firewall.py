@@ -19,8 +19,8 @@ from ....module_utils._network.cni import vxlan
 from ..._inventory import reading
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.host_networks import host_networks
-from ..._inventory.model import MONITOR_PORT, parse_endpoint
-from ..._inventory.schema import LEFT_ALONE
+from ..._inventory.model import MONITOR_PORT, listed_networks, parse_endpoint
+from ..._inventory.schema import EXTRA_SERVICE_SUBNETS, LEFT_ALONE
 from ..._plan.decide import Change
 from ..._rules.preflight.targets import KUBELET, POD_NETWORK
 from ..._run import observed
@@ -47,7 +47,7 @@ def rules(host: Host) -> dict[str, Any] | None:
         # On a host that is in service, the operator has already decided who may reach it.
         "public": not host.member and not _in_service(host),
         "pod_subnets": _subnets(host, "kubeops_pod_subnet"),
-        "service_subnets": _subnets(host, "kubeops_service_subnet"),
+        "service_subnets": unique(_subnets(host, "kubeops_service_subnet"), _extra_subnets(host)),
         "interface": attached[0]["interface"] if attached else "",
     }
 
@@ -105,6 +105,10 @@ def _in_service(host: Host) -> bool:
 
 def _subnets(host: Host, variable: str) -> list[str]:
     return [subnet.strip() for subnet in str(host.setting(variable)).split(",")] if _is_node(host) else []
+
+
+def _extra_subnets(host: Host) -> list[str]:
+    return [str(subnet) for subnet in listed_networks(host.get(EXTRA_SERVICE_SUBNETS))] if _is_node(host) else []
 
 
 def _ports(host: Host) -> Iterator[str]:

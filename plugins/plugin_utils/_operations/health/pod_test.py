@@ -27,6 +27,7 @@ START_SECONDS = 60
 # NewReflectorWithOptions in client-go's tools/cache/reflector.go. All nodes share this time.
 SETTLE_SECONDS, MIN_SECONDS = 90, 5
 SHOWN = 5
+DIAGNOSE = "do not repeat this playbook. Run diagnose_cluster, which finds the cause"
 
 
 def start(
@@ -105,7 +106,7 @@ def failures(found: PodTest, probes: Mapping[str, Any]) -> str:
     return "; ".join(failed[:SHOWN]) + (f"; and {len(failed) - SHOWN} more" if len(failed) > SHOWN else "")
 
 
-def require(host: Host, *, started: Result, probed: PerHost, done: str) -> dict[str, Any]:
+def require(host: Host, *, started: Result, probed: PerHost, done: str, fix: str = DIAGNOSE) -> dict[str, Any]:
     """Raise KubeopsError if the test has failed, and say what it has left out. done: what the run has achieved."""
     probes = {name: probed[name].get("paths") or () for name in cluster.in_run(host)}
     found = outcome(host, started, probes)
@@ -113,7 +114,7 @@ def require(host: Host, *, started: Result, probed: PerHost, done: str) -> dict[
         raise KubeopsError(
             f"{done}, but the test with pods has failed",
             failed,
-            "do not repeat this playbook. Run diagnose_cluster, which finds the cause",
+            fix,
         )
     passed = [f"Pods on {some(sorted(found.nodes))} reach each other, a new Service, DNS and the API."]
     return {"shown": [*(passed if found.nodes else ()), *(f"Not tested with pods: {gap}." for gap in found.gaps)]}

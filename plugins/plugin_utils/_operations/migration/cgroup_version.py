@@ -10,14 +10,15 @@ from typing import TypedDict, cast
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._operations.migration.cgroup_version import NAME, UNIFIED, State
+from ....module_utils._operations.migration.runtime_settings import SYSTEMD
 from ....module_utils._version.floors import CGROUP_V2_GUIDE, CGROUP_V2_KERNEL, CGROUP_V2_PROGRAMS
 from ....module_utils._version.version import numbers
 from ..._inventory.model import as_int
 from ..._inventory.schema import CGROUP_VERSION
+from . import cgroup_driver, runtime
 from .model import Part, Scene, Work, work
 
 KIND = "cgroup_version"
-DRIVER = "kubeops_cgroup_driver"
 V1, V2 = 1, 2
 REBOOT_SECONDS, EDIT_SECONDS = 120, 30
 
@@ -53,7 +54,7 @@ def plan(scene: Scene) -> Part:
         reboots=[name for name in nodes if name in differing],
         findings=[
             *_other_values(entry, wanted, differing),
-            *(one for name in forward for one in _driver(scene, name, states[name])),
+            *(one for name in forward for one in _driver(scene, name)),
             *_applications([name for name in forward if name in differing]),
         ],
     )
@@ -108,10 +109,10 @@ def _dotted(version: tuple[int, ...]) -> str:
     return ".".join(map(str, version))
 
 
-def _driver(scene: Scene, name: str, state: State) -> Iterator[Finding]:
+def _driver(scene: Scene, name: str) -> Iterator[Finding]:
     """If the inventory asks for another driver than the node has, the same migration changes it."""
-    if (scene.given(name, DRIVER) or state["driver"]) != "systemd":
-        fix = f"set {DRIVER} to systemd; one migration can change both"
+    if (scene.given(name, cgroup_driver.VARIABLE) or runtime.seen(scene, name)["kubelet_driver"]) != SYSTEMD:
+        fix = f"set {cgroup_driver.VARIABLE} to systemd; one migration can change both"
         yield _refusal(name, "cgroup v2 needs the cgroup driver systemd", fix)
 
 

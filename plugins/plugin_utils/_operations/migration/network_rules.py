@@ -122,14 +122,11 @@ def _routes(scene: Scene, entry: Entry) -> Iterator[Finding]:
     """Pods would hide these destinations. What lies in the old subnet is hidden already, or is a route to pods."""
     before, after = ([ip_network(one) for one in side["subnets"]] for side in (entry["old"], entry["new"]))
     for host, node in scene.nodes.items():
-        for destination, interface in node["kinds"]["network"]["routes"].items():
-            route = ip_network(destination, strict=False)
-            # Some VPNs replace the default route with its two halves.
-            if route.prefixlen > 1 and not any(pod_ranges.inside(route, one) for one in before):
-                for subnet in (one for one in after if one.overlaps(route) and one not in before):
-                    message = f"overlaps the node's route to {destination} ({interface}), which pods would hide"
-                    fix = "choose a subnet that none of the routes in `ip route show table all` overlaps"
-                    yield Finding("migration.routes", ERROR, message, fix, (host,), SUBNET, str(subnet))
+        for subnet in (one for one in after if one not in before):
+            for destination, interface in pod_ranges.hidden(node["kinds"]["network"]["routes"], subnet, before):
+                message = f"overlaps the node's route to {destination} ({interface}), which pods would hide"
+                fix = "choose a subnet that none of the routes in `ip route show table all` overlaps"
+                yield Finding("migration.routes", ERROR, message, fix, (host,), SUBNET, str(subnet))
 
 
 def _pools(state: State, entry: Entry) -> Iterator[Finding]:

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from ipaddress import ip_network
 
 from ..._inventory.model import Network
@@ -14,6 +14,15 @@ from ..._inventory.model import Network
 def inside(inner: Network, outer: Network) -> bool:
     """Whether one subnet is part of another, or the same."""
     return inner.overlaps(outer) and inner.prefixlen >= outer.prefixlen
+
+
+def hidden(routes: Mapping[str, str], subnet: Network, used: Sequence[Network]) -> Iterator[tuple[str, str]]:
+    """The destinations that a new subnet would hide, with their interfaces. used: those that hide theirs already."""
+    for destination, interface in routes.items():
+        route = ip_network(destination, strict=False)
+        # Some VPNs replace the default route with its two halves.
+        if route.prefixlen > 1 and subnet.overlaps(route) and not any(inside(route, one) for one in used):
+            yield destination, interface
 
 
 def assign(current: Mapping[str, Network], subnet: Network, prefix: int | None) -> dict[str, Network] | None:

@@ -17,8 +17,7 @@ from ....module_utils._core.forms import CLUSTER_NAME, bare_host, is_dns_name
 from ....module_utils._core.ip import as_address
 from ..._inventory import audit_policy
 from ..._inventory.model import Inventory, Surroundings, networks_or_none, parse_endpoint
-from ..._inventory.suggestions import write
-from .rules_network import other_subnet
+from ..._inventory.suggestions import other_subnet, write
 from .rules_variables import AUDIT_POLICIES
 
 # MinimumAddressesInServiceSubnet and MinimumAddressesInPodSubnet in cmd/kubeadm/app/constants/constants.go

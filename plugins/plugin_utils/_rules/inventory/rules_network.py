@@ -27,9 +27,11 @@ from ..._inventory.model import (
     overlap,
     parse_endpoint,
 )
-from ..._inventory.suggestions import NODE_PREFIX, write
+from ..._inventory.schema import EXTRA_SERVICE_SUBNETS
+from ..._inventory.suggestions import NODE_PREFIX, other_subnet, write
 
 SUBNETS = ("kubeops_pod_subnet", "kubeops_service_subnet")
+ALL_SUBNETS = (*SUBNETS, EXTRA_SERVICE_SUBNETS)
 # kube-apiserver refuses service networks with more than 20 host bits.
 SERVICE_BITS = 20
 # kubeadm refuses a pod subnet whose prefix is more than 16 bits shorter than that of a node.
@@ -61,11 +63,6 @@ def _without_host_bits(text: str) -> str:
         return ""
 
 
-def other_subnet(inventory: Inventory, variable: str, network: Network) -> str:
-    """The fix that replaces one network of the pod or service subnet."""
-    return write(variable, suggestions.subnets(inventory, variable, network))
-
-
 def _subnet(variable: str, value: object, message: str, fix: str) -> Finding:
     return Finding("network.invalid_subnet", ERROR, message, fix, variable=variable, value=shown(value))
 
@@ -84,12 +81,22 @@ def subnets_overlap(inventory: Inventory, __: Surroundings) -> Iterator[Finding]
                     value=str(pod),
                     related=SUBNETS,
                 )
+        for extra in (one for one in inventory.networks(EXTRA_SERVICE_SUBNETS) if overlap(pod, one)):
+            yield Finding(
+                "network.overlap",
+                ERROR,
+                f"overlaps with kubeops_pod_subnet = {pod}",
+                f"choose another pod subnet, or {other_subnet(inventory, EXTRA_SERVICE_SUBNETS, extra)}",
+                variable=EXTRA_SERVICE_SUBNETS,
+                value=str(extra),
+                related=("kubeops_pod_subnet",),
+            )
 
 
 def nodes_in_subnets(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """A node is unreachable if its address is in the pod or service subnet."""
-    for variable in SUBNETS:
-        for network in networks_or_none(inventory.value(variable)):
+    for variable in ALL_SUBNETS:
+        for network in inventory.networks(variable):
             inside = tuple(host for host in inventory.nodes if any(_in(ip, network) for ip in inventory.node_ips(host)))
             if inside:
                 yield Finding(
@@ -326,8 +333,8 @@ def vip(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     if owners:
         message = "is the address of a node; keepalived would move it to other nodes"
         yield _vip("vip.node_address", value, message, "choose a free address in the nodes' network", owners)
-    for variable in SUBNETS:
-        for network in networks_or_none(inventory.value(variable)):
+    for variable in ALL_SUBNETS:
+        for network in inventory.networks(variable):
             if _in(value, network):
                 yield _vip(
                     "vip.in_subnet",

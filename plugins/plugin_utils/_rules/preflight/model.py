@@ -43,6 +43,8 @@ class Observed:
     live_runtime: that control plane's container runtime, as its kubelet reports it.
     live_nodes: name, addresses and pod_cidrs of each Node in the cluster.
     live_networks: the pod networks that the cluster has.
+    live_service_subnets: its additional Service subnets; None if they were not read.
+    in_service: that control plane node is Ready, and the cluster has DNS.
     proxy_server: the API server URL in kube-proxy's kubeconfig.
     taking_over: the run is take_over_cluster, which brings etcd, endpoint and kubelets in line with the inventory.
     migrating: the run is migrate_cluster, whose plan judges the settings that it changes.
@@ -65,6 +67,8 @@ class Observed:
     live_networks: Sequence[str] = ()
     rebuilding: bool = False
     rotating_ca: bool = False
+    live_service_subnets: Sequence[str] | None = None
+    in_service: bool = False
 
     def nodes(self) -> Iterator[tuple[str, Facts]]:
         """Observed hosts that are, or become, Linux nodes."""

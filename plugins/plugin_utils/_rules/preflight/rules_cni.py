@@ -14,7 +14,7 @@ from ....module_utils._kubeadm.state import ABSENT
 from ....module_utils._operations.migration.network_model import SUPPORTED
 from ....module_utils._version.version import numbers
 from ..._inventory.model import networks_or_none
-from ..._inventory.schema import BY_NAME
+from ..._inventory.schema import BY_NAME, EXTRA_SERVICE_SUBNETS
 from .model import Facts, Observed, Thresholds, section
 from .targets import calico_uses_bgp
 
@@ -71,6 +71,24 @@ def second_network(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         if (*running, plugin) in SUPPORTED:
             fix = f"set it back to {running[0]}; {MIGRATE}"
         yield Finding("network.second", level, message, fix, variable="kubeops_cni", value=plugin)
+
+
+def service_subnets(observed: Observed, __: Thresholds) -> Iterator[Finding]:
+    """Only a migration changes the additional ones, unless the cluster's creation ended before its pod network."""
+    if observed.live_service_subnets is None or observed.migrating:
+        return
+    live, wanted = observed.live_service_subnets, [*map(str, observed.inventory.networks(EXTRA_SERVICE_SUBNETS))]
+    missing = [one for one in wanted if one not in live] if observed.in_service or observed.live_networks else []
+    surplus = [one for one in live if one not in wanted] if observed.inventory.is_given(EXTRA_SERVICE_SUBNETS) else []
+    parts = [f"{verb} {', '.join(subnets)}" for verb, subnets in (("lacks", missing), ("also has", surplus)) if subnets]
+    if parts:
+        message = f"the running cluster {', and '.join(parts)}"
+        fix = (
+            f"run migrate_cluster, which drains no node for this; or write {EXTRA_SERVICE_SUBNETS}: [{', '.join(live)}]"
+        )
+        yield Finding(
+            "network.service_subnets", ERROR, message, fix, (), EXTRA_SERVICE_SUBNETS, f"[{', '.join(wanted)}]"
+        )
 
 
 def cilium_exits(version: str, facts: Facts) -> bool:
@@ -164,4 +182,4 @@ def _dual_stack_flannel(observed: Observed) -> bool:
     return observed.inventory.value("kubeops_cni") == "flannel" and len(subnets) > 1
 
 
-RULES = (host_ports, kube_proxy, second_network, cilium_kernel, added_family, flannel_addresses)
+RULES = (host_ports, kube_proxy, second_network, service_subnets, cilium_kernel, added_family, flannel_addresses)

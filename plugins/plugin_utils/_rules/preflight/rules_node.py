@@ -21,7 +21,8 @@ from ....module_utils._kubeadm import made_with
 from ....module_utils._kubeadm.state import ABSENT, COMPLETE, PARTIAL, WAY_OUT, goes_on, was_member, works
 from ....module_utils._version.version import KubeVersion
 from ..._inventory import suggestions
-from ..._inventory.model import Inventory, Network, as_int, networks_or_none, overlap, parse_endpoint
+from ..._inventory.model import Inventory, Network, as_int, overlap, parse_endpoint
+from ..inventory.rules_network import ALL_SUBNETS
 from ..inventory.rules_version import bundle_architectures, wanted
 from . import rules_kernel, rules_local_balancer, rules_runtime
 from .model import Facts, Observed, Thresholds, section
@@ -104,13 +105,13 @@ def node_networks(observed: Observed, __: Thresholds) -> Iterator[Finding]:
         for entry in facts.get("addresses") or ():
             if entry["address"] in observed.inventory.node_ips(host):
                 hosts.setdefault(ip_interface(f"{entry['address']}/{entry['prefix']}").network, []).append(host)
-    for variable in ("kubeops_pod_subnet", "kubeops_service_subnet"):
-        for subnet in networks_or_none(observed.inventory.value(variable)):
+    for variable in ALL_SUBNETS:
+        for subnet in observed.inventory.networks(variable):
             for network in (network for network in hosts if overlap(subnet, network)):
                 fix = f"choose another subnet for {variable}"
                 if not observed.cluster_exists:  # a running cluster cannot change its subnets
-                    other = suggestions.subnets(observed.inventory, variable, subnet, list(hosts))
-                    fix = f"choose another subnet: {suggestions.write(variable, other)}"
+                    other = suggestions.other_subnet(observed.inventory, variable, subnet, list(hosts))
+                    fix = f"choose another subnet: {other}"
                 message = f"the subnet {subnet} overlaps with the node network {network}"
                 yield Finding("node.network_overlap", ERROR, message, fix, tuple(hosts[network]), variable, str(subnet))
 

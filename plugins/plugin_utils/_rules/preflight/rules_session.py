@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from ....module_utils._core import interpreter
 from ....module_utils._core.finding import ERROR, WARNING, Finding
 from ..._inventory.model import networks_or_none
+from ..._inventory.schema import EXTRA_SERVICE_SUBNETS
 from .model import ETCD, Observed, Thresholds, section
 
 MANUAL = "docs/preparing_nodes.md#proxy"
@@ -43,8 +44,8 @@ def proxy(observed: Observed, __: Thresholds) -> Iterator[Finding]:
 def _proxied_subnets(observed: Observed, no_proxy: str) -> Iterator[str]:
     entries = [entry.strip() for entry in no_proxy.split(",")]
     direct = [network for entry in entries for network in networks_or_none(entry)]
-    for variable in () if "*" in entries else ("kubeops_service_subnet", "kubeops_pod_subnet"):
-        for subnet in networks_or_none(observed.inventory.value(variable)):
+    for variable in () if "*" in entries else ("kubeops_service_subnet", EXTRA_SERVICE_SUBNETS, "kubeops_pod_subnet"):
+        for subnet in observed.inventory.networks(variable):
             if not any(subnet[0] in network and subnet[-1] in network for network in direct):
                 yield str(subnet)
 

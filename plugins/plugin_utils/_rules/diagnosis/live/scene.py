@@ -167,13 +167,14 @@ class Scene:
         return {role: name for role, name in names.items() if name in links(node)}
 
     def ranges(self, setting: str) -> list[str]:
-        """The cluster's pod_subnet or service_subnet, for each IP family."""
+        """The cluster's pod_subnet or service_subnet, for each IP family, and the additional Service subnets."""
         found = []
         for node in self.seen.control_planes:
             for text in ((node.kubernetes.get("made_with") or {}).get(setting) or "").split(","):
                 with suppress(ValueError):  # the flag is missing or invalid on that node
                     found.append(str(subnet(text)))
-        return list(dict.fromkeys(found))
+        extra = self.seen.cluster.get("service_subnets", ()) if setting == "service_subnet" else ()
+        return list(dict.fromkeys([*found, *extra]))
 
     @cached_property
     def owners(self) -> Mapping[str, Node]:

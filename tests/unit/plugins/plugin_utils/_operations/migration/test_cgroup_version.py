@@ -15,7 +15,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import H
 KIND, HOSTS, LEGACY = "cgroup_version", ("cp1", "w1", "w2"), f"{NAME}=0"
 V1 = {
     "version": 1, "container": "", "kernel": "6.1.0-18-amd64", "tool": "update-grub", "booted": LEGACY,
-    "configured": LEGACY, "programs": {"containerd": "1.6.20~ds1", "runc": "1.1.5"}, "driver": "systemd",
+    "configured": LEGACY, "programs": {"containerd": "1.6.20~ds1", "runc": "1.1.5"}, "kubelet_driver": "systemd",
 }  # fmt: skip
 V2 = {"version": 2, "booted": UNIFIED, "configured": UNIFIED}
 WORKERS = {"w1": 2, "w2": "2"}
@@ -24,7 +24,8 @@ WORKERS = {"w1": 2, "w2": "2"}
 def planned(wanted, *, stored=None, driver=None, hosts=HOSTS, **nodes):
     """wanted: the variable by host. nodes: what differs in a host's observation."""
     hostvars = {name: {"kubeops_cgroup_version": wanted.get(name), "kubeops_cgroup_driver": driver} for name in HOSTS}
-    states = {name: {"name": name, "pending": [], "kinds": {KIND: {**V1, **nodes.get(name, {})}}} for name in hosts}
+    seen = {name: {key: {**V1, **nodes.get(name, {})} for key in (KIND, "runtime")} for name in hosts}
+    states = {name: {"name": name, "pending": [], "kinds": seen[name]} for name in hosts}
     scene = Scene(Host({"hostvars": hostvars}), states, {"nodes": list(HOSTS)}, stored)
     return plan.combined(scene, {KIND: cgroup_version.plan(scene)})
 
@@ -48,7 +49,7 @@ def test_nothing_to_do(wanted):
 
 
 def test_only_hosts_with_the_variable_change():
-    found = planned(WORKERS, cp1={"container": "lxc", "tool": "", "driver": "cgroupfs"})
+    found = planned(WORKERS, cp1={"container": "lxc", "tool": "", "kubelet_driver": "cgroupfs"})
     assert (found["text"], due(found), found["reboots"]) == ("cgroup v1 to v2 on w1, w2", [*WORKERS], [*WORKERS])
     assert found["settings"][KIND] == {name: {"version": 2, "parameter": UNIFIED} for name in WORKERS}
     assert [one["rule"] for one in found["findings"]] == ["migration.cgroup_applications"]
@@ -62,7 +63,7 @@ def test_only_hosts_with_the_variable_change():
         (2, {"kernel": "4.18.0-553.el8"}, "needs 5.8 or newer"),
         (2, {"programs": {"containerd": "1.3.9"}}, "containerd is 1.3.9"),
         (2, {"programs": {"docker": "19.03.15"}}, "needs 20.10"),
-        (2, {"driver": "cgroupfs"}, "set kubeops_cgroup_driver to systemd"),
+        (2, {"kubelet_driver": "cgroupfs"}, "set kubeops_cgroup_driver to systemd"),
         (2, {"version": 0}, "unknown cgroup version"),
         (1, V2, "only from v1 to v2"),
     ],
@@ -74,7 +75,7 @@ def test_refusals(wanted, node, words):
 
 
 def test_the_driver_may_change_in_the_same_migration():
-    assert not errors(planned({"w1": 2}, driver="systemd", w1={"driver": "cgroupfs"}))
+    assert not errors(planned({"w1": 2}, driver="systemd", w1={"kubelet_driver": "cgroupfs"}))
     assert errors(planned({"w1": 2}, driver="cgroupfs"))
 
 

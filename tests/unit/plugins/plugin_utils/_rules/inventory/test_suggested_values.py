@@ -108,7 +108,7 @@ CASES: list[tuple[str, dict[str, Any]]] = [
 WITHOUT_VALUE = """
     variables.docker_hub variables.no_proxy variables.template variables.unquoted
     bundle.* environment.* playbook.* windows.* network.manifest_* network.windows_* network.calico_*
-    network.proxy_mode
+    network.proxy_mode network.service_family network.service_version
     network.node_family endpoint.on_node vip.in_subnet vip.missing vip.node_address version.end_of_life version.unknown
     groups.both_roles groups.even_* groups.given groups.idle_* groups.no_control_plane groups.translated groups.two_etcd
     hosts.duplicate_* kubeadm.audit_policy transport.external_etcd transport.line_break transport.repository_login

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A virtual worker that boots through GRUB goes from cgroup v1 to v2. The tests run in this order."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from . import migration, test_virtual_machines
+from .cluster import Cluster
+from .migration import not_refused, run, succeeds
+from .test_virtual_machines import with_new_machine
+
+pytestmark = test_virtual_machines.pytestmark
+DROP_IN = "/etc/default/grub.d/zz-kubeops-cgroup.cfg"
+
+
+@pytest.fixture(scope="module")
+def cluster(version: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    variables = {"kubeops_cgroup_driver": "systemd"}
+    with with_new_machine("cgroup", version, "cp1:control_plane", "workers", "grub+cgroup-v1", **variables) as made:
+        if "v1" not in made.nodes():
+            succeeds(made, playbook="create_cluster")
+        made.extra_inventories.append(tmp_path_factory.mktemp("inventory") / "cgroup.yml")
+        yield made
+
+
+def want(inventory: Path, version: int) -> None:
+    inventory.write_text(json.dumps({"all": {"hosts": {"v1": {"kubeops_cgroup_version": version}}}}))
+
+
+def state(cluster: Cluster) -> tuple[str, str, str]:
+    """The type of the VM's cgroup file system, its parameters for that, and its Node's status."""
+    found = cluster.sh("v1", "stat -fc %T /sys/fs/cgroup; grep -o 'unified_cgroup_hierarchy=.' /proc/cmdline").split()
+    return found[0], " ".join(found[1:]), cluster.kubectl("cp1", "get node v1 --no-headers").split()[1]
+
+
+def test_create_cluster_refuses(cluster: Cluster) -> None:
+    want(cluster.extra_inventories[0], 2)
+    assert not not_refused(run(cluster, playbook="create_cluster"), "v2", "uses cgroup v1.*run migrate_cluster")
+
+
+def test_the_way_back_after_the_reboot(cluster: Cluster) -> None:
+    want(cluster.extra_inventories[0], 2)
+    assert not migration.killed_in(cluster, "Check that the node has booted with the wanted cgroup version")
+    assert state(cluster) == ("cgroup2fs", "unified_cgroup_hierarchy=1", "Ready,SchedulingDisabled")
+    want(cluster.extra_inventories[0], 1)
+    succeeds(cluster)
+    assert state(cluster) == ("tmpfs", "unified_cgroup_hierarchy=0", "Ready")
+    cluster.sh("v1", f"test ! -e {DROP_IN}")
+
+
+def test_to_v2(cluster: Cluster) -> None:
+    want(cluster.extra_inventories[0], 2)
+    succeeds(cluster)
+    assert state(cluster) == ("cgroup2fs", "unified_cgroup_hierarchy=1", "Ready")
+
+
+def test_nothing_is_left_to_do(cluster: Cluster) -> None:
+    want(cluster.extra_inventories[0], 2)
+    assert not migration.unsettled(cluster)
