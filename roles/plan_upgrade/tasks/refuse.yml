@@ -3,10 +3,9 @@
 ---
 - name: Mark the plan's result as failed
   ansible.builtin.set_fact:
-    plan_upgrade_result: >-
-      {{ plan_upgrade_result | combine({'failed': true, 'msg': plan_upgrade_result.table, 'rule': __plan_upgrade_rule}) }}
+    plan_upgrade_result: "{{ __plan_upgrade_options.plan_upgrade_result }}"
   vars:
-    __plan_upgrade_rule: "{{ (plan_upgrade_result.verdicts | selectattr('status', 'eq', 'error') | first).rule }}"
+    __plan_upgrade_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/refused_plan.py:failed') }}"
   run_once: true
 
 - name: Refuse the plan

@@ -12,11 +12,6 @@
 
 # plan_upgrade_dest and plan_upgrade_fail let a plan pass that refuses; an upgrade never does.
 - name: Refuse an unsafe upgrade
-  ansible.builtin.assert:
-    that: plan_upgrade_result.allowed
-    quiet: true
-    fail_msg: >-
-      The plan above refuses the upgrade:
-      {{ plan_upgrade_result.verdicts | selectattr('status', 'eq', 'error') | map(attribute='rule') | join(', ') }}.
-      Nothing more is changed. Follow the fixes it names, or skip a rule with a reason in plan_upgrade_skip.
+  kubeops.cluster.role_plan: {function: "upgrade/refused_plan.py:refuse"}
   run_once: true
+  when: not plan_upgrade_result.allowed

@@ -5,14 +5,22 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import ERROR, counted, some
 from ..._run.host import Host
 
 
+def failed(host: Host) -> dict[str, Any]:
+    """The plan's result as that of a failed task, for a rescue block."""
+    result = host["plan_upgrade_result"]
+    return {"plan_upgrade_result": {**result, "failed": True, "msg": result["table"], "rule": _errors(host)[0]["rule"]}}
+
+
 def refuse(host: Host) -> None:
     """Raises Refusal with the cause and the fix of the first error, and the rules of all."""
-    verdicts = [one for one in host["plan_upgrade_result"]["verdicts"] if one["status"] == ERROR]
+    verdicts = _errors(host)
     errors = [one for verdict in verdicts for one in verdict["findings"] if one["level"] == ERROR]
     rules, first = [one["rule"] for one in verdicts], errors[0]
     raise Refusal(
@@ -21,3 +29,7 @@ def refuse(host: Host) -> None:
         first["fix"],
         rule=rules[0],
     )
+
+
+def _errors(host: Host) -> list[dict[str, Any]]:
+    return [one for one in host["plan_upgrade_result"]["verdicts"] if one["status"] == ERROR]
