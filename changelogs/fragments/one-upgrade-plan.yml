@@ -8,7 +8,13 @@ minor_changes:
     ``gate.cloud_provider``, ``gate.volumes`` and ``gate.container_runtime`` check what
     these versions remove or require.
   - plan_upgrade - ``gate.pod_network`` says before which step Calico or Cilium must be upgraded, and to which release.
+  - plan_upgrade - ``gate.etcd_restore`` warns about the etcd image of Kubernetes 1.34.0 and 1.34.1, which cannot restore
+    a snapshot.
 bugfixes:
+  - plan_upgrade - if nodes have different patch releases, a fix that needs ``create_cluster``, ``migrate_cluster`` or
+    ``patch_nodes`` begins with the upgrade to a common one.
+  - plan_upgrade - ``floor.container_runtime`` prints the command that upgrades containerd, and ``gate.certificates`` one
+    that installs ``python3-cryptography`` even if a repository is gone.
   - plan_upgrade, version_skew - a rule that has no data, or whose nodes were not inspected, is ``unknown`` instead of
     ``ok``.
   - plan_upgrade - a release that cannot be installed no longer hides the findings about drains and binaries.

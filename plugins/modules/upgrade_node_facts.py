@@ -83,7 +83,8 @@ ansible_facts:
           component, its C(version), and in a trial upgrade the C(previous) one), C(selinux) (enabled),
           C(subordinate_ids) (by file, the last ID of the user kubelet), C(installation) (as in C(kubeops_node)),
           C(unmanaged_pods) (static pods that mount a file which an upgrade renews), C(etcd_data_moved) (etcd's data
-          directory, if kubeadm would use another), C(scheduler_plugins) (by configuration file, removed ones).
+          directory, if kubeadm would use another), C(scheduler_plugins) (by configuration file, removed ones),
+          C(etcdutl) (installed outside the etcd image), C(apt) (the node has it).
         - If O(target) is a repository, C(packages) has the C(retired) sources, the C(expired) signing keys, apt's
           C(error) with a C(command) that disables its cause, C(interrupted) (dpkg), and C(unsigned) (why O(repository)
           has no valid key).

@@ -20,8 +20,18 @@ def other() -> str:
     return "" if same or not Path(DEFAULT).exists() else sys.executable
 
 
-def cryptography_fix(other_python: str) -> str:
+def cryptography_fix(other_python: str, *, apt: bool = True) -> str:
     """How a node gets that library (pure)."""
     if other_python:
         return f"set ansible_python_interpreter: {DEFAULT} for this host, or install cryptography for {other_python}"
-    return "install python3-cryptography (the node_prep role installs it)"
+    return f"run {install_command(apt=apt)} on the node"
+
+
+def install_command(*, apt: bool) -> str:
+    """Installs that library, even if one of the node's repositories is gone (pure).
+
+    apt-get update then fails, but has read the other lists. needrestart must not restart the node's services.
+    """
+    if apt:
+        return "apt-get update; NEEDRESTART_SUSPEND=1 apt-get install --yes python3-cryptography"
+    return "dnf install --assumeyes --setopt='*.skip_if_unavailable=1' python3-cryptography"

@@ -11,6 +11,7 @@ Needs the Python library cryptography, 36 or newer.
 from __future__ import annotations
 
 import ipaddress
+import shutil
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
@@ -68,7 +69,7 @@ def require_cryptography() -> None:
     if not HAS_CRYPTOGRAPHY:
         raise KubeopsError(
             "the Python library cryptography is missing on this node",
-            fix=interpreter.cryptography_fix(interpreter.other()),
+            fix=interpreter.cryptography_fix(interpreter.other(), apt=bool(shutil.which("apt-get"))),
         )
 
 

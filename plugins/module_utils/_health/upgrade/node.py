@@ -17,7 +17,7 @@ from urllib.parse import urlsplit
 from ..._core import clock, files, paths, selinux
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
-from ..._etcd import initial_flags
+from ..._etcd import initial_flags, programs
 from ..._host import duplicate_manifests, static_pods
 from ..._kube import kubeconfig, static_pod, upgrade_trial
 from ..._kubeadm import by_hand, command, generate, kubelet_drain, kubelet_settings, mounted_files, own_etcd, state
@@ -82,6 +82,8 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
         **_running(seen, pods, (wanted or kubelet) if used == kubelet else used, options),
         "disk": {**(seen.get("disk") or {}), **{path: disk_space(path) for path in disk_paths}},
         "etcd_data_mib": _size_mib(pods["etcd"].data_dir or paths.ETCD_DATA) if "etcd" in pods else 0,
+        "etcdutl": "etcd" in pods and bool(programs.Source(runner).present([programs.RESTORER])),
+        "apt": bool(runner.which("apt-get")),
         **_certificates(),
         **_drift(runner, {name: static_pod.parse(_committed(name)) for name in pods}, patches),
         "manifests": {name: upgrade_trial.versions(static_pods.active_text(name)) for name in pods},

@@ -12,6 +12,7 @@ from typing import Any
 
 from ....module_utils._core.duration import describe
 from ....module_utils._core.finding import ERROR, WARNING, Finding
+from ....module_utils._core.interpreter import install_command
 from ....module_utils._core.paths import MANIFESTS, RELEASES
 from ....module_utils._etcd.quorum import quorum
 from ....module_utils._health.upgrade.assemble import CONTROL_PLANE, Seen
@@ -21,7 +22,7 @@ from ....module_utils._kubeadm.by_hand import is_of_rotation
 from ....module_utils._version.verdict import SKIPPED, Obstacle, Verdict, unread, verdict
 from ....module_utils._version.version import Minor
 from . import installed
-from .setting_fixes import Edited
+from .setting_fixes import Edited, KubeletDrift
 
 KUBEADM_UPGRADE = "https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-upgrade/"
 STATIC_PODS = "https://kubernetes.io/docs/tasks/configure-pod-container/static-pod/"
@@ -310,7 +311,10 @@ def _disk(seen: Seen, limits: Limits, etcd_copies: int) -> Iterator[Finding]:
 def _certificates(seen: Seen, limits: Limits) -> Iterator[Finding]:
     for name, facts in seen.nodes.items():
         if facts["certificates_note"]:
-            fix = "install python3-cryptography on the node; if it is there, set ansible_python_interpreter"
+            fix = (
+                "if python3-cryptography is installed, set ansible_python_interpreter. Otherwise run this as root on "
+                f"the node; errors about a retired repository do not stop it:\n{install_command(apt=facts['apt'])}"
+            )
             yield Finding(
                 "gate.certificates",
                 WARNING,
@@ -379,7 +383,7 @@ def _drift(seen: Seen) -> Iterator[Finding]:
         for reason in facts.get("kubelet_resets", ()):
             message = f"the kubelet would not start after the upgrade, because {reason}"
             fix = "put the node's settings into kubeops_node_kubelet_config, or run create_cluster before the upgrade"
-            yield Finding("gate.drift", ERROR, message, fix, (name,))
+            yield KubeletDrift("gate.drift", ERROR, message, fix, (name,))
     for name in seen.compared_kubelets:
         yield from _kubelet_drift(name, seen.nodes[name])
 
@@ -401,10 +405,10 @@ def _kubelet_drift(name: str, facts: Mapping[str, Any]) -> Iterator[Finding]:
     fix = "move the change into kubeops_kubelet_config or kubeops_node_kubelet_config, and run create_cluster.yml"
     if facts["kubelet_drift"]:
         message = "the kubelet's config.yaml differs from the cluster's: the upgrade overwrites it (see the diff)"
-        yield Finding("gate.drift", WARNING, message, fix, (name,))
+        yield KubeletDrift("gate.drift", WARNING, message, fix, (name,))
     elif facts["kubelet_drift_note"]:
         message = f"the kubelet's config.yaml was not compared with the cluster's: {facts['kubelet_drift_note']}"
-        yield Finding("gate.drift", WARNING, message, fix, (name,))
+        yield KubeletDrift("gate.drift", WARNING, message, fix, (name,))
 
 
 def _webhooks(seen: Seen) -> Iterator[Finding]:

@@ -20,7 +20,17 @@ from ....module_utils._version import judge, upgrade_path
 from ....module_utils._version.model import APISERVER, ETCD, KUBELET, Observation
 from ....module_utils._version.verdict import OK, SKIPPED, Verdict
 from ..commands import Commands
-from . import breaking_changes, etcd_pin, migrations, network, obstacles, runtime, setting_fixes
+from . import (
+    breaking_changes,
+    etcd_pin,
+    etcd_restore,
+    migrations,
+    network,
+    obstacles,
+    one_version,
+    runtime,
+    setting_fixes,
+)
 from .gates import Limits, drain_gate, gates, gates_without_cluster, no_cluster, without_skipped
 
 Batches = Sequence[Sequence[str]]
@@ -118,12 +128,13 @@ def plan(seen: Seen, clients: Mapping[str, str], options: Options, today: date) 
     disturbs = {**disruption(found, seen, options), "drains_saved_by_last_hop": _saved(observed, found, wishes)}
     line, running = wishes.target.line, min(observed.versions(APISERVER), default=wishes.target)
     minors = [hop.to.line for hop in intended.hops if hop.kind == upgrade_path.MINOR and not hop.trial]
-    # The inventory may have the target version already, which these playbooks refuse.
-    apply = partial(options.commands.playbook, "create_cluster", kubeops_version=str(running))
-    migrate = options.commands.playbook("migrate_cluster", kubeops_version=str(running))
+    common = one_version.common(observed, seen, wishes)
+    apply = partial(common.create_cluster, options.commands)
+    migrate = options.commands.playbook("migrate_cluster", kubeops_version=str(common.version))
     verdicts = [
-        *migrations.with_command(judged.verdicts, migrate),
+        *migrations.with_command(runtime.with_command(judged.verdicts, observed.nodes, options.commands), migrate),
         pin,
+        etcd_restore.gate(seen, observed, intended.hops, wishes),
         *gates(
             seen,
             options.limits.lasting(disruption(intended, seen, options)["seconds"]),
@@ -137,9 +148,9 @@ def plan(seen: Seen, clients: Mapping[str, str], options: Options, today: date) 
         *breaking_changes.gates(seen, wishes.target, observed.oldest() or line),
         *_drains(intended, seen, options),
     ]
-    mixed = any(version != running for __, version in observed.running(KUBELET))
+    verdicts = setting_fixes.with_commands(verdicts, seen, apply, mixed=bool(common.refusing))
     return UpgradePlan(
-        verdicts=tuple(without_skipped(setting_fixes.with_commands(verdicts, seen, apply, mixed=mixed), options.skip)),
+        verdicts=tuple(one_version.with_upgrade(without_skipped(verdicts, options.skip), common, options.commands)),
         path=found,
         disruption=disturbs,
         diffs=_diffs(seen),

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from ....module_utils._core.finding import WARNING, Finding
 from ....module_utils._version import etcd
@@ -64,14 +65,25 @@ def _findings(node: Node, minors: Sequence[Minor], commands: Commands, instead: 
     else:
         listed = ", ".join(f"{etcd.shown(least)}+" for least in RECOMMENDED[since])
         message = f"containerd {node.runtime_version} is not recommended for Kubernetes {since}; these are: {listed}"
-        command = commands.playbook(
-            "patch_nodes", patch_nodes_only="runtime", kubeops_container_runtime_version=ADVISED
-        )
-        fix = (
-            f"upgrade containerd, for example to {ADVISED}, which has long-term support. If the nodes' repositories "
-            f"lack it, set container_runtime_repository or container_runtime_source first:\n{command}"
-        )
+        fix = _newer_containerd(commands)
     yield Obstacle(RULE, WARNING, message, fix, (node.name,), since=since)
+
+
+def with_command(verdicts: Iterable[Verdict], nodes: Sequence[Node], commands: Commands) -> Iterator[Verdict]:
+    """The verdicts of version_skew, with the command for a containerd that the kubelet will reject."""
+    containerd = {node.name for node in nodes if node.runtime == "containerd"}
+    fix = _newer_containerd(commands)
+    for entry in verdicts:
+        fixed = tuple(replace(one, fix=fix) if containerd.issuperset(one.hosts) else one for one in entry.findings)
+        yield replace(entry, findings=fixed) if entry.rule == "floor.container_runtime" else entry
+
+
+def _newer_containerd(commands: Commands) -> str:
+    command = commands.playbook("patch_nodes", patch_nodes_only="runtime", kubeops_container_runtime_version=ADVISED)
+    return (
+        f"upgrade containerd, for example to {ADVISED}, which has long-term support. If the nodes' repositories "
+        f"lack it, set container_runtime_repository or container_runtime_source first:\n{command}"
+    )
 
 
 def _fits(runtime: str, running: tuple[int, ...], minor: Minor) -> bool:

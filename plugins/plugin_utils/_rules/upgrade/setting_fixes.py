@@ -27,9 +27,12 @@ EXTRA_ARGS = {
 }
 # An unset variable keeps the cluster's value, so deleting the variable changes nothing.
 WITHOUT = "set {} to the cluster's value without it ({{}} if nothing is left)"
-BY_HAND = (
-    "create_cluster refuses nodes with different versions. While you have these, make the change yourself: in the "
-    "node's file, and with kubectl -n kube-system edit configmap kubeadm-config, so that both agree"
+# gate.drift refuses the upgrade that gives all nodes one version, so these fixes cannot rely on create_cluster.
+EDIT = "kubectl -n kube-system edit configmap kubeadm-config"
+KEEP_BY_HAND = (
+    "the nodes have different versions, so make the change yourself. To keep flags and volumes, add them to the "
+    "component's extraArgs and extraVolumes with this command, and to the inventory if it sets these. Other changes "
+    f"need a kubeadm patch in kubeops_patches. To discard a change, undo it in the file, one node at a time.\n{EDIT}"
 )
 
 # The command line of create_cluster for the running version, with further variables.
@@ -44,6 +47,11 @@ class Edited(Obstacle):
     data_dir: str = ""
 
 
+@dataclass(frozen=True)
+class KubeletDrift(Finding):
+    """A kubelet configuration that the upgrade would overwrite."""
+
+
 def with_commands(verdicts: Sequence[Verdict], seen: Seen, apply: Apply, *, mixed: bool = False) -> list[Verdict]:
     """The verdicts, with these fixes. mixed: the nodes have different versions, which create_cluster refuses."""
     findings = [finding for entry in verdicts for finding in entry.findings]
@@ -52,19 +60,22 @@ def with_commands(verdicts: Sequence[Verdict], seen: Seen, apply: Apply, *, mixe
     def fixed(finding: Finding) -> Finding:
         if isinstance(finding, Removed):
             # Every step regenerates the manifests, so a manual setting must be decided before the first.
-            since = ALWAYS if _is_manual(finding, seen) else finding.since
-            return replace(finding, fix=_removed(finding, seen, apply), since=since)
+            if _is_manual(finding, seen):
+                return replace(finding, fix=_manual(finding.component, None if mixed else apply), since=ALWAYS)
+            return replace(finding, fix=_removed(finding, seen, apply))
         if isinstance(finding, Edited) and finding.data_dir:
-            return replace(finding, fix=f"{keep_data_dir(finding.data_dir)}. Then run:\n{apply()}")
+            then = f"Then set etcd.local.dataDir to it:\n{EDIT}" if mixed else f"Then run:\n{apply()}"
+            return replace(finding, fix=f"{keep_data_dir(finding.data_dir)}. {then}")
+        if isinstance(finding, Edited) and mixed:
+            first = f"first solve the removed settings of {finding.component}. If changes are left: "
+            return replace(finding, fix=(first if finding.component in manual else "") + KEEP_BY_HAND)
         if isinstance(finding, Edited):
             return replace(finding, fix=_edited(finding.component, finding.component in manual, apply))
+        if isinstance(finding, KubeletDrift) and mixed:
+            return replace(finding, fix="put the node's settings into kubeops_node_kubelet_config")
         return finding
 
-    def usable(finding: Finding) -> Finding:
-        new = fixed(finding)
-        return replace(new, fix=f"{BY_HAND}. Otherwise, {new.fix}") if mixed and new is not finding else new
-
-    return [replace(entry, findings=tuple(map(usable, entry.findings))) for entry in verdicts]
+    return [replace(entry, findings=tuple(map(fixed, entry.findings))) for entry in verdicts]
 
 
 def _is_configured(found: Removed, seen: Seen) -> bool:
@@ -79,13 +90,17 @@ def _is_manual(found: Removed, seen: Seen) -> bool:
     return found.component in EXTRA_ARGS and edited and not _is_configured(found, seen)
 
 
+def _manual(component: str, apply: Apply | None) -> str:
+    fix = f"it was added manually to {MANIFESTS}/{component}.yaml. Delete it there, on one node at a time"
+    if apply is None:
+        return fix
+    return (
+        f"{fix}. If you need none of the manual changes to any manifest (see the diffs), discard them all:\n"
+        f"{apply(**{MANUAL: 'drop'})}"
+    )
+
+
 def _removed(found: Removed, seen: Seen, apply: Apply) -> str:
-    if _is_manual(found, seen):
-        return (
-            f"it was added manually to {MANIFESTS}/{found.component}.yaml. Delete it there, on one node at a time. If "
-            f"you need none of the manual changes to any manifest (see the diffs), discard them all:\n"
-            f"{apply(**{MANUAL: 'drop'})}"
-        )
     if _is_configured(found, seen):
         # With keep, the cluster's flags stay even if the variable is set.
         return f"it is in kubeadm-config: {_variable(found)}, and run:\n{apply(**{MANUAL: 'refuse'})}"

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -51,7 +52,7 @@ def test_gates_of_a_kubelet_are_those_it_will_have(
     monkeypatch.setattr(node.static_pods, "active", dict)
     monkeypatch.setattr(node, "_certificates", dict)
     monkeypatch.setattr(node.generate, "worker", worker)
-    runner: Any = None
+    runner: Any = SimpleNamespace(which=lambda program: None)
     facts = node.probe(runner, "")
     assert facts["gates"] == {"kubelet": gates}
     assert facts["cgroup_v1_accepted"] is (healthy and generated == CLUSTERS)

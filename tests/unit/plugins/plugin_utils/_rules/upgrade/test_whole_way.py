@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from typing import Any
 
 import pytest
@@ -16,6 +17,10 @@ from .test_gates import NODES, TODAY, Data, everything, unmanaged_pod
 
 ETCD = {"1.30.3": "3.5.12", "1.31.4": "3.5.15", "1.32.3": "3.5.16", "1.33.4": "3.5.21", "1.34.3": "3.6.5"}
 CREATE = "ansible-playbook kubeops.cluster.create_cluster -e kubeops_version=1.29.4"
+PATCH = (
+    "ansible-playbook kubeops.cluster.patch_nodes -e patch_nodes_only=runtime "
+    "-e kubeops_container_runtime_version=2.3.4"
+)
 V1BETA3 = """apiServer:
   extraArgs:
     cloud-provider: external
@@ -85,7 +90,7 @@ def test_every_obstacle_is_listed_before_its_step() -> None:
         (5, "floor.container_runtime"),
     ]
     lines = found["table"].splitlines()
-    assert len(lines) < 110 and lines[-1].startswith("Refused by")
+    assert len(lines) < 115 and lines[-1].startswith("Refused by")
     assert "Step 1 can run once the errors before step 1 are solved" in found["table"]
     assert all(line in map(str.strip, lines) for one in found["obstacles"] for line in one["commands"])
 
@@ -195,9 +200,138 @@ def test_both_forms_of_kubeadms_configuration() -> None:
     assert found["kube-apiserver"]["admission_plugins"] == ["NodeRestriction", "PersistentVolumeLabel"]
 
 
-def test_no_fix_relies_on_create_cluster_while_it_would_refuse() -> None:
+def test_the_runtime_floor_has_a_command_for_containerd_only() -> None:
     cluster, nodes = neglected()
-    assert "make the change yourself" not in " ".join(planned(cluster, nodes)["table"].split())
-    cluster["nodes"][-1]["version"] = "v1.29.1"
-    (drift,) = (one for one in planned(cluster, nodes)["obstacles"] if one["rule"] == "gate.drift")
-    assert "make the change yourself" in drift["fix"]
+    nodes["cp1"]["runtime"] = {"name": "crio", "version": "1.27.1"}
+    found = [one for one in planned(cluster, nodes)["obstacles"] if one["rule"] == "floor.container_runtime"]
+    assert {one["hosts"][0]: one["commands"] for one in found} == {"w1": [PATCH], "cp1": []}
+
+
+@pytest.mark.parametrize(("apt", "start"), [(True, "apt-get update; "), (False, "dnf install ")])
+def test_cryptography_is_installed_with_the_nodes_package_manager(apt: bool, start: str) -> None:
+    cluster, nodes = old()
+    nodes["w1"].update(certificates_note="the library is missing", apt=apt)
+    ((command,),) = commands_of(planned(cluster, nodes), "gate.certificates")
+    assert command.startswith(start) and command.endswith(" python3-cryptography")
+
+
+def commands_of(found: Data, rule: str) -> list[list[str]]:
+    return [one["commands"] for one in found["obstacles"] if one["rule"] == rule]
+
+
+def updated(cluster: Data, nodes: Data, names: Sequence[str], running: str = "", **binaries: str) -> None:
+    """As apt leaves nodes whose packages are not held."""
+    for node in (one for one in cluster["nodes"] if one["name"] in names):
+        node["version"] = running or node["version"]
+        nodes[node["name"]]["binaries"].update(binaries)
+
+
+NEWER = dict.fromkeys(("running", "kubelet", "kubeadm", "kubectl"), "v1.29.15")
+OLDER = dict.fromkeys(NEWER, "v1.29.1")
+PATCHES = ["1.29.1", "1.29.4", "1.29.9", "1.29.15"]
+
+
+@pytest.mark.parametrize(
+    ("names", "versions", "offered", "first", "before_patching", "replaces_kubectl"),
+    [
+        (NODES, NEWER, PATCHES, "1.29.15", True, False),
+        (NODES, OLDER, PATCHES, "1.29.4", True, False),
+        (NODES, OLDER, ["1.29.9"], "1.29.9", True, False),
+        (["w1"], NEWER, PATCHES, "1.29.15", False, False),
+        (["w1"], dict.fromkeys(NEWER, "v1.28.9"), PATCHES, "1.29.4", False, False),
+        (["w1"], {"kubelet": "v1.29.9"}, PATCHES, "1.29.9", True, False),
+        (["w1"], {**NEWER, "running": "v1.29.9", "kubelet": "v1.29.9"}, PATCHES, "1.29.15", False, False),
+        (["w1"], {**NEWER, "kubectl": "v1.29.4"}, PATCHES, "1.29.15", False, True),
+        (["cp1"], {"kubeadm": "v1.29.15", "kubectl": "v1.29.15"}, PATCHES, "1.29.15", False, False),
+        (["cp1"], {"kubectl": "v1.29.1"}, PATCHES, "", False, True),
+        (NODES, {"kubeadm": "v1.29.15"}, PATCHES, "", False, False),
+    ],
+)
+def test_nodes_get_one_version_before_a_playbook_that_needs_it(
+    names: Sequence[str],
+    versions: dict[str, str],
+    offered: list[str],
+    first: str,
+    before_patching: bool,
+    replaces_kubectl: bool,
+) -> None:
+    cluster, nodes = neglected()
+    nodes["cp1"].update(gates={}, drift={}, cgroup_driver="cgroupfs")
+    updated(cluster, nodes, names, **versions)
+    available = [*offered, *ETCD]
+    found = planned(cluster, nodes, available=available)
+    create = CREATE.replace("1.29.4", first or "1.29.4")
+    upgrade = [create.replace("create_cluster", "upgrade_cluster")] if first else []
+    tools = " -e kubernetes_packages_allow_version_change=true" if replaces_kubectl else ""
+    assert commands_of(found, "removed.flags") == [[*upgrade, f"{create}{tools} -e kubeops_manual_settings=refuse"]]
+    assert commands_of(found, "gate.cgroup_driver") == [[*upgrade, create.replace("create_", "migrate_")]]
+    assert commands_of(found, "floor.container_runtime") == [[*(upgrade if before_patching else ()), PATCH]]
+    if first:
+        aligning = planned(cluster, nodes, target=first, available=available)
+        assert aligning["allowed"] and len(aligning["road"]["hops"]) == 1
+
+
+@pytest.mark.parametrize(
+    "facts",
+    [
+        {},
+        {"gates": {}},
+        {"drift": {"etcd": "-    path: /data"}, "etcd_data_moved": "/data"},
+        {"kubelet_resets": ["cpuManagerPolicy changes"]},
+    ],
+)
+def test_what_refuses_that_upgrade_is_solved_without_create_cluster(facts: Data) -> None:
+    cluster, nodes = neglected()
+    nodes["cp1"].update(facts)
+    updated(cluster, nodes, NODES, **NEWER)
+    refusing = planned(cluster, nodes, target="1.29.15", available=PATCHES)["obstacles"]
+    assert {one["rule"] for one in refusing if one["level"] == "error"} == {"gate.drift"}
+    found = planned(cluster, nodes)["obstacles"]
+    assert not [one for one in found if one["step"] == 1 and one["level"] == "error" and "_cluster" in one["fix"]]
+    (later,) = (one["fix"] for one in found if one["rule"] == "removed.flags")
+    assert "solve the errors of gate.drift, then add 1.29.15 to the bundle or the mirror, then upgrade" in later
+
+
+def test_a_fix_without_a_command_names_the_upgrade_too() -> None:
+    cluster, nodes = old()
+    cluster["proxy_mode"] = "ipvs"
+    updated(cluster, nodes, NODES, **NEWER)
+    (found,) = (one for one in planned(cluster, nodes, available=[])["obstacles"] if one["rule"] == "gate.proxy_mode")
+    assert "before it, upgrade all nodes to 1.29.15 (upgrade_cluster)" in found["fix"]
+
+
+@pytest.mark.parametrize(
+    ("running", "image", "path", "changes", "expected"),
+    [
+        ("1.29.4", "3.5.12-0", list(ETCD), {}, []),
+        ("1.32.3", "3.5.16-0", ["1.33.5", "1.34.1"], {}, [2]),
+        ("1.33.4", "3.5.21-0", ["1.34.0", "1.35.6"], {}, [1]),
+        ("1.33.4", "3.5.21-0", ["1.34.2"], {}, []),
+        ("1.33.4", "3.5.21-0", ["1.34.1"], {"etcdutl": True}, []),
+        ("1.33.4", "3.5.21-0", ["1.34.1"], {"etcd_pinned": True}, []),
+        ("1.33.4", "3.5.21-0", ["1.34.1"], {"etcd_upgrade": False}, []),
+        ("1.34.0", "3.6.4-0", ["1.34.1"], {}, [1]),
+        ("1.34.0", "3.6.5-0", ["1.34.1"], {}, []),
+        ("1.34.1", "3.6.4-0", ["1.34.1"], {}, []),
+        ("1.34.1", "3.6.4-0", ["1.35.6"], {}, []),
+        ("1.34.1", "3.6.4-0", ["1.35.6"], {"etcd_pinned": True}, [1]),
+        ("1.34.1", "v3.6.4", ["1.35.6"], {"etcd_pinned": True}, []),
+    ],
+)
+def test_an_etcd_image_that_cannot_restore(
+    running: str, image: str, path: list[str], changes: Data, expected: list[int]
+) -> None:
+    text = json.dumps(everything()).replace("1.35.6", running).replace("3.6.6-0", image)
+    cluster, nodes = json.loads(text.replace("3.6.6", image.strip("v").removesuffix("-0")))
+    cluster["etcd_pinned"] = changes.get("etcd_pinned", False)
+    for facts in nodes.values():
+        facts["etcdutl"] = changes.get("etcdutl", False)
+    found = planned(cluster, nodes, target=path[-1], available=path, etcd_upgrade=changes.get("etcd_upgrade", True))
+    warned = [(one["step"], one["hosts"]) for one in found["obstacles"] if one["rule"] == "gate.etcd_restore"]
+    assert warned == [(step, list(NODES[:3])) for step in expected]
+
+
+@pytest.mark.parametrize(("tag", "warnings"), [("3.6.4", 1), ("3.6.5", 0)])
+def test_a_bundle_says_which_etcd_image_a_release_has(tag: str, warnings: int) -> None:
+    given = json.loads(json.dumps(bundle("3.5.32")).replace("3.6.5", tag))
+    assert len(commands_of(planned(*old(), bundle=given), "gate.etcd_restore")) == warnings
