@@ -7,6 +7,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: approve_kubelet_certificates
     playbook_needs: [control_plane, workers, windows_workers]
     playbook_requires: [control_plane]
 

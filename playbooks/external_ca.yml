@@ -12,6 +12,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: external_ca
     playbook_needs: [control_plane]
 
 - name: Lock

@@ -10,6 +10,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: issue_kubeconfig
     playbook_needs: [control_plane]
 
 - name: Access - issue a kubeconfig for a user

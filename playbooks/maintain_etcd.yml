@@ -9,6 +9,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: maintain_etcd
     playbook_needs: ["{{ groups | kubeops.cluster.etcd_group }}"]
 
 - name: Maintenance - make room in etcd

@@ -10,6 +10,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: migrate_cluster
     playbook_needs: [control_plane, workers]
     playbook_requires: [control_plane]
 

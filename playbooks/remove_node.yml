@@ -6,6 +6,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: remove_node
     playbook_needs: [control_plane, workers, windows_workers]
     playbook_requires: [control_plane]
     playbook_hosts: [node]

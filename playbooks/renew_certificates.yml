@@ -11,6 +11,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: renew_certificates
     playbook_needs: [control_plane, workers, etcd]
 
 - name: Lock

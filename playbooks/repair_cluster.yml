@@ -8,6 +8,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_id: repair_cluster
     playbook_needs: [control_plane, workers, etcd]
 
 # Before the diagnosis, because another run's work in progress would look like damage.

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # The first play of every playbook. It converts -e strings to their types, maps other tools' groups to this collection's
-# groups, and refuses a run that would do nothing, or would change a stopped or too old cluster.
+# groups, and refuses a run that would do nothing, or would change a stopped, migrating or too old cluster.
 ---
 - name: Inventory - select the hosts
   # With kubeops_joining, the importing playbook has already run this play.

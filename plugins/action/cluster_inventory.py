@@ -144,6 +144,7 @@ class ActionModule(ActionBase):
         theirs: Mapping[str, Any],
         vault: Vault,
     ) -> dict[str, str]:
+        live_cluster.refuse_migration(answer["live"])
         hostvars = {name: variables["hostvars"][name] for name in variables["ansible_play_hosts"]}
         own = {CONTROL_PLANE: [node["name"] for node in answer["nodes"] if node["control_plane"]]}
         reached = adoption.reached(answer, host, {name: own_address(values) for name, values in hostvars.items()})

@@ -56,6 +56,7 @@ LIVE_FACTS = (
     "nvidia_plugins",
     "nvidia_nodes",
     "rotating_ca",
+    "migration",
 )
 
 display = Display()

@@ -44,6 +44,7 @@ options:
       - proxy
       - selinux
       - has_backups
+      - migration
       - swap
       - kernel_modules
       - missing_kernel_modules
@@ -194,6 +195,13 @@ ansible_facts:
           description: Whether C(/var/lib/kubeops/backups) exists, where copies of replaced files are kept.
           type: bool
           returned: always
+        migration:
+          description:
+            - What an unfinished C(migrate_cluster) has stored. C(record) is the text of a control plane node's record.
+            - C(pending) lists the changes of this node that have begun, and have not passed their test.
+          type: dict
+          returned: always
+          sample: {record: "", pending: []}
         python:
           description:
             - The Python that modules run in, and the library C(cryptography) in it; V(null) without it.

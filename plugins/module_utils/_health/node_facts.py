@@ -167,6 +167,10 @@ def _cgroup(runner: Runner) -> dict[str, Any]:
     return {"version": 2, "controllers": unified.split()}
 
 
+def _migration(runner: Runner) -> dict[str, Any]:
+    return {"record": _text(paths.MIGRATION), "pending": _text(paths.MIGRATION_PENDING).split()}
+
+
 def _swap(runner: Runner) -> dict[str, list[str]]:
     seen = kernel.read_swap()
     return {"active": list(seen.active), "fstab": list(fstab_swaps(seen.fstab)), "units": list(seen.at_boot)}
@@ -324,6 +328,7 @@ SECTIONS: Mapping[str, Section] = {
     "proxy": _proxy,
     "selinux": lambda runner: selinux.enforcing() is not None,
     "has_backups": lambda _runner: Path(paths.BACKUPS).exists(),
+    "migration": _migration,
     "swap": _swap,
     "kernel_modules": _kernel_modules,
     "missing_kernel_modules": lambda runner: kernel.unavailable(MODULES),

@@ -95,6 +95,7 @@ def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
         "balanced": MARKER in (files.read_text(HAPROXY_CONFIG) or ""),
         # The settings may name a file of the user's that has the same name.
         "rotating_ca": by_hand.is_of_rotation(controller_manager) and not by_hand.is_of_rotation(cluster),
+        "migration": files.read_text(paths.MIGRATION) or "",
         "nodes": {
             item["metadata"]["name"]: api_object.internal_ips(item)
             for item in items

@@ -35,10 +35,11 @@ class Playbook:
     while_stopped: it may change a cluster that stop_cluster has stopped.
     while_restoring: it may change one whose API servers an interrupted restore or rescue has stopped.
     while_too_old: it may change one that is older than OLDEST_MANAGED.
+    while_migrating: it may change one whose migration is unfinished, so it must not apply the inventory's new values.
     for_one_node: what to do instead, if it disrupts all nodes. It then refuses `node` on the command line.
     shuts_down: it leaves the whole cluster down, so it also refuses `node` in a file, which playbooks may share.
 
-    A playbook passes playbook_id to its first play if it has shared inputs, or may run on a stopped or old cluster.
+    A playbook passes playbook_id to its first play if it has shared inputs, or one of the exemptions above.
     """
 
     name: str
@@ -57,6 +58,7 @@ class Playbook:
     while_stopped: bool = False
     while_restoring: bool = False
     while_too_old: bool = False
+    while_migrating: bool = False
     for_one_node: str = ""
     shuts_down: bool = False
 
@@ -88,6 +90,11 @@ class Playbook:
     def refuses_too_old(self) -> bool:
         """Nothing was tested there, so only what saves the cluster may change it."""
         return self.effect != READS and not self.while_too_old
+
+    @property
+    def refuses_migration(self) -> bool:
+        """A migration can last for weeks, so what keeps the cluster alive or saves it must still run."""
+        return self.effect != READS and not self.while_migrating
 
     @property
     def needs_approval_in_production(self) -> bool:
@@ -149,6 +156,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         "approve_kubelet_certificates", CHANGES, NEVER, windows=HANDLES, unmanaged_windows=HANDLES,
         inputs=("kubeops_kubelet_serving_certificates",),
         role="kubelet_serving",
+        while_migrating=True,
     ),
     Playbook(
         "backup_etcd", CHANGES, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -159,6 +167,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         role="etcd_backup",
         advised=("etcd_backup_timer",),
         while_too_old=True,
+        while_migrating=True,
     ),
     Playbook(
         "build_bundle", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -241,6 +250,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         "external_ca", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("external_ca_directory", "external_ca_state", "external_ca_api_required"),
         advised=("external_ca_names",),
+        while_migrating=True,
     ),
     Playbook(
         "install_addons", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -255,6 +265,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             "issue_kubeconfig_namespace",
         ),
         advised=("issue_kubeconfig_dest",),
+        while_migrating=True,
     ),
     Playbook(
         "list_backups", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -264,6 +275,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
     Playbook(
         "maintain_etcd", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("maintain_etcd_free_share", "maintain_etcd_free_mib"),
+        while_migrating=True,
     ),
     Playbook(
         "migrate_cluster", CHANGES, STANDARD, windows=REFUSES, unmanaged_windows=REFUSES,
@@ -272,6 +284,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         roles=("plan_upgrade", "upgrade_cluster"),
         advised=("plan_upgrade_skip", "preflight_ignore", *TO_DRAIN, *TO_PACE),
         for_one_node=LIMIT,
+        while_migrating=True,
     ),
     Playbook(
         "move_endpoint", CHANGES, STANDARD, windows=REFUSES, unmanaged_windows=REFUSES,
@@ -307,6 +320,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             "rebuild_cluster_retired_keys", *TO_FETCH, *TO_OVERRIDE,
         ),
         for_one_node="run replace_control_plane",
+        while_migrating=True,
     ),
     Playbook(
         "recover_certificates", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -316,6 +330,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         while_restoring=True,
         while_too_old=True,
         advised=("kubelet_client_server",),
+        while_migrating=True,
     ),
     Playbook(
         "rehearse_upgrade", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -329,6 +344,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         required=(NODE,),
         roles=("reset_node",),
         advised=TO_REMOVE,
+        while_migrating=True,
     ),
     Playbook(
         "renew_certificates", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -341,11 +357,13 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             "renew_certificates_valid_for",
         ),
         for_one_node=LIMIT,
+        while_migrating=True,
     ),
     Playbook(
         "repair_cluster", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=(NODE,),
         roles=("cluster_plan", "control_plane", "diagnose_cluster"),
+        while_migrating=True,
     ),
     Playbook(
         "replace_control_plane", DESTROYS, UNSUPPORTED, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -364,6 +382,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         ignores=("etcd_restore_snapshot",),
         while_restoring=True,
         advised=("etcd_rescue_ignore", "etcd_rescue_directory", *TO_RESTART_ETCD),
+        while_migrating=True,
     ),
     Playbook(
         "reset_cluster", DESTROYS, STANDARD, windows=HANDLES, unmanaged_windows=HANDLES,
@@ -374,12 +393,14 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         while_stopped=True,
         for_one_node="run remove_node or reset_node",
         shuts_down=True,
+        while_migrating=True,
     ),
     Playbook(
         "reset_node", DESTROYS, STANDARD, windows=HANDLES, unmanaged_windows=HANDLES,
         inputs=(NODE, CONFIRM),
         required=(NODE,),
         while_stopped=True,
+        while_migrating=True,
     ),
     Playbook(
         "restore_etcd", DESTROYS, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -393,6 +414,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             "etcd_restore_certificates", "etcd_restore_bump_revision", *TO_RESTART_ETCD, *TO_FETCH,
         ),
         for_one_node="run rescue_etcd, which needs no snapshot",
+        while_migrating=True,
     ),
     Playbook(
         "restore_objects", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -407,6 +429,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         },
         roles=("etcd_fetch",),
         advised=(*TO_FETCH, "restore_objects_other_cluster", "restore_objects_memory"),
+        while_migrating=True,
     ),
     Playbook(
         "rotate_ca", CHANGES, WITH_SCOPE_ALL, windows=REFUSES, unmanaged_windows=REFUSES,
@@ -427,6 +450,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         roles=(*RENEWAL, "renew_certificates"),
         while_stopped=True,
         while_too_old=True,
+        while_migrating=True,
     ),
     Playbook(
         "stop_cluster", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
@@ -437,6 +461,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         while_stopped=True,
         for_one_node="drain it with kubectl",
         shuts_down=True,
+        while_migrating=True,
     ),
     Playbook(
         "take_over_cluster", CHANGES, STANDARD, windows=REFUSES, unmanaged_windows=REFUSES,

@@ -15,6 +15,8 @@ FACT = "kubeops_node"
 RUN = "run"
 # The role preflight registers these once, for the whole run: the live cluster's settings, and the checked inventory.
 LIVE, INVENTORY = "__preflight_live", "__preflight_inventory"
+# What the first play has read on a control plane node, if the playbook changes the cluster.
+FIRST_PROBE = "__inventory_probe"
 # add_nodes asks a control plane for the Nodes before preflight runs.
 NODES = "__registered_nodes"
 # The result of cni_bridge on each existing node in add_nodes.

@@ -22,18 +22,18 @@
       ansible.builtin.set_fact:
         kubeops_version: "{{ __check_cluster_version.version }}"
 
-- name: Check whether Kubespray manages the cluster
+- name: Check whether Kubespray manages the cluster, or a migration is unfinished
   kubeops.cluster.role_plan: {function: "health/check.py:ownership"}
   run_once: true
   register: __check_cluster_owner
 
 - name: Load the role variables without comparing
   ansible.builtin.import_role: {name: kubeops.cluster.cluster_plan, tasks_from: variables}
-  when: __check_cluster_owner.kubespray
+  when: not __check_cluster_owner.compares
 
 - name: Compare with the inventory
   ansible.builtin.import_role: {name: kubeops.cluster.cluster_plan, tasks_from: compare}
-  when: not __check_cluster_owner.kubespray
+  when: __check_cluster_owner.compares
 
 - name: Check the cluster as a whole
   kubeops.cluster.node_step:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 from contextlib import nullcontext
 from pathlib import Path
@@ -13,6 +14,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.power import machines
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
+from tests import migrations
 from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal, playbook
 
@@ -20,6 +22,7 @@ STEP = "power/machines.py:refuse_stopped"
 JOINED = "etc/kubernetes/kubelet.conf"
 HOLD = "etc/systemd/system/kubelet.service.d/90-kubeops-stopped.conf"
 ASIDE, MANIFEST = (f"etc/kubernetes/{folder}/kube-apiserver.yaml" for folder in ("kubeops/stopped", "manifests"))
+RECORD = "var/lib/kubeops/migration.json"
 FILES = {
     "running": [JOINED],
     "held": [JOINED, HOLD],
@@ -28,6 +31,8 @@ FILES = {
     "replaced": [JOINED, ASIDE, MANIFEST],
     "v1.28.15": [JOINED, MANIFEST],
     "v1.29.0": [JOINED, MANIFEST],
+    "migrating": [JOINED, MANIFEST, RECORD],
+    "damaged": [JOINED, MANIFEST, RECORD],
 }
 ERRORS = {"off": "No route to host", "denied": "Permission denied (publickey,password)"}
 
@@ -46,9 +51,10 @@ class Machines:
             (self.directory / host / name).parent.mkdir(parents=True)
             image = f"    image: registry.example.com:5000/kube-apiserver:{self.states[host]}\n"
             (self.directory / host / name).write_text(image)
-        return subprocess.check_output(
-            ["sh", "-c", command.replace("/etc/", f"{self.directory}/{host}/etc/")], text=True
-        )
+        if self.states[host] == "migrating":
+            (self.directory / host / RECORD).write_text(migrations.record(network=migrations.OTHER_SUBNET))
+        inside = re.sub(r" (/etc/|/var/lib/)", rf" {self.directory}/{host}\1", command)
+        return subprocess.check_output(["sh", "-c", inside], text=True)
 
 
 @pytest.mark.parametrize(
@@ -112,6 +118,25 @@ def test_a_too_old_cluster_is_only_saved(tmp_path: Path, states: str, name: str,
     host = Host({"groups": {"control_plane": names}, "ansible_play_hosts": names})
     with pytest.raises(Refusal, match=r"needs Kubernetes 1\.29 .* has version 1\.28") if refused else nullcontext():
         machines.refuse_stopped(nodes, host, {"playbook": name})
+
+
+@pytest.mark.parametrize(
+    ("states", "name", "refusal"),
+    [
+        ("migrating", "create_cluster", "Seen: the pod subnet from .* or to go back .*kubeops.cluster.migrate_cluster"),
+        ("off migrating", "", "a migration is unfinished"),
+        ("migrating", "replace_control_plane", "a migration is unfinished"),
+        ("damaged", "create_cluster", "migration.json cannot be read"),
+        ("damaged", "backup_etcd", ""),
+        *(("migrating", name, "") for name in ("migrate_cluster", "remove_node", "renew_certificates", "stop_cluster")),
+    ],
+)
+def test_a_migration_keeps_other_changes_out(tmp_path: Path, states: str, name: str, refusal: str) -> None:
+    names = ["cp1", "cp2"][: len(states.split())]
+    nodes: Any = Machines(tmp_path, dict(zip(names, states.split())))
+    host = Host({"groups": {"control_plane": names}, "ansible_play_hosts": names})
+    with pytest.raises(Refusal, match=refusal) if refusal else nullcontext():
+        assert machines.refuse_stopped(nodes, host, {"playbook": name})["migration"]
 
 
 @pytest.mark.parametrize(

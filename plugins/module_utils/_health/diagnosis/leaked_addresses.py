@@ -30,6 +30,14 @@ def configurations() -> list[Path]:
     return sorted(path for path in Path(CONFIGURATIONS).glob("*") if path.name.endswith(SUFFIXES))
 
 
+def network_name() -> str:
+    """The name in the configuration that the runtime uses; empty without a valid one."""
+    try:
+        return str(json.loads(configurations()[0].read_bytes())["name"])
+    except (OSError, ValueError, LookupError, TypeError):
+        return ""
+
+
 def find(runtime: cri.Client) -> dict[Path, str]:
     """The files with their content. Raises KubeopsError if the runtime cannot list its sandboxes."""
     reserved = _reservations()

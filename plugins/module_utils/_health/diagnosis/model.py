@@ -24,6 +24,7 @@ class NodeNetwork(TypedDict, total=False):
     """The part network. ends: the source and destination address of a connection to each peer."""
 
     configurations: list[str]
+    network_name: str
     mtus: dict[str, int]
     filters: list[str]
     lost_resolver: dict[str, str]

@@ -45,6 +45,7 @@ def collect(runner: Runner, peers: Sequence[Mapping[str, Any]] = ()) -> NodeNetw
     address = next(iter(outward or [one for one, name in interfaces.items() if name != "lo"]), LOOPBACK)
     return {
         "configurations": [path.name for path in leaked_addresses.configurations()],
+        "network_name": leaked_addresses.network_name(),
         "mtus": {path.parent.name: int(path.read_text()) for path in Path("/sys/class/net").glob("*/mtu")},
         "filters": list(_filters(tables))[:MAX_RULES],
         "lost_resolver": _lost(Path(resolv_conf())),

@@ -67,6 +67,13 @@ class Time(TypedDict, total=False):
     service: str | None
 
 
+class Migration(TypedDict):
+    """record: its text. pending: the kinds of change that this node has not finished."""
+
+    record: str
+    pending: list[str]
+
+
 class Facts(TypedDict, total=False):
     """Sections of node_facts. notes: why a section is missing."""
 
@@ -76,6 +83,7 @@ class Facts(TypedDict, total=False):
     disk: dict[str, dict[str, int]]
     sysctls: dict[str, str]
     time: Time
+    migration: Migration
     notes: dict[str, str]
 
 

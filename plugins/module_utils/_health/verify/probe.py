@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
@@ -63,6 +64,8 @@ def misplaced(
 
     All pods are asked for as a table, a twentieth of their size; whole ones of suspected nodes alone.
     """
+    if Path(paths.MIGRATION).exists():  # some nodes may have another pod network than the inventory
+        node_ranges = None
     answer = get(client, f"{client.url}{object_path('pods', '')}?{POD_TABLE}", {"Accept": TABLE})
     found: dict[str, tuple[str, ...]] = {}
     for name in addresses.suspects(json.loads(answer.body) if answer.status == 200 else {}, listed):

@@ -24,6 +24,8 @@ SUPPORTED = ((FLANNEL, CALICO), (BRIDGE, CALICO), (BRIDGE, FLANNEL))
 LABEL = "kubeops.io/migrated"
 ALLOCATE = "allocate-node-cidrs"
 MASK_FLAGS = ("node-cidr-mask-size", "node-cidr-mask-size-ipv4", "node-cidr-mask-size-ipv6")
+# Container runtimes use the first configuration in their directory.
+CHOICE_NAME = "00-kubeops-migration.conflist"
 # By the name in their CNI configuration.
 NETWORK_NAMES = {"kubeops-bridge": BRIDGE, "cbr0": FLANNEL, "k8s-pod-network": CALICO}
 # How the interfaces begin from which a node receives its pods' traffic.

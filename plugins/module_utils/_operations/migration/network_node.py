@@ -27,12 +27,11 @@ from ..reset import act as reset_act
 from ..reset import ownership
 from ..reset import probe as reset_probe
 from . import network_leftovers, network_settings
-from .network_model import BRIDGE, CALICO, FLANNEL, INTERFACES, NETWORK_NAMES, Move
+from .network_model import BRIDGE, CALICO, CHOICE_NAME, FLANNEL, INTERFACES, NETWORK_NAMES, Move
 
 Settings = Mapping[str, Any]
 
-# Container runtimes use the first configuration in the directory.
-CHOICE = f"{ownership.CNI_CONFIGURATION}/00-kubeops-migration.conflist"
+CHOICE = f"{ownership.CNI_CONFIGURATION}/{CHOICE_NAME}"
 SERVICE = "kubeops-migration"
 UNIT = f"/etc/systemd/system/{SERVICE}.service"
 CONTROLLER_MANAGER = "kube-controller-manager"

@@ -10,12 +10,13 @@ from typing import Any
 
 import yaml
 
-from ....module_utils._core.errors import KubeopsError
+from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._health.system_objects import config_maps
 from ....module_utils._health.system_objects.model import KUBEADM_CONFIG, KUBELET_CONFIG, PROXY_CONFIG
 from ....module_utils._network.cni import vxlan
 from ....module_utils._operations.restored.model import SETTINGS
 from ..._inventory.live_settings import LiveCluster
+from ..._rules import migration
 from ..._run.control_plane import GROUP
 
 # The ConfigMap that each document of the answer comes from.
@@ -42,6 +43,17 @@ def read(answer: Mapping[str, Any], groups: Mapping[str, Any], known: Collection
         service_subnets=tuple(answer.get("service_subnets", ())),
         hardening=answer.get("hardening", ""),
     )
+
+
+def refuse_migration(answer: Mapping[str, Any]) -> None:
+    """An adopted inventory would keep the temporary settings, and mix old and new values."""
+    if found := migration.of_records([answer.get("migration")]):
+        raise Refusal(
+            "a migration is unfinished, so no inventory describes this cluster",
+            found.text,
+            "finish it with migrate_cluster and the inventory that began it, then run adopt_cluster again",
+            rule="migration.unfinished",
+        )
 
 
 def without_damage(answer: Mapping[str, Any]) -> dict[str, Any]:

@@ -21,7 +21,8 @@ from ..._inventory.schema import BY_NAME
 from ..._plan.decide import Change
 from ..._rules.check import document, judge
 from ..._rules.check.model import Limits, Seen
-from ..._run import observed
+from ..._rules.migration import Migration
+from ..._run import commands, migration, observed
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.inputs import NO_RESULTS, PerHost, Result
@@ -67,10 +68,15 @@ def running_version(host: Host) -> dict[str, Any]:
 
 
 def ownership(host: Host) -> dict[str, bool]:
-    """Whether both the cluster and the inventory are Kubespray's. Then there is nothing to compare."""
+    """kubespray: both the cluster and the inventory are Kubespray's. compares: drift can be checked."""
     nodes = (host.node_of(name).get("kubernetes") or {} for name in host["ansible_play_hosts"])
     theirs = bool(kubespray.control_planes(host["groups"]))
-    return {"kubespray": theirs and any(node.get("kubespray") for node in nodes)}
+    by_kubespray = theirs and any(node.get("kubespray") for node in nodes)
+    return {"kubespray": by_kubespray, "compares": not (by_kubespray or _migration(host))}
+
+
+def _migration(host: Host) -> Migration | None:
+    return migration.unfinished(host, map(host.node_of, host.group("control_plane")))
 
 
 def cluster_options(host: Host) -> dict[str, Any]:
@@ -84,6 +90,7 @@ def start_pods(
     """A scheduled check creates nothing without a reason."""
     depth = host["cluster_verify_depth"]
     drifted = any(change["stage"] == "cni" and change["drift"] for change in plan.get("changes", ()))
+    drifted = drifted or _migration(host) is not None
     if "versions" not in cluster_health or not (depth == "full" or (depth == "auto" and drifted)):
         return {}
     return pod_test.start(control_planes, host, options, api_host=cluster_health.get("control_plane", ""))
@@ -178,6 +185,9 @@ def report(
         kubespray=bool(owner.get("kubespray")),
         backup_settings=_backup_settings(host),
         pod_test=pod_test.outcome(host, started[host.name], probes),
+        migration=_migration(host),
+        half_changed=[name for name in took_part if (host.node_of(name).get("migration") or {}).get("pending")],
+        commands=commands.of_run(),
     )
     made = document.Document(
         cluster=str(host.setting("kubeops_cluster_name")),

@@ -16,9 +16,9 @@ from ....module_utils._health.diagnosis import parts
 from ....module_utils._network.load_balancer.model import LOOPBACK
 from ....module_utils._operations.repair.model import KUBELET, RUNTIME
 from ..._inventory.cluster_nodes import cluster_nodes
-from ..._rules.diagnosis import rank
+from ..._rules.diagnosis import migrating, rank
 from ..._rules.diagnosis.model import ENDPOINT, Evidence, NetworkObjects, Node
-from ..._run import commands, observed
+from ..._run import commands, migration, observed
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.inputs import NO_RESULTS, PerHost, Registered, Result
@@ -238,6 +238,7 @@ def gathered(host: Host, collected: PerHost, probed: PerHost, compared: PerHost 
         commands=commands.of_run(),
         variables={**_for_commands(host), "cni_unnamed": _cni_is_kept(host) and not _by_kubespray(collected, hosts)},
         network_objects=cast(NetworkObjects, Registered(host.hostvars, observed.NETWORK_OBJECTS)[host.name]),
+        migration=migration.unfinished(host, (_observed(collected[name]).get("facts") or {} for name in hosts)),
     )
 
 
@@ -258,6 +259,7 @@ def conclude(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHo
         "shown": [
             *rank.table(causes, found.access),
             *rank.summary(found, causes),
+            *migrating.lines(found),
             *left_out(host),
             *([INLINE_VARIABLES] if any(one["commands"] for one in plain) and commands.omitted(OWN_PREFIX) else []),
         ],

@@ -65,6 +65,7 @@ def suspects(
     healthy = [node for node in seen.control_planes if node.api_ready and "nodes" in node.cluster]
     best = min(healthy, key=lambda node: len(cases[node.host].failing) if node.host in cases else 0, default=None)
     has_manifest = seen.manages_cni and host.setting("kubeops_cni") != "bridge"
+    has_manifest = has_manifest and not (seen.migration and seen.migration.network)  # it edits these objects
     network = bool(best and has_manifest and network_objects.unexplained(seen, symptoms))
     return {
         **waiting,

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a stop and a start need to know about the cluster's machines, and refusals of stopped or old ones."""
+"""What a stop and a start need to know about the cluster's machines, and refusals in the first play."""
 
 from __future__ import annotations
 
@@ -20,6 +20,7 @@ from ....module_utils._version.releases import OLDEST_MANAGED
 from ....module_utils._version.version import Minor
 from ..._inventory.playbooks import BY_NAME
 from ..._plan.decide import Change
+from ..._rules import migration
 from ..._rules.inventory.rules_version import TO_OLDEST_MANAGED
 from ..._run import commands
 from ..._run.cluster_lock import LOGIN_FAILED
@@ -32,6 +33,8 @@ from ..create.control_plane import ETCD_CLIENT
 GROUPS = ("control_plane", "workers", "etcd", "load_balancers")
 HELD, RESTORING, RELEASED = "kubeops-held", "kubeops-restoring", "kubeops-released"
 VERSION = "kubeops-version="
+# The rest of the output is the record.
+MIGRATING = "kubeops-migrating"
 # A shell command is faster than a module, and a new machine needs no Python for it. Such a machine prints nothing.
 PROBE = (
     f"if [ -e {paths.KUBELET_CONF} ]; then "
@@ -39,7 +42,8 @@ PROBE = (
     f"elif [ -e {static_pods.stopped_manifest(API_SERVER)} ] && [ ! -e {static_pods.manifest(API_SERVER)} ]; "
     f"then echo {RESTORING}; else echo {RELEASED}; "
     f"sed -n 's/^ *image: .*:v\\(1\\.[0-9][0-9]*\\)\\..*/{VERSION}\\1/p' "
-    f"{static_pods.manifest(API_SERVER)} 2>/dev/null; true; fi; fi"
+    f"{static_pods.manifest(API_SERVER)} 2>/dev/null; "
+    f"if [ -e {paths.MIGRATION} ]; then echo {MIGRATING}; cat {paths.MIGRATION}; fi; fi; fi"
 )
 
 
@@ -84,19 +88,22 @@ def refuse_stopped(nodes: ControlPlanes, host: Host, options: Result) -> Result:
     """Refuse if stop_cluster or a restore has stopped every reachable control plane node, or the cluster is too old.
 
     In a running cluster, one is asked. So a machine that has missed the start blocks nothing, not even its own removal.
+    An unfinished migration is refused too, or its record is returned as `migration`.
     """
     held, restoring, declared = [], [], BY_NAME.get(options.get("playbook", ""))
     for name in sorted(host.group(GROUP), key=lambda one: one not in host["ansible_play_hosts"]):
         try:
-            words = nodes.shell(name, shlex.join(["sh", "-c", PROBE])).split()
+            state, __, record = nodes.shell(name, shlex.join(["sh", "-c", PROBE])).partition(MIGRATING)
         except KubeopsError as error:  # the playbook reports the host, if it needs it
             if LOGIN_FAILED.search(error.seen):
                 break  # more attempts could lock the account
             continue
-        if RELEASED in words:
+        if RELEASED in (words := state.split()):
             if declared is None or declared.refuses_too_old:
                 refuse_too_old(name, words)
-            return {}
+            if declared is None or declared.refuses_migration:
+                refuse_migration(record)
+            return {"migration": record} if record else {}
         held += [name] if HELD in words else []
         restoring += [name] if RESTORING in words else []
     if declared and not declared.refuses_stopped:
@@ -116,6 +123,17 @@ def refuse_stopped(nodes: ControlPlanes, host: Host, options: Result) -> Result:
             rule="restore.unfinished",
         )
     return {}
+
+
+def refuse_migration(record: str) -> None:
+    """record: the text of a control plane node's file; empty without one."""
+    if found := migration.of_records([record]):
+        raise Refusal(
+            "a migration is unfinished, and this playbook cannot work with nodes in two states",
+            found.text,
+            found.advice(commands.of_run()),
+            rule="migration.unfinished",
+        )
 
 
 def refuse_too_old(name: str, words: Sequence[str]) -> None:

@@ -19,6 +19,7 @@ from ....module_utils._pki.policy import WARNING as SOON
 from ....module_utils._version.judge import judge as judge_versions
 from ..._plan.decide import NOT_CHECKED
 from ..._plan.wording import readable
+from .. import migration
 from . import extensions, job, rebuild
 from .model import Check, Limits, Measure, Seen
 
@@ -26,6 +27,7 @@ DAY, HOUR = 86400, 3600
 CLUSTER = ("cluster",)
 UNMANAGED = "externally managed: the inventory has no etcd hosts"
 KUBESPRAY = "not compared: Kubespray manages this cluster"
+MIGRATING = "not compared: a migration is unfinished"
 RESOURCES = (
     ("cpu_percent", "CPU load (15 minutes)", "see what runs there (top), move pods away, or add CPUs"),
     ("memory_percent", "Memory used", "see what uses it (ps aux --sort=-rss), or add memory"),
@@ -57,6 +59,9 @@ def nodes(seen: Seen, __: Limits) -> Check:
     if seen.not_reached:
         fix = "start the machine, or correct ansible_host; diagnose_cluster shows the likely cause"
         findings.append(Finding("nodes.unreachable", ERROR, "the host is unreachable", fix, tuple(seen.not_reached)))
+    if seen.half_changed:
+        fix = f"unless it is still running, run it again: {seen.commands.playbook('migrate_cluster')}"
+        findings.append(Finding(migration.PENDING, WARNING, migration.HALF_CHANGED, fix, tuple(seen.half_changed)))
     if not seen.cluster:
         fix = "run diagnose_cluster, which shows the likely cause"
         findings.append(Finding("nodes.api", ERROR, f"no API server is responding: {seen.why}", fix, CLUSTER))
@@ -198,6 +203,8 @@ def drift(seen: Seen, __: Limits) -> Check:
     """What create_cluster would change."""
     if seen.kubespray:
         return Check("drift", "Drift", KUBESPRAY)
+    if seen.migration:
+        return Check("drift", "Drift", f"{MIGRATING} ({seen.migration.text}); {seen.migration.advice(seen.commands)}")
     if seen.changes is None:
         return Check("drift", "Drift", "not compared", unread="drift could not be checked")
     changes = [change for change in seen.changes if change.drift]

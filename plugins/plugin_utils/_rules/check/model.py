@@ -14,7 +14,9 @@ from typing import Any
 from ....module_utils._core.finding import Finding
 from ....module_utils._version.verdict import OK, UNKNOWN, status_of
 from ..._plan.decide import Change
+from ..commands import Commands
 from ..diagnosis.model import PodTest
+from ..migration import Migration
 
 Row = Mapping[str, Any]
 YEAR = 365
@@ -53,6 +55,7 @@ class Seen:
         etcd_hosts: the hosts of the etcd members; none if etcd is externally managed.
         kubespray: Kubespray manages the cluster with this inventory, so drift was not checked.
         backup_settings: targets and recipients, if the inventory sets these variables of etcd_backup.
+        migration: an unfinished one, so drift was not checked. half_changed: the hosts at which it was interrupted.
     """
 
     now: datetime
@@ -66,6 +69,9 @@ class Seen:
     kubespray: bool = False
     backup_settings: Collection[str] = ()
     pod_test: PodTest = field(default_factory=PodTest)
+    migration: Migration | None = None
+    half_changed: Sequence[str] = ()
+    commands: Commands = field(default_factory=Commands)
 
 
 @dataclass(frozen=True)

@@ -21,7 +21,7 @@ from ....module_utils._core import duration, paths
 from ....module_utils._core.finding import some
 from ....module_utils._operations.repair import model
 from ....module_utils._operations.repair.model import APPLY, GENERATE, NEEDS, RESTART, STOPPED, Difference
-from . import peers
+from . import migrating, peers
 from .effects import DISTORT_FILES, NOT_FROM_FILES, SYMPTOMS
 from .model import CERTAIN, CLUSTER, LIKELY, Cause, Evidence, Node
 from .remedy import CERTIFICATES, REPAIR, Command, Fix, check, inspect, journal, playbook
@@ -112,6 +112,7 @@ class Case:
         }
         found = [self._confirmed(one, compared.get(one.path)) for one in self.evident]
         drift = [*compared.values(), *peers.additions(self.seen, self.node)] if self.unexplained else []
+        drift = list(migrating.differences(self.seen, self.node, drift))
         for name in self.unexplained:
             if not any(one.component in NEEDS[name] for one in found):
                 suspects = _latest([one for one in drift if one.component == name and self._is_suspect(one)])
@@ -120,7 +121,8 @@ class Case:
             known = self.symptoms(name) or any(one.component == name for one in found)
             if name in (model.RUNTIME, *model.BALANCERS) and self.is_ours(name) and not (known or self.explained):
                 found.append(Difference(name, why, name, RESTART))
-        return [peers.with_donors(self.seen, self.node, one) for one in found]
+        usable = migrating.differences(self.seen, self.node, found)
+        return [peers.with_donors(self.seen, self.node, one) for one in usable]
 
     @cached_property
     def repairable(self) -> list[Difference]:

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 from ....module_utils._operations.repair import model as components
+from ..migration import PENDING
 from .model import CLUSTER, Cause
 
 _DISK = ("start.disk",)
@@ -204,6 +205,7 @@ _FAR_REACHING = (
     "network.blocked", "live.node_network", "live.pod_network", "live.dns", "live.control_plane", "live.workload",
     "pods.no_agent", NETWORK_OBJECTS,
 )  # fmt: skip
+_NOT_ABOUT_IMAGES = (*_LIVE_STATE, "pods.no_agent", NETWORK_OBJECTS, PENDING)
 # With these, files look damaged or components look misconfigured.
 _BEFORE_FILES = (*_DISK, "live.name", "live.node", "live.control_plane")
 # A cause that takes the place of these findings.
@@ -215,6 +217,12 @@ STANDS_FOR: Mapping[str, tuple[str, ...]] = {
         "job.deletion", "test.start", "live.pod_network",
     ),
     "pods.no_agent": _LIVE_STATE["live.workload"],
+    # The fixes of these would work against the migration, which stops services and replaces the Node and its network.
+    PENDING: (
+        "kubelet.runtime", "kubelet.stopped", "kubelet.not_ready", "kubelet.node_deleted", "kubelet.pod_network",
+        "start.cgroup_driver", "live.pod_network", "live.difference", "pods.routes", "pods.unreachable", "test.start",
+        "test.local", "test.remote",
+    ),
     **_LIVE_STATE,
 }  # fmt: skip
 
@@ -235,7 +243,7 @@ class Index:
         keys = [(kind, host) for kind in SAME_HOST.get(effect.kind, ()) for host in effect.hosts]
         keys += [(kind, "") for kind in ANY_HOST.get(effect.kind, ())]
         for kind, kinds in STANDS_FOR.items():
-            image = effect.kind == "start.image" and kind not in (*_LIVE_STATE, "pods.no_agent", NETWORK_OBJECTS)
+            image = effect.kind == "start.image" and kind not in _NOT_ABOUT_IMAGES
             if effect.kind in kinds or effect.kind.startswith("unhealthy.") or image:
                 anywhere = effect.kind in kinds and (kind in _FAR_REACHING or CLUSTER in effect.hosts)
                 keys += [(kind, host) for host in ([""] if anywhere else effect.hosts)]

@@ -19,6 +19,7 @@ from ....module_utils._health.verify.paths import Probe
 from ....module_utils._kube.apply.differences import Difference
 from ....module_utils._kubeadm import logs
 from ..commands import Commands
+from ..migration import Migration
 from .remedy import Access, Fix
 
 CERTAIN, LIKELY, POSSIBLE = "certain", "likely", "possible"
@@ -169,6 +170,12 @@ class Node:
         return bool(self.observed.get("held"))
 
     @property
+    def half_changed(self) -> list[str]:
+        """The kinds of change that a migration has begun on it, and has not tested."""
+        found = self.facts.get("migration")
+        return found["pending"] if found else []
+
+    @property
     def api_ready(self) -> bool:
         """Whether its own API server is ready and can read from etcd."""
         return bool(self.kubernetes.get("api_ready") and self.cluster.get("ready", True))
@@ -290,6 +297,7 @@ class Evidence:
         partial: whether --limit excluded a control plane node or an etcd host.
         commands: how printed commands reach the hosts.
         variables: those of the inventory that printed commands need, if they are set.
+        migration: an unfinished one, during which nodes differ from each other and from the inventory.
     """
 
     nodes: Sequence[Node]
@@ -304,6 +312,7 @@ class Evidence:
     variables: Row = field(default_factory=dict)
     pod_test: PodTest = field(default_factory=PodTest)
     network_objects: NetworkObjects = field(default_factory=NetworkObjects)
+    migration: Migration | None = None
 
     @cached_property
     def access(self) -> Access:
@@ -335,6 +344,11 @@ class Evidence:
     def by_name(self) -> Mapping[str, Node]:
         """All hosts by Node name."""
         return {node.name: node for node in self.nodes}
+
+    @cached_property
+    def migrating_subnets(self) -> list[str]:
+        """The pod subnets of both states. The controller managers have only one until the migration ends."""
+        return self.migration.pod_subnets if self.migration else []
 
     @property
     def api_available(self) -> bool:

@@ -14,6 +14,7 @@ from ....module_utils._core.finding import counted, some
 from . import (
     certainty,
     differences,
+    migrating,
     network_objects,
     rules_api,
     rules_devices,
@@ -41,6 +42,7 @@ WIDTH = 118
 ALSO_REPAIRED = "   The same run of repair_cluster repairs this."
 # Unrelated findings of the same certainty are shown in this order.
 RULES: tuple[Callable[[Evidence], Iterator[Cause]], ...] = (
+    migrating.half_changed,
     live.causes,
     rules_disk.full_disk,
     rules_join.clock,
@@ -118,6 +120,7 @@ def ranked(seen: Evidence) -> list[Cause]:
 
 def _ranked(seen: Evidence, observed: Sequence[Cause]) -> list[Cause]:
     explained = certainty.graded(seen, network_objects.explain(seen, differences.explain(seen, observed)))
+    explained = [migrating.with_usable_fix(seen, cause) for cause in explained]
     found = [cause for cause in explained if not cause.rule.startswith("unhealthy.")]
     observations = [cause for cause in explained if cause.rule.startswith("unhealthy.")]
     located = {host for cause in found if cause.certainty != POSSIBLE for host in cause.hosts}

@@ -14,7 +14,7 @@ from ....module_utils._core.duration import describe
 from ....module_utils._core.finding import Finding
 from ....module_utils._version.verdict import OK, UNKNOWN
 from ..check import document
-from ..check.judge import KUBESPRAY, UNMANAGED
+from ..check.judge import KUBESPRAY, MIGRATING, UNMANAGED
 from ..check.model import Check, Row
 from .model import Cell, Saved, Seen
 
@@ -106,6 +106,8 @@ def _figure(check: Check, saved: Saved) -> str:
     if check.name == "backups":
         hours = saved.values.get("backup_age_hours")
         return f"{hours:g} h old" if hours is not None else "none"
+    if MIGRATING in check.summary:
+        return "migrating"
     return "differs" if check.findings else OK
 
 

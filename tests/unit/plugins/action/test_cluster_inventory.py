@@ -11,6 +11,7 @@ import pytest
 import yaml
 from ansible_collections.kubeops.cluster.plugins.action import cluster_inventory
 
+from tests import migrations
 from tests.unit.plugins.plugin_utils._inventory.test_adoption import Recorded
 
 
@@ -54,6 +55,14 @@ def test_the_login_is_kept_without_its_secrets(monkeypatch: pytest.MonkeyPatch, 
     assert hosts["control_plane"]["hosts"]["cp1"] == {
         "ansible_host": "cp1.example.com", "kubeops_node_ip": "192.0.2.11"
     }  # fmt: skip
+
+
+def test_a_cluster_in_a_migration_is_not_adopted(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    seen = Recorded.of("defaults").seen
+    live = {**seen["live"], "migration": migrations.record(network=migrations.TO_CALICO)}
+    result = run(monkeypatch, {**seen, "live": live}, tmp_path / "prod")
+    assert (result["rule"], "from flannel to calico" in result["msg"]) == ("migration.unfinished", True)
+    assert not list(tmp_path.iterdir())
 
 
 def test_a_host_without_a_cluster(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

@@ -70,7 +70,7 @@ def interfaces(node: Node) -> Mapping[str, str]:
 def pod_subnet(seen: Evidence, member: str) -> str:
     """The cluster's pod subnet that has this address; empty if there is none."""
     given = ((node.kubernetes.get("made_with") or {}).get("pod_subnet") or "" for node in seen.control_planes)
-    for subnet in ",".join(given).split(","):
+    for subnet in ",".join((*given, *seen.migrating_subnets)).split(","):
         with suppress(ValueError):  # the flag is missing or invalid on that node
             if ip_address(member) in ip_network(subnet, strict=False):
                 return subnet

@@ -14,7 +14,7 @@ from ..located import START
 from ..model import CERTAIN, LIKELY, Cause, Node
 from ..remedy import FIREWALL, Command, Fix, shell
 from . import steps
-from .scene import TRAFFIC, Scene, bare, gateway_of, links, subnet, within
+from .scene import BRIDGES, TRAFFIC, Scene, bare, gateway_of, links, subnet, within
 from .steps import Step
 
 RULE, TOOL = "node.address", "ip address"
@@ -22,6 +22,8 @@ RULE, TOOL = "node.address", "ip address"
 MAX_HOSTS = 20
 # These hold the addresses of Services or of other nodes on purpose.
 HOLDERS = ("nodelocaldns", "kube-dummy-if", "cilium_host")
+# During a migration, a node has those of two pod networks.
+POD_DEVICES = (*BRIDGES.values(), "vxlan.calico", "vxlan-v6.calico", "tunl0")
 
 
 def misplaced(scene: Scene) -> Iterator[Cause]:
@@ -73,6 +75,8 @@ def _taken(scene: Scene, node: Node, link: str, address: str) -> str:
 def _overlap(scene: Scene, node: Node, link: str, address: str, ranges: dict[str, list[str]]) -> str:
     """The devices of a pod network are checked with their plugin."""
     if link == scene.bridge(node) or link.startswith("flannel") or bare(address) in scene.addresses(node):
+        return ""
+    if scene.seen.migration and scene.seen.migration.replaces_plugin and link in POD_DEVICES:
         return ""
     for name, own in ranges.items():
         for other in own if (scene.fails(node, *TRAFFIC) if name == "Service" else scene.plugin(node)) else ():

@@ -31,6 +31,8 @@ PROXY_RULES = (
 # Rules that Kubernetes, CNI plugins and Docker write.
 OWN = re.compile(r"-[jg] (KUBE-|CNI-|FLANNEL-|DOCKER)|-A (DOCKER|FLANNEL-)|\"(kubernetes|flanneld) |docker0|kubeops")
 OWN_IN_KUBE_CHAINS = re.compile(r"-A KUBE-.*(--comment|--ctstate INVALID|--mark |--set-xmark|--or-mark)")
+# It keeps the addresses of pods in both networks: _commands in migration/network_node.py.
+OF_MIGRATION = re.compile(r"POSTROUTING -s \S+ -d \S+ -m mark --mark 0x0/0xffff -j ACCEPT$")
 HARMFUL = re.compile(
     r"-j (DROP|REJECT|DNAT|SNAT|REDIRECT|NETMAP|TPROXY|NFQUEUE|NOTRACK|CT --notrack|TCPMSS|TTL|MARK|MASQUERADE)\b"
     r"|\b(drop|reject|dnat|snat|redirect|notrack|queue)\b"
@@ -95,7 +97,7 @@ def _foreign(node: Node) -> dict[tuple[str, str, str], tuple[Table, Rule]]:
         for rule in (rule for chain in table.chains.values() for rule in chain):
             # In the table nat, ACCEPT and RETURN skip the translation of Services.
             skips = table.name == "nat" and rule.chain in table.hooks and re.search("-j (ACCEPT|RETURN)", rule.text)
-            own = OWN.search(rule.text) or OWN_IN_KUBE_CHAINS.match(rule.text)
+            own = OWN.search(rule.text) or OWN_IN_KUBE_CHAINS.match(rule.text) or OF_MIGRATION.search(rule.text)
             managed = "firewalld" in table.name or rule.chain.startswith(MANAGED_CHAINS)
             if (skips or HARMFUL.search(rule.text)) and rule.position and not (own or managed):
                 found[table.name, rule.chain, rule.text] = table, rule

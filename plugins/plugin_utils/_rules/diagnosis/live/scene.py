@@ -15,6 +15,7 @@ from typing import TypeVar, Union
 
 from .....module_utils._health.diagnosis.live.model import Link, Network
 from .....module_utils._network.cni import bridge
+from .....module_utils._operations.migration.network_model import CHOICE_NAME, NETWORK_NAMES
 from .. import located
 from ..located import API, DNS, LARGE, LOCAL, REMOTE, SERVICE, START
 from ..model import ENDPOINT, Evidence, Node
@@ -52,8 +53,12 @@ def links(node: Node) -> Mapping[str, Link]:
 
 
 def configuration(node: Node) -> str:
-    """The name of the CNI configuration that its runtime uses."""
-    return str(next(iter(node.network.get("configurations") or ()), ""))
+    """The name of the CNI configuration that its runtime uses. A migration's copy counts as its original."""
+    name = str(next(iter(node.network.get("configurations") or ()), ""))
+    if name != CHOICE_NAME:
+        return name
+    copied = NETWORK_NAMES.get(node.network.get("network_name", ""), name)
+    return bridge.NETWORK if copied == BRIDGE else copied
 
 
 def tunnel(node: Node) -> str:
@@ -168,7 +173,7 @@ class Scene:
 
     def ranges(self, setting: str) -> list[str]:
         """The cluster's pod_subnet or service_subnet, for each IP family, and the additional Service subnets."""
-        found = []
+        found = list(self.seen.migrating_subnets) if setting == "pod_subnet" else []
         for node in self.seen.control_planes:
             for text in ((node.kubernetes.get("made_with") or {}).get(setting) or "").split(","):
                 with suppress(ValueError):  # the flag is missing or invalid on that node

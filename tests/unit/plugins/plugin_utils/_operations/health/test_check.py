@@ -4,16 +4,20 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Any
 
 import pytest
 import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import check
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.check.model import Limits
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.fleet import saved
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.fleet.model import Seen
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import NO_RESULTS
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed import stamped
 
+from tests import migrations
 from tests.rehearsal import Rehearsal
 from tests.role_variables import host
 from tools import paths
@@ -88,7 +92,40 @@ def test_drift_is_not_compared_with_the_inventory_of_kubespray(group: str, expec
     here = Host(
         {"groups": {group: ["cp1"]}, "ansible_play_hosts": ["cp1"], "hostvars": {"cp1": {"ansible_facts": facts}}}
     )
-    assert check.ownership(here) == {"kubespray": expected}
+    assert check.ownership(here) == {"kubespray": expected, "compares": not expected}
+
+
+def reported(live: dict[str, str], **facts: dict[str, Any]) -> dict[str, Any]:
+    """Of a run that has only the nodes' facts."""
+    hostvars = {name: {"ansible_facts": {"kubeops_node": stamped(facts.get(name, {}))}} for name in ("cp1", "w1")}
+    groups = {"control_plane": ["cp1"], "workers": ["w1"]}
+    run = {"ansible_play_hosts": list(facts), "ansible_play_hosts_all": list(facts), "__preflight_live": live}
+    here = host("check_cluster", groups=groups, hostvars=hostvars, check_cluster_dest="check.json", **run)
+    owner = check.ownership(here)
+    given: Any = {"plan": {}, "cluster_health": {}, "node_health": NO_RESULTS}
+    return {**check.report(here, start={"began": 0}, owner=owner, **given), **owner}
+
+
+@pytest.mark.parametrize(
+    "limited", [False, True], ids=["the control plane node's facts", "only a worker takes part in the run"]
+)
+def test_a_migration_is_no_drift(limited: bool) -> None:
+    if limited:
+        found = reported({"migration": migrations.record(network=migrations.TO_CALICO)}, w1={})
+    else:
+        found = reported({}, cp1=migrations.facts(network=migrations.TO_CALICO), w1={})
+    (line,) = (line for line in found["shown"] if "migration" in line)
+    assert line.split()[:2] == ["ok", "Drift"] and not found["compares"]
+    assert "from flannel to calico" in line and line.endswith("kubeops.cluster.migrate_cluster")
+    result = saved.parse("check.json", found["written"]["check.json"])
+    cells = {one.check.name: one for one in saved.cells(Seen("prod", saved=result), result.checked_at)}
+    assert (cells["drift"].figure.split()[0], cells["drift"].check.status) == ("migrating", "ok")
+
+
+def test_a_half_changed_node_is_a_finding() -> None:
+    found = reported({}, cp1=migrations.facts(), w1=migrations.facts("network"))
+    (finding,) = (one for one in found["data"]["checks"][0]["findings"] if one["rule"] == "migration.pending")
+    assert finding["hosts"] == ["w1"] and finding["fix"].endswith("kubeops.cluster.migrate_cluster")
 
 
 def test_one_host_reads_the_targets_and_a_missing_secret_stops_no_check(tmp_path: Path) -> None:
