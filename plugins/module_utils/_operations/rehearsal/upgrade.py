@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from ..._core.finding import ERROR, Finding
+from ..._core.finding import ERROR, WARNING, Finding
 from ..._version import etcd, floors
 from ..._version.releases import oldest_external_etcd
 from ..._version.version import KubeVersion, numbers
@@ -21,16 +21,19 @@ def etcd_findings(members: Mapping[str, str], brought: str, version: str, *, ext
     members: versions by name. brought: the new etcd image tag.
     """
     least, target = oldest_external_etcd(KubeVersion.parse(version)), numbers(brought.partition("-")[0])
+    patches = etcd.OLDEST_BEFORE.values()
     for name, text in sorted(members.items()):
         running = numbers(text)
-        # A cluster that pins its etcd image keeps that version. kubeadm does not check it, so the rehearsal does.
-        why, fix = floors.too_old(running if external else max(running, target), least)
-        if not external and not why:
-            why, fix = floors.stops(running, [target], etcd.OLDEST_BEFORE.values())
+        why, fix = floors.too_old(running, least) if external else floors.stops(running, [target], patches)
         if etcd.is_corrupting(running):
             why, fix = f"etcd {text} can corrupt its data", "upgrade etcd within 3.5 first (docs/upgrades.md)"
         if why:
             yield Finding(f"{RULE}.etcd_version", ERROR, f"member {name}: {why}", fix)
+        elif max(running, target) < least and not external:
+            # A pinned image stays. kubeadm checks only an external etcd: ExternalEtcdVersionCheck in app/preflight.
+            why = f"etcd {text} is pinned, and older than {etcd.shown(least)}, which kubeadm asks of an external etcd"
+            fix = f"upgrade etcd to {etcd.shown(least)} or newer (docs/upgrades.md)"
+            yield Finding(f"{RULE}.etcd_version", WARNING, f"member {name}: {why}", fix)
 
 
 def returning(members: Mapping[str, str], stored: Mapping[str, str]) -> Iterator[Finding]:

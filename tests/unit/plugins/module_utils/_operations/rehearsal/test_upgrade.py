@@ -33,6 +33,12 @@ def test_the_external_minimum_depends_on_the_patch_release(version: str, refused
     assert bool(list(upgrade.etcd_findings({"etcd1": "3.5.21"}, "3.6.5-0", version, external=True))) is refused
 
 
+@pytest.mark.parametrize(("external", "level"), [(False, "warning"), (True, "error")])
+def test_the_minimum_stops_only_an_upgrade_with_an_external_etcd(external: bool, level: str) -> None:
+    found = upgrade.etcd_findings({"cp1": "3.5.16"}, "3.5.16-0", "v1.34.3", external=external)
+    assert [one.level for one in found] == [level]
+
+
 def test_members_that_were_removed() -> None:
     stored = {"ff": "cp1", "1f": "old", "2f": ""}
     found = list(upgrade.returning({"255": "cp1"}, stored))
