@@ -30,6 +30,21 @@
         __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:tools') }}"
       when: "'kubeadm' in __upgrade_cluster_programs"
 
+    # All are in place now, so this only reads them. repair_cluster compares the binaries with these checksums.
+    - name: Record the checksums of the new binaries
+      kubeops.cluster.bundle_install:
+        bundle: "{{ upgrade_cluster_bundle }}"
+        bundle_on_node: "{{ upgrade_cluster_bundle_on_node }}"
+        kubernetes_version: "{{ upgrade_cluster_hop.to }}"
+        kinds: [binary]
+        bin_dir: "{{ __upgrade_cluster_options.bin_dir }}"
+        tools: "{{ __upgrade_cluster_options.tools | default(omit) }}"
+        cni_bin_dir: "{{ __upgrade_cluster_options.cni_bin_dir | default(omit) }}"
+        allow_version_change: true
+      vars:
+        __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:tools') }}"
+      when: "'kubelet' in __upgrade_cluster_programs and not ansible_check_mode"
+
 - name: Install the downloaded packages
   ansible.builtin.include_role:
     name: kubeops.cluster.kubernetes_packages

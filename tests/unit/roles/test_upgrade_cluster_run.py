@@ -184,12 +184,12 @@ cp1: api_probe asked, nodes_ready, bundle_install, kubeadm_upgrade, hook before_
   hook after_node control_plane, api_probe asked, nodes_ready,
   hook before_node control_plane,
   static_pods prepared, static_pods withdrawn, node_drain, static_pods prepared,
-  container_runtime install, bundle_install, kubeadm_upgrade,
+  container_runtime install, bundle_install, kubeadm_upgrade, bundle_install,
   newest_packages, node_hardening, hook drained_node control_plane, kubelet_upgrade running, static_pods verified,
   node_drain schedulable, hook after_node control_plane, api_probe asked
 cp1 w1: hook after_group control_plane, hook before_group gpu
 cp1: nodes_ready
-w1: hook before_node gpu, node_drain, container_runtime install, bundle_install, kubeadm_upgrade,
+w1: hook before_node gpu, node_drain, container_runtime install, bundle_install, kubeadm_upgrade, bundle_install,
   newest_packages, node_hardening, hook drained_node gpu,
   kubelet_upgrade running, node_drain schedulable, hook after_node gpu
 cp1: api_probe asked

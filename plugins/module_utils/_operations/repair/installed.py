@@ -46,7 +46,7 @@ def recorded(runner: Runner, plugins: Collection[str]) -> dict[str, str]:
         pairs = (line.split(" ") for line in runner.run(argv, timeout=10, check=False).stdout.splitlines())
         found = {pair[1]: pair[0] for pair in pairs if len(pair) == 2 and pair[0]}
     bundled = index.loads(files.read_text(index.PATH))
-    found = {**{path: known.sha256 for path, known in bundled.files.items()}, **found}
+    found = {**{path: _bundled_checksum(path, bundled) for path in bundled.files}, **found}
     for archive in bundled.archives.values():
         found.update(archive.members)
     return {
@@ -54,6 +54,17 @@ def recorded(runner: Runner, plugins: Collection[str]) -> dict[str, str]:
         for path, digest in found.items()
         if Path(path).name in (*COMPONENTS, *plugins) and (_is_program(path) or "/systemd/system/" in path)
     }
+
+
+def _bundled_checksum(path: str, bundled: index.Index) -> str:
+    """An upgrade copies a binary from its download directory, and records it only at the end of the node, if at all.
+
+    Until then, the download of the same name and size has the checksum.
+    """
+    own, file = bundled.files[path], Path(path)
+    size = file.stat().st_size if file.is_file() else own.fingerprint.size
+    downloads = (known for other, known in bundled.files.items() if Path(other).name == file.name)
+    return next((known for known in (own, *downloads) if known.fingerprint.size == size), own).sha256
 
 
 def cni_plugins() -> list[str]:

@@ -3,8 +3,10 @@
 
 import hashlib
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.bundle import index
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube import static_pod
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import config
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.repair import act, installed, model, wanted
@@ -78,3 +80,20 @@ def test_default_flags_survive_a_repair_without_a_peer(value: str, kept: bool) -
     own = {"name": "v", "value": "2"}
     found = wanted.with_shutdown_flags({"kind": "ClusterConfiguration", "apiServer": {"extraArgs": [own]}}, live)
     assert found["apiServer"]["extraArgs"] == [own, *([{"name": "shutdown-send-retry-after", "value": "true"}] * kept)]
+
+
+@pytest.mark.parametrize(("content", "differs"), [(b"#!old", False), (b"#!newer", False), (b"#!edited by hand", True)])
+def test_a_binary_that_an_upgrade_has_copied_is_intact(content, differs, tmp_path, monkeypatch):
+    kubelet = tmp_path / "bin/kubelet"
+    kubelet.parent.mkdir()
+    kubelet.write_bytes(content)
+    kubelet.chmod(0o755)
+    known = {
+        path: index.Known(index.Fingerprint(1, len(text), 1, 1), hashlib.sha256(text).hexdigest())
+        for path, text in {str(kubelet): b"#!old", "/var/lib/kubeops/releases/v1.36.3/kubelet": b"#!newer"}.items()
+    }
+    (tmp_path / "index").write_text(index.Index(known).dumps())
+    monkeypatch.setattr(index, "PATH", str(tmp_path / "index"))
+    monkeypatch.setattr(installed, "DPKG", str(tmp_path))
+    checksums = installed.recorded(SimpleNamespace(which=lambda name: None), [])
+    assert [one.path for one in installed.changes(checksums, [model.KUBELET])] == [str(kubelet)] * differs
