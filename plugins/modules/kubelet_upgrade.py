@@ -18,6 +18,7 @@ description:
   - A kubelet of a new minor version restarts the static pods, some time after it reports its node as Ready. So on a
     control plane, the module first checks that all others are up, and transfers etcd leadership. Then it waits up to
     half a minute for the new containers, and checks that this control plane has the version and is ready.
+    If they were replaced, it restarts the kubelet once more, so that it accepts new pods at once.
   - Installs no binaries and drains nothing.
   - See U(https://kubernetes.io/docs/tasks/administer-cluster/kubeadm/kubeadm-upgrade/).
 extends_documentation_fragment:
@@ -174,8 +175,13 @@ def _verify(runner: Runner, target: str, timeout: float, before: Mapping[str, cr
             fix="check journalctl -u kubelet on the node, repair it, then run the same playbook again",
             details={VERBOSE: list(attempt.log)},
         )
-    kubelet.wait_for_replacement(runner, before)
+    replaced = kubelet.wait_for_replacement(runner, before)
     upgrade_act.verify(target)
+    if before and replaced:
+        # The kubelet had no API server meanwhile. Its watches are in a back-off of up to a minute (NewReflector in
+        # client-go's tools/cache), in which the node is Ready but starts no pod, such as those of the next drain.
+        with journal.exclusive(LOCK_TIMEOUT):
+            component.Kubelet(runner).restart()
 
 
 STATES = {"prepared": prepared, "pulled": pulled, "rebooted": rebooted, "running": running}

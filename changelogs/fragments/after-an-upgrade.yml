@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+bugfixes:
+  - rehearse_upgrade - a pinned stacked etcd below kubeadm's minimum for an external etcd is a warning. The rehearsal
+    said that the upgrade would fail, although it works.
+  - repair_cluster no longer takes the binaries of an upgrade from a bundle for damaged ones, which made it fail.
+  - upgrade_cluster - a control plane node accepts pods as soon as it is uncordoned. After a new minor version had
+    restarted its API server, its kubelet could ignore them for a minute, while the next node was drained.
