@@ -58,6 +58,14 @@ def select(known: Sequence[Suite], words: Sequence[str]) -> list[Suite]:
     return list({part.name: part for word in words or [""] for part in known if word in part.name}.values())
 
 
+def share(text: str) -> slice:
+    """2/8 is every eighth part, from the second on."""
+    number, total = map(int, text.split("/"))
+    if not 1 <= number <= total:
+        raise ValueError(text)
+    return slice(number - 1, None, total)
+
+
 def pending(chosen: Sequence[Suite], entries: dict[str, Entry], since: str | None) -> list[Suite]:
     """The parts that have yet to pass, the least recently run first, so that a failure does not hold up the rest."""
     passed = long_record.passed(entries, since)
@@ -147,11 +155,13 @@ def main() -> int:
     parser.add_argument("--since", metavar="COMMIT", help="also accept results of this commit and later ones")
     parser.add_argument("--again", action="store_true", help="also run the parts that have passed")
     parser.add_argument("--minutes", type=float, default=float("inf"), help="start no further part after this time")
+    parser.add_argument("--share", type=share, default="1/1", metavar="N/M", help="for machine N of M: its parts only")
     parser.add_argument("--record", type=Path, default=RECORD, help="the file of results (default: %(default)s)")
     arguments, known = parser.parse_args(), parts()
     if unknown := [word for word in arguments.words if not select(known, [word])]:
         parser.error(f"no part has {unknown[0]!r} in its name; --list shows the names")
-    chosen = select(known, arguments.words)
+    if not (chosen := select(known, arguments.words)[arguments.share]):
+        parser.error("this share has no part")
     try:
         due = pending(chosen, long_record.read(arguments.record), arguments.since)
         if not arguments.list:

@@ -128,3 +128,13 @@ def test_the_shared_cluster_is_removed_only_after_a_failure_and_around_its_parts
 
 def test_the_parts_that_share_a_cluster_exist():
     assert {part.name for part in long_tests.parts()} >= set(long_tests.SHARING)
+
+
+def test_shares_have_every_part_once(checkout):
+    assert [checkout.run("--again", "--share", share) for share in ("1/2", "2/2")] == [(0, "ac"), (0, "b")]
+
+
+@pytest.mark.parametrize("share", ["0/2", "3/2", "2", "4/4"])
+def test_a_share_that_is_wrong_or_empty_is_refused(checkout, share):
+    with pytest.raises(SystemExit):
+        checkout.run("--share", share)
