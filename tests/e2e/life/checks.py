@@ -19,6 +19,7 @@ from tests.e2e.fault_generator.user import is_ready
 from . import credentials, writes
 from .attempt import Attempt, failure
 from .site import PROXY, Client, Site
+from .state import State
 
 Check = Callable[[], Iterable[str]]
 
@@ -35,15 +36,9 @@ def problems(attempt: Attempt, *, join: bool) -> list[str]:
     Two playbooks at once would starve the API servers on a small machine, and the leaders would lose their Leases.
     """
     site, state, client = attempt.site, attempt.state, Client(attempt.site)
-    readers: dict[str, Check] = {
-        "writes": lambda: writes.problems(client, state.writes),
-        "retired credentials": lambda: credentials.problems(client, state.retired),
-        "revoked access": lambda: [f"{path} exists" for path in state.revoked if client.api("GET", path, ignore=404)],
-        "leftovers": lambda: _leftovers(client),
-        "settings": lambda: _settings(site, client, proxy=state.proxy),
-    }
-    with ThreadPoolExecutor(len(readers)) as pool:
-        running = [pool.submit(_checked, attempt, name, check, SETTLE_SECONDS) for name, check in readers.items()]
+    quick = readers(site, state, client)
+    with ThreadPoolExecutor(len(quick)) as pool:
+        running = [pool.submit(_checked, attempt, name, check, SETTLE_SECONDS) for name, check in quick.items()]
         found = _checked(attempt, "new pod", lambda: client.symptoms(TRIAL_SECONDS))
         found += [problem for one in running for problem in one.result()]
     found += _checked(attempt, "drift", lambda: _drift(attempt))
@@ -53,12 +48,28 @@ def problems(attempt: Attempt, *, join: bool) -> list[str]:
     return found
 
 
+def readers(site: Site, state: State, client: Client) -> dict[str, Check]:
+    """The checks that change nothing and need no playbook."""
+    return {
+        "writes": lambda: writes.problems(client, state.writes),
+        "retired credentials": lambda: credentials.problems(client, state.retired),
+        "revoked access": lambda: [f"{path} exists" for path in state.revoked if client.api("GET", path, ignore=404)],
+        "leftovers": lambda: _leftovers(client),
+        "settings": lambda: _settings(site, client, proxy=state.proxy),
+    }
+
+
 def _checked(attempt: Attempt, name: str, check: Check, seconds: float = 0) -> list[str]:
-    deadline = time.monotonic() + seconds
     with attempt.timed(f"check: {name}"):
-        while (found := collected(check)) and time.monotonic() < deadline:
-            time.sleep(2)
-    return [f"{name}: {problem}" for problem in found]
+        return [f"{name}: {problem}" for problem in settled(check, seconds)]
+
+
+def settled(check: Check, seconds: float) -> list[str]:
+    """The problems that remain after this time."""
+    deadline = time.monotonic() + seconds
+    while (found := collected(check)) and time.monotonic() < deadline:
+        time.sleep(1)
+    return found
 
 
 def collected(check: Check) -> list[str]:

@@ -19,7 +19,7 @@ from tests.e2e.fault_generator.user import require
 from . import writes
 from .attempt import Attempt, RefusedError
 from .sequence import parse
-from .site import Client
+from .site import Client, Site
 from .state import Backup, Writes
 
 STOPPED = "/etc/kubernetes/kubeops/stopped"
@@ -170,14 +170,14 @@ def _old_settings(refusal: str) -> dict[str, Any]:
 
 def rescue_member(attempt: Attempt) -> None:
     host = attempt.one_of(_members(attempt))
-    attempt.once(f"delete etcd's data on {host}", lambda: _lose_data(attempt, [host]))
+    attempt.once(f"delete etcd's data on {host}", lambda: lose_data(attempt.site, [host]))
     attempt.play("rescue_etcd", node=host, kubeops_confirm=attempt.cluster_name)
 
 
 def rescue_quorum(attempt: Attempt) -> None:
     members = _members(attempt)
     lost = [host for host in members if host != attempt.one_of(members)]
-    attempt.once(f"delete etcd's data on {', '.join(lost)}", lambda: _lose_data(attempt, lost))
+    attempt.once(f"delete etcd's data on {', '.join(lost)}", lambda: lose_data(attempt.site, lost))
     attempt.play("rescue_etcd", kubeops_confirm=attempt.cluster_name, etcd_rescue_directory=str(attempt.directory))
 
 
@@ -185,8 +185,8 @@ def _members(attempt: Attempt) -> list[str]:
     return attempt.site.hosts("etcd") or attempt.site.hosts("control_plane")
 
 
-def _lose_data(attempt: Attempt, hosts: Sequence[str]) -> None:
-    client = Client(attempt.site)
+def lose_data(site: Site, hosts: Sequence[str]) -> None:
+    client = Client(site)
     move = f"mkdir -p {STOPPED}; find /etc/kubernetes/manifests -name etcd.yaml -exec mv -t {STOPPED} {{}} +"
     time.sleep(COMMIT_SECONDS)
     for host in hosts:

@@ -127,8 +127,9 @@ class Client(Access):
 
     def symptoms(self, seconds: float) -> list[str]:
         """What still fails for users after this time. That includes a new pod, which must resolve a name."""
+        balancer = ["haproxy", "keepalived"] if "kubeops_vip" in self.cluster.inventory_vars() else []
         units = {host: ["kubelet"] for host in self.workers}
-        units |= {host: ["kubelet", "haproxy", "keepalived"] for host in self.control_planes}
+        units |= {host: ["kubelet", *balancer] for host in self.control_planes}
         units |= {host: ["etcd"] for host in self.etcd}
         trial = Trial(self, units, self.workers[-1])
         trial.passes(seconds)
