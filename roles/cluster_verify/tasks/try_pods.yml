@@ -4,7 +4,7 @@
 - name: Test the cluster with pods
   block:
     - name: Start test pods on each node
-      kubeops.cluster.node_step: {function: "health/pod_test.py:start"}
+      kubeops.cluster.node_step: {function: "health/pod_test.py:start", options: {after_outage: true}}
       run_once: true
       register: __cluster_verify_started
 

@@ -34,8 +34,8 @@ SECONDS_PER_NODE = 3
 # The kubelet retries a failed sandbox or container within this time.
 ERROR_SECONDS = 15
 ROLLOUT_SECONDS = 10
-# A kubelet reports a new pod at once, before it pulls or starts anything.
-ACCEPT_SECONDS = 25
+# A kubelet reports a new pod at once, before it pulls or starts anything. So it gets only this share of the timeout.
+ACCEPT_SHARE = 0.4
 # Reasons of events: pkg/kubelet/events/event.go, pkg/controller/controller_utils.go and pkg/scheduler.
 PULLING, PULLED, FORBIDDEN, UNSCHEDULABLE = "Pulling", "Pulled", "FailedCreate", "FailedScheduling"
 _IMAGE = re.compile(r"[Ff]ailed to pull image|ErrImage|ImagePullBackOff|InvalidImageName")
@@ -110,7 +110,7 @@ def _wait(api: ApiClient, found: Started, wanted: Sequence[str], timeout: float)
         waiting = [name for name in wanted if name not in complete]
         events = api.items(object_path("events", "", namespace)) if waiting else []
         verdicts.clear()
-        verdicts.update(judge(waiting, listed, events))
+        verdicts.update(judge(waiting, listed, events, timeout))
         # An error may pass, such as a ServiceAccount that does not exist yet.
         long_enough = clock.monotonic() - began > ERROR_SECONDS
         return not waiting or (long_enough and all(verdict["error"] for verdict in verdicts.values()))
@@ -129,7 +129,7 @@ class Verdict(TypedDict):
     error: bool
 
 
-def judge(nodes: Iterable[str], listed: Iterable[Item], events: Sequence[Item]) -> dict[str, Verdict]:
+def judge(nodes: Iterable[str], listed: Iterable[Item], events: Sequence[Item], timeout: float) -> dict[str, Verdict]:
     """Tell the faults of a cluster from its policies, its limits and a missing image (pure)."""
     unready = {_node_of(pod): pod for pod in listed if not pod_condition(pod).ready}
     by_pod: dict[str, list[Item]] = {}
@@ -140,7 +140,7 @@ def judge(nodes: Iterable[str], listed: Iterable[Item], events: Sequence[Item]) 
     verdicts: dict[str, Verdict] = {}
     for name in nodes:
         if pod := unready.get(name):
-            verdicts[name] = _verdict(pod, by_pod.get(pod["metadata"]["name"], ()), can_pull)
+            verdicts[name] = _verdict(pod, by_pod.get(pod["metadata"]["name"], ()), can_pull, timeout)
         elif forbidden:
             verdicts[name] = {"reason": f"the test pods are forbidden: {forbidden[-1]}", "fault": False, "error": True}
         else:
@@ -148,7 +148,7 @@ def judge(nodes: Iterable[str], listed: Iterable[Item], events: Sequence[Item]) 
     return verdicts
 
 
-def _verdict(pod: Item, events: Sequence[Item], can_pull: bool) -> Verdict:
+def _verdict(pod: Item, events: Sequence[Item], can_pull: bool, timeout: float) -> Verdict:
     """can_pull: another node has just pulled the image."""
     reasons = {event.get("reason") for event in events}
     warnings = [event["message"] for event in events if event.get("type") == "Warning"]
@@ -160,7 +160,7 @@ def _verdict(pod: Item, events: Sequence[Item], can_pull: bool) -> Verdict:
     if pulls := list(filter(_IMAGE.search, own)):
         return {"reason": f"the image is not available: {max(pulls, key=len)}", "fault": can_pull, "error": True}
     if "startTime" not in pod["status"] and reasons <= {"Scheduled"}:
-        late = sample.age(pod["metadata"].get("creationTimestamp")) > ACCEPT_SECONDS
+        late = sample.age(pod["metadata"].get("creationTimestamp")) > ACCEPT_SHARE * timeout
         return {"reason": "the kubelet has not accepted the pod", "fault": True, "error": late}
     if PULLING in reasons and PULLED not in reasons:
         return {"reason": "the image is still being pulled", "fault": False, "error": False}

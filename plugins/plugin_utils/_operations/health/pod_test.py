@@ -26,6 +26,8 @@ START_SECONDS = 60
 # After the API was down, CoreDNS sees new Services only when it has reconnected. Its back-off is up to 60 seconds:
 # NewReflectorWithOptions in client-go's tools/cache/reflector.go. All nodes share this time.
 SETTLE_SECONDS, MIN_SECONDS = 90, 5
+# A kubelet has the same back-off, in which it sees no new pod. Its share of this time (unlocked.py) must be longer.
+AFTER_OUTAGE_SECONDS = 180
 SHOWN = 5
 DIAGNOSE = "do not repeat this playbook. Run diagnose_cluster, which finds the cause"
 
@@ -35,7 +37,8 @@ def start(
 ) -> dict[str, Any]:
     """The result of verify_pods, or not_tested with the reason.
 
-    given: may have the hosts to leave out, as without. api_host: the control plane node to use, if known.
+    given: may have the hosts to leave out, as without; and after_outage, if the API was just down.
+    api_host: the control plane node to use, if known.
     """
     if host["cluster_verify_depth"] == "quick":
         skipped = "cluster_verify_depth is quick"
@@ -43,7 +46,8 @@ def start(
         return {"not_tested": skipped or "--check starts no pods"}
     without = set(given.get("without", ()))
     nodes = cluster.nodes(host, cluster.linux(host, [name for name in cluster.in_run(host) if name not in without]))
-    options = {"state": "started", "nodes": nodes, "image": host["cluster_verify_image"], "timeout": START_SECONDS}
+    timeout = AFTER_OUTAGE_SECONDS if given.get("after_outage") else START_SECONDS
+    options = {"state": "started", "nodes": nodes, "image": host["cluster_verify_image"], "timeout": timeout}
     if api_host:
         result = control_planes.run_on(api_host, MODULE, options)
     else:

@@ -9,6 +9,7 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.verify import pods, unlocked
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import pod_test
 
 PULL = 'Failed to pull image "agnhost:2.53": dial tcp: lookup registry.k8s.io'
 
@@ -47,7 +48,7 @@ def event(reason: str, message: str = "", about: str = "echo-1") -> dict[str, An
     ],
 )
 def test_verdicts(listed: list[Any], events: list[Any], fault: bool, error: bool, reason: str) -> None:
-    found = unlocked.judge(["w1"], listed, events)["w1"]
+    found = unlocked.judge(["w1"], listed, events, 60)["w1"]
     assert (found["fault"], found["error"]) == (fault, error)
     assert reason in found["reason"]
 
@@ -57,3 +58,9 @@ def test_only_namespaces_of_test_pods_are_deleted() -> None:
     with pytest.raises(KubeopsError, match="not a namespace of test pods"):
         unlocked.remove(api, Mock(), "kube-system")
     api.delete.assert_not_called()
+
+
+def test_after_an_outage_a_kubelet_gets_the_minute_of_its_back_off(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(unlocked.sample, "age", lambda created: 65)
+    timeouts = (pod_test.START_SECONDS, pod_test.AFTER_OUTAGE_SECONDS)
+    assert [unlocked.judge(["w1"], [pod(True)], [], timeout)["w1"]["error"] for timeout in timeouts] == [True, False]

@@ -6,3 +6,5 @@ bugfixes:
   - repair_cluster no longer takes the binaries of an upgrade from a bundle for damaged ones, which made it fail.
   - upgrade_cluster - a control plane node accepts pods as soon as it is uncordoned. After a new minor version had
     restarted its API server, its kubelet could ignore them for a minute, while the next node was drained.
+  - restore_etcd, rescue_etcd and start_cluster no longer fail their test with pods while a kubelet still waits to
+    reconnect to the API.
