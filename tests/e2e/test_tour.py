@@ -265,9 +265,10 @@ def test_the_certificate_that_expires_first_is_found_and_renewed(tour: Tour) -> 
 
 
 @step("rotate_ca", new_pod=True)
-def test_certificates_of_the_old_cas_are_rejected(tour: Tour) -> None:
-    old = credentials.certificates(Client(tour))
-    tour.play("rotate_ca", rotate_ca_made_before=now(), **CONFIRMED)
+def test_certificates_of_the_old_ca_are_rejected(tour: Tour) -> None:
+    """Of etcd's CA. The cluster's CA takes a minute longer: test_ca_rotation.py."""
+    old = [one for one in credentials.certificates(Client(tour)) if one["name"] == credentials.ETCD_CA]
+    tour.play("rotate_ca", rotate_ca_authorities="etcd-ca", rotate_ca_made_before=now(), **CONFIRMED)
     tour.state.retired += old  # checked after this step and all later ones
 
 
