@@ -19,3 +19,6 @@
   gather_facts: false
   roles:
     - kubeops.cluster.migrate_cluster
+
+- name: Backup
+  ansible.builtin.import_playbook: common/backup.yml

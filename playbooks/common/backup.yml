@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Takes a complete backup if the newest one has other keys or settings than the cluster. It compares them, so that a
-# repeated run also takes the backup that an interrupted one has missed.
+# Takes a complete backup if the newest one has other keys or settings than the cluster, or is from before the end of a
+# migration. It compares them, so that a repeated run also takes the backup that an interrupted one has missed.
 ---
 - name: Backup - compare the newest complete backup with the cluster
   hosts: "{{ ['control_plane', 'etcd'] | kubeops.cluster.group_pattern(groups) }}"

@@ -87,7 +87,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 described:
-  description: The cluster's key IDs, version and endpoint, whether a rotation is unfinished, and the newest manifest.
+  description: The cluster's key IDs, version and endpoint, whether a rotation is unfinished, when the last migration
+    ended, and the newest manifest.
   returned: state is described
   type: dict
 observed:

@@ -76,7 +76,11 @@ EXAMPLES = r"""
 
 RETURN = r"""
 machine:
-  description: This node's C(version), C(endpoint), C(ca) and C(front_proxy_ca).
+  description: This node's C(version), C(endpoint), C(ca), C(front_proxy_ca) and C(cgroup_driver).
+  returned: with V(observed) and V(saved)
+  type: dict
+installed:
+  description: This node's pod network, pod subnet and runtime socket, and the record of an unfinished migration.
   returned: with V(observed) and V(saved)
   type: dict
 before:
@@ -85,6 +89,7 @@ before:
     - C(access) has the keys in etcd of its bootstrap tokens, users' bindings and namespaces.
     - C(revoked) and C(network) are what an unfinished restore has saved.
     - C(dns_cache) says whether the kubelet uses the DNS cache.
+    - C(node_networks) has the pod CIDRs of each Node, and whether a migration has labelled it.
     - C(uid) is that of the namespace C(kube-system).
   returned: with V(observed) and V(saved)
   type: dict
@@ -122,7 +127,7 @@ from ..module_utils._core.runner import Runner
 from ..module_utils._etcd import argspec
 from ..module_utils._etcd.gateway import first_answer
 from ..module_utils._kubeadm.privileged import privileged
-from ..module_utils._operations.restored import access, before, trust, update, verify
+from ..module_utils._operations.restored import access, before, installed, nodes, trust, update, verify
 from ..module_utils._operations.restored.model import Machines, digest
 
 
@@ -133,8 +138,14 @@ def _observed(module: AnsibleModule) -> dict[str, Any]:
     hashes = {name: digest(text) for name, text in found.settings.items()}
     summary = {"nodes": sorted(found.nodes), "settings": hashes, "saved": bool(before.saved().nodes)}
     keys = {"access": list(found.access), "revoked": before.revoked(), "uid": found.uid}
-    network = {"network": before.network(), "dns_cache": before.uses_dns_cache()}
-    return {"changed": saving, "machine": vars(before.machine()), "before": {**summary, **keys, **network}}
+    network: dict[str, Any] = {"network": before.network(), "dns_cache": before.uses_dns_cache()}
+    network["node_networks"] = {name: nodes.network(node) for name, node in found.nodes.items()}
+    return {
+        "changed": saving,
+        "machine": vars(before.machine()),
+        "installed": installed.observe(),
+        "before": {**summary, **keys, **network},
+    }
 
 
 def _trusted(module: AnsibleModule) -> dict[str, Any]:

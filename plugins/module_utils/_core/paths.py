@@ -53,6 +53,7 @@ BACKUPS = f"{STATE}/backups"
 # A directory for each version of kubeadm that an upgrade has fetched or replaced.
 RELEASES = f"{STATE}/releases"
 MIGRATION = f"{STATE}/migration.json"
+MIGRATION_ENDED = f"{STATE}/migration-ended"
 MIGRATION_PENDING = f"{STATE}/migration-pending"
 # This collection's files for the API server; mounted into its pod.
 API_SERVER_FILES = f"{KUBEOPS}/api-server"

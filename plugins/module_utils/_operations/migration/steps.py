@@ -12,7 +12,17 @@ from ..._core.runner import Runner
 from ..._kube import api_object
 from ..._kube.api import METADATA, ApiClient, decoded, object_path
 from ..._kubeadm.probe import own_node_name
-from . import cgroup_version, network_cluster, network_node, node_object, record, runtime_node, runtime_probe, services
+from . import (
+    backups,
+    cgroup_version,
+    network_cluster,
+    network_node,
+    node_object,
+    record,
+    runtime_node,
+    runtime_probe,
+    services,
+)
 from .record import Record
 
 Settings = Mapping[str, Any]
@@ -48,7 +58,7 @@ OBSERVED_IN_CLUSTER: dict[str, Callable[[Runner, ApiClient, Settings], Mapping[s
 }
 # By step. Each can be repeated, and returns whether it has changed anything.
 ON_NODE: dict[str, Callable[[Runner, Settings], bool]] = {
-    "record": lambda _runner, settings: record.write(settings),
+    "record": lambda _runner, settings: backups.store(settings),
     "mark": lambda _runner, settings: record.mark(settings["kinds"]),
     **network_node.STEPS,
     **runtime_node.STEPS,

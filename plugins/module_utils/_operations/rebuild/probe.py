@@ -57,6 +57,7 @@ def described(directory: str, cluster_name: str) -> dict[str, Any]:
     return {
         "traits": backup_traits.observe(),
         "pending": Path(BACKUP_PENDING).exists(),
+        "migrated_at": files.read_text(paths.MIGRATION_ENDED) or "",
         "rotating": any(Path(paths.PKI).rglob("*-next.key")),
         "newest": snapshot_store.describe(own[-1])["manifest"] if own else None,
     }

@@ -9,6 +9,7 @@ Field numbers: generated.proto in k8s.io/apimachinery (pkg/runtime, pkg/apis/met
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
+from typing import NamedTuple
 
 from ..._core import grpc, session_proxy
 from ..._etcd import identity
@@ -19,11 +20,22 @@ CLUSTER = (b"/registry/configmaps/kube-system/kubeadm-config", "ClusterConfigura
 KUBELET = (b"/registry/configmaps/kube-system/kubelet-config", "kubelet")
 ROOT_CA = (b"/registry/configmaps/kube-system/kube-root-ca.crt", "ca.crt")
 CLUSTER_INFO = (b"/registry/configmaps/kube-public/cluster-info", "kubeconfig")
+DAEMON_SETS = b"/registry/daemonsets/"
+MIGRATION = b"/registry/configmaps/kube-system/kubeops-migration"
 MIRROR_PODS = tuple(f"/registry/pods/kube-system/{name}-".encode() for name in session_proxy.COMPONENTS)
-PREFIXES = (NODES, *MIRROR_PODS, CLUSTER[0], KUBELET[0], ROOT_CA[0], CLUSTER_INFO[0])
+PREFIXES = (NODES, DAEMON_SETS, MIGRATION, *MIRROR_PODS, CLUSTER[0], KUBELET[0], ROOT_CA[0], CLUSTER_INFO[0])
 _MAGIC = b"k8s\0"
 _RAW, _METADATA, _LABELS, _DATA, _STATUS, _ADDRESSES = 2, 1, 11, 2, 3, 5
 _SPEC, _CONTAINERS, _ENV = 2, 2, 7
+_ANNOTATIONS, _POD_CIDRS = 12, 7
+
+
+class Node(NamedTuple):
+    """What a migration changes of a Node."""
+
+    pod_cidrs: list[str]
+    labels: dict[str, str]
+    annotations: dict[str, str]
 
 
 def text(get: Callable[[bytes], bytes | None], entry: tuple[bytes, str]) -> str:
@@ -43,6 +55,19 @@ def nodes(values: Mapping[bytes, bytes], label: str) -> dict[str, list[str]]:
         name: [address for kind, address in _pairs(grpc.field(node, _STATUS), _ADDRESSES) if kind == "InternalIP"]
         for name, node in sorted(found.items())
         if label in dict(_pairs(grpc.field(node, _METADATA), _LABELS))
+    }
+
+
+def node_objects(values: Mapping[bytes, bytes]) -> dict[str, Node]:
+    """By name. Encrypted ones are left out."""
+    found = {key[len(NODES) :].decode(): _object(value) for key, value in values.items() if key.startswith(NODES)}
+    return {
+        name: Node(
+            [one.decode() for one in grpc.repeated(grpc.field(node, _SPEC), _POD_CIDRS)],
+            *(dict(_pairs(grpc.field(node, _METADATA), number)) for number in (_LABELS, _ANNOTATIONS)),
+        )
+        for name, node in found.items()
+        if node
     }
 
 

@@ -19,6 +19,7 @@ from ..._core.plan import Step
 from ..._health.system_objects import config_maps
 from ..._health.system_objects.addon_probe import WORKLOADS
 from ..._health.system_objects.model import COREFILE, KUBEADM_CONFIG, Key
+from ..._health.upgrade.settings import yaml_scalar
 from ..._host import static_pods
 from ..._kube import kubeconfig, static_pod, upgrade_trial, workload
 from ..._kube.api import ApiClient, object_path
@@ -37,12 +38,14 @@ TIME = "%Y-%m-%dT%H:%M:%SZ"
 
 def machine() -> Machines:
     """Read this node's files."""
-    manifest = static_pods.manifest_text(API_SERVER)
+    manifest, kubelet = static_pods.manifest_text(API_SERVER), files.read_text(paths.KUBELET_CONFIG) or ""
     return Machines(
         version=upgrade_trial.committed(manifest),
         endpoint=kubeconfig.server(files.read_text(paths.ADMIN_CONF) or "").partition("//")[2],
         ca=_authority(manifest, "client-ca-file", "ca.crt"),
         front_proxy_ca=_authority(manifest, "requestheader-client-ca-file", "front-proxy-ca.crt"),
+        # During a migration, the stored driver is not that of every node.
+        cgroup_driver="" if Path(paths.MIGRATION).exists() else yaml_scalar(kubelet, "cgroupDriver"),
     )
 
 
@@ -148,4 +151,5 @@ def _stored() -> dict[str, Any]:
 
 def _fingerprint() -> str:
     manifests = [static_pods.manifest_text(name) for name in (API_SERVER, "kube-controller-manager", "kube-scheduler")]
-    return digest(json.dumps([vars(machine()), manifests, files.read_text(paths.KUBELET_CONFIG)]))
+    own = {name: value for name, value in vars(machine()).items() if name != "cgroup_driver"}  # the file has it
+    return digest(json.dumps([own, manifests, files.read_text(paths.KUBELET_CONFIG)]))

@@ -36,6 +36,7 @@ class Machines:
     endpoint: str = ""
     ca: str = ""
     front_proxy_ca: str = ""
+    cgroup_driver: str = ""
 
 
 @dataclass(frozen=True)

@@ -12,10 +12,13 @@ from ..._core.plan import Step
 from ..._health.system_objects.model import Item, Key
 from ..._kube import metadata, startup_taint
 from ..._kube.drain.model import CORDONED_BY, DRAINING
+from ..._kubeadm.upgrade_rollback import SOCKET_ANNOTATION
+from ..migration.network_model import LABEL
 from .model import CREATE, DELETE, REPLACE, UPDATE
 
 # Taints that the node lifecycle controller derives from conditions.
 CONDITIONS = "node.kubernetes.io/"
+CHANGED = "its cordon, its container runtime, or its labels or taints from the inventory, have changed"
 # cmd/kubeadm/app/phases/markcontrolplane/markcontrolplane.go
 ROLE_LABELS = ("node-role.kubernetes.io/control-plane", "node.kubernetes.io/exclude-from-external-load-balancers")
 
@@ -28,6 +31,11 @@ def essentials(node: Item) -> dict[str, Any]:
         "metadata": {name: value for name, value in node["metadata"].items() if name in kept},
         "spec": {**node["spec"], "taints": taints},
     }
+
+
+def network(node: Item) -> tuple[list[str], bool]:
+    """Its pod CIDRs, and whether a migration has labelled it."""
+    return _cidrs(node), LABEL in node["metadata"].get("labels", ())
 
 
 def plan(restored: Mapping[str, Item], before: Mapping[str, Item]) -> Iterator[Step]:
@@ -47,7 +55,7 @@ def plan(restored: Mapping[str, Item], before: Mapping[str, Item]) -> Iterator[S
         elif _cidrs(node) != _cidrs(restored[name]):
             yield _step(REPLACE, name, "it has joined again since the snapshot, with another pod CIDR", _as_new(node))
         elif change := _change(restored[name], node):
-            yield _step(UPDATE, name, "its cordon, or its labels or taints from the inventory, have changed", change)
+            yield _step(UPDATE, name, CHANGED, change)
 
 
 def control_planes(known: Mapping[str, Item], names: Collection[str]) -> Iterator[Step]:
@@ -83,6 +91,9 @@ def _change(restored: Item, before: Item) -> dict[str, Any]:
         spec["unschedulable"] = before["spec"].get("unschedulable")
         cordon = {name: before["metadata"].get("annotations", {}).get(name) for name in (CORDONED_BY, DRAINING)}
         head["annotations"] = {**head.get("annotations", {}), **cordon}
+    old, socket = (node["metadata"].get("annotations", {}).get(SOCKET_ANNOTATION) for node in (restored, before))
+    if old and socket and old != socket:
+        head["annotations"] = {**head.get("annotations", {}), SOCKET_ANNOTATION: socket}
     return {"metadata": head, "spec": spec} if head or spec else {}
 
 

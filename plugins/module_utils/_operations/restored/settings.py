@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import base64
+import re
 from collections.abc import Iterator, Mapping
 from copy import deepcopy
 from typing import Any
@@ -13,7 +14,7 @@ from typing import Any
 from ..._core.plan import Step
 from ..._etcd.identity import fingerprints
 from ..._health.system_objects.addon_probe import WORKLOADS
-from ..._health.system_objects.model import CLUSTER_INFO, KUBEADM_CONFIG, PROXY_CONFIG, Item, Key
+from ..._health.system_objects.model import CLUSTER_INFO, KUBEADM_CONFIG, KUBELET_CONFIG, PROXY_CONFIG, Item, Key
 from ..._health.system_objects.workloads import pod_spec
 from ..._kube import kubeconfig
 from ..._kubeadm import addons, cluster_configuration, generate
@@ -39,10 +40,18 @@ def configuration(restored: str, machines: Machines) -> str:
     return found
 
 
+def kubelet(restored: str, machines: Machines) -> str:
+    """The snapshot's KubeletConfiguration after a migration to systemd. An upgrade gives it to every kubelet."""
+    migrated = machines.cgroup_driver == "systemd"
+    return re.sub(r"(?m)^cgroupDriver: cgroupfs$", "cgroupDriver: systemd", restored) if migrated else restored
+
+
 def config_maps(restored: Objects, before: Before, machines: Machines, cluster: str) -> Iterator[Step]:
     """cluster: the ClusterConfiguration that the cluster should have."""
     wanted = {key: {name: before.settings.get(key.name, "")} for key, name in SETTINGS.items()}
     wanted[KUBEADM_CONFIG] = {CLUSTER: cluster}
+    if not wanted[KUBELET_CONFIG]["kubelet"]:
+        wanted[KUBELET_CONFIG]["kubelet"] = kubelet(text(restored, KUBELET_CONFIG, "kubelet"), machines)
     old, new = map(cluster_configuration.endpoint, (text(restored, KUBEADM_CONFIG, CLUSTER), cluster))
     wanted[PROXY_CONFIG]["kubeconfig.conf"] = _moved(text(restored, PROXY_CONFIG, "kubeconfig.conf"), old, new)
     public = _moved(text(restored, CLUSTER_INFO, "kubeconfig"), old, new)

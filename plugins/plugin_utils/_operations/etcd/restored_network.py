@@ -19,6 +19,7 @@ from ansible.utils.display import Display
 
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._operations.restored.model import digest
+from ..._rules import migration
 from ..._run import commands
 from ..._run.control_plane import GROUP, PATIENCE_SECONDS, ControlPlanes
 from ..._run.host import Host
@@ -58,9 +59,11 @@ def compare(nodes: ControlPlanes, host: Host, _options: Result, *, seen: PerHost
     hashes, left = _known(host, seen), {}
     # Without an API server, the plan asks for create_cluster.
     responding = any(seen[name]["before"]["nodes"] for name in host.group(GROUP))
+    unfinished = migration.of_records(seen[name].get("installed", {}).get("migration") for name in host.group(GROUP))
+    migrating = (NETWORK,) if unfinished and unfinished.network else ()
     for part, (module, options_of) in PARTS.items() if responding else ():
         try:
-            if part in hashes or (options := options_of(host)) is None:
+            if part in (*hashes, *migrating) or (options := options_of(host)) is None:
                 continue
             if _run(nodes, module, options, patience=0).get("changed"):
                 raise KubeopsError("it differed from the inventory before the restore")

@@ -17,13 +17,14 @@ from ....module_utils._etcd import bolt, packing
 from ....module_utils._etcd.identity import fingerprints
 from ....module_utils._kubeadm import cluster_configuration
 from ....module_utils._operations.rebuild import stored
-from ....module_utils._operations.restored import access, trust
+from ....module_utils._operations.restored import access, settings, trust
 from ....module_utils._operations.restored.model import DNS_RECORD, SETTINGS, Machines, agreed, digest
 from ..._inventory.cluster_nodes import cluster_nodes
+from ..._run import commands
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.step import SHOWN
-from . import decrypted, restored_network
+from . import decrypted, restored_network, since_migration
 from .etcd import connection
 
 ENTRIES = {key.name: (f"/registry/configmaps/kube-system/{key.name}".encode(), name) for key, name in SETTINGS.items()}
@@ -31,6 +32,8 @@ SYSTEM_NAMESPACE = b"/registry/namespaces/kube-system"
 PREFIXES = (
     SYSTEM_NAMESPACE,
     stored.NODES,
+    stored.DAEMON_SETS,
+    stored.MIGRATION,
     stored.ROOT_CA[0],
     trust.AUTHENTICATION,
     *(key for key, _name in ENTRIES.values()),
@@ -66,13 +69,15 @@ def authorities(host: Host, *, seen: PerHost, revoked: Sequence[str] = ()) -> di
 
 
 def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[str, Any]:
-    """The lines for the plan, and the keys of revoked access.
+    """The lines for the plan, and the keys of revoked access. Raises Refusal if a migration stands in the way.
 
     path: the verified snapshot on the controller. network: see restored_network.compare.
     """
     known = [seen[name]["before"] for name in host.group("control_plane")]
     before: Result = next((one for one in known if one["nodes"]), {"nodes": [], "settings": {}})
     values = read_values(path, decrypted.restore_key(host, path))
+    installed = [seen[name]["installed"] for name in host.group("control_plane") if "installed" in seen[name]]
+    migrated = since_migration.check(values, installed, before.get("node_networks", {}), commands.of_run())
     found = list(differences(values, Machines(**machines(host, seen=seen)), before))
     lines = (
         ["Changed since the snapshot, and kept by this restore:", *(f"  {one}" for one in found), NOT_KEPT]
@@ -90,7 +95,7 @@ def changes(host: Host, *, path: str, seen: PerHost, network: Result) -> dict[st
         lines += [REVOKED, *(f"  {access.object_of(key)}" for key in revoked)]
     if known and not granted:
         lines.append(ACCESS_UNKNOWN)
-    lines += restored_network.warnings(network["left"])
+    lines += [*restored_network.warnings(network["left"]), *migrated]
     return {
         "reason": ". ".join(reasons),
         "revoked": revoked,
@@ -115,10 +120,11 @@ def read_values(path: str, key_file: str) -> dict[bytes, bytes]:
 
 def differences(values: Mapping[bytes, bytes], now: Machines, before: Result) -> Iterator[str]:
     """Compare values from the snapshot with the machines, and with the cluster before the restore (pure)."""
-    cluster = stored.text(values.get, stored.CLUSTER)
+    cluster, kubelet = (stored.text(values.get, entry) for entry in (stored.CLUSTER, stored.KUBELET))
     for name, old, new in (
         ("Kubernetes", cluster_configuration.version(cluster), now.version),
         ("the endpoint", cluster_configuration.endpoint(cluster), now.endpoint),
+        ("the cgroup driver", "cgroupfs" if settings.kubelet(kubelet, now) != kubelet else "", now.cgroup_driver),
     ):
         if old and new and old != new:
             yield f"{name} {new} (was {old})"

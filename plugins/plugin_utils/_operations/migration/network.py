@@ -218,6 +218,8 @@ def _node_work(scene: Scene, state: State, move: Move, host: str) -> Work | None
     if move.replaces_plugin:
         active = scene.nodes[host]["kinds"][KIND]["active"]
         change = f"move its pods to {move.plugin}"
+        if active == FLANNEL == move.plugin and move.forward and node and not node["labelled"]:
+            return work(change, "a restore of etcd has taken flannel off it", NODE_SECONDS)
         return work(change, f"they use {active or 'no pod network'}", NODE_SECONDS) if active != move.plugin else None
     if ranges and node and node["pod_cidrs"] != ranges:
         change = (

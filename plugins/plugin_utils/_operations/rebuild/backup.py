@@ -27,7 +27,7 @@ from ....module_utils._operations.rebuild import needs, stored
 from ..._inventory.live_settings import arguments
 from ..._inventory.playbooks import BACKUP_KEY, BY_NAME, ENCRYPTION_CONFIG
 from ..._run.host import Host
-from ..etcd import decrypted
+from ..etcd import decrypted, since_migration
 
 IDENTITY, DECRYPTION = "rebuild_cluster_identity_file", "rebuild_cluster_decryption_file"
 ARCHIVE, ENCRYPTION = "rebuild_cluster_keys_archive", "rebuild_cluster_encryption_file"
@@ -124,6 +124,8 @@ def verified(host: Host, *, path: str) -> dict[str, Any]:
         "kubelet": stored.text(values.get, stored.KUBELET),
         "endpoint": cluster_configuration.endpoint(configuration) or kubeconfig.server(server).partition("//")[2],
         "nodes": nodes,
+        "pod_networks": since_migration.pod_networks(values),
+        "migrating": stored.MIGRATION in values,
         "proxy_variables": stored.proxy_variables(values, nodes),
         "traits": has["traits"],
         "files": sorted(files),

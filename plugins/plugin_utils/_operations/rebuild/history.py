@@ -115,8 +115,14 @@ def backup_due(host: Host, *, described: PerHost) -> dict[str, Any]:
     seen = [found for name in host["ansible_play_hosts"] if (found := described[name].get("described"))]
     manifests = sorted((one["newest"] for one in seen if one["newest"]), key=lambda one: one.get("taken_at", ""))
     changed = backup_traits.changed(_traits(manifests[-1]) if manifests else {}, (one["traits"] for one in seen))
-    due = bool(changed or any(one["pending"] for one in seen)) and not any(one["rotating"] for one in seen)
-    reason = f"lacks the current {', '.join(changed)}" if changed else "did not finish"
+    taken_at = manifests[-1].get("taken_at", "") if manifests else ""
+    reasons = {
+        f"lacks the current {', '.join(changed)}": changed,
+        "is from before the end of a migration": any(one["migrated_at"] > taken_at for one in seen),
+        "did not finish": any(one["pending"] for one in seen),
+    }
+    reason = next((text for text, applies in reasons.items() if applies), "")
+    due = bool(reason) and not any(one["rotating"] for one in seen)
     lines = [f"A backup is due: the newest {reason}."] if due else []
     if due and not (host.get("etcd_backup_targets") or host.get("etcd_backup_controller_directory")):
         lines.append("WARNING: it stays on the nodes. Run backup_etcd with a target or a controller directory.")

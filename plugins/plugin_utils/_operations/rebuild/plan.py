@@ -17,18 +17,23 @@ from ....module_utils._etcd import access
 from ....module_utils._host.hardening import profiles
 from ....module_utils._kubeadm import backup_traits, cluster_configuration, encryption
 from ....module_utils._kubeadm.plan import INIT
+from ....module_utils._operations.migration.network_model import SUPPORTED
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.live_settings import arguments, canonical
 from ..._run.host import WINDOWS, Host, unique
 from ..._run.inputs import PerHost, Result
 from ..._run.step import SHOWN
 from ..create import control_plane
-from ..etcd import etcd
+from ..etcd import etcd, since_migration
 from . import history
 from .backup import documents
 
 Seen = Mapping[str, Mapping[str, Any]]
 ENCRYPTED, RETIRED = "kubeops_encryption_at_rest", "rebuild_cluster_retired_keys"
+MIGRATED = (
+    "Reinstall the workers that migrate_cluster has changed since that backup. Afterwards, run migrate_cluster again, "
+    "and get newer objects back with restore_objects"
+)
 REVISIONS_PER_SECOND = 1_000_000
 
 
@@ -66,6 +71,12 @@ def inventory(host: Host, *, backup: Result, later: Result = history.NONE) -> No
         "the backup is from another cluster",
         [] if name in names else [f"it is from {some(names[:1])}, but kubeops_cluster_name is {name}"],
         "use a backup of this cluster",
+    )
+    _refuse(
+        since_migration.RULE,
+        "the backup needs the record of a migration, which was lost with the control plane",
+        ["it was taken in the middle of a migration of the pod network"] if backup["migrating"] else [],
+        f"use a backup from after the migration, or one from before it with the old values. {MIGRATED}",
     )
     differing = {what: (new, old) for what, new, old in _settings(host, backup) if new != old}
     otherwise = _use_old_settings(host, differing)
@@ -115,8 +126,9 @@ def _use_old_settings(host: Host, differing: Iterable[str]) -> str:
         "kubeops_endpoint": "Without kubeops_endpoint, the new machine needs the address of the old one. If the "
         f"endpoint was moved since, add --limit '{limit}', and run move_endpoint afterwards",
         ENCRYPTED: "Run encrypt_secrets afterwards",
+        **dict.fromkeys(("kubeops_cni", "kubeops_pod_subnet", "kubeops_cgroup_driver"), MIGRATED),
     }
-    return ". ".join(["set the backup's values", *(advice[what] for what in differing if what in advice)])
+    return ". ".join(unique(["set the backup's values"], [advice[what] for what in differing if what in advice]))
 
 
 def _settings(host: Host, backup: Result) -> Iterator[tuple[str, Any, Any]]:
@@ -129,6 +141,8 @@ def _settings(host: Host, backup: Result) -> Iterator[tuple[str, Any, Any]]:
     yield "kubeops_version", version.removeprefix("v"), cluster["kubernetesVersion"].removeprefix("v")
     yield "kubeops_endpoint", endpoint or own, backup["endpoint"]
     yield "kubeops_cgroup_driver", host["control_plane_cgroup_driver"], kubelet.get("cgroupDriver", "systemd")
+    if host.in_inventory("kubeops_cni") and (*backup["pod_networks"], host["kubeops_cni"]) in SUPPORTED:
+        yield "kubeops_cni", host["kubeops_cni"], backup["pod_networks"][0]
     if control_plane.encryption_file(host) and not backup["encryption_keys"]:
         yield ENCRYPTED, "true", json.dumps(encryption.FLAG in arguments(cluster.get("apiServer")))
     kinds = {True: "external", False: "stacked"}

@@ -57,6 +57,8 @@ def _of_backup(newest: Row, seen: Seen, limits: Limits) -> Check:
         if backup_traits.SA not in newest["traits"]:
             return _warning("outdated", "unknown", "the newest off-site backup does not record which keys it has")
         return _warning("outdated", "no", f"the newest off-site backup lacks the current {', '.join(changed)}")
+    if seen.migration and seen.migration.network:
+        return Check(NAME, TITLE, "only from a backup that is older than the unfinished migration, so keep one")
     age = f"the newest off-site backup is {hours:g} hours old ({newest['intact_on'][0]})"
     return _warning("old", "yes", age) if hours > limits.backup_hours else Check(NAME, TITLE, f"yes: {age}")
 

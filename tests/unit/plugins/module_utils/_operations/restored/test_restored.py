@@ -41,6 +41,7 @@ NODES = {key.name: item for key, item in OBJECTS.items() if key.kind == "Node"}
 VALUES = {key.encode(): base64.b64decode(value) for key, value in RECORDED["etcd"].items()}
 CA, OTHER = (OBJECTS[settings.AUTHENTICATION]["data"][f"{kind}client-ca-file"] for kind in ("", "requestheader-"))
 SAME = {"version": "v1.33.4", "endpoint": "10.86.50.100:8443", "ca": CA, "front_proxy_ca": OTHER}
+SOCKET = "kubeadm.alpha.kubernetes.io/cri-socket"
 PROXY = OBJECTS[system.Key("DaemonSet", "kube-proxy", "kube-system")]
 
 
@@ -145,6 +146,20 @@ def test_the_cordon_and_taint_of_a_finished_run_go():
     restored = node("w1", unschedulable=True, taints=[{"key": "kubeops.io/unverified", "effect": "NoSchedule"}])
     (step,) = nodes.plan({"w1": restored}, {"w1": node("w1")})
     assert step.data["body"]["spec"] == {"unschedulable": None, "taints": []}
+
+
+def test_a_node_keeps_the_socket_of_its_new_runtime():
+    old, new = (deepcopy(node("w1")) for _ in range(2))
+    old["metadata"]["annotations"][SOCKET] = "unix:///var/run/cri-dockerd.sock"
+    new["metadata"]["annotations"][SOCKET] = "unix:///var/run/containerd/containerd.sock"
+    (step,) = nodes.plan({"w1": old}, {"w1": new})
+    assert step.data["body"]["metadata"] == {"annotations": {SOCKET: "unix:///var/run/containerd/containerd.sock"}}
+
+
+@pytest.mark.parametrize(("driver", "changed"), [("systemd", True), ("cgroupfs", False), ("", False)])
+def test_the_machines_cgroup_driver_stays_even_without_an_api_server(driver, changed):
+    new = settings.text(OBJECTS, system.KUBELET_CONFIG, "kubelet").replace("Driver: cgroupfs", "Driver: systemd")
+    assert updates(cgroup_driver=driver) == ({"kubelet-config": {"kubelet": new}} if changed else {})
 
 
 def test_an_unknown_control_plane_gets_the_taint_of_its_peers():

@@ -77,6 +77,18 @@ def test_a_backup_is_due_until_the_newest_has_the_keys(
     assert history.backup_due(Host({"ansible_play_hosts": list(seen)}), described=seen)["due"] == due
 
 
+@pytest.mark.parametrize(("ended", "due"), [("2021-01-01T00:00:01+00:00", True), ("2021-01-01T00:00:00+00:00", False)])
+def test_a_backup_is_due_after_a_migration(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, ended: str, due: bool
+) -> None:
+    monkeypatch.setattr(backup_traits, "observe", lambda: {"sa": ["same"]})
+    monkeypatch.setattr(probe.paths, "MIGRATION_ENDED", str(tmp_path / "ended"))
+    (tmp_path / "ended").write_text(ended)
+    save(tmp_path, 2021, "same")
+    seen = {"cp1": {"described": probe.described(str(tmp_path), "prod")}}
+    assert history.backup_due(Host({"ansible_play_hosts": ["cp1"]}), described=seen)["due"] == due
+
+
 def test_each_signer_has_the_time_of_its_newest_token(monkeypatch: pytest.MonkeyPatch) -> None:
     issued = [({"kid": key}, {"iat": at}) for key, at in (("a", 3), ("a", 1), ("b", 2), ("", 4), ("c", None))]
     texts = [".".join(base64.urlsafe_b64encode(json.dumps(part).encode()).decode() for part in one) for one in issued]

@@ -19,6 +19,7 @@ BACKUP = {
     **SERVED, "sha256": "this", "path": "/a.db", "taken_at": "", "endpoint": "api:6443", "cluster_name": "prod",
     "nodes": {"cp1": ["10.0.0.1"], "old2": ["10.0.1.2"], "old3": ["10.0.1.3"]}, "left_out": [],
     "traits": {"ca": ["ca"], "sa": ["old"], "encryption": ["one"]}, "proxy_variables": ["https_proxy"],
+    "pod_networks": ["flannel"], "migrating": False,
 }  # fmt: skip
 EMPTY = {
     "mark": "", "unfinished": "", "control_plane": False, "joined": False, "has_data": False, "kubernetes_cas": [],
@@ -104,7 +105,8 @@ def test_refused_hosts(seen: dict[str, Any], message: str) -> None:
         ({"kubeops_cluster_name": "test", "kubeops_confirm": "test"}, "it is from prod"),
         ({"kubeops_version": "v1.35.0"}, "Seen: kubeops_version is 1.35.0, but the backup has 1.34.3. Fix"),
         ({"control_plane_endpoint": ""}, "is 10.0.0.1:6443, but the backup has api:6443"),
-        ({"kubeops_pod_subnet": "10.1.0.0/16"}, "kubeops_pod_subnet is"),
+        ({"kubeops_pod_subnet": "10.1.0.0/16"}, "kubeops_pod_subnet is.*Reinstall the workers"),
+        ({"kubeops_cni": "calico"}, "kubeops_cni is calico, but the backup has flannel.*run migrate_cluster again"),
     ],
 )
 def test_refused_inventories(given: dict[str, Any], message: str) -> None:
@@ -114,6 +116,11 @@ def test_refused_inventories(given: dict[str, Any], message: str) -> None:
 
     with pytest.raises(Refusal, match=message):
         check()
+
+
+def test_a_backup_from_the_middle_of_a_migration_is_refused() -> None:
+    with pytest.raises(Refusal, match="in the middle of a migration"):
+        plan.inventory(host(), backup={**BACKUP, "migrating": True})
 
 
 def test_addresses_that_other_machines_have_now_are_not_probed() -> None:
