@@ -55,6 +55,7 @@ spec:
         - name: store
           image: registry.k8s.io/e2e-test-images/agnhost:2.53
           args: [netexec, --http-port=8080]
+          resources: {requests: {cpu: 200m}}
           readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 2, timeoutSeconds: 5}
           lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
           volumeMounts: [{name: data, mountPath: /data}]

@@ -23,6 +23,7 @@ spec:
         - name: traffic
           image: registry.k8s.io/e2e-test-images/agnhost:2.53
           args: [netexec, --http-port=8080]
+          resources: {requests: {cpu: 200m}}
           readinessProbe: {httpGet: {path: /, port: 8080}, periodSeconds: 2, timeoutSeconds: 5}
 ---
 apiVersion: v1
