@@ -18,10 +18,11 @@ from tests.lab.shell import write
 from . import credentials, recovery
 from .attempt import Attempt, failure
 from .sequence import parse
-from .site import Client
+from .site import POD_SUBNETS, Client
 
 WORKER, ADDED_WORKER = "w2", "w3"
 SPARE_OCTET = 240
+MASK_SIZE = "node-cidr-mask-size-ipv4"
 ANNOTATION = "e2e/step"
 CLUSTER_ROLE_BINDINGS = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"
 # What kubeadm does in a login shell that has a proxy.
@@ -168,6 +169,27 @@ def move_endpoint(attempt: Attempt) -> None:
         attempt.move_endpoint(old, f"{site.lab_address(octet)}:{old.rpartition(':')[2]}")
 
 
+def migrate_subnet(attempt: Attempt) -> None:
+    """To the next IPv4 pod subnet."""
+    old, subnets = attempt.note("subnet", lambda: attempt.site.pod_subnet), [*POD_SUBNETS.subnets(new_prefix=16)]
+    following = dict(zip(map(str, subnets), map(str, (*subnets[1:], subnets[0]))))
+    attempt.site.configure(kubeops_pod_subnet=",".join(following.get(one, one) for one in old.split(",")))
+    _migrate(attempt)
+
+
+def migrate_size(attempt: Attempt) -> None:
+    """Each node's IPv4 pod CIDR from /24 to /25, or back."""
+    flags = attempt.site.inventory_vars().get("kubeops_controller_manager_extra_args", {})
+    size = attempt.note("size", lambda: "24" if flags.get(MASK_SIZE) == "25" else "25")
+    attempt.site.configure(kubeops_controller_manager_extra_args={**flags, MASK_SIZE: size})
+    _migrate(attempt)
+
+
+def _migrate(attempt: Attempt) -> None:
+    with recovery.new_backup(attempt):
+        attempt.play("migrate_cluster")
+
+
 def change_address(attempt: Attempt) -> None:
     """There and back, because a lab machine boots with its first address."""
     site, host = attempt.site, _control_plane(attempt)
@@ -275,10 +297,10 @@ OPERATIONS: dict[str, Callable[[Attempt], None]] = {
     operation.__name__: operation
     for operation in (
         add_worker, change_address, create, dns_cache, drill, encrypt, failed_upgrade, inherit_proxy, install_addons,
-        issue_kubeconfig, maintain_etcd, move_endpoint, patch_coredns, patch_nodes, reconfigure, recover_certificates,
-        remove_worker, renew_certificates, repair, replace_control_plane, reset_node, revoke_access, rotate_ca,
-        rotate_sa, serving_certificates, start_cluster, stop_cluster, upgrade, recovery.backup, recovery.rebuild,
-        recovery.rescue_member, recovery.rescue_quorum, recovery.reset_cluster, recovery.restore,
-        recovery.restore_objects,
+        issue_kubeconfig, maintain_etcd, migrate_size, migrate_subnet, move_endpoint, patch_coredns, patch_nodes,
+        reconfigure, recover_certificates, remove_worker, renew_certificates, repair, replace_control_plane, reset_node,
+        revoke_access, rotate_ca, rotate_sa, serving_certificates, start_cluster, stop_cluster, upgrade,
+        recovery.backup, recovery.rebuild, recovery.rescue_member, recovery.rescue_quorum, recovery.reset_cluster,
+        recovery.restore, recovery.restore_objects,
     )
 }  # fmt: skip

@@ -17,7 +17,7 @@ from tests.e2e.fault_generator.access import retried
 from tests.e2e.fault_generator.user import require
 
 from . import writes
-from .attempt import Attempt, RefusedError
+from .attempt import Attempt, RefusedError, failure
 from .sequence import parse
 from .site import Client, Site
 from .state import Backup, Writes
@@ -46,7 +46,7 @@ def new_backup(attempt: Attempt, number: int = 0) -> Iterator[None]:
     if new := [file for file in _manifests(attempt) if file not in known]:
         content = Writes(present, list(state.writes.absent), state.writes.sent)
         path = new[-1].removesuffix(".json")
-        state.backups.append(Backup(number, path, content, site.node_names, state.proxy))
+        state.backups.append(Backup(number, path, content, site.node_names, state.proxy, site.pod_subnet))
     elif "etcd_backup_recipients" in site.inventory_vars():
         attempt.failures.append(f"backup: {attempt.step.name} has left no new one on the controller")
 
@@ -79,8 +79,23 @@ def _inputs(attempt: Attempt, snapshot: str) -> dict[str, object]:
     }
 
 
-def restore(attempt: Attempt) -> None:
+def _fitting(attempt: Attempt, playbook: str, rule: str, **variables: object) -> Backup:
+    """The chosen backup. One with another pod subnet must be refused, and the newest takes its place."""
     source = _chosen(attempt)
+    if source.pod_subnet in ("", attempt.site.pod_subnet):
+        return source
+
+    def refuse() -> None:
+        run = attempt.run(playbook, {**_inputs(attempt, source.path), **variables})
+        refused = run.rc and not run.changed_hosts and f"Refused by rule {rule}" in run.refusals
+        require(refused, f"the pod subnet {source.pod_subnet} was not refused: {failure(playbook, run)}")
+
+    attempt.once("try a backup from before a migration", refuse)
+    return attempt.state.backups[-1]
+
+
+def restore(attempt: Attempt) -> None:
+    source = _fitting(attempt, "restore_etcd", "snapshot_migration", etcd_restore_older=True)
     attempt.play("restore_etcd", **_inputs(attempt, source.path))
     attempt.state.writes = attempt.state.writes.restored(source.writes)
 
@@ -100,11 +115,11 @@ def restore_objects(attempt: Attempt) -> None:
 
 
 def rebuild(attempt: Attempt) -> None:
-    site, source = attempt.site, _chosen(attempt)
+    site = attempt.site
     lost = ("control_plane", "etcd")
     groups = attempt.note("machines", lambda: {host: group for group in lost for host in site.hosts(group)})
     attempt.once("replace the machines", lambda: site.install(groups, proxy=attempt.state.proxy))
-    _rebuild_from(attempt, source)
+    _rebuild_from(attempt, _fitting(attempt, "rebuild_cluster", "other_settings"))
 
 
 def reset_cluster(attempt: Attempt) -> None:

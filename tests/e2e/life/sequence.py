@@ -46,6 +46,8 @@ KINDS = {
     "install_addons": Kind("install_addons", 2, planned=True),
     "issue_kubeconfig": Kind("issue_kubeconfig", 2, planned=True),
     "maintain_etcd": Kind("maintain_etcd", 6, planned=True),
+    "migrate_size": Kind("migrate_cluster", 150, weight=2, planned=True, joins=True),
+    "migrate_subnet": Kind("migrate_cluster", 150, weight=2, planned=True, joins=True),
     "move_endpoint": Kind("move_endpoint", 15, weight=3, planned=True, joins=True),
     "patch_coredns": Kind("create_cluster", 15, planned=True),
     "patch_nodes": Kind("patch_nodes", 40, planned=True),

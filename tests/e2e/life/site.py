@@ -7,6 +7,7 @@ import json
 import ssl
 from collections.abc import Mapping
 from contextlib import suppress
+from ipaddress import IPv4Network
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +21,8 @@ from tests.lab.paths import Paths
 from tests.lab.shell import write
 
 PROXY = "http://127.0.0.1:1"  # closed, so whatever uses it fails
+# Migrations go through its subnets of /16.
+POD_SUBNETS = IPv4Network("10.244.0.0/14")
 
 
 class Site(Cluster):
@@ -92,8 +95,12 @@ class Site(Cluster):
             if proxy and group == "control_plane":
                 self.set_proxy(host)
 
+    @property
+    def pod_subnet(self) -> str:
+        return str(self.inventory_vars().get("kubeops_pod_subnet", next(POD_SUBNETS.subnets(new_prefix=16))))
+
     def set_proxy(self, host: str) -> None:
-        direct = f"{self.lab_address(0)}/24,10.96.0.0/12,10.244.0.0/16,127.0.0.1,localhost,.svc"
+        direct = f"{self.lab_address(0)}/24,10.96.0.0/12,{POD_SUBNETS},127.0.0.1,localhost,.svc"
         self.sh(host, f"printf '%s\\n' https_proxy={PROXY} no_proxy={direct} >/etc/environment")
 
     def discard(self, host: str) -> None:

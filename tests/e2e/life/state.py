@@ -26,13 +26,14 @@ class Writes:
 
 @dataclass
 class Backup:
-    """number: as in restore:1, or 0 if another step took it. nodes, proxy: the cluster at that time."""
+    """number: as in restore:1, or 0 if another step took it. nodes, proxy, pod_subnet: the cluster at that time."""
 
     number: int
     path: str
     writes: Writes
     nodes: list[str]
     proxy: bool
+    pod_subnet: str = ""
 
 
 @dataclass
