@@ -27,6 +27,9 @@ from typing import Any
 import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 
+from tests.lab import cgroups
+from tests.lab.paths import Paths
+
 from . import kills, load, traffic
 from .cluster import REPO, Cluster, PlaybookRun
 from .load import items
@@ -283,7 +286,8 @@ def verified(cluster: Cluster, step: str, cordon: str = "", old: Network | None 
     load.deploy(cluster)
     before = Before.marked(cluster, cordon)
     try:
-        with load.running(cluster, step, log_file("requests.log")) as account:
+        favored = cgroups.favored(cgroups.detect(), Paths.from_environment().scope)
+        with favored, load.running(cluster, step, log_file("requests.log")) as account:
             yield problems
         problems += account.missed_goals() + before.changed_settings(cluster)
         if cordon:
