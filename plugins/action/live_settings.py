@@ -102,7 +102,8 @@ class ActionModule(ActionBase):
         show({host: {name: HIDDEN if name in encrypted else own[name] for name in own} for host, own in kept.items()})
         # add_nodes leaves the other nodes as they are.
         warnings = found.warnings("the next create_cluster" if "kubeops_joining" in variables else "this run")
-        for warning in () if quiet else warnings:
+        # During a migration, nothing but the migration applies the inventory.
+        for warning in () if quiet or answer["live"].get("migration") else warnings:
             display.warning(warning)
         self._warn_of_rename(cluster_configuration.cluster_name(answer["live"]["cluster"]), variables)
         live_facts = {name: answer["live"].get(name) for name in LIVE_FACTS}

@@ -9,6 +9,12 @@ from typing import Any
 
 import pytest
 import yaml
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths as node_paths
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import leaked_addresses
+from ansible_collections.kubeops.cluster.plugins.module_utils._host import static_pods
+from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni import bridge
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.restored import installed
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import since_snapshot
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.restored_network import (
     CACHE,
@@ -18,6 +24,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.r
     compare,
 )
 
+from tests import migrations
 from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import Rehearsal
 from tests.role_variables import host
@@ -83,6 +90,27 @@ def test_the_plan_names_both(monkeypatch: pytest.MonkeyPatch) -> None:
     found = since_snapshot.changes(given, path="", seen=seen, network=network)
     assert found["reason"].endswith("if the snapshot differs: the DNS cache")
     assert "the pod network, because it is broken" in found["shown"][-1]
+
+
+def test_a_node_s_files_keep_an_older_snapshot_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    own = tmp_path / "10-own.conflist"
+    own.write_text(bridge.conflist(bridge.Node("cp1", (), ("10.245.3.0/25",))))
+    (tmp_path / "record").write_text(migrations.record(network=migrations.OTHER_SUBNET))
+    command = ["kube-controller-manager", "--allocate-node-cidrs=true", f"--cluster-cidr={migrations.NEW}"]
+    manifest = yaml.safe_dump({"kind": "Pod", "spec": {"containers": [{"command": command, "image": "a:v1.34.3"}]}})
+    monkeypatch.setattr(static_pods, "manifest_text", lambda _name: manifest)
+    monkeypatch.setattr(leaked_addresses, "CONFIGURATIONS", str(tmp_path))
+    monkeypatch.setattr(node_paths, "MIGRATION", str(tmp_path / "record"))
+    monkeypatch.setitem(installed.OWN_RANGES, "bridge", (str(own), installed.OWN_RANGES["bridge"][1]))
+    monkeypatch.setattr(since_snapshot, "read_values", lambda *_: {})
+    found = installed.observe()
+    assert (found["plugin"], found["pod_subnet"], found["pod_cidrs"]) == ("bridge", migrations.NEW, ["10.245.3.0/25"])
+    seen = {name: {**RUNNING, "installed": found} for name in ("cp1", "cp2")}
+    given = host("cni", etcd_restore_decryption_file="", ansible_play_hosts=["cp1"])
+    nobody: Any = None
+    assert compare(nobody, given, {}, seen=seen)["left"] == {}
+    with pytest.raises(Refusal, match="a migration is unfinished"):
+        since_snapshot.changes(given, path="", seen=seen, network={})
 
 
 def test_the_plan_names_settings_that_were_edited_by_hand() -> None:
