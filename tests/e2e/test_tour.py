@@ -86,8 +86,6 @@ def tour(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iter
             kubeops_endpoint=f"{lab.address('cp1')}:{API_PORT}",
             kubeops_kubelet_serving_certificates=True,
         )
-    else:
-        made.power_on()
     yield made
     if not KEEP:
         made.remove()
