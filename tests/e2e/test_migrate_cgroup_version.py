@@ -22,7 +22,7 @@ DROP_IN = "/etc/default/grub.d/zz-kubeops-cgroup.cfg"
 def cluster(version: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     variables = {"kubeops_cgroup_driver": "systemd"}
     with with_new_machine("cgroup", version, "cp1:control_plane", "workers", "grub+cgroup-v1", **variables) as made:
-        if "v1" not in made.nodes():
+        if not made.sh("v1", "ls /etc/kubernetes/kubelet.conf", check=False):
             succeeds(made, playbook="create_cluster")
         made.extra_inventories.append(tmp_path_factory.mktemp("inventory") / "cgroup.yml")
         yield made
