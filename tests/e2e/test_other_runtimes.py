@@ -39,7 +39,8 @@ OVERRIDES: dict[str, Any] = {
     "docker": {"data-root": STORE, "default-runtime": "lab", "runtimes": {"lab": {"path": RUNC}}},
 }
 PREPARE = {
-    "crio": f"mkdir -p {STORE} /var/lib/containers && mount --bind {STORE} /var/lib/containers",
+    "crio": f"mkdir -p {STORE} /var/lib/containers && echo {STORE} /var/lib/containers none bind >> /etc/fstab"
+    " && mount /var/lib/containers",
     "docker": f"apt-get install --yes docker.io && sed -i 's#/usr/libexec/crio/runc#runc#' {RUNC}",
 }
 # A lab node has no package sources. Recommended packages would bring pam_systemd, which the lab leaves out.
@@ -52,16 +53,16 @@ apt-get update --error-on=any"""
 pytestmark = [FULL_ONLY, pytest.mark.skipif(not PACKAGES, reason=f"{' and '.join(VARIABLES.values())} are not set")]
 
 
-def install(cluster: Cluster, runtime: str) -> None:
+def install(cluster: Cluster, node: str, runtime: str) -> None:
     package = PACKAGES[runtime]
-    cluster.sh(runtime, f"cat > {RUNC} <<'EOF'\n{WRAPPER}EOF\nchmod 755 {RUNC}")
-    with served(package.parent, f"{cluster.address(runtime).rpartition('.')[0]}.1") as url:
+    cluster.sh(node, f"cat > {RUNC} <<'EOF'\n{WRAPPER}EOF\nchmod 755 {RUNC}")
+    with served(package.parent, f"{cluster.address(node).rpartition('.')[0]}.1") as url:
         download = f"import urllib.request as r; r.urlretrieve('{url}/{package.name}', '/root/runtime.deb')"
-        cluster.sh(runtime, f'python3 -c "{download}"')
+        cluster.sh(node, f'python3 -c "{download}"')
     prepare = f"{APT.format(mirror=mirror())} && {PREPARE[runtime]}"
-    cluster.sh(runtime, f"{prepare} && apt-get install --yes /root/runtime.deb")
+    cluster.sh(node, f"{prepare} && apt-get install --yes /root/runtime.deb")
     if runtime == "docker" and pod_network() == "bridge":  # as in docs/preparing_nodes.md
-        cluster.sh(runtime, "iptables -P FORWARD ACCEPT")
+        cluster.sh(node, "iptables -P FORWARD ACCEPT")
 
 
 @pytest.fixture(scope="module")
@@ -82,7 +83,7 @@ def mixed(version: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cl
             nodes = ",".join(["cp1:control_plane", *(f"{runtime}:workers" for runtime in PACKAGES)])
             cluster.lab("up", "--id", cluster.lab_id, "--nodes", nodes, "--internet")
             for runtime in PACKAGES:
-                install(cluster, runtime)
+                install(cluster, runtime, runtime)
         yield cluster.created()
     finally:
         if not KEEP:
