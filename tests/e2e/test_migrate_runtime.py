@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.node_runtime import runtime
 from tests.virtual_machine import eventually
 
 from . import load, migration, traffic
@@ -161,6 +162,12 @@ class TestTwoNodes:
             succeeds(two)
             assert not differences(two, runtimes, "systemd") + migration.unsettled(two)
         assert own_container(two).startswith("true")
+
+    @pytest.mark.parametrize(("node", "tool"), [("cp1", "docker"), ("w1", "podman")])
+    def test_the_printed_command_copies_an_image(self, two: Cluster, node: str, tool: str) -> None:
+        image = "localhost/copied:1"
+        two.sh(node, f"{tool} tag {IMAGE} {image}; {tool} save {image} | ctr --namespace k8s.io images import -")
+        eventually(lambda: bool(runtime(two.lab_id, node).image_id(image)), 10)
 
 
 class TestFiveNodes:
