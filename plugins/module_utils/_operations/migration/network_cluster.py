@@ -19,6 +19,8 @@ from ..._kube import workload
 from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, config_map_data, object_path, ready_url
 from ..._kube.apply.kubectl import Kubectl
 from ..._kube.apply.objects import key
+from ..._kube.drain.model import selected
+from ..._kube.drain.quantities import amounts
 from ..._kubeadm import command, config, stored_configuration
 from ..._network.cni import bridge, calico_probe, installed
 from ..endpoint.certificate import node_document
@@ -46,6 +48,7 @@ class Node(TypedDict):
     pod_cidrs: list[str]
     labelled: bool
     finalizers: list[str]
+    max_pods: int
 
 
 class Pool(TypedDict):
@@ -56,10 +59,18 @@ class Pool(TypedDict):
     block_size: int
 
 
+class Policy(TypedDict):
+    """A NetworkPolicy. blocks: its ipBlocks. dns: if it selects CoreDNS, whether it allows anything, by direction."""
+
+    name: str
+    blocks: list[str]
+    dns: dict[str, bool]
+
+
 class State(TypedDict):
     """networks: those that run. subnet, flags: as kubeadm has stored them for the controller manager.
 
-    policies: the names of the NetworkPolicies. flannel: its API objects.
+    flannel: its API objects.
     absent: those of the new network's objects that do not exist.
     """
 
@@ -69,7 +80,7 @@ class State(TypedDict):
     detect_local: str
     nodes: dict[str, Node]
     pools: list[Pool]
-    policies: list[str]
+    policies: list[Policy]
     flannel: list[dict[str, Any]]
     flannel_backend: dict[str, Any]
     absent: list[dict[str, Any]]
@@ -92,7 +103,7 @@ def observe(runner: Runner, api: ApiClient, settings: Settings) -> State:
         ),
         "nodes": {item["metadata"]["name"]: _node(item) for item in api.items(object_path("nodes", ""))},
         "pools": [_pool(item["spec"]) for item in calico_probe.custom(api, "ippools")],
-        "policies": [f"{item['metadata']['namespace']}/{item['metadata']['name']}" for item in policies],
+        "policies": list(map(policy, policies)),
         "flannel": flannel.objects(api, agents) if agents else [],
         "flannel_backend": flannel.backend(api, agents) if agents else {},
         "absent": [item for item in wanted if key(item) not in existing],
@@ -106,6 +117,20 @@ def _node(item: Object) -> Node:
         "pod_cidrs": list(found.pod_cidrs),
         "labelled": LABEL in item["metadata"].get("labels", ()),
         "finalizers": item["metadata"].get("finalizers", []),
+        "max_pods": amounts(item.get("status", {}).get("capacity"))["pods"] // 1000,
+    }
+
+
+def policy(item: Object) -> Policy:
+    """What a migration has to know of it (pure)."""
+    metadata, spec = item["metadata"], item["spec"]
+    rules = {direction: spec.get(direction.lower()) or () for direction in spec.get("policyTypes", ())}
+    peers = (peer for own in rules.values() for rule in own for peer in rule.get("from") or rule.get("to") or ())
+    dns = metadata["namespace"] == "kube-system" and selected(spec.get("podSelector", {}), {"k8s-app": "kube-dns"})
+    return {
+        "name": f"{metadata['namespace']}/{metadata['name']}",
+        "blocks": [peer["ipBlock"]["cidr"] for peer in peers if "ipBlock" in peer],
+        "dns": {direction: bool(own) for direction, own in rules.items() if dns},
     }
 
 

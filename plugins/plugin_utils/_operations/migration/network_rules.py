@@ -69,10 +69,14 @@ def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
     """Why this cluster cannot begin the change."""
     if entry["old"]["plugin"] != entry["new"]["plugin"]:
         yield from _configurations(scene, entry["old"]["plugin"])
-        yield from _calico(scene, state, entry) if entry["new"]["plugin"] == CALICO else ()
+        if entry["new"]["plugin"] == CALICO:
+            yield from _calico(scene, state, entry)
+            yield from _isolated_dns(state)
         return
     yield from _routes(scene, entry)
     yield from _pools(state, entry)
+    yield from _old_subnet_in_use(state, entry)
+    yield from _new_nodes(state, entry)
     for host, node in scene.nodes.items():
         if not node["kinds"]["network"]["editable"]:
             message = "the manifest of kube-controller-manager is not formatted as kubeadm writes it"
@@ -83,6 +87,62 @@ def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
             message = f"the Node has to be created again, but the finalizer {finalizers[0]} would act on its deletion"
             fix = "detach the cluster from the controller that has set it, for the time of the migration"
             yield Finding("migration.finalizer", ERROR, message, fix, (name,))
+
+
+def _isolated_dns(state: State) -> Iterator[Finding]:
+    """Policies add up, so one that allows something may be enough. The test of each node shows whether it is."""
+    for direction in ("Ingress", "Egress"):
+        own = {one["name"]: one["dns"][direction] for one in state["policies"] if direction in one["dns"]}
+        if own and not any(own.values()):
+            message = f"Calico would enforce {some(list(own))}, which denies all {direction.lower()} of CoreDNS"
+            fix = "delete that NetworkPolicy, or add one that allows the traffic of CoreDNS and calico-kube-controllers"
+            yield Finding("migration.network_policies", ERROR, message, fix, CLUSTER)
+
+
+def _old_subnet_in_use(state: State, entry: Entry) -> Iterator[Finding]:
+    for old, new in zip(*([ip_network(one) for one in side["subnets"]] for side in (entry["old"], entry["new"]))):
+        if pod_ranges.inside(new, old):
+            continue
+        blocks = {one["name"]: [ip_network(cidr, strict=False) for cidr in one["blocks"]] for one in state["policies"]}
+        outdated = [
+            name
+            for name, own in blocks.items()
+            if any(map(old.overlaps, own)) and not any(pod_ranges.inside(new, block) for block in own)
+        ]
+        if outdated:
+            message = (
+                f"these NetworkPolicies have an ipBlock for pods in {old}, but none for {new}: {some(outdated, 10)}"
+            )
+            # A block that is larger than the subnet may be meant for other hosts.
+            exact = entry["new"]["plugin"] == CALICO and any(old in blocks[name] for name in outdated)
+            fix = f"add {new} to them first"
+            yield Finding("migration.network_policies", ERROR if exact else WARNING, message, fix, CLUSTER)
+        message = (
+            f"settings of applications, routers and other firewalls that name {old} are neither checked nor changed"
+        )
+        fix = (
+            f"add {new} to them, for example to an ingress controller's trusted proxies or a database's allowed clients"
+        )
+        yield Finding("migration.old_subnet", WARNING, message, fix, CLUSTER)
+
+
+def _new_nodes(state: State, entry: Entry) -> Iterator[Finding]:
+    for name, ranges in entry["ranges"].items():
+        # Without the network's, the gateway's and the broadcast address.
+        room, most = min(ip_network(one).num_addresses for one in ranges["new"]) - 3, state["nodes"][name]["max_pods"]
+        if room < most and entry["new"]["plugin"] != CALICO:
+            message = (
+                f"the new pod CIDR has addresses for {room} pods, but the scheduler places up to {most} on the node"
+            )
+            fix = (
+                f"choose a larger size, or set maxPods to {room} in kubeops_kubelet_config and run create_cluster first"
+            )
+            yield Finding("migration.max_pods", WARNING, message, fix, (name,))
+        message = (
+            "objects that the Node owns, such as its CSINode, are deleted with it. The kubelet creates its own again"
+        )
+        fix = "if other controllers keep objects for each Node, check that they create theirs again too"
+        yield Finding("migration.owned_objects", WARNING, message, fix, (name,))
 
 
 def _configurations(scene: Scene, plugin: str) -> Iterator[Finding]:
@@ -150,7 +210,7 @@ def policies(state: State, move: Move) -> Iterator[Finding]:
     """Neither flannel nor bridge enforces NetworkPolicies."""
     if not (move.replaces_plugin and state["policies"] and CALICO in (move.plugin, move.unwanted["plugin"])):
         return
-    found = f"NetworkPolicies: {some(state['policies'], 10)}"
+    found = f"NetworkPolicies: {some([one['name'] for one in state['policies']], 10)}"
     if move.plugin == CALICO:
         message = (
             f"{move.unwanted['plugin']} ignores the cluster's {found}. They begin to apply to a pod when it starts on "

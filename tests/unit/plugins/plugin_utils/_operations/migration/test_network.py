@@ -6,7 +6,7 @@ from __future__ import annotations
 import json
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.migration import record
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.migration import network_cluster, record
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.migration import network, plan, steps
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.migration.model import Scene
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
@@ -26,7 +26,7 @@ def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=H
     given = {"kubeops_cni": running, "kubeops_pod_subnet": SUBNET, **inventory}
     roles = {"cni_plugin": given["kubeops_cni"] or "flannel", "cni_pod_subnet": given["kubeops_pod_subnet"]}
     host = Host({**given, **roles, "inventory_hostname": "cp1", "hostvars": dict.fromkeys(HOSTS, given)})
-    node = {"addresses": [], "labelled": False, "finalizers": []}
+    node = {"addresses": [], "labelled": False, "finalizers": [], "max_pods": 110}
     state = {
         "networks": [running], "subnet": SUBNET, "flags": {}, "detect_local": "", "policies": [], "absent": [],
         "nodes": {name: {**node, "pod_cidrs": [f"10.244.{at}.0/24"], **own[name]} for at, name in enumerate(HOSTS)},
@@ -143,8 +143,46 @@ def test_routes_that_pods_do_not_hide(destination):
     assert errors(planned(nodes={"w1": {"routes": {destination: "eth0"}}}, **OTHER)) == []
 
 
+def policy(namespace, name, **spec):
+    metadata = {"namespace": namespace, "name": name}
+    return network_cluster.policy(
+        {"metadata": metadata, "spec": {"podSelector": {}, "policyTypes": ["Ingress"], **spec}}
+    )
+
+
+def allowing(*blocks):
+    return policy("db", "clients", ingress=[{"from": [{"ipBlock": {"cidr": one}} for one in blocks]}])
+
+
+DENY = policy("kube-system", "deny")
+
+
+@pytest.mark.parametrize(
+    ("running", "inventory", "policies", "levels"),
+    [
+        ("flannel", CALICO, [DENY], ["error", "warning"]),
+        ("flannel", CALICO, [DENY, policy("kube-system", "dns", ingress=[{}])], ["warning"]),
+        ("flannel", CALICO, [policy("kube-system", "other", podSelector={"matchLabels": {"a": "b"}})], ["warning"]),
+        ("calico", OTHER, [allowing(SUBNET)], ["error"]),
+        ("calico", {"kubeops_pod_subnet": "10.244.0.0/15"}, [allowing(SUBNET)], ["error"]),
+        ("flannel", OTHER, [allowing(SUBNET)], ["warning"]),
+        ("calico", OTHER, [allowing("10.0.0.0/8")], ["warning"]),
+        ("calico", OTHER, [allowing(SUBNET, "172.20.0.0/16"), allowing("0.0.0.0/0"), allowing("fd00::/8")], []),
+    ],
+)
+def test_network_policies_that_would_cut_pods_off(running, inventory, policies, levels):
+    found = planned(running, cluster={"policies": policies}, **inventory)["findings"]
+    assert [one["level"] for one in found if one["rule"] == "migration.network_policies"] == levels
+
+
+@pytest.mark.parametrize(("size", "warned"), [(25, False), (27, True)])
+def test_a_range_with_fewer_addresses_than_pods(size, warned):
+    found = planned(kubeops_controller_manager_extra_args={"node-cidr-mask-size": size})
+    assert ("maxPods to 29" in json.dumps(found["findings"])) is warned
+
+
 def test_the_plan_says_when_network_policies_begin_to_apply():
-    (finding,) = planned(cluster={"policies": ["db/deny", "shop/web"]}, **CALICO)["findings"]
+    (finding,) = planned(cluster={"policies": [policy("db", "deny"), policy("shop", "web")]}, **CALICO)["findings"]
     assert finding["level"] == "warning" and "NetworkPolicies: db/deny, shop/web. They begin" in finding["message"]
 
 
