@@ -45,7 +45,6 @@ from .tour import LOGS, Tour, step
 NOT_IN_THE_TOUR = {
     "build_bundle": "needs the internet; tests/integration/test_build_bundle.py has stand-ins for the download sites",
     "configure_awx": "needs an AWX server",
-    "migrate_cluster": "its step is not written yet",
     "take_over_cluster": "needs a cluster that Kubespray created: test_take_over.py",
     "verify_windows": "needs a Windows server; test_windows_workers.py has a simulated one",
 }
@@ -94,12 +93,12 @@ def tour(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iter
 # The first day: one control plane node and one worker
 
 
-@step(cluster=False)
+@step(cluster=False, gates=True)
 def test_check_mode_on_bare_nodes_changes_nothing(tour: Tour) -> None:
     check_bare_nodes(tour)
 
 
-@step("create_cluster", cluster=False)
+@step("create_cluster", cluster=False, gates=True)
 def test_the_next_run_completes_a_killed_creation_and_shows_no_secret(tour: Tour) -> None:
     finished = tour.run_killed_in("Initialise the cluster", 2.0, "create_cluster")
     assert finished is None, f"The run ended before it could be killed:\n{finished.tail()}"
@@ -117,7 +116,7 @@ def test_the_next_run_completes_a_killed_creation_and_shows_no_secret(tour: Tour
     assert tour.play("create_cluster").changed_tasks == set()
 
 
-@step("install_addons")
+@step("install_addons", gates=True)
 def test_an_add_on_runs(tour: Tour) -> None:
     """It is the application that every later step must leave running, on cp1 while the only worker is drained."""
     web = yaml.safe_load(deployment("web"))
@@ -182,7 +181,7 @@ def test_the_upgrade_is_rehearsed_without_a_restart(tour: Tour, version: str) ->
     assert tour.containers("cp1", "kube-apiserver", "etcd") == before
 
 
-@step("upgrade_cluster", new_pod=True)
+@step("upgrade_cluster", new_pod=True, gates=True)
 def test_upgrade_by_one_minor_version(tour: Tour, version: str) -> None:
     tour.configure(kubeops_version=version)
     tour.play("upgrade_cluster")
@@ -194,7 +193,7 @@ def test_upgrade_by_one_minor_version(tour: Tour, version: str) -> None:
 # Repairs
 
 
-@step("diagnose_cluster", "maintain_etcd")
+@step("diagnose_cluster", "maintain_etcd", gates=True)
 def test_the_printed_command_repairs_a_full_etcd(tour: Tour) -> None:
     outage = outages.OUTAGES["etcd_full_of_history"]
     at_once = replace(outage, steps=lambda cluster: (0 for _seconds in outage.steps(cluster)))
@@ -369,6 +368,14 @@ def test_only_the_node_that_needs_it_is_rebooted(tour: Tour) -> None:
     tour.sh("w1", "touch /run/same-boot /run/reboot-required")
     tour.play("patch_nodes", patch_nodes_only="reboots")
     assert [node for node in tour.node_names if "same-boot" in tour.sh(node, "ls /run")] == ["cp1"]
+
+
+@step("migrate_cluster", new_pod=True)
+def test_the_pods_move_to_another_subnet(tour: Tour) -> None:
+    tour.configure(kubeops_pod_subnet="10.248.0.0/16")
+    tour.play("migrate_cluster")
+    pods = Client(tour).api("GET", f"/api/v1/namespaces/{writes.NAMESPACE}/pods")["items"]
+    assert {pod["status"]["podIP"][:7] for pod in pods if pod["status"]["phase"] == "Running"} == {"10.248."}
 
 
 @step("stop_cluster", "start_cluster", new_pod=True)

@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from cryptography import x509
 
-from tests.e2e.cluster import REPO, PlaybookRun, Probe
+from tests.e2e.cluster import FULL_ONLY, REPO, PlaybookRun, Probe
 from tests.e2e.fault_generator.access import API_PORT
 from tests.e2e.life import checks, playbook, writes
 from tests.e2e.life.attempt import failure
@@ -73,11 +73,12 @@ class Tour(Site):
         return found
 
 
-def step(*playbooks: str, cluster: bool = True, new_pod: bool = False) -> Callable[[Step], Step]:
+def step(*playbooks: str, cluster: bool = True, new_pod: bool = False, gates: bool = False) -> Callable[[Step], Step]:
     """Make a test a step. It fails unless Ansible has completed each of these playbooks, without --check.
 
     cluster: afterwards, the cluster must have all data and no leftovers, and gets more data.
     new_pod: it must also start a pod. That takes some seconds, so it is for steps that restart or replace something.
+    gates: it runs in `make test`. The others run only with the long tests.
     After a failed step, the tour continues if the cluster still works.
     """
 
@@ -103,6 +104,6 @@ def step(*playbooks: str, cluster: bool = True, new_pod: bool = False) -> Callab
                 tour.save()
 
         marked: Step = pytest.mark.playbooks(*playbooks)(run)
-        return marked
+        return marked if gates else FULL_ONLY(marked)
 
     return decorate
