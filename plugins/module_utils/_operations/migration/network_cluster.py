@@ -172,7 +172,10 @@ def wait_for_agents(_runner: Runner, api: ApiClient, _settings: Settings) -> boo
         return [one for one in api.items(DAEMON_SETS) if _network_of(one) or one["metadata"]["name"] == "kube-proxy"]
 
     def unfinished() -> list[Object]:
-        return [one for one in own() if not workload.rolled_out(one)]
+        found = [one for one in own() if not workload.rolled_out(one)]
+        for item in (one for one in found if _network_of(one) == FLANNEL):
+            flannel.restart_more(api, item)
+        return found
 
     nodes = max((one.get("status", {}).get("desiredNumberScheduled", 0) for one in own()), default=0)
     for item in clock.watch(unfinished, lambda found: not found, ROLLOUT_SECONDS + SECONDS_PER_NODE * nodes, 0.5):
