@@ -37,6 +37,7 @@ BORROWED = {
         "upgrade_cluster_drain_timeout", "upgrade_cluster_evict_unmanaged", "upgrade_cluster_wait_for",
         "upgrade_cluster_wait_timeout",
     ),
+    "migrate_cluster": ("kubeops_controller_manager_extra_args", "kubeops_kubelet_config"),
     "rebuild_cluster": ("etcd_restore_bin_dir",),
     "reset_node": ("check_certificates_metric_directory",),
     "rotate_ca": ("renew_certificates_kubeconfig_dest", "renew_certificates_kubeconfigs"),

@@ -20,7 +20,6 @@ from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, config_map_data, ob
 from ..._kube.apply.kubectl import Kubectl
 from ..._kube.apply.objects import key
 from ..._kube.drain.model import selected
-from ..._kube.drain.quantities import amounts
 from ..._kubeadm import command, config, stored_configuration
 from ..._network.cni import bridge, calico_probe, installed
 from ..endpoint.certificate import node_document
@@ -48,7 +47,6 @@ class Node(TypedDict):
     pod_cidrs: list[str]
     labelled: bool
     finalizers: list[str]
-    max_pods: int
 
 
 class Pool(TypedDict):
@@ -117,7 +115,6 @@ def _node(item: Object) -> Node:
         "pod_cidrs": list(found.pod_cidrs),
         "labelled": LABEL in item["metadata"].get("labels", ()),
         "finalizers": item["metadata"].get("finalizers", []),
-        "max_pods": amounts(item.get("status", {}).get("capacity"))["pods"] // 1000,
     }
 
 

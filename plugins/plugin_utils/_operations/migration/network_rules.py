@@ -76,12 +76,17 @@ def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
     yield from _routes(scene, entry)
     yield from _pools(state, entry)
     yield from _old_subnet_in_use(state, entry)
-    yield from _new_nodes(state, entry)
     for host, node in scene.nodes.items():
         if not node["kinds"]["network"]["editable"]:
             message = "the manifest of kube-controller-manager is not formatted as kubeadm writes it"
             fix = "put the old values back, and run create_cluster, which regenerates it"
             yield Finding("migration.layout", ERROR, message, fix, (host,))
+    if entry["ranges"]:
+        message = (
+            "objects that a Node owns, such as its CSINode, are deleted with it; the kubelet creates its own again"
+        )
+        fix = "if other controllers keep objects for each Node, check that they create theirs again too"
+        yield Finding("migration.owned_objects", WARNING, message, fix, CLUSTER)
     for name in entry["ranges"]:
         if finalizers := state["nodes"][name]["finalizers"]:
             message = f"the Node has to be created again, but the finalizer {finalizers[0]} would act on its deletion"
@@ -124,25 +129,6 @@ def _old_subnet_in_use(state: State, entry: Entry) -> Iterator[Finding]:
             f"add {new} to them, for example to an ingress controller's trusted proxies or a database's allowed clients"
         )
         yield Finding("migration.old_subnet", WARNING, message, fix, CLUSTER)
-
-
-def _new_nodes(state: State, entry: Entry) -> Iterator[Finding]:
-    for name, ranges in entry["ranges"].items():
-        # Without the network's, the gateway's and the broadcast address.
-        room, most = min(ip_network(one).num_addresses for one in ranges["new"]) - 3, state["nodes"][name]["max_pods"]
-        if room < most and entry["new"]["plugin"] != CALICO:
-            message = (
-                f"the new pod CIDR has addresses for {room} pods, but the scheduler places up to {most} on the node"
-            )
-            fix = (
-                f"choose a larger size, or set maxPods to {room} in kubeops_kubelet_config and run create_cluster first"
-            )
-            yield Finding("migration.max_pods", WARNING, message, fix, (name,))
-        message = (
-            "objects that the Node owns, such as its CSINode, are deleted with it. The kubelet creates its own again"
-        )
-        fix = "if other controllers keep objects for each Node, check that they create theirs again too"
-        yield Finding("migration.owned_objects", WARNING, message, fix, (name,))
 
 
 def _configurations(scene: Scene, plugin: str) -> Iterator[Finding]:

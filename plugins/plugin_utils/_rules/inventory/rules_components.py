@@ -111,7 +111,10 @@ def max_pods(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
                 f"maxPods is {pods}, but a node's /{prefix} has {addresses} pod addresses; further pods never start"
             )
             wider = network.max_prefixlen - (pods + UNUSABLE - 1).bit_length()
-            fix = f"set maxPods to {addresses} or less; for a new cluster, set {flag}: {wider} in {CONTROLLER_MANAGER}"
+            fix = (
+                f"set maxPods to {addresses} or less, or set {flag}: {wider} in {CONTROLLER_MANAGER}; existing nodes "
+                "get that from migrate_cluster"
+            )
             yield Finding("components.max_pods", WARNING, message, fix, variable=KUBELET)
 
 

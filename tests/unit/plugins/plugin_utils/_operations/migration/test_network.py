@@ -26,7 +26,7 @@ def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=H
     given = {"kubeops_cni": running, "kubeops_pod_subnet": SUBNET, **inventory}
     roles = {"cni_plugin": given["kubeops_cni"] or "flannel", "cni_pod_subnet": given["kubeops_pod_subnet"]}
     host = Host({**given, **roles, "inventory_hostname": "cp1", "hostvars": dict.fromkeys(HOSTS, given)})
-    node = {"addresses": [], "labelled": False, "finalizers": [], "max_pods": 110}
+    node = {"addresses": [], "labelled": False, "finalizers": []}
     state = {
         "networks": [running], "subnet": SUBNET, "flags": {}, "detect_local": "", "policies": [], "absent": [],
         "nodes": {name: {**node, "pod_cidrs": [f"10.244.{at}.0/24"], **own[name]} for at, name in enumerate(HOSTS)},
@@ -173,12 +173,6 @@ DENY = policy("kube-system", "deny")
 def test_network_policies_that_would_cut_pods_off(running, inventory, policies, levels):
     found = planned(running, cluster={"policies": policies}, **inventory)["findings"]
     assert [one["level"] for one in found if one["rule"] == "migration.network_policies"] == levels
-
-
-@pytest.mark.parametrize(("size", "warned"), [(25, False), (27, True)])
-def test_a_range_with_fewer_addresses_than_pods(size, warned):
-    found = planned(kubeops_controller_manager_extra_args={"node-cidr-mask-size": size})
-    assert ("maxPods to 29" in json.dumps(found["findings"])) is warned
 
 
 def test_the_plan_says_when_network_policies_begin_to_apply():
