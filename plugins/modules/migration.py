@@ -49,6 +49,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import run_module
+from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
 from ..module_utils._kube.api import admin
 from ..module_utils._operations.migration import steps
@@ -74,7 +75,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
 
 def main() -> None:
     """Entry point."""
-    run_module(AnsibleModule(OPTIONS, supports_check_mode=True), run)
+    run_module(PrivateModule(OPTIONS, supports_check_mode=True), run)
 
 
 if __name__ == "__main__":

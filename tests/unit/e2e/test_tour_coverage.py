@@ -13,13 +13,15 @@ import pytest
 
 from tests.e2e import test_tour as steps
 from tests.e2e import tour
+from tests.e2e.cluster import FULL_ONLY
 from tools import paths
 
 
 def test_every_playbook_is_in_the_tour_or_has_a_reason():
     marks = [getattr(test, "pytestmark", []) for name, test in vars(steps).items() if name.startswith("test_")]
-    assert {tuple(mark.name for mark in of_test) for of_test in marks} == {("playbooks",)}, "only steps, none skipped"
-    toured = {name for (mark,) in marks for name in mark.args}
+    assert all(list(others) in ([], [FULL_ONLY.mark]) for __, *others in marks), "only the long tests may be skipped"
+    assert {mark.name for mark, *__ in marks} == {"playbooks"}, "only steps"
+    toured = {name for mark, *__ in marks for name in mark.args}
     playbooks = {file.stem for file in (paths.ROOT / "playbooks").glob("*.yml")}
     assert steps.NOT_IN_THE_TOUR.keys() == playbooks - toured, "add a step to tests/e2e/test_tour.py"
     assert toured <= playbooks

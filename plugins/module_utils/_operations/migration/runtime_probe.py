@@ -29,7 +29,7 @@ Names = Optional[list[str]]
 SOCKETS = {
     CONTAINERD: ("/run/containerd",),
     CRIO: ("/run/crio", "/var/lib/containers"),
-    DOCKER: ("/run/cri-dockerd.sock", "/run/dockershim.sock", "/run/docker.sock", "/run/docker", "/var/lib/docker"),
+    DOCKER: (paths.CRI_SOCKETS[DOCKER], "/run/dockershim.sock", "/run/docker.sock", "/run/docker", "/var/lib/docker"),
 }
 DOCKER_CONTAINERS = restart.DOCKER_INFO.replace("/info", "/containers/json")
 # containerTypeLabelKey in cri-dockerd's core/docker_service.go

@@ -38,7 +38,7 @@ def test_interfaces_and_routes() -> None:
     links = Runner(ip=(FIXTURES / "iproute2/6.1.0/link.json").read_text())
     assert probe.interfaces(links) == ["lo", "kubeops0", "flannel.1", "cni0", "eth0", "veth1a2b", "docker0"]
     routes = Runner(ip=(FIXTURES / "iproute2/6.1.0/route.json").read_text())
-    assert {("10.244.2.0/24", "147"), ("10.9.0.0/26", "80"), ("default", "")} <= {*probe._routes(routes)}
+    assert {("10.244.2.0/24", "147"), ("10.9.0.0/26", "80"), ("default", "")} <= {*probe.routes(routes)}
 
 
 def test_a_mounted_file_system_keeps_its_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
