@@ -27,11 +27,13 @@ OWN_RANGES = {
 class Installed(TypedDict):
     """A value is empty if it is unknown. migration: the text of the record of an unfinished one.
 
+    migrated: an earlier migration has ended here.
     pod_subnet: the one that its controller manager allocates from. socket: that of the container runtime.
     """
 
     name: str
     migration: str
+    migrated: bool
     plugin: str
     pod_subnet: str
     pod_cidrs: list[str]
@@ -46,6 +48,7 @@ def observe() -> Installed:
     return {
         "name": own_node_name(),
         "migration": files.read_text(paths.MIGRATION) or "",
+        "migrated": files.read_text(paths.MIGRATION_ENDED) is not None,
         "plugin": plugin,
         "pod_subnet": manager.argument("cluster-cidr") if manager.argument(ALLOCATE) == "true" else "",
         "pod_cidrs": re.findall(ranges[1], files.read_text(ranges[0]) or "") if ranges else [],

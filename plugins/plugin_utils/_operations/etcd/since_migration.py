@@ -43,7 +43,10 @@ def pod_networks(values: Values) -> list[str]:
 
 
 def check(values: Values, machines: Sequence[Installed], present: Present, commands: Commands) -> list[str]:
-    """Raise Refusal, or return the lines for the plan. machines: the control plane nodes."""
+    """Raise Refusal, or return the lines for the plan. machines: the control plane nodes.
+
+    Without a migration, nothing is refused: the snapshot may be what undoes the difference.
+    """
     unfinished = of_records(one["migration"] for one in machines)
     if unfinished and unfinished.network:
         _refuse(
@@ -55,7 +58,7 @@ def check(values: Values, machines: Sequence[Installed], present: Present, comma
     elif stored.MIGRATION in values:
         evidence = "the snapshot was taken in the middle of a migration of the pod network, which has ended"
         _refuse([evidence], f"use a snapshot from after it. {OBJECTS}")
-    else:
+    elif any(one["migrated"] for one in machines):
         _refuse(list(_after(values, machines, present)), f"use a newer snapshot. {OBJECTS}. {REBUILD}")
     if unfinished:
         return [
@@ -95,7 +98,7 @@ def _after(values: Values, machines: Sequence[Installed], present: Present) -> I
     # A restore replaces the Nodes if it knows them. By then, flannel would have read the old ones.
     elif machines and not (plugin == BRIDGE and present):
         sizes = [(_sizes(one["pod_cidrs"]), _sizes(_cidrs(nodes, one["name"]))) for one in machines]
-        if all(own and then and own != then for own, then in sizes):
+        if all(own and then and not {*own} <= {*then} for own, then in sizes):
             yield f"the snapshot has pod CIDRs of /{sizes[0][1][0]}, but the nodes have /{sizes[0][0][0]}"
 
 

@@ -41,7 +41,7 @@ def snapshot(*networks: str, phase: str = "", started: str = STARTED, labelled: 
 
 def check(values: dict[bytes, bytes], present: Data, **changed: Any) -> list[str]:
     machine: Any = {
-        "name": "cp1", "migration": "", "plugin": "bridge", "pod_subnet": OLD, "pod_cidrs": [OWN],
+        "name": "cp1", "migration": "", "migrated": True, "plugin": "bridge", "pod_subnet": OLD, "pod_cidrs": [OWN],
         "socket": "/run/cri-dockerd.sock", **changed,
     }  # fmt: skip
     return since_migration.check(values, [machine], present, Commands())
@@ -51,6 +51,8 @@ def check(values: dict[bytes, bytes], present: Data, **changed: Any) -> list[str
     ("values", "present", "machine"),
     [
         pytest.param(snapshot("bridge"), {}, {}, id="no migration"),
+        pytest.param(snapshot("flannel"), SAME, {"plugin": "calico", "migrated": False}, id="applied by accident"),
+        pytest.param(snapshot("calico"), SAME, {"pod_subnet": NEW, "migrated": False}, id="flag edited by hand"),
         pytest.param(snapshot("flannel"), {}, {"plugin": "flannel", "pod_cidrs": ["10.244.7.1/24"]}, id="joined again"),
         pytest.param(snapshot("flannel", "calico"), SAME, {"plugin": "calico"}, id="both, by the user"),
         pytest.param(snapshot("none"), SAME, {"plugin": "flannel"}, id="flannel outside Kubernetes"),
