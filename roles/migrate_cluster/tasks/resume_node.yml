@@ -17,7 +17,8 @@
         timeout: "{{ upgrade_cluster_drain_timeout }}"
         delete_empty_dir: "{{ upgrade_cluster_delete_empty_dir }}"
         evict_unmanaged: "{{ upgrade_cluster_evict_unmanaged }}"
-        wait_for: []
+        wait_for: "{{ upgrade_cluster_wait_for }}"
+        wait_timeout: "{{ upgrade_cluster_wait_timeout }}"
       when: upgrade_cluster_drain | bool
 
     - name: Change it

@@ -8,6 +8,7 @@ See cg_is_unified_wanted in systemd's src/shared/cgroup-setup.c.
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable, Mapping
 from pathlib import Path
@@ -29,6 +30,8 @@ COMMAND_LINE = "/proc/cmdline"
 GRUB_CONFIG = "/boot/grub/grub.cfg"
 # Debian's grub-mkconfig reads /etc/default/grub, and then the files of this directory in their order.
 DROP_IN = "/etc/default/grub.d/zz-kubeops-cgroup.cfg"
+# What grubby edits in place.
+BOOT_ENTRIES = "/boot/loader/entries"
 TOOL_SECONDS = 600.0
 
 
@@ -105,7 +108,10 @@ def configure(runner: Runner, settings: Settings) -> bool:
     tool, wanted = _tool(runner), settings["parameter"]
     if tool == GRUBBY:
         added = [f"--args={wanted}"] if wanted else []
+        for entry in Path(BOOT_ENTRIES).glob("*.conf"):
+            files.keep_aside(str(entry))
         runner.run([GRUBBY, "--update-kernel=ALL", f"--remove-args={NAME}", *added], timeout=TOOL_SECONDS)
+        os.sync()
     elif tool:
         _configure_grub(runner, wanted)
     if not tool or _configured(runner, tool) != wanted:

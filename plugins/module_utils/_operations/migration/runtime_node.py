@@ -48,6 +48,7 @@ LOCK_SECONDS = 900.0
 RESTART_SECONDS = 120.0
 REMOVE_SECONDS = 30.0
 READY_SECONDS = 300.0
+EXPECTED = f"{paths.MIGRATION_PENDING}-pods"
 AGAIN = "run migrate_cluster again"
 
 
@@ -92,11 +93,12 @@ def switch(runner: Runner, settings: Settings) -> bool:
         items = (runtime_probe.node_pods() or []) if due else []
         if due:
             _require_images(wanted)
+            _expect(wanted, items)
             _replace_pods(runner, wanted, texts, [order.parse(item) for item in items])
-        if wanted.leaves:
+    _await_pods(wanted)
+    if wanted.leaves:
+        with journal.exclusive(LOCK_SECONDS):
             _leave(runner, wanted)
-    if due:
-        _await_pods(wanted, items)
     return due
 
 
@@ -244,16 +246,27 @@ def _leave(runner: Runner, wanted: Switch) -> None:
             socket.unlink()
 
 
-def _await_pods(wanted: Switch, items: Sequence[Mapping[str, Any]]) -> None:
-    """The API shows the pods as ready until the kubelet reports again. The plan has named those that may not return."""
+def _expect(wanted: Switch, items: Sequence[Mapping[str, Any]]) -> None:
+    """Note the pods that must return, also for a repeated run. The plan has named those that may not."""
     mounting = runtime_probe.mounting(items, wanted.leaves) if wanted.leaves else []
-    expected = {str(pod) for pod in map(order.parse, items) if pod.ready and pod.restarts} - set(mounting)
+    ready = {str(pod) for pod in map(order.parse, items) if pod.ready and pod.restarts} - set(mounting)
+    files.write_atomic(EXPECTED, "\n".join(sorted({*ready, *_expected()})))
+
+
+def _expected() -> list[str]:
+    return (files.read_text(EXPECTED) or "").splitlines()
+
+
+def _await_pods(wanted: Switch) -> None:
+    """The API shows the pods as ready until the kubelet reports again."""
+    expected = _expected()
     if missing := clock.watch(partial(_not_back, wanted.client, expected), lambda found: not found, READY_SECONDS):
         raise KubeopsError(
             f"pods that were ready before the change are not ready after {READY_SECONDS:g} s",
             some(missing, 10),
             f"check them with kubectl describe pod. Then correct the cause, or put the old values back, and {AGAIN}",
         )
+    files.remove(EXPECTED)
 
 
 def _not_back(client: cri.Client, expected: Collection[str]) -> list[str]:

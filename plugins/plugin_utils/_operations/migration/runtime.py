@@ -158,7 +158,8 @@ def _notes(scene: Scene, name: str, wanted: str) -> Iterator[Finding]:
     if (images := _local_images(scene, name)) != []:
         message = f"images that may exist only in {old} on the node are not copied to containerd: {_listed(images)}"
         fix = (
-            "push those that pods need to a registry, or copy each in the hook drained_node: "
+            "push those that pods need to a registry, or copy each in the hook drained_node, which is too late for "
+            "static pods and DaemonSets: "
             f"{IMAGE_TOOLS[state['name']]} save IMAGE | ctr --namespace k8s.io images import -"
         )
         yield Finding("migration.local_images", WARNING, message, fix, (name,))
