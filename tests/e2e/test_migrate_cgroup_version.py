@@ -5,9 +5,12 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
 import pytest
+
+from tests.virtual_machine import BOOT_SECONDS, eventually, reboot
 
 from . import migration, test_virtual_machines
 from .cluster import Cluster
@@ -16,6 +19,7 @@ from .test_virtual_machines import with_new_machine
 
 pytestmark = test_virtual_machines.pytestmark
 DROP_IN = "/etc/default/grub.d/zz-kubeops-cgroup.cfg"
+V1, V2 = ("tmpfs", "unified_cgroup_hierarchy=0", "Ready"), ("cgroup2fs", "unified_cgroup_hierarchy=1", "Ready")
 
 
 @pytest.fixture(scope="module")
@@ -43,22 +47,26 @@ def test_create_cluster_refuses(cluster: Cluster) -> None:
     assert not not_refused(run(cluster, playbook="create_cluster"), "v2", "uses cgroup v1.*run migrate_cluster")
 
 
-def test_the_way_back_after_the_reboot(cluster: Cluster) -> None:
-    want(cluster.extra_inventories[0], 2)
-    assert not migration.killed_in(cluster, "Check that the node has booted with the wanted cgroup version")
-    assert state(cluster) == ("cgroup2fs", "unified_cgroup_hierarchy=1", "Ready,SchedulingDisabled")
-    want(cluster.extra_inventories[0], 1)
-    succeeds(cluster)
-    assert state(cluster) == ("tmpfs", "unified_cgroup_hierarchy=0", "Ready")
-    cluster.sh("v1", f"test ! -e {DROP_IN}")
-
-
 def test_to_v2(cluster: Cluster) -> None:
     want(cluster.extra_inventories[0], 2)
     succeeds(cluster)
-    assert state(cluster) == ("cgroup2fs", "unified_cgroup_hierarchy=1", "Ready")
+    assert state(cluster) == V2
 
 
 def test_nothing_is_left_to_do(cluster: Cluster) -> None:
     want(cluster.extra_inventories[0], 2)
     assert not migration.unsettled(cluster)
+
+
+def test_the_way_back_after_the_reboot(cluster: Cluster) -> None:
+    cluster.sh("v1", f"rm -f {DROP_IN}; update-grub")
+    reboot(partial(cluster.sh, "v1", check=False))
+    eventually(lambda: cluster.kubectl("cp1", "get --raw /api/v1/nodes/v1/proxy/healthz") == "ok", BOOT_SECONDS)
+    eventually(lambda: state(cluster) == V1, BOOT_SECONDS)
+    want(cluster.extra_inventories[0], 2)
+    assert not migration.killed_in(cluster, "Check that the node has booted with the wanted cgroup version")
+    assert state(cluster)[:2] == V2[:2] and state(cluster)[2].endswith("SchedulingDisabled")
+    want(cluster.extra_inventories[0], 1)
+    succeeds(cluster)
+    assert state(cluster) == V1
+    cluster.sh("v1", f"test ! -e {DROP_IN}")

@@ -15,8 +15,9 @@ from pathlib import Path
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.kernel import swap
 
-from tests.lab import cgroups, naming
+from tests.lab import cgroups
 from tests.lab.host import missing_packages
+from tests.lab.paths import Paths
 from tests.virtual_machine import BOOT_SECONDS, eventually, reboot
 
 from . import power
@@ -80,7 +81,7 @@ def with_new_machine(
             cluster.extra_vars.update(kubeops_vip=address, kubeops_endpoint=f"{address}:8443")
         if "v1" not in cluster.inventory_data()["all"]["hosts"]:
             cluster.created()
-        with cgroups.favored(cgroups.detect(), naming.PREFIX):
+        with cgroups.favored(cgroups.detect(), Paths.from_environment().scope):
             cluster.lab("up", "--id", cluster.lab_id, "--nodes", f"v1:{group}", "--vm", f"v1:{features}")
             yield cluster
     finally:
