@@ -23,6 +23,7 @@
       due: "{{ __migrate_cluster_plan.due }}"
       order: "{{ plan_upgrade_result.order | default({}) }}"
       batch: "{{ __upgrade_cluster_batch }}"
+      reboots: "{{ __migrate_cluster_plan.reboots }}"
 
 - name: Check that no pod has started in the old network
   kubeops.cluster.migration:

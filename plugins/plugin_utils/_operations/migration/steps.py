@@ -96,10 +96,12 @@ def test_node(
     order: Result,
     batch: Sequence[str],
     changed: bool = True,
+    reboots: Sequence[str] = (),
 ) -> Result:
     """Send the traffic of users between new pods on this node and on its peers, in both directions.
 
     due: the kinds of change of each host. order: that of the upgrade's plan, if there is one yet.
+    reboots: the hosts whose change has a reboot. Their Node may be Ready from before it, so their pods get more time.
     """
     if host["cluster_verify_depth"] == "quick":
         return {}
@@ -115,7 +117,8 @@ def test_node(
         host,
         {
             "without": [one for one in everyone if one not in tested]
-            + [one for one in host["ansible_play_hosts"] if one not in due]
+            + [one for one in host["ansible_play_hosts"] if one not in due],
+            "after_outage": host.name in reboots,
         },
     )
     try:
