@@ -78,6 +78,7 @@ CASES = {
     "check_certificates": Case("win1 +kubelet-client"),
     "create_cluster": Case(RESTARTED, answers=UNREGISTERED),
     "drill_node_failure": Case(refusal="no host called win1", variables={**NAMED, "kubeops_environment": "test"}),
+    "migrate_cluster": Case(refusal="cannot update Windows workers"),
     "move_endpoint": Case(refusal="cannot update Windows workers"),
     "plan_upgrade": Case("Nodes drained: 1", *UPGRADE),
     "rebuild_cluster": Case(RESTARTED, variables={"kubeops_snapshot": "newest"}, answers=UNREGISTERED),

@@ -60,7 +60,7 @@ def _is_ours(state: State) -> bool:
 
 def no_room(new: Side, nodes: int) -> Finding:
     """Old and new ranges are in use at the same time."""
-    message = f"has no room for new pod CIDRs of {counted(nodes, 'node')} beside those that are in use"
+    message = f"has no room for {counted(nodes, 'pod CIDR')} of /{new['prefixes'][0]} beside those that are in use"
     fix = "choose a larger subnet, or one that does not overlap the current one"
     return Finding("migration.room", ERROR, message, fix, variable=SUBNET, value=",".join(new["subnets"]))
 
@@ -200,7 +200,7 @@ def policies(state: State, move: Move) -> Iterator[Finding]:
     if move.plugin == CALICO:
         message = (
             f"{move.unwanted['plugin']} ignores the cluster's {found}. They begin to apply to a pod when it starts on "
-            "a changed node, so from the second drain on"
+            "a changed node, so from the first node on"
         )
         fix = "check that they allow what the applications need, DNS included: kubectl get networkpolicies -A -o yaml"
     else:

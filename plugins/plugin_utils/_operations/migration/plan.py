@@ -124,10 +124,10 @@ def _without_drain(host: Host) -> Iterator[Finding]:
 
 def _conflicts(scene: Scene, parts: Mapping[str, Part], absent: list[str]) -> Iterator[Finding]:
     if absent:
-        message = f"a migration begins on all nodes, but {some(absent)} do not take part in this run"
+        message = f"a migration begins on all nodes, but this run lacks {some(absent)}"
         fix = (
-            "run without --limit, and make sure that the inventory has these nodes and Ansible can reach them. Once "
-            "the first node has been changed, --limit works"
+            "run without --limit, and make sure that the inventory has these nodes and Ansible can reach them. "
+            "Remove nodes that are gone with remove_node. Once the first node has been changed, --limit works"
         )
         yield Finding("migration.left_out", ERROR, message, fix, ("cluster",))
     if not scene.record:
