@@ -21,6 +21,7 @@ from .model import SeenNode, pod_condition
 MIRROR = "kubernetes.io/config.mirror"
 # A pod that mounts this directory is a CNI agent.
 CNI = "/etc/cni"
+CALICO_AGENT, CALICO_ADDRESS = "calico-node", "cni.projectcalico.org/podIP"
 
 
 @dataclass(frozen=True)
@@ -31,6 +32,7 @@ class Pod:
     made_at: the creation time, in ISO 8601.
     controlled: a controller recreates it when it is deleted.
     agent: it uses the host network and provides the pod network.
+    by_calico: Calico has set up its network. After a migration, such a pod may be older than its Node.
     """
 
     namespace: str
@@ -42,6 +44,7 @@ class Pod:
     host_network: bool
     agent: bool
     ready: bool
+    by_calico: bool = False
 
     @property
     def label(self) -> str:
@@ -74,8 +77,11 @@ def suspects(table: Mapping[str, Any], nodes: Mapping[str, SeenNode]) -> list[st
 
 
 def misplaced(pods: Iterable[Pod], node: SeenNode) -> list[Pod]:
-    """A node's pods whose IPs are outside its pod CIDR."""
-    return [pod for pod in pods if not pod.host_network and is_outside(pod.address, node.ranges)]
+    """A node's pods whose IPs are outside its pod CIDR, and not from Calico's own IPAM. Canal has no such IPAM."""
+    listed = list(pods)
+    calico = any(pod.agent and pod.name.startswith(CALICO_AGENT) for pod in listed)
+    others = (pod for pod in listed if not (pod.host_network or (calico and pod.by_calico)))
+    return [pod for pod in others if is_outside(pod.address, node.ranges)]
 
 
 def by_other_rules(found: Iterable[Pod], node: SeenNode) -> bool:
@@ -108,4 +114,5 @@ def _pod(item: Mapping[str, Any]) -> Pod:
         host_network=host_network,
         agent=host_network and any(path.startswith(CNI) for path in mounted),
         ready=pod_condition(item).ready,
+        by_calico=bool(metadata.get("annotations", {}).get(CALICO_ADDRESS)),
     )

@@ -31,6 +31,8 @@ AGENT = pod("flannel", "192.0.2.21", host=True, volumes=[{"hostPath": {"path": "
 PROXY = pod("kube-proxy", "192.0.2.21", host=True)
 # Of a network with rules of its own: a new pod has an address from outside as well.
 FOREIGN = pod("foreign", "172.16.0.9", AFTER)
+CALICO = pod("calico-node-x7k2p", "192.0.2.21", host=True, volumes=[{"hostPath": {"path": "/etc/cni/net.d"}}])
+MIGRATED = pod("migrated", "10.244.121.65", metadata={"annotations": {addresses.CALICO_ADDRESS: "10.244.121.65/32"}})
 
 
 @pytest.mark.parametrize(
@@ -53,6 +55,8 @@ def test_is_outside(address: str, outside: bool) -> None:
     ("pods", "node_ranges", "steps"),
     [
         pytest.param([NEW, PROXY], None, [], id="all is well"),
+        pytest.param([MIGRATED, CALICO], None, [], id="restarted in Calico by a migration"),
+        pytest.param([MIGRATED], None, [("delete", "migrated")], id="Canal uses the pod CIDR"),
         pytest.param([OLD, NEW], None, [("delete", "old")], id="a pod of the Node that was deleted"),
         pytest.param([BARE], True, [("sandbox", "bare")], id="nobody would make it anew"),
         pytest.param([OLD, PROXY, AGENT], True, [("renew", "flannel"), ("delete", "old")], id="the network first"),
