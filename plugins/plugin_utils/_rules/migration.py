@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import cast
+from typing import Optional, cast
 
 from ...module_utils._core.errors import KubeopsError
 from ...module_utils._operations.migration import record
@@ -61,7 +61,7 @@ def of_records(texts: Iterable[str | None]) -> Migration | None:
     newest = record.newest(found)
     if newest is None:
         return Migration(error) if error else None
-    entry = cast("Entry | None", newest["kinds"].get(NETWORK))
+    entry = cast(Optional[Entry], newest["kinds"].get(NETWORK))
     return Migration(
         text=record.describe(newest),
         network=Move(entry, True, {}) if entry else None,

@@ -149,7 +149,7 @@ def test_the_cordon_and_taint_of_a_finished_run_go():
 
 
 def test_a_node_keeps_the_socket_of_its_new_runtime():
-    old, new = (deepcopy(node("w1")) for _ in range(2))
+    old, new = (deepcopy(node("w1")) for __ in range(2))
     old["metadata"]["annotations"][SOCKET] = "unix:///var/run/cri-dockerd.sock"
     new["metadata"]["annotations"][SOCKET] = "unix:///var/run/containerd/containerd.sock"
     (step,) = nodes.plan({"w1": old}, {"w1": new})

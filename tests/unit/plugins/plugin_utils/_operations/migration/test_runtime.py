@@ -23,7 +23,7 @@ MOVED = {"name": "containerd"}
 CHANGED = {"kubelet_driver": "systemd", "runtime_driver": "systemd"}
 
 
-def planned(given, *, own=None, seen=None, stored=None, driver="cgroupfs", hosts=RUNNING, kept=None, **role):
+def planned(given, *, own=None, seen=None, stored=None, driver="cgroupfs", hosts=tuple(RUNNING), kept=None, **role):
     """given, own: the variables of all hosts, and by host. seen: by host, what differs in its observation."""
     variables = {name: {**given, **(own or {}).get(name, {})} for name in RUNNING}
     host = Host({"inventory_hostname": "cp1", "hostvars": variables, "__preflight_live": {"kept": kept}, **role})
