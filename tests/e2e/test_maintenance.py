@@ -30,8 +30,8 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import api_service, lock_record
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.runs import is_alive
 
-from tests.lab import cgroups, naming
-from tests.lab.paths import DEFAULT_BUNDLE
+from tests.lab import cgroups
+from tests.lab.paths import DEFAULT_BUNDLE, Paths
 
 from . import pods_view
 from .background import in_background
@@ -74,7 +74,7 @@ def cluster(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
 def client(cluster: Cluster) -> Iterator[Probe]:
     host, port = str(cluster.inventory_vars()["kubeops_endpoint"]).rsplit(":", 1)
     probe = Probe(host, int(port), of=cluster, writes=True)
-    with cgroups.favored(cgroups.detect(), naming.PREFIX), probe.running():
+    with cgroups.favored(cgroups.detect(), Paths.from_environment().scope), probe.running():
         yield probe
 
 
