@@ -236,7 +236,9 @@ def _left_in_api(cluster: Cluster, old: Network, new: Network) -> list[str]:
         contents = cluster.kubectl(
             "cp1", f"get configmaps,daemonsets -A --field-selector metadata.name!={load.NAME} -o yaml"
         )
-        contents += cluster.kubectl("cp1", f"get {CALICO_KINDS} -o yaml") if new.cni == "calico" else ""
+        # The old IP pool stays in use as a part of a larger subnet.
+        if new.cni == "calico" and not ipaddress.ip_network(old.subnet).overlaps(ipaddress.ip_network(new.subnet)):
+            contents += cluster.kubectl("cp1", f"get {CALICO_KINDS} -o yaml")
         left += traces(contents, replace(old, cni=new.cni), new)
     subnet = ipaddress.ip_network(new.subnet)
     for node in nodes:
