@@ -16,8 +16,13 @@ import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.system_objects import from_kubeadm
-from ansible_collections.kubeops.cluster.plugins.module_utils._health.system_objects.model import CLUSTER_INFO
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.system_objects.model import (
+    CLUSTER_INFO,
+    KUBEADM_CONFIG,
+)
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import addons, command, config, generate, upgrade
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.encryption import flag
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehearsal import binaries_archive, copy, pod
 from ansible_collections.kubeops.cluster.plugins.module_utils._version import kubeadm
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import images
 
@@ -119,6 +124,30 @@ def test_system_objects_and_addons(old: Old) -> None:
         one.name for one in addons.OBJECTS
     ]
     assert not list(Path(paths.RUN).iterdir())
+
+
+def test_encrypt_secrets_leaves_the_configuration_that_kubeadm_would_store(old: Old) -> None:
+    """Any other text would be reported as drift."""
+
+    def stored(encryption_file: str) -> str:
+        flags = config.Component({"audit-log-maxage": 30, "max-requests-inflight": 500})
+        extra = {"ClusterConfiguration": {"certificatesDir": str(old.pki)}}
+        cluster = config.Cluster(old.version, api_server=flags, encryption_file=encryption_file, extra=extra)
+        documents = config.cluster_documents(cluster)
+        found = from_kubeadm.objects(old.runner, "https://10.64.0.11:6443", config.dump(documents[:1]), documents[1:])
+        return str(found[KUBEADM_CONFIG]["data"]["ClusterConfiguration"])
+
+    with command.config_file(config.dump(old.documents())) as path:
+        command.run(old.runner, ["init", "phase", "certs", "ca", "--config", path], 60)
+    assert flag.in_cluster_configuration(stored("")) == stored(paths.ENCRYPTION)
+
+
+def test_it_generates_the_control_plane_of_a_restore_drill(old: Old, tmp_path: Path) -> None:
+    tags = {copy.ETCD: "3.5.12-0", copy.API_SERVER: old.version}
+    references = {name: f"registry.k8s.io/{name}:{tag}" for name, tag in tags.items()}
+    made = binaries_archive.create(old.runner, tmp_path, old.program, references)
+    assert Path(f"{tmp_path / copy.API_SERVER}{pod.value(made.api_server, 'tls-cert-file')}").is_file()
+    assert Path(f"{tmp_path / copy.ETCD}{pod.value(made.etcd, 'cert-file')}").is_file()
 
 
 def test_it_lists_the_images(old: Old) -> None:

@@ -13,6 +13,7 @@ from typing import Any
 
 from ..._core import paths, simple_yaml
 from ..._core.errors import Refusal
+from ..._kubeadm import v1beta3
 from ..._kubeadm.config import API_SERVER_VOLUME as VOLUME
 from ..._kubeadm.encryption import FLAG
 
@@ -21,6 +22,7 @@ _ARGUMENT = f"--{FLAG}={paths.ENCRYPTION}"
 _MOUNT = f"    - mountPath: {DIRECTORY}\n      name: {VOLUME}\n      readOnly: true\n"
 _VOLUME = f"  - hostPath:\n      path: {DIRECTORY}\n      type: DirectoryOrCreate\n    name: {VOLUME}\n"
 _EXTRA_ARGUMENT = f"  - name: {FLAG}\n    value: {paths.ENCRYPTION}\n"
+_V1BETA3_ARGUMENT = f"    {FLAG}: {paths.ENCRYPTION}\n"
 _EXTRA_VOLUME = (
     f"  - hostPath: {DIRECTORY}\n    mountPath: {DIRECTORY}\n    name: {VOLUME}\n    pathType: DirectoryOrCreate\n"
     "    readOnly: true\n"
@@ -28,6 +30,7 @@ _EXTRA_VOLUME = (
 _API_SERVER = re.compile(r"^apiServer:(?: \{\})?\n((?: .*\n|\n)*)", re.MULTILINE)
 _FIELD = re.compile(r"^(?=  \w)", re.MULTILINE)
 _ITEM = re.compile(r"^(?=  - )", re.MULTILINE)
+_ENTRY = re.compile(r"^(?=    \S)", re.MULTILINE)
 _NOT_AS_EXPECTED = (ValueError, LookupError, TypeError, AttributeError)
 
 
@@ -65,18 +68,27 @@ def in_cluster_configuration(text: str) -> str:
         own = expected["apiServer"] = expected.get("apiServer") or {}
         found = _API_SERVER.search(text)
         fields = {part.partition(":")[0].strip(): part for part in _FIELD.split(found[1] if found else "") if part}
-        at = sum(one["name"] < FLAG for one in own.get("extraArgs", ()))
-        additions = [("extraArgs", at, _EXTRA_ARGUMENT)]
-        if DIRECTORY not in [volume["mountPath"] for volume in own.get("extraVolumes", ())]:
-            additions.append(("extraVolumes", 0, _EXTRA_VOLUME))
-        for name, position, item in additions:
-            own.setdefault(name, [])[position:position] = simple_yaml.parse(item)
-            __, *items = _ITEM.split(fields.get(name, ""))
-            fields[name] = "".join([f"  {name}:\n", *items[:position], item, *items[position:]])
+        if expected.get("apiVersion") == v1beta3.API_VERSION:
+            at = sum(name < FLAG for name in own.setdefault("extraArgs", {}))
+            own["extraArgs"][FLAG] = paths.ENCRYPTION
+            _insert(fields, "extraArgs", _ENTRY, at, _V1BETA3_ARGUMENT)
+        else:
+            at = sum(one["name"] < FLAG for one in own.setdefault("extraArgs", []))
+            own["extraArgs"][at:at] = simple_yaml.parse(_EXTRA_ARGUMENT)
+            _insert(fields, "extraArgs", _ITEM, at, _EXTRA_ARGUMENT)
+        if DIRECTORY not in [volume["mountPath"] for volume in own.setdefault("extraVolumes", [])]:
+            own["extraVolumes"][:0] = simple_yaml.parse(_EXTRA_VOLUME)
+            _insert(fields, "extraVolumes", _ITEM, 0, _EXTRA_VOLUME)
         section = "apiServer:\n" + "".join(fields[name] for name in sorted(fields))
         return _checked(text.replace(found[0], section, 1) if found else section + text, expected)
     except _NOT_AS_EXPECTED as error:
         raise _unknown_layout("the kubeadm-config ConfigMap") from error
+
+
+def _insert(fields: dict[str, str], name: str, separator: re.Pattern[str], position: int, item: str) -> None:
+    """Add an item to the text of a list or mapping."""
+    __, *items = separator.split(fields.get(name, ""))
+    fields[name] = "".join([f"  {name}:\n", *items[:position], item, *items[position:]])
 
 
 def _after(text: str, line: str, lines: str) -> str:

@@ -95,6 +95,26 @@ def test_the_cluster_configuration_gets_them_in_kubeadms_order(section: str, nam
     assert (flag.configured(section + REST), flag.configured(edited)) == ("", paths.ENCRYPTION)
 
 
+@pytest.mark.parametrize(
+    ("section", "names"),
+    [
+        ("", [encryption.FLAG]),
+        ("apiServer:\n  timeoutForControlPlane: 4m0s\n", [encryption.FLAG]),
+        (
+            'apiServer:\n  extraArgs:\n    audit: a\n      b\n    v: "2"\n  timeoutForControlPlane: 4m0s\n',
+            ["audit", encryption.FLAG, "v"],
+        ),
+    ],
+)
+def test_v1beta3_gets_the_flag_in_a_mapping(section: str, names: list[str]) -> None:
+    edited = flag.in_cluster_configuration(f"{section}apiVersion: kubeadm.k8s.io/v1beta3\n")
+    own = yaml.safe_load(edited)["apiServer"]
+    assert (list(own["extraArgs"]), list(own)) == (names, sorted(own))
+    assert own["extraArgs"][encryption.FLAG] == flag.configured(edited) == paths.ENCRYPTION
+    assert own["extraVolumes"][0]["mountPath"] == paths.API_SERVER_FILES
+    encryption.require_inherited(static_pod.parse(flag.in_manifest(MANIFEST)), edited)
+
+
 def test_no_control_plane_joins_without_the_flag() -> None:
     encrypting = static_pod.parse(flag.in_manifest(MANIFEST))
     encryption.require_inherited(static_pod.parse(MANIFEST), REST)
