@@ -25,6 +25,8 @@ class Kubeadm:
     reads_upgrade_configuration: bool
     # Older ones call crictl to pull images and to remove containers (util/runtime/runtime.go).
     needs_crictl: bool
+    # The preflight checks of init and join fail without conntrack (addExecChecks in preflight/checks_linux.go).
+    needs_conntrack: bool
     # kubeadm upgrade has the phase addon. Older ones always upgrade the add-ons with the last control plane node.
     can_skip_addons: bool
     # kubeadm init phase addon takes --print-manifest beside --config (isAllowedFlag in apis/kubeadm/validation).
@@ -45,6 +47,7 @@ def of(version: str) -> Kubeadm:
         reads_v1beta4=since(V1BETA4_SINCE.minor),
         reads_upgrade_configuration=since(31),
         needs_crictl=not since(31),
+        needs_conntrack=not since(32),
         can_skip_addons=since(32),
         prints_addons=since(32),
         uses_dry_run_directory=since(32),

@@ -10,6 +10,7 @@ from typing import Any
 
 from ....module_utils._core import paths
 from ....module_utils._network.cni import bridge
+from ....module_utils._version import kubeadm
 from ..._rules.preflight.rules_kernel import modules_package, pod_network_modules
 from ..._run.host import Host, unique
 from ..._run.step import RoleStep, Steps
@@ -61,15 +62,23 @@ def network_manager(host: Host) -> dict[str, Any] | None:
 
 
 def packages(host: Host) -> dict[str, Any] | None:
-    """The time service and python3-cryptography, if they are requested and missing."""
+    """The time service and python3-cryptography, if they are requested and missing, and what an old kubeadm needs."""
     time, python = host.node.get("time") or {}, host.node.get("python") or {}
     service = host["node_prep_time_sync_package"]
     missing = {
         service: host["node_prep_time_sync"] == "install" and time.get("service") not in (service, f"{service}d"),
         "python3-cryptography": host.yes("node_prep_python_cryptography") and not python.get("cryptography"),
     }
-    names = [name for name, due in missing.items() if due]
-    return {"packages": [{"name": name} for name in names], **access(host)} if names else None
+    wanted = [{"name": name} for name, due in missing.items() if due]
+    if _needs_conntrack(host):
+        wanted.append({"name": "conntrack", "dnf_name": "conntrack-tools"})
+    return {"packages": wanted, **access(host)} if wanted else None
+
+
+def _needs_conntrack(host: Host) -> bool:
+    """Only to join, and only with a bundle: the kubelet packages of these versions depend on it."""
+    joins_from_bundle = not host.member and host.setting("kubeops_package_source") == "bundle"
+    return joins_from_bundle and kubeadm.of(str(host.get("kubeops_version") or "")).needs_conntrack
 
 
 def requested_packages(host: Host, *, names: Sequence[str]) -> dict[str, Any]:

@@ -386,6 +386,23 @@ def test_packages_of_the_distribution(given: dict[str, Any], facts: dict[str, An
 
 
 @pytest.mark.parametrize(
+    ("version", "source", "state", "installed"),
+    [
+        ("1.29.4", "bundle", "absent", True),
+        ("v1.31.4", "bundle", "absent", True),
+        ("1.32.3", "bundle", "absent", False),
+        ("1.29.4", "repository", "absent", False),
+        ("1.29.4", "bundle", "complete", False),
+    ],
+)
+def test_an_old_kubeadm_gets_conntrack(version: str, source: str, state: str, installed: bool) -> None:
+    facts = {"kubernetes": {"state": state}}
+    found = node_prep.packages(node("node_prep", facts=facts, kubeops_version=version, kubeops_package_source=source))
+    wanted = [{"name": "conntrack", "dnf_name": "conntrack-tools"}]
+    assert (found or {}).get("packages") == (wanted if installed else None)
+
+
+@pytest.mark.parametrize(
     ("facts", "source", "installed"),
     [
         ({}, "repository", True),
