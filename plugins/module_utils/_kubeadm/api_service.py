@@ -41,7 +41,11 @@ POLL_SECONDS = 0.3
 
 def enforce(api: ApiClient, node: Mapping[str, Any], address: str, others: Collection[str]) -> None:
     """Create the policy that keeps a Node's API server out, and its binding."""
-    api.create(POLICIES, _policy(node, address, others))
+    if api.create(POLICIES, _policy(node, address, others)) is None:
+        raise KubeopsError(
+            "the API server stays in the Service kubernetes, because it does not serve ValidatingAdmissionPolicies",
+            fix=f"upgrade to Kubernetes 1.30 or newer, and do not disable {ADMISSION}",
+        )
     api.create(BINDINGS, {"metadata": _metadata(node), "spec": {"policyName": NAME, "validationActions": ["Deny"]}})
 
 

@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+bugfixes:
+  - encrypt_secrets - no longer refuses clusters of Kubernetes 1.29 and 1.30 (``encryption_layout``).
+  - node_prep - installs ``conntrack`` on new nodes that get Kubernetes 1.31 or older from a bundle. kubeadm refused to
+    join without it.
+  - On Kubernetes 1.29, the maintenance of a control plane node no longer waits for a ValidatingAdmissionPolicy that
+    this version cannot have. Its warning names the cause.
