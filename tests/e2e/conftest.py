@@ -19,6 +19,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.releases import OLDEST
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion
 
 from tests import quiet
 from tests.windows import kubelet, server
@@ -85,6 +87,29 @@ def wanted_versions() -> list[str]:
     return chosen.split(",") if chosen else bundle_versions()[-1:]
 
 
+def version_before(version: str) -> str:
+    """The bundle's newest version of the minor version before this one; without one, this version."""
+    before = [each for each in bundle_versions() if int(each.split(".")[1]) == int(version.split(".")[1]) - 1]
+    return before[-1] if before else version
+
+
+def is_old(version: str) -> bool:
+    """Whether only existing clusters may have this version."""
+    return bool(KubeVersion.parse(version).line < OLDEST)
+
+
+def upgrade_late(items: list[pytest.Item]) -> None:
+    """Upgrade an old cluster just before cp1 is removed, so that most steps of the tour run on the old version."""
+    for version in wanted_versions():
+        own = [item for item in items if item.path.stem == "test_tour" and item.name.endswith(f"[{version}]")]
+        steps = {name: item for item in own for mark in item.iter_markers("playbooks") for name in mark.args}
+        if "remove_node" in steps and is_old(version_before(version)):
+            for name in ("plan_upgrade", "rehearse_upgrade", "upgrade_cluster"):
+                if name in steps:
+                    items.remove(steps[name])
+                    items.insert(items.index(steps["remove_node"]), steps[name])
+
+
 def why_not() -> str:
     """Why real clusters can't be made here; empty where they can."""
     if not bundle_versions():
@@ -107,6 +132,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             if reason:
                 item.add_marker(pytest.mark.skip(reason=reason))
     items.sort(key=lambda item: ORDER.index(item.path.stem) if item.path.stem in ORDER else -1)
+    upgrade_late(items)
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:

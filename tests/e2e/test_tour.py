@@ -20,11 +20,12 @@ import yaml
 from cryptography import x509
 
 from tests import published_charts, s3_server
+from tests.lab.inventory import SHARED_DISK
 from tests.lab.model import HOST_OCTET
 
 from . import outages, repairs
 from .cluster import Cluster
-from .conftest import KEEP, bundle_versions, own_lab
+from .conftest import KEEP, is_old, own_lab, version_before
 from .disaster import identity, recipient
 from .fault_generator import access
 from .fault_generator.access import API_PORT, ClusterError, retried
@@ -71,8 +72,7 @@ def result(tour: Tour, name: str, /, *options: str, **variables: object) -> Any:
 @pytest.fixture(scope="module")
 def tour(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iterator[Tour]:
     """At the minor version before `version`, if the bundle has it."""
-    before = [each for each in bundle_versions() if minor(each) == minor(version) - 1]
-    lab = Cluster(own_lab("tour"), before[-1] if before else version)
+    lab = Cluster(own_lab("tour"), version_before(version))
     is_new = not (KEEP and lab.inventory.exists())
     if is_new:
         shutil.rmtree(LOGS, ignore_errors=True)
@@ -85,6 +85,9 @@ def tour(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iter
             kubeops_endpoint=f"{lab.address('cp1')}:{API_PORT}",
             kubeops_kubelet_serving_certificates=True,
         )
+        if is_old(lab.version):
+            # An old kubelet lacks the lab's failCgroupV1.
+            made.configure(kubeops_kubelet_config=SHARED_DISK, preflight_ignore={"version.too_old": "for the tour"})
     yield made
     if not KEEP:
         made.remove()
@@ -104,6 +107,7 @@ def test_the_next_run_completes_a_killed_creation_and_shows_no_secret(tour: Tour
     assert finished is None, f"The run ended before it could be killed:\n{finished.tail()}"
     with SecretsWatch().running() as watch:
         run = tour.play("create_cluster", "-vvv", "--diff")
+    tour.configure(preflight_ignore=None)  # only the creation of an old cluster may need it
     assert Client(tour).symptoms(30) == []
     assert watch.secrets, "the watch must have seen the join credentials, or it proves nothing"
     assert leaks(run.output, watch.secrets) == []
@@ -163,7 +167,7 @@ def test_an_inventory_is_written_from_one_node(tour: Tour, tmp_path: Path) -> No
         assert found[name] == tour.inventory_vars()[name]
 
 
-# The upgrade
+# The upgrade. An old cluster has it just before the end: see upgrade_late in conftest.py.
 
 
 @step("plan_upgrade")

@@ -146,7 +146,9 @@ class Access:
         raise errors[0]
 
     def items(self, path: str) -> list[Object]:
-        return list(self.api("GET", path)["items"])
+        """Empty for ValidatingAdmissionPolicies and their bindings on Kubernetes 1.29, which lacks their v1."""
+        found = self.api("GET", path, ignore=404 if "/validatingadmissionpolic" in path else None)
+        return list(found["items"]) if found else []
 
     def restart_pods(self, host: str, prefixes: Sequence[str]) -> None:
         """Remove their sandboxes. Unlike a killed container, a new sandbox starts without a back-off."""
