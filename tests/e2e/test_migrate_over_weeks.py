@@ -26,6 +26,8 @@ from .test_remove_node import CONFIRMED
 
 pytestmark = FULL_ONLY
 NODES = ("cp1", "w1", "w2")
+# A migration takes a snapshot of its own, which is newer.
+OLDER = {**CONFIRMED, "etcd_restore_older": True}
 # The first node has to begin within this time.
 WINDOW = timedelta(seconds=100)
 UNTIL = """
@@ -58,7 +60,7 @@ def backup(cluster: Cluster, directory: Path) -> str:
 
 
 def restores(cluster: Cluster, snapshot: str, playbook: str = "restore_etcd", **extra: object) -> None:
-    succeeds(cluster, playbook=playbook, kubeops_snapshot=snapshot, **CONFIRMED, **extra)
+    succeeds(cluster, playbook=playbook, kubeops_snapshot=snapshot, **OLDER, **extra)
     cluster.kubectl("cp1", "delete configmap lost")
 
 
@@ -122,7 +124,7 @@ def test_three_windows_with_a_power_cut_and_a_restore(cluster: Cluster, tmp_path
     paste_the_migration(cluster, second, tmp_path)
     assert pod_cidrs(cluster) == dict(planned)
 
-    refused = run(cluster, playbook="restore_etcd", kubeops_snapshot=earlier, **CONFIRMED)
+    refused = run(cluster, playbook="restore_etcd", kubeops_snapshot=earlier, **OLDER)
     problems += not_refused(refused, "the earlier snapshot", f"has the pod subnet {old.subnet}.*use restore_objects")
     restores(cluster, earlier, "restore_objects", restore_objects_namespaces="default", restore_objects_names="lost")
     problems += kept.changed_settings(cluster) + kept.lost_data(cluster) + migration.leftovers(cluster, old)
