@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -134,6 +134,11 @@ class Client:
         """The id of each image, by every tag and digest that it has."""
         return parse_images(self._call("ImageService/ListImages"))
 
+    def bytes_in_use(self) -> int:
+        """The size of the images of running containers."""
+        used = {one.image for one in self.containers() if one.running}
+        return parse_size(self._call("ImageService/ListImages"), used)
+
     def image_id(self, reference: str) -> str:
         """The id behind a tag, digest or id; empty if the runtime does not have the image."""
         return _image_id(grpc.field(self._call("ImageService/ImageStatus", grpc.with_field(1, _naming(reference))), 1))
@@ -208,6 +213,19 @@ def parse_images(answer: bytes) -> dict[str, str]:
         for image in grpc.repeated(answer, 1)
         for name in (*grpc.repeated(image, 2), *grpc.repeated(image, 3))
     }
+
+
+def parse_size(answer: bytes, used: Collection[str]) -> int:
+    """Of the images in a ListImagesResponse that have one of these ids, tags or digests."""
+
+    def names(image: bytes) -> set[str]:
+        return {
+            _text(image, 1),
+            _image_id(image),
+            *(name.decode() for at in (2, 3) for name in grpc.repeated(image, at)),
+        }
+
+    return sum(grpc.number(image, 4) for image in grpc.repeated(answer, 1) if not names(image).isdisjoint(used))
 
 
 def _image_id(image: bytes) -> str:

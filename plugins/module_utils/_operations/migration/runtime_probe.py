@@ -14,6 +14,7 @@ from ..._core import files, http, paths, processes
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._health.diagnosis.node import containerd_driver
+from ..._health.node_facts import disk_space
 from ..._host.runtime import cri, ownership, restart
 from ..._host.runtime.files import CONTAINERD_CONFIG, DOCKER_CONFIG
 from ..._host.systemd.probe import read_units
@@ -47,6 +48,7 @@ class State(TypedDict):
     mounting: the pods that use the runtime's socket or files. local_images: those that no registry is known to have.
     imported: the images in containerd. beside: the containers in Docker Engine that belong to no pod.
     live_restore: whether they outlive its restart.
+    images_mib: the size of its pods' images, or 0 if it is unknown. free_mib: the room in containerd's directory.
     """
 
     name: str
@@ -62,6 +64,8 @@ class State(TypedDict):
     imported: list[str]
     beside: Names
     live_restore: bool
+    images_mib: int
+    free_mib: int
 
 
 def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
@@ -73,6 +77,7 @@ def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
     items = node_pods() if leaves else []
     units = read_units(runner, [CONTAINERD, DOCKER])
     has_docker = name == DOCKER and units[DOCKER].active
+    root = runtime_settings.data_directory(files.read_text(CONTAINERD_CONFIG) or "")
     return {
         "name": name,
         "managed": bool(name) and ownership.managed(name),
@@ -81,12 +86,14 @@ def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
         "editable": is_editable(texts, flags) and kubelet_settings.config() == files.read_text(paths.KUBELET_CONFIG),
         "with_driver": [one for one in RUNTIME_FILES if _has_driver(one)],
         "containerd_runs": units[CONTAINERD].active or bool(units[CONTAINERD].enabled),
-        "containerd_root": runtime_settings.data_directory(files.read_text(CONTAINERD_CONFIG) or ""),
+        "containerd_root": root,
         "mounting": None if items is None else mounting(items, name),
         "local_images": _local_images(client, items or []) if leaves else [],
         "imported": _imported(runner) if leaves and units[CONTAINERD].active else [],
         "beside": _beside() if has_docker else [],
         "live_restore": has_docker and not restart.stops_containers(runner, restart.Target((DOCKER,), (), "", 0)),
+        "images_mib": _images_mib(client) if leaves else 0,
+        "free_mib": disk_space(root)["free_mib"],
     }
 
 
@@ -172,6 +179,12 @@ def _local_images(client: cri.Client, items: Iterable[Mapping[str, Any]]) -> Nam
     with suppress(KubeopsError):
         return local_images(client.images(), items)
     return None
+
+
+def _images_mib(client: cri.Client) -> int:
+    with suppress(KubeopsError):  # local_images is unknown then, which the plan says
+        return client.bytes_in_use() >> 20
+    return 0
 
 
 def _imported(runner: Runner) -> list[str]:

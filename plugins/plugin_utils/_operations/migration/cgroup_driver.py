@@ -11,7 +11,7 @@ from ....module_utils._core.finding import ERROR, Finding, merge
 from ....module_utils._operations.migration.runtime_probe import State
 from ....module_utils._operations.migration.runtime_settings import CGROUPFS, CONTAINERD, CRIO, DOCKER, SYSTEMD
 from . import runtime
-from .model import Part, Scene, work
+from .model import Part, Scene, not_set, work
 
 KIND, VARIABLE = "cgroup_driver", "kubeops_cgroup_driver"
 NODE_SECONDS = 60
@@ -24,7 +24,7 @@ PLACES = {
 
 
 def plan(scene: Scene) -> Part:
-    """Without a value of the user's, the driver stays what it is or was."""
+    """Without a value of the user's, no migration begins."""
     entry, stored = scene.entry(KIND), scene.cluster["kinds"][KIND]["driver"]
     given = {str(scene.given(name, VARIABLE) or "") for name in scene.nodes} - {""}
     old = entry["old"] if entry else stored
@@ -32,6 +32,8 @@ def plan(scene: Scene) -> Part:
     due = {name: found for name in scene.nodes if (found := _differences(runtime.seen(scene, name), wanted))}
     if given and (refused := _refusal(given, old if due else wanted)):
         return Part(entry=entry or {}, findings=[refused])
+    if entry and not given and old != SYSTEMD:
+        return Part(entry=entry, findings=[not_set(VARIABLE, entry["text"], SYSTEMD, old)])
     if not entry and not (given == {SYSTEMD} and (due or stored != SYSTEMD)):
         return Part()
     change = f"create all its pods again with the cgroup driver {wanted}"

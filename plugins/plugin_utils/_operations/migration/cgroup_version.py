@@ -16,7 +16,7 @@ from ....module_utils._version.version import numbers
 from ..._inventory.model import as_int
 from ..._inventory.schema import CGROUP_VERSION
 from . import cgroup_driver, runtime
-from .model import Part, Scene, Work, work
+from .model import Part, Scene, Work, not_set, work
 
 KIND = "cgroup_version"
 V1, V2 = 1, 2
@@ -118,10 +118,7 @@ def _driver(scene: Scene, name: str) -> Iterator[Finding]:
 
 def _other_values(entry: Entry, wanted: Mapping[str, int], differing: Mapping[str, State]) -> Iterator[Finding]:
     if unset := tuple(name for name, version in wanted.items() if not version):
-        message = f"is not set, but this migration is unfinished: {entry['text']}"
-        yield Finding(
-            "migration.other", ERROR, message, "set it to 2 to finish it, or to 1 to go back", unset, CGROUP_VERSION
-        )
+        yield not_set(CGROUP_VERSION, entry["text"], V2, V1, unset)
     if others := tuple(name for name in differing if name not in entry["old"]):
         message = f"asks for a change of more hosts, but this migration is unfinished: {entry['text']}"
         fix = "put their old value back until migrate_cluster has finished"

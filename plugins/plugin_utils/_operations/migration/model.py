@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, TypedDict
 
-from ....module_utils._core.finding import Finding
+from ....module_utils._core.finding import ERROR, Finding
 from ....module_utils._operations.migration.record import Record
 from ....module_utils._operations.migration.steps import ClusterState, NodeState
 from ..._run.host import Host
@@ -26,6 +26,14 @@ class Work(TypedDict):
 def work(change: str, reason: str, seconds: int) -> Work:
     """A line of the plan."""
     return {"change": change, "reason": reason, "seconds": seconds}
+
+
+def not_set(variable: str, text: str, new: object, old: object, hosts: tuple[str, ...] = ()) -> Finding:
+    """An earlier run may have had the variable only on its command line, so its absence does not ask to go back."""
+    fix = f"set it to {new} to finish it, or to {old} to go back"
+    return Finding(
+        "migration.other", ERROR, f"is not set, but this migration is unfinished: {text}", fix, hosts, variable
+    )
 
 
 @dataclass(frozen=True)

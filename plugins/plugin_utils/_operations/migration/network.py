@@ -31,7 +31,7 @@ from ..._inventory.suggestions import NODE_PREFIX
 from ..._run.host import Host
 from ..create import cluster
 from . import network_rules, pod_ranges
-from .model import Part, Scene, Work, work
+from .model import Part, Scene, Work, not_set, work
 
 KIND = "network"
 UNMANAGED = ("none", "manifest")
@@ -142,9 +142,7 @@ def _other_values(scene: Scene, entry: Entry, wanted: Side) -> Iterator[Finding]
         fix = f"ask for {describe(entry['new'])} to finish it, or for {describe(entry['old'])} to go back"
         yield Finding("migration.other", ERROR, message, fix, ("cluster",))
     elif replaces and not scene.given(scene.host.name, "kubeops_cni"):
-        message = f"is not set, but this migration is unfinished: {entry['text']}"
-        fix = f"set it to {entry['new']['plugin']} to finish it, or to {entry['old']['plugin']} to go back"
-        yield Finding("migration.other", ERROR, message, fix, variable="kubeops_cni")
+        yield not_set("kubeops_cni", entry["text"], entry["new"]["plugin"], entry["old"]["plugin"])
 
 
 def describe(side: Side) -> str:

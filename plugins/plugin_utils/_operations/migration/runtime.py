@@ -15,7 +15,7 @@ from ....module_utils._operations.migration.runtime_settings import CONTAINERD, 
 from ....module_utils._version.version import numbers
 from ..charts.bundle import qualified
 from ..create.bundle_files import manifest
-from .model import Part, Scene, Work, work
+from .model import Part, Scene, Work, not_set, work
 
 KIND, VARIABLE = "runtime", "kubeops_container_runtime"
 OVERRIDES, PACKAGES = "container_runtime_config_overrides", "container_runtime_packages"
@@ -49,6 +49,9 @@ def plan(scene: Scene) -> Part:
     asking = [name for name in differing if name not in hosts]
     asking += [name for name, old in hosts.items() if _given(scene, name) not in ("", CONTAINERD, old["runtime"])]
     findings = [_other_value(scene, name, recorded) for name in asking]
+    if unset := tuple(name for name in hosts if name in scene.host.hostvars and not _given(scene, name)):
+        old = " or ".join(sorted({hosts[name]["runtime"] for name in unset}))
+        findings.append(not_set(VARIABLE, entry["text"], CONTAINERD, old, unset))
     wanted = {name: target(scene, name) if recorded else CONTAINERD for name in hosts}
     due = [name for name in hosts if name in scene.nodes and seen(scene, name)["name"] != wanted[name]]
     for name in due:
@@ -144,6 +147,12 @@ def _obstacles(scene: Scene, name: str, wanted: str) -> Iterator[Finding]:
     if state["name"] == DOCKER and root != overrides.get("root", runtime_settings.data_directory("")):
         message = f"Docker Engine's containerd has its data in {root}, and would get another directory"
         yield Finding("migration.runtime", ERROR, message, f"add root: {root}", (name,), OVERRIDES)
+    if overrides.get("root", root) == root and state["free_mib"] < state["images_mib"]:
+        message = f"{root} has {state['free_mib']} MiB free, but containerd needs its own copy of the pods' images"
+        fix = (
+            f"free at least {state['images_mib'] - state['free_mib']} MiB there, for example by removing unused images"
+        )
+        yield Finding("migration.room", ERROR, message, fix, (name,))
 
 
 def _notes(scene: Scene, name: str, wanted: str) -> Iterator[Finding]:

@@ -98,3 +98,10 @@ def test_log_lines_of_docker() -> None:
 def test_image_ids_have_one_form(prefix: str) -> None:
     image = grpc.with_field(1, f"{prefix}{'a' * 64}".encode()) + grpc.with_field(2, b"registry.k8s.io/pause:3.10")
     assert cri.parse_images(grpc.with_field(1, image)) == {"registry.k8s.io/pause:3.10": f"sha256:{'a' * 64}"}
+
+
+def test_the_size_of_the_images_in_use():
+    answer, name = recorded("ListImages"), "registry.k8s.io/etcd:3.5.16-0"
+    etcd = cri.parse_size(answer, {name, cri.parse_images(answer)[name]})
+    assert 10 << 20 < etcd == cri.parse_size(answer, {name}) < cri.parse_size(answer, cri.parse_images(answer))
+    assert cri.parse_size(answer, {"other"}) == 0

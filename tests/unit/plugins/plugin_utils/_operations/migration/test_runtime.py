@@ -18,6 +18,7 @@ SEEN = {
     "managed": True, "kubelet_driver": "cgroupfs", "runtime_driver": "cgroupfs", "editable": True,
     "with_driver": ["containerd", "crio", "docker"], "containerd_root": "/var/lib/containerd",
     "mounting": [], "local_images": [], "imported": [], "beside": [], "live_restore": False,
+    "images_mib": 3000, "free_mib": 3000,
 }  # fmt: skip
 MOVED = {"name": "containerd"}
 CHANGED = {"kubelet_driver": "systemd", "runtime_driver": "systemd"}
@@ -85,9 +86,19 @@ def test_both_changes_share_a_drain():
     assert "Docker Engine keeps running" in str(found["after"]) and "kubelet-config" in str(found["after"])
 
 
-@pytest.mark.parametrize("given", [{}, {DRIVER: "cgroupfs"}])
-@pytest.mark.parametrize("own", [None, {name: {RUNTIME: one} for name, one in RUNNING.items()}])
-def test_the_old_inventory_leads_back(given, own):
+@pytest.mark.parametrize(
+    ("given", "expected", "words"),
+    [(SYSTEMD, ("other", "cp1", "w1"), "or to crio or docker to go"), (CONTAINERD, ("other",), "or to cgroupfs to go")],
+)
+def test_a_forgotten_extra_variable_does_not_lead_back(given, expected, words):
+    seen = {"cp1": {**MOVED, **CHANGED}, "w1": {"pending": ["runtime", "cgroup_driver"]}}
+    found = planned(given, seen=seen, stored=begun({**CONTAINERD, **SYSTEMD}))
+    assert (findings(found, "error"), found["pending"]) == ({expected}, [])
+    assert words in str(found["findings"])
+
+
+def test_the_old_inventory_leads_back():
+    given, own = {DRIVER: "cgroupfs"}, {name: {RUNTIME: one} for name, one in RUNNING.items()}
     seen = {"cp1": {**MOVED, **CHANGED}, "w1": {"pending": ["runtime", "cgroup_driver"]}}
     found = planned(given, own=own, seen=seen, stored=begun({**CONTAINERD, **SYSTEMD}))
     assert (list(due(found)), found["pending"], found["findings"], found["after"]) == (["cp1", "w1"], ["w1"], [], [])
@@ -111,7 +122,9 @@ def test_a_removed_variable_does_not_take_a_systemd_cluster_to_cgroupfs():
 def test_a_limited_run_wants_the_same_end():
     seen = dict.fromkeys(RUNNING, MOVED)
     assert planned(CONTAINERD, seen=seen, hosts=["w2"], stored=begun(CONTAINERD, "finish"))["findings"] == []
-    assert findings(planned({}, seen=seen, stored=begun(CONTAINERD, "finish")), "error") == {("finishing", "cluster")}
+    own = {name: {RUNTIME: one} for name, one in RUNNING.items() if one != "containerd"}
+    back = planned({}, own=own, seen=seen, stored=begun(CONTAINERD, "finish"))
+    assert findings(back, "error") == {("finishing", "cluster")}
 
 
 def test_a_runtime_that_overrules_the_kubelet_is_changed():
@@ -129,6 +142,7 @@ def test_a_runtime_that_overrules_the_kubelet_is_changed():
         (("runtime", "w1"), "1.33.5", {"given": CONTAINERD, "own": {"w1": {runtime.VERSION: "1.33.5"}}}),
         (("runtime", "w1"), "cri-o", {"given": CONTAINERD, "own": {"w1": {runtime.PACKAGES: ["cri-o"]}}}),
         (("runtime", "cp1"), "add root: /data", {"given": CONTAINERD, "seen": {"cp1": {"containerd_root": "/data"}}}),
+        (("room", "w1"), "at least 900 MiB", {"given": CONTAINERD, "seen": {"w1": {"free_mib": 2100}}}),
         (("kubelet_flags", "w1"), "/etc/default", {"given": CONTAINERD, "seen": {"w1": {"editable": False}}}),
         (("kubelet_flags", "w2"), "/etc/default", {"given": SYSTEMD, "seen": {"w2": {"editable": False}}}),
         (("cgroup_driver", "w2"), "SystemdCgroup", {"given": SYSTEMD, "seen": {"w2": {"with_driver": []}}}),
@@ -155,7 +169,9 @@ def test_what_resolves_a_refusal():
     assert found["findings"] == []
 
 
-@pytest.mark.parametrize(("host", "own"), [("cp1", {"cp1": CONTAINERD}), ("w1", {"w1": {RUNTIME: "docker"}})])
+@pytest.mark.parametrize(
+    ("host", "own"), [("cp1", {"cp1": CONTAINERD, "w1": CONTAINERD}), ("w1", {"w1": {RUNTIME: "docker"}})]
+)
 def test_other_values_wait_for_the_end(host, own):
     found = planned({}, own=own, stored=begun({}, own={"w1": CONTAINERD}))
     assert findings(found, "error") == {("other", host)}
