@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
 
 from tests.e2e import load
@@ -15,6 +16,7 @@ from .nodes import Lab, settled
 from .table import Row, render
 
 GOAL = 1.5
+SERVICES = "10.112.0.0/24"
 
 
 def measure(cluster: Cluster, title: str, playbook: str, **variables: object) -> float:
@@ -26,19 +28,28 @@ def measure(cluster: Cluster, title: str, playbook: str, **variables: object) ->
     return run.seconds
 
 
-def main(lab: Lab) -> None:
-    cluster = lab.running()
-    nodes, old = list(cluster.nodes()), Network.wanted(cluster)
-    for node in nodes:
+def patch(cluster: Cluster) -> Row:
+    for node in cluster.nodes():
         cluster.sh(node, "touch /run/reboot-required")
-    title = "patch_nodes.yml with reboots"
-    rows = [Row(title, [measure(cluster, title, "patch_nodes", patch_nodes_only="reboots")])]
+    title = f"patch_nodes.yml with reboots and {Network.wanted(cluster).cni}"
+    return Row(title, [measure(cluster, title, "patch_nodes", patch_nodes_only="reboots")])
 
-    steps = {f"another pod subnet with {old.cni}": old.elsewhere()}
+
+def migrate(cluster: Cluster, title: str, variables: Mapping[str, object]) -> Row:
+    cluster.extra_vars.update(variables)
+    return Row(title, [measure(cluster, title, "migrate_cluster")], goal=GOAL)
+
+
+def main(lab: Lab) -> None:
+    """Each pod network has its own baseline, because Calico's pods start slowly."""
+    cluster = lab.running()
+    title = f"migrate_cluster (Kubernetes {cluster.version}, {len(cluster.nodes())} nodes, seconds)"
+    old = Network.wanted(cluster)
+    rows = [patch(cluster), migrate(cluster, "more Service addresses", {"kubeops_extra_service_subnets": [SERVICES]})]
     if calico_versions() and old.cni != "calico":
-        steps[f"{old.cni} to Calico"] = replace(old.elsewhere(), cni="calico")
-    for title, new in steps.items():
-        cluster.extra_vars.update(new.variables())
-        rows.append(Row(title, [measure(cluster, title, "migrate_cluster")], goal=GOAL))
-    print(render(f"migrate_cluster (Kubernetes {cluster.version}, {len(nodes)} nodes, seconds)", rows))
+        rows.append(migrate(cluster, f"{old.cni} to Calico", replace(old, cni="calico").variables()))
+        print(render(title, rows))
+        rows = [patch(cluster)]
+    rows.append(migrate(cluster, "another pod subnet", Network.wanted(cluster).elsewhere().variables()))
+    print(render(title, rows))
     lab.close()  # the next benchmark expects a cluster without an application
