@@ -100,14 +100,16 @@ def some(names: Sequence[str], limit: int = HOSTS_SHOWN) -> str:
     return f"{', '.join(names[:limit])} and {len(names) - limit} more"
 
 
+def about(found: Mapping[str, Any]) -> str:
+    """The message of a finding in a result. Its variable comes first, because the message may have no other subject."""
+    setting = " = ".join(filter(None, (found.get("variable"), found.get("value"))))
+    return f"{setting}: {found['message']}" if found.get("variable") else str(found["message"])
+
+
 def _rows(finding: Finding, width: int) -> list[str]:
     where = some(finding.hosts) if finding.hosts else "inventory"
-    about = finding.message
-    if finding.variable:
-        value = f" = {finding.value}" if finding.value else ""
-        about = f"{finding.variable}{value}: {about}"
     head = columns.padded((finding.level.upper(), finding.rule, where), WIDTHS)
-    return [head, *_indented(about, width), *_indented(f"Fix: {finding.fix}", width)]
+    return [head, *_indented(about(finding.as_dict()), width), *_indented(f"Fix: {finding.fix}", width)]
 
 
 def _indented(text: str, width: int) -> list[str]:

@@ -16,7 +16,7 @@ from ansible.plugins.callback import CallbackBase
 
 from ...module_utils._core import clock
 from ...module_utils._core.errors import KubeopsError
-from ...module_utils._core.finding import ERROR
+from ...module_utils._core.finding import ERROR, about
 from .._ansible.events import is_handled, part, playbook_file
 from .progress import result as results
 from .progress.text import harmless, in_order
@@ -107,9 +107,7 @@ def failures(task: Any, found: Mapping[str, Any]) -> Iterator[Failure]:
     """All reasons why a task failed: each preflight error, and each failed loop item."""
     name, errors = str(task.name or task.action), [one for one in found.get("findings") or () if one["level"] == ERROR]
     for error in errors:
-        setting = " = ".join(filter(None, (error["variable"], error["value"])))
-        value = f"{setting}: " if error["variable"] else ""
-        yield Failure((), name, f"{value}{error['message']}", error["fix"], error["rule"])
+        yield Failure((), name, about(error), error["fix"], error["rule"])
     if not errors:
         items = [one for one in found.get("results") or () if isinstance(one, Mapping) and one.get("failed")]
         text = harmless(results.failures(items or [found], task.action.startswith(COLLECTION)))

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
-from ....module_utils._core.finding import ERROR, counted, some
+from ....module_utils._core.finding import ERROR, about, counted, some
 from ..._run.host import Host
 
 
@@ -25,7 +25,7 @@ def refuse(host: Host) -> None:
     rules, first = [one["rule"] for one in verdicts], errors[0]
     raise Refusal(
         f"The plan above has {counted(len(errors), 'error')} ({some(rules, 10)})",
-        ": ".join(filter(None, (some(first["hosts"]), first["message"]))),
+        ": ".join(filter(None, (some(first["hosts"]), about(first)))),
         first["fix"],
         rule=rules[0],
     )
