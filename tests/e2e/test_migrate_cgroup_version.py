@@ -18,16 +18,17 @@ from .migration import not_refused, run, succeeds
 from .test_virtual_machines import with_new_machine
 
 pytestmark = test_virtual_machines.pytestmark
+CONTAINERS = "cp1:control_plane,cp2:control_plane,cp3:control_plane,w1:workers"
 DROP_IN = "/etc/default/grub.d/zz-kubeops-cgroup.cfg"
 V1, V2 = ("tmpfs", "unified_cgroup_hierarchy=0", "Ready"), ("cgroup2fs", "unified_cgroup_hierarchy=1", "Ready")
 
 
 @pytest.fixture(scope="module")
 def cluster(version: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    variables = {"kubeops_cgroup_driver": "systemd"}
-    with with_new_machine("cgroup", version, "cp1:control_plane", "workers", "grub+cgroup-v1", **variables) as made:
+    variables = {"kubeops_cgroup_driver": "systemd", "kubeops_cni": "bridge", "load_balancer_check_interval": 2000}
+    with with_new_machine("cgroup", version, CONTAINERS, "workers", "grub+cgroup-v1", **variables) as made:
         if not made.sh("v1", "ls /etc/kubernetes/kubelet.conf", check=False):
-            succeeds(made, playbook="create_cluster")
+            succeeds(made, playbook="add_nodes")
         made.extra_inventories.append(tmp_path_factory.mktemp("inventory") / "cgroup.yml")
         yield made
 
@@ -47,15 +48,11 @@ def test_create_cluster_refuses(cluster: Cluster) -> None:
     assert not not_refused(run(cluster, playbook="create_cluster"), "v2", "uses cgroup v1.*run migrate_cluster")
 
 
-def test_to_v2(cluster: Cluster) -> None:
-    want(cluster.extra_inventories[0], 2)
-    succeeds(cluster)
-    assert state(cluster) == V2
-
-
-def test_nothing_is_left_to_do(cluster: Cluster) -> None:
-    want(cluster.extra_inventories[0], 2)
-    assert not migration.unsettled(cluster)
+def test_to_v2_under_load(cluster: Cluster) -> None:
+    with migration.verified(cluster, "to cgroup v2"):
+        want(cluster.extra_inventories[0], 2)
+        succeeds(cluster)
+        assert state(cluster) == V2
 
 
 def test_the_way_back_after_the_reboot(cluster: Cluster) -> None:
