@@ -91,6 +91,8 @@ def test_a_snapshot_from_before_a_larger_subnet_is_restored(cluster: Cluster, tm
     assert Network.live(cluster) == old.larger()
     wait_until_healthy(cluster)
     traffic.verify(cluster, NODES)
+    # The snapshot's Nodes have passed the test with pods only in the old subnet.
+    assert all("cluster_verify" in task for task, __ in succeeds(cluster, playbook="create_cluster").changed_tasks)
     assert not migration.leftovers(cluster, old) + migration.unsettled(cluster)
 
 
