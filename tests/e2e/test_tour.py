@@ -321,13 +321,11 @@ def test_the_weekly_check_passes(tour: Tour) -> None:
 
 @step("drill_restore")
 def test_the_backup_starts_on_a_spare_host(tour: Tour) -> None:
-    keys = tour.directory / "encryption.json"
-    keys.write_text(tour.sh("cp1", "cat /etc/kubernetes/kubeops/api-server/encryption.json"))
-    given = {"kubeops_backup_key": str(identity(tour)), "kubeops_encryption_config": str(keys)}
+    """The key of the encrypted Secrets comes from the backup."""
     tour.up("spare")
     tour.configure()
     try:
-        run = tour.play("drill_restore", node="spare", **given)
+        run = tour.play("drill_restore", node="spare", kubeops_backup_key=str(identity(tour)))
         assert "the API server was ready with the restored data" in run.output, run.tail()
         assert tour.sh("spare", LEFT) == ""
     finally:

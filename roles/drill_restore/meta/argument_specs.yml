@@ -37,8 +37,8 @@ argument_specs:
         type: str
         default: ""
         description: >-
-          File on the controller with the key of C(kubeops_encryption_at_rest), as saved from a control plane. Without it, the
-          Secrets of such a cluster cannot be read.
+          File on the controller with the key of C(kubeops_encryption_at_rest), as saved from a control plane. Empty means
+          the one in a complete backup.
       drill_restore_memory:
         type: int
         default: 2048

@@ -40,6 +40,9 @@
           done: "{{ __drill_restore_done }}"
       register: drill_restore_result
   always:
+    - name: Remove decrypted files from the controller
+      kubeops.cluster.role_plan: {function: "objects/source.py:discard"}
+
     - name: Remove the control plane and the data
       kubeops.cluster.control_plane_copy: {state: absent}
 

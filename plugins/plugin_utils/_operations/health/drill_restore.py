@@ -5,15 +5,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
 from datetime import datetime
 from pathlib import Path, PurePosixPath
 from typing import Any
 
 from ....module_utils._core import clock, paths
 from ....module_utils._core.errors import KubeopsError, Refusal
+from ....module_utils._core.files import write_atomic
 from ....module_utils._core.finding import ERROR, Finding, table
-from ....module_utils._etcd import backup_age, packing, stored_snapshot
-from ....module_utils._etcd.snapshot import read_manifest
+from ....module_utils._core.runner import Programs, Runner
+from ....module_utils._etcd import backup_age, envelope, packing, sealed, stored_snapshot
+from ....module_utils._etcd.snapshot import read_manifest, verify
+from ....module_utils._kubeadm.backup_traits import encryption_keys
 from ....module_utils._operations.rehearsal import place
 from ..._inventory.schema import GROUPS
 from ..._run.host import Host, named
@@ -76,6 +80,7 @@ def chosen(host: Host, *, stored: Result, fetched: str = "") -> dict[str, Any]:
             stored_snapshot.check(snapshot)
             copied = [decrypted.copy(snapshot, given["decryption_file"])]
         given["decryption_file"] = ""
+    given["encryption_file"] = _encryption_file(host, snapshot, copied[0], given["encryption_file"])
     files = [{"src": path, "dest": _place(PurePosixPath(path).name)} for path in copied]
     files += [{"src": path, "dest": _place(name)} for name, path in given.items() if path]
     return {
@@ -88,6 +93,59 @@ def chosen(host: Host, *, stored: Result, fetched: str = "") -> dict[str, Any]:
         "began": began.isoformat(),
         **{name: _place(name) if path else "" for name, path in given.items()},
     }
+
+
+def _encryption_file(host: Host, snapshot: str, copy: str, given: str) -> str:
+    """The EncryptionConfiguration for the snapshot's Secrets: the given file, or else that of a complete backup.
+
+    Without their keys, the API server would never become ready. copy: the snapshot as the spare host gets it.
+    """
+    manifest = read_manifest(snapshot) or {}
+    needed = set(manifest.get("encryption_keys", ()) if manifest or packing.of(copy) else verify(copy).encryption_keys)
+    if not needed:
+        return given
+    if external := {key for key in needed if key.partition(":")[0] not in envelope.LOCAL_PROVIDERS}:
+        raise Refusal(
+            "The drill cannot read Secrets that are encrypted with a key management service (KMS)",
+            f"the snapshot needs {', '.join(sorted(external))}, and the drill has no network",
+            "test this backup with backup_etcd -e etcd_backup_prove=true, which needs no API server",
+            rule="kms",
+        )
+    if given:
+        # The spare host checks a file in which no keys are recognized.
+        has = encryption_keys({given: Path(given).read_text(encoding="utf-8", errors="replace")})
+        if has and not needed <= {*has}:
+            raise _without_key(needed - {*has}, f"{given} has only {', '.join(has)}")
+        return given
+    text = _backed_up(host, snapshot, manifest, needed)
+    if host["ansible_check_mode"]:
+        return ""
+    target = str(decrypted.directory() / "encryption")
+    write_atomic(target, text, mode=0o600)
+    return target
+
+
+def _backed_up(host: Host, snapshot: str, manifest: Mapping[str, Any], needed: set[str]) -> str:
+    """The text of a complete backup's EncryptionConfiguration that has these keys."""
+    if not (manifest.get(sealed.FIELD) or {}).get("sealed"):
+        raise _without_key(needed, "this is not a complete backup, or its manifest is missing")
+    if not host[f"{ROLE}_decryption_file"] or packing.of(snapshot).encryption == "openssl":
+        raise _without_key(needed, "the backup's keys are encrypted, and kubeops_backup_key is not an age identity")
+    identity = decrypted.key_file(host, f"{ROLE}_decryption_file", rule="drill.files")
+    for path, text in sealed.unseal(manifest, Runner(Programs()), identity).get(sealed.CONTROL_PLANE, {}).items():
+        if text and needed <= {*encryption_keys({path: text})}:
+            return text
+    raise _without_key(needed, "the backup has no EncryptionConfiguration with these keys")
+
+
+def _without_key(keys: Collection[str], why: str) -> Refusal:
+    return Refusal(
+        "The snapshot's Secrets are encrypted with a key that the drill does not have",
+        f"they need {', '.join(sorted(keys))}; {why}",
+        f"set kubeops_encryption_config to a copy of {paths.ENCRYPTION} from the time of the backup. For a complete "
+        "backup, leave that out, and set kubeops_backup_key to its age identity",
+        rule="encryption_key_missing",
+    )
 
 
 def _typed(path: str) -> str:

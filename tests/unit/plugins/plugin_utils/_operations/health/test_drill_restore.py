@@ -9,6 +9,7 @@ import shutil
 import subprocess
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -27,7 +28,7 @@ def snapshot(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """The only one, with its manifest; the command is typed beside it."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(drill_restore.clock, "now", lambda: NOW)
-    (tmp_path / "etcd-1.db.json").touch()
+    (tmp_path / "etcd-1.db.json").write_text('{"revision": 1}')
     (tmp_path / "etcd-1.db").touch()
     return tmp_path / "etcd-1.db"
 
@@ -121,3 +122,61 @@ def test_the_key_of_a_complete_backup_stays_on_the_controller(snapshot: Path) ->
     stored.write_bytes(b"damaged")
     with pytest.raises(KubeopsError, match="does not match its manifest"):
         drill_restore.chosen(here, stored=newest(stored))
+
+
+KEY = {"name": "k1", "secret": "c3dvcmRmaXNo"}
+CONFIGURATION = json.dumps(
+    {"kind": "EncryptionConfiguration", "resources": [{"providers": [{"secretbox": {"keys": [KEY]}}]}]}
+)
+needs_age = pytest.mark.skipif(not shutil.which("age"), reason="age is not installed")
+
+
+def with_secrets(snapshot: Path, needed: str, *, complete: bool) -> None:
+    """Write its manifest, the age identity `key`, and the configuration `saved`."""
+    subprocess.run(["age-keygen", "-o", "key"], check=True)
+    Path("saved").write_text(CONFIGURATION)
+    files = json.dumps({"/etc/kubernetes/pki/ca.key": "the CA", "/etc/other-tool.json": CONFIGURATION})
+    text = subprocess.check_output(["age", "-e", "-a", "-i", "key"], input=files, text=True)
+    part = {"rebuild": {"sealed": {"control_plane": text}}} if complete else {}
+    Path(f"{snapshot}.json").write_text(json.dumps({"encryption_keys": [needed], **part}))
+
+
+@needs_age
+def test_a_complete_backup_supplies_the_key_of_its_secrets(snapshot: Path) -> None:
+    with_secrets(snapshot, "secretbox:k1", complete=True)
+    given = {"drill_restore_decryption_file": "key"}
+    assert not drill_restore.chosen(host(**given, ansible_check_mode=True), stored=newest(snapshot))["encryption_file"]
+    plan = drill_restore.chosen(host(**given, ansible_check_mode=False), stored=newest(snapshot))
+    (keys,) = (Path(file["src"]) for file in plan["files"] if file["dest"] == plan["encryption_file"])
+    assert (keys.read_text(), keys.stat().st_mode & 0o777) == (CONFIGURATION, 0o600)
+    assert keys.parent == drill_restore.decrypted.directory()
+    assert KEY["secret"] not in json.dumps(plan) and not plan["decryption_file"]
+    plan = drill_restore.chosen(host(**given, drill_restore_encryption_file="saved"), stored=newest(snapshot))
+    assert plan["files"][-1]["src"] == str(snapshot.parent / "saved")
+
+
+@needs_age
+@pytest.mark.parametrize(
+    ("needed", "complete", "given", "cause"),
+    [
+        ("secretbox:k1", False, {}, "not a complete backup"),
+        ("secretbox:k1", True, {}, "not an age identity"),
+        ("secretbox:k2", True, {"drill_restore_decryption_file": "key"}, "no EncryptionConfiguration"),
+        ("secretbox:k2", False, {"drill_restore_encryption_file": "saved"}, "has only secretbox:k1"),
+        ("kms:vault", True, {"drill_restore_decryption_file": "key"}, "KMS"),
+    ],
+)
+def test_secrets_without_their_key_are_refused(
+    snapshot: Path, needed: str, complete: bool, given: dict[str, str], cause: str
+) -> None:
+    with_secrets(snapshot, needed, complete=complete)
+    with pytest.raises(Refusal, match=cause) as refused:
+        drill_restore.chosen(host(**given), stored=newest(snapshot))
+    assert needed in str(refused.value) and KEY["secret"] not in str(refused.value)
+
+
+def test_without_a_manifest_the_snapshot_names_the_keys(snapshot: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    Path(f"{snapshot}.json").unlink()
+    monkeypatch.setattr(drill_restore, "verify", lambda _path: SimpleNamespace(encryption_keys=("aescbc:old",)))
+    with pytest.raises(Refusal, match="aescbc:old"):
+        drill_restore.chosen(host(), stored=newest(snapshot))
