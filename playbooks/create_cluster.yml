@@ -247,6 +247,19 @@
       register: __cni_routes
       ignore_unreachable: true
 
+# Before the verification, because add_nodes resumes only nodes that have not passed it.
+- name: Backups - schedule them on joining control plane nodes
+  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
+  gather_facts: false
+  tasks:
+    - name: Check whether the node has joined an existing cluster
+      kubeops.cluster.role_plan: {function: "etcd/etcd_backup.py:inherited"}
+      register: __etcd_backup_inherited
+
+    - name: Backup timer
+      ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: joined}
+      when: __etcd_backup_inherited.peers | default([]) | length > 0
+
 # Stage 7: verify.
 
 - name: Verify - check that the cluster matches the inventory

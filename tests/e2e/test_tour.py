@@ -50,6 +50,7 @@ NOT_IN_THE_TOUR = {
     "verify_windows": "needs a Windows server; test_windows_workers.py has a simulated one",
 }
 KUBELET_PORT, VIP_OCTET, SPARE_OCTET = 10250, 100, 240
+BACKUP_TIMER = "systemctl is-active kubeops-etcd-backup.timer; true"
 LEFT = "find /etc/kubernetes /var/lib/etcd /var/lib/kubelet -type f 2>/dev/null; pgrep -l 'etcd|kube'; true"
 
 
@@ -293,6 +294,8 @@ def test_a_backup_reaches_the_controller(tour: Tour) -> None:
         etcd_backup_recipients=[recipient(tour)],
         etcd_backup_encryption="age",
         etcd_backup_controller_directory=str(directory),
+        etcd_backup_timer="present",
+        etcd_backup_timer_delay="10000h",  # it must not fire during the tour
     )
     tour.play("backup_etcd")
     snapshot = max(directory.glob("etcd-*.json")).with_suffix("")
@@ -418,6 +421,7 @@ def test_two_control_plane_nodes_join(tour: Tour) -> None:
     tour.install({"cp2": "control_plane", "cp3": "control_plane"})
     with tour.api_stays_up():
         tour.play("add_nodes")
+    assert [tour.sh(node, BACKUP_TIMER).strip() for node in ("cp1", "cp2", "cp3")] == ["active"] * 3
 
 
 @step("drill_node_failure")
@@ -441,6 +445,7 @@ def test_a_dead_control_plane_node_is_replaced_while_the_api_stays_up(tour: Tour
     with tour.api_stays_up():
         tour.play("replace_control_plane", node="cp3", **CONFIRMED)
     assert Client(tour).api("GET", "/api/v1/nodes/cp3")["metadata"]["uid"] != old
+    assert tour.sh("cp3", BACKUP_TIMER).strip() == "active"
 
 
 # The end

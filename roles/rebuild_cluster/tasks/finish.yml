@@ -1,17 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Install the backup timer
+  ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: timer}
   when: etcd_backup_timer | default('unchanged') == 'present'
-  block:
-    - name: Set up complete backups
-      ansible.builtin.include_role:
-        name: kubeops.cluster.etcd_backup
-        tasks_from: "{{ 'keys' if groups['etcd'] | default([]) else 'recipients' }}"
-      when: etcd_backup_recipients | default([], true) | length > 0
-
-    - name: Set up the timer
-      ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: timer_present}
-      when: groups | kubeops.cluster.etcd_group in group_names
 
 # It gets this pod network last. By then its kubelet retries the mounts of pods only every two minutes.
 - name: Start the waiting pods of the first node

@@ -16,6 +16,7 @@ from ....module_utils._etcd import choice, unmanaged
 from ....module_utils._etcd.retention import is_unproven
 from ....module_utils._etcd.ship import status, unit
 from ....module_utils._operations.etcd_instance.unit import SETTINGS
+from ..._run import commands
 from ..._run.host import Host, named
 from ..._run.inputs import PerHost, Result
 from ..._run.output_path import warn_if_lost
@@ -116,6 +117,19 @@ def timer(host: Host, *, installed: PerHost) -> dict[str, Any]:
     return {
         "files": [private, *({"path": path, "content": text} for path, text in units.items())],
         "services": [{"name": "kubeops-etcd-backup.timer", "enabled": True, "when_changed": [unit.TIMER]}],
+    }
+
+
+def inherited(host: Host) -> dict[str, Any]:
+    """The unit that a joining control plane node needs if one of its peers has it. Other nodes have no peers."""
+    nodes, joining = host.group("control_plane"), host.joining
+    if joining is None:
+        states = {name: host.node_of(name).get("kubernetes", {}).get("state", "complete") for name in nodes}
+        joining = [name for name, state in states.items() if state != "complete"]
+    return {
+        "peers": [name for name in nodes if name not in joining] if host.name in joining else [],
+        "unit": unit.KEYS_SERVICE if host.group("etcd") else unit.TIMER,
+        "command": commands.of_run().playbook("backup_etcd", etcd_backup_timer="present"),
     }
 
 
