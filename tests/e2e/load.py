@@ -29,6 +29,8 @@ ENDPOINT = "endpoint"  # API requests of this machine, through the load balancer
 # The share of requests that may fail.
 GOALS = {API: 0.0, ENDPOINT: 0.0, POD: 0.001, SERVICE: 0.001}
 POLL_SECONDS = 0.5
+# Timeouts grow by this factor with a virtual machine, whose emulated CPU any module saturates. Its reboot is longer.
+EMULATED = 10
 SHOWN_FAILURES = 10
 NAME = "load-client"
 HOME = f"/var/lib/{NAME}"
@@ -283,6 +285,7 @@ def _start_clients(cluster: Cluster, nodes: Sequence[str]) -> None:
         "api": [api, 443], "ca": "/etc/kubernetes/pki/ca.crt", "path": CONFIG_MAP,
         "token": cluster.kubectl("cp1", f"create token {NAME} --duration=24h").strip(),
         "pod": "traffic-", "application": "store-", "service": service, "port": 8080,
+        "slowness": EMULATED if "v1" in nodes else 1,
     }  # fmt: skip
     for node in nodes:
         files = {

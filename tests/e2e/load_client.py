@@ -49,6 +49,7 @@ class Client:
     def __init__(self, settings: dict[str, Any]) -> None:
         self.settings = settings
         self.peers: list[str] = []
+        self._timeout, self._api_timeout = (seconds * settings["slowness"] for seconds in (TIMEOUT, API_TIMEOUT))
         self._namespace: Path | None = None
         self._home = os.open("/proc/self/ns/net", os.O_RDONLY)
         self._libc = ctypes.CDLL(None, use_errno=True)
@@ -80,7 +81,8 @@ class Client:
 
     def hostname(self, address: str, expected: str) -> None:
         """Over a new connection. Another pod's response is a failure: two pods then have one address."""
-        with contextlib.closing(http.client.HTTPConnection(address, self.settings["port"], timeout=TIMEOUT)) as new:
+        new = http.client.HTTPConnection(address, self.settings["port"], timeout=self._timeout)
+        with contextlib.closing(new):
             self._connect(new)
             name = self._get(new, "/hostname")
         if not name.startswith(expected):
@@ -92,7 +94,7 @@ class Client:
             self._read_peers(*self._idle.pop())
             return
         host, port = self.settings["api"]
-        new = http.client.HTTPSConnection(host, port, timeout=API_TIMEOUT, context=self._tls)
+        new = http.client.HTTPSConnection(host, port, timeout=self._api_timeout, context=self._tls)
         new.auto_open = 0
         self._connect(new)
         self._read_peers(time.monotonic(), new)
