@@ -167,6 +167,7 @@ def node(monkeypatch, tmp_path):
     monkeypatch.setattr(runtime_probe, "runtime_driver", lambda _client: "cgroupfs")
     monkeypatch.setattr(runtime_probe, "kubelet_socket", lambda: paths.CRI_SOCKETS["containerd"])
     monkeypatch.setattr(runtime_probe, "node_pods", list)
+    monkeypatch.setattr(runtime_node, "EXPECTED", str(tmp_path / "expected"))
     monkeypatch.setattr(runtime_node, "_start_runtime", lambda *_: None)
     monkeypatch.setattr(runtime_node, "remove_pods", lambda *_: done.append("remove pods"))
     monkeypatch.setattr(runtime_node, "_restart_runtime", lambda *_: done.append(config.read_text().strip()))
