@@ -18,7 +18,7 @@ author:
 options:
   step:
     description:
-      - V(observe_node), V(observe_cluster), or a step of the tables in C(module_utils/_operations/migration/steps.py).
+      - V(observe_node), V(observe_cluster), or a step of C(module_utils/_operations/migration/steps.py).
     type: str
     required: true
   settings:
@@ -63,14 +63,14 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     if step == "observe_node":
         return {"changed": False, "state": steps.node_state(runner, settings)}
     if step in steps.ON_NODE:
-        return {"changed": module.check_mode or steps.ON_NODE[step](runner, settings)}
+        return {"changed": module.check_mode or steps.on_node(step, runner, settings)}
     if step not in ("observe_cluster", *steps.IN_CLUSTER):
         raise KubeopsError(f"{step} is not a step of a migration", fix="use the playbook migrate_cluster")
     with admin() as api:
         api.require_healthy()
         if step == "observe_cluster":
             return {"changed": False, "state": steps.cluster_state(runner, api, settings)}
-        return {"changed": module.check_mode or steps.IN_CLUSTER[step](runner, api, settings)}
+        return {"changed": module.check_mode or steps.in_cluster(step, runner, api, settings)}
 
 
 def main() -> None:

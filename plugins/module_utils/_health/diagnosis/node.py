@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 import threading
 from collections.abc import Callable, Mapping, Sequence
@@ -152,24 +151,8 @@ def _cgroup_drivers() -> dict[str, str]:
     kubelet, runtime = yaml_scalar(kubelet_settings.config(), "cgroupDriver"), ""
     client = cri.local(containers.TIMEOUT)
     with suppress(KubeopsError):  # a runtime that is down is reported by the facts
-        runtime = containerd_driver(client.info().get("config", ""))
+        runtime = cri.containerd_driver(client.info().get("config", ""))
     return {"kubelet": kubelet, "runtime": runtime}
-
-
-def containerd_driver(config: str) -> str:
-    """The cgroup driver of containerd 1.x's default runtime, from its CRI status; empty for other runtimes.
-
-    containerd 2 and CRI-O report their driver to the kubelet, which then ignores its own cgroupDriver (KEP-4033).
-    Only containerd 1.x has sandboxImage in this configuration (pkg/cri/config/config.go).
-    """
-    try:
-        parsed = json.loads(config)
-        default = parsed["containerd"]["runtimes"][parsed["containerd"]["defaultRuntimeName"]]
-    except (ValueError, KeyError, TypeError):
-        return ""
-    if "sandboxImage" not in parsed or "runc" not in default.get("runtimeType", ""):
-        return ""
-    return "systemd" if (default.get("options") or {}).get("SystemdCgroup") else "cgroupfs"
 
 
 def memory(text: str) -> dict[str, int]:

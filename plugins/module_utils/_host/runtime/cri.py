@@ -176,6 +176,22 @@ def local(timeout: float = TIMEOUT) -> Client:
     return Client(kubelet_socket() or next((path for path in known if Path(path).exists()), known[-1]), timeout)
 
 
+def containerd_driver(config: str) -> str:
+    """The cgroup driver of containerd 1.x's default runtime, from its CRI status; empty for other runtimes.
+
+    containerd 2 and CRI-O report their driver to the kubelet, which then ignores its own cgroupDriver (KEP-4033).
+    Only containerd 1.x has sandboxImage in this configuration (pkg/cri/config/config.go).
+    """
+    try:
+        parsed = json.loads(config)
+        default = parsed["containerd"]["runtimes"][parsed["containerd"]["defaultRuntimeName"]]
+    except (ValueError, KeyError, TypeError):
+        return ""
+    if "sandboxImage" not in parsed or "runc" not in default.get("runtimeType", ""):
+        return ""
+    return "systemd" if (default.get("options") or {}).get("SystemdCgroup") else "cgroupfs"
+
+
 def log_tail(path: Path) -> str:
     """The end of a container's log file."""
     with path.open("rb") as file:

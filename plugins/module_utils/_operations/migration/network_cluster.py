@@ -20,10 +20,8 @@ from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, config_map_data, ob
 from ..._kube.apply.kubectl import Kubectl
 from ..._kube.apply.objects import key
 from ..._kube.drain.model import selected
-from ..._kubeadm import command, config, stored_configuration
+from ..._kubeadm import stored_configuration
 from ..._network.cni import bridge, calico_probe, installed
-from ..endpoint.certificate import node_document
-from ..endpoint.cluster import PROXY, PROXY_CONFIG, UPLOAD_SECONDS
 from . import calico_pools, flannel, network_settings, node_object
 from .network_model import CALICO, FLANNEL, LABEL, Move
 
@@ -285,6 +283,11 @@ def clean(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
 
 def _store(runner: Runner, api: ApiClient, move: Move, *, final: bool) -> None:
     """kubeadm uploads its configuration itself, so that it has the form that it would generate."""
+    # These take long to compile, and the steps for each node do not need them.
+    from ..._kubeadm import command, config  # noqa: PLC0415
+    from ..endpoint.certificate import node_document  # noqa: PLC0415
+    from ..endpoint.cluster import PROXY, PROXY_CONFIG, UPLOAD_SECONDS  # noqa: PLC0415
+
     stored = _stored(api)
     wanted = network_settings.cluster_configuration(stored, move, final=final)
     if wanted != stored:

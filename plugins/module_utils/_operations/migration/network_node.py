@@ -20,7 +20,7 @@ from ..._host import static_pods
 from ..._host.runtime import cri
 from ..._kube.api import object_path
 from ..._kube.kubelet_api import as_kubelet
-from ..._kubeadm import component, journal, kubelet_unit
+from ..._kubeadm import journal, kubelet_unit
 from ..._network.cni import bridge
 from ..._network.cni.node import FAMILIES
 from ..reset import act as reset_act
@@ -238,6 +238,7 @@ def require_switched(runner: Runner, settings: Settings) -> bool:
 
 def controller_manager(runner: Runner, settings: Settings) -> bool:
     """Give this node's controller manager the flags for the time of the migration, or the final ones."""
+    from ..._kubeadm import component  # noqa: PLC0415 - it takes long to compile, and no other step needs it
 
     with journal.exclusive(LOCK_SECONDS):
         old = files.read_text(MANIFEST) or ""

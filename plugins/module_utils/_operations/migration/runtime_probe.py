@@ -13,7 +13,6 @@ from typing import Any, Optional, TypedDict
 from ..._core import files, http, paths, processes
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
-from ..._health.diagnosis.node import containerd_driver
 from ..._health.node_facts import disk_space
 from ..._host.runtime import cri, ownership, restart
 from ..._host.runtime.files import CONTAINERD_CONFIG, DOCKER_CONFIG
@@ -139,7 +138,7 @@ def runtime_driver(client: cri.Client) -> str:
     with suppress(KubeopsError):
         return client.cgroup_driver()
     with suppress(KubeopsError):
-        return containerd_driver(client.info().get("config", ""))
+        return cri.containerd_driver(client.info().get("config", ""))
     return ""
 
 

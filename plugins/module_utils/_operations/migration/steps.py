@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The observations and the steps of the module migration. Each kind of change adds its own to these tables."""
+"""The observations and the steps of the module migration."""
 
 from __future__ import annotations
 
@@ -11,21 +11,28 @@ from typing import Any, TypedDict
 from ..._core.runner import Runner
 from ..._kube import api_object
 from ..._kube.api import METADATA, ApiClient, decoded, object_path
-from ..._kubeadm.probe import own_node_name
-from . import (
-    backups,
-    cgroup_version,
-    network_cluster,
-    network_node,
-    node_object,
-    record,
-    runtime_node,
-    runtime_probe,
-    services,
-)
+from . import record
 from .record import Record
 
+# Each call compiles what it imports, and a node gets many. So a step imports only its own code.
+# ruff: noqa: PLC0415
+
 Settings = Mapping[str, Any]
+
+CGROUP_VERSION = ("configure_cgroup_version", "require_cgroup_version")
+RUNTIME_NODE = ("switch_runtime", "clean_runtime")
+NETWORK_NODE = (
+    "prepare_network", "leave_network", "join_network", "require_network", "controller_manager", "clean_network",
+)  # fmt: skip
+ON_NODE = ("record", "mark", *CGROUP_VERSION, *RUNTIME_NODE, *NETWORK_NODE)
+
+SERVICES = ("add_service_subnets", "expose_test_pods", "remove_service_subnets")
+RUNTIME_CLUSTER = ("annotate_runtime", "store_cgroup_driver")
+NETWORK_CLUSTER = (
+    "accept_addresses", "wait_for_agents", "switch_node", "require_unused", "remove_network", "keep_addresses",
+    "clean_cluster",
+)  # fmt: skip
+IN_CLUSTER = ("restore_nodes", "wait_for_node", *SERVICES, *RUNTIME_CLUSTER, *NETWORK_CLUSTER)
 
 
 class NodeState(TypedDict):
@@ -45,48 +52,75 @@ class ClusterState(TypedDict):
     kinds: dict[str, Mapping[str, Any]]
 
 
-# By kind of change. They get the settings of that kind, and change nothing.
-OBSERVED_ON_NODE: dict[str, Callable[[Runner, Settings], Mapping[str, Any]]] = {
-    "network": network_node.observe,
-    "runtime": runtime_probe.observe,
-    "cgroup_version": cgroup_version.observe,
-}
-OBSERVED_IN_CLUSTER: dict[str, Callable[[Runner, ApiClient, Settings], Mapping[str, Any]]] = {
-    "network": network_cluster.observe,
-    "cgroup_driver": runtime_probe.observe_cluster,
-    "services": services.observe,
-}
-# By step. Each can be repeated, and returns whether it has changed anything.
-ON_NODE: dict[str, Callable[[Runner, Settings], bool]] = {
-    "record": lambda _runner, settings: backups.store(settings),
-    "mark": lambda _runner, settings: record.mark(settings["kinds"]),
-    **network_node.STEPS,
-    **runtime_node.STEPS,
-    **cgroup_version.STEPS,
-}
-IN_CLUSTER: dict[str, Callable[[Runner, ApiClient, Settings], bool]] = {
-    "restore_nodes": lambda _runner, api, _settings: node_object.restore(api),
-    "wait_for_node": lambda _runner, api, settings: node_object.wait(
-        api, settings["node"], float(settings["timeout"]), settings["plugin"]
-    ),
-    **network_cluster.STEPS,
-    **runtime_node.CLUSTER_STEPS,
-    **services.STEPS,
-}
+def on_node(step: str, runner: Runner, settings: Settings) -> bool:
+    """Carry out one of ON_NODE. Like each step, it can be repeated, and returns whether it has changed anything."""
+    if step == "mark":
+        return record.mark(settings["kinds"])
+    if step == "record":
+        from . import backups
+
+        return backups.store(settings)
+    if step in CGROUP_VERSION:
+        from . import cgroup_version
+
+        return cgroup_version.STEPS[step](runner, settings)
+    if step in RUNTIME_NODE:
+        from . import runtime_node
+
+        return runtime_node.STEPS[step](runner, settings)
+    from . import network_node
+
+    return network_node.STEPS[step](runner, settings)
+
+
+def in_cluster(step: str, runner: Runner, api: ApiClient, settings: Settings) -> bool:
+    """Carry out one of IN_CLUSTER."""
+    from . import node_object
+
+    if step == "restore_nodes":
+        return node_object.restore(api)
+    if step == "wait_for_node":
+        return node_object.wait(api, settings["node"], float(settings["timeout"]), settings["plugin"])
+    if step in SERVICES:
+        from . import services
+
+        return services.STEPS[step](runner, api, settings)
+    if step in RUNTIME_CLUSTER:
+        from . import runtime_node
+
+        return runtime_node.CLUSTER_STEPS[step](runner, api, settings)
+    from . import network_cluster
+
+    return network_cluster.STEPS[step](runner, api, settings)
 
 
 def node_state(runner: Runner, settings: Settings) -> NodeState:
-    """Observe this node."""
+    """Observe this node. Each kind of change gets its own settings."""
+    from ..._kubeadm.probe import own_node_name
+    from . import cgroup_version, network_node, runtime_probe
+
+    observers: dict[str, Callable[[Runner, Settings], Mapping[str, Any]]] = {
+        "network": network_node.observe,
+        "runtime": runtime_probe.observe,
+        "cgroup_version": cgroup_version.observe,
+    }
     name = own_node_name()
-    kinds = {kind: observe(runner, settings.get(kind, {})) for kind, observe in OBSERVED_ON_NODE.items() if name}
+    kinds = {kind: observe(runner, settings.get(kind, {})) for kind, observe in observers.items() if name}
     return {"name": name, "record": record.read(), "pending": record.pending(), "kinds": kinds}
 
 
 def cluster_state(runner: Runner, api: ApiClient, settings: Settings) -> ClusterState:
     """Observe the cluster."""
+    from . import network_cluster, runtime_probe, services
+
+    observers: dict[str, Callable[[Runner, ApiClient, Settings], Mapping[str, Any]]] = {
+        "network": network_cluster.observe,
+        "cgroup_driver": runtime_probe.observe_cluster,
+        "services": services.observe,
+    }
     listed = api.request(object_path("nodes", ""), headers={"Accept": METADATA.format("List")})
     return {
         "nodes": [item["metadata"]["name"] for item in api_object.items(decoded(listed, "GET", "nodes"))],
         "record": record.read(),
-        "kinds": {kind: observe(runner, api, settings.get(kind, {})) for kind, observe in OBSERVED_IN_CLUSTER.items()},
+        "kinds": {kind: observe(runner, api, settings.get(kind, {})) for kind, observe in observers.items()},
     }

@@ -25,8 +25,10 @@
       kubeops.cluster.migration:
         step: join_network
         settings: "{{ __migrate_cluster_settings }}"
+      register: __migrate_cluster_joined
   always:
     - name: Leave no node without its kubelet
       ansible.builtin.systemd_service:
         name: kubelet
         state: started
+      when: __migrate_cluster_joined is undefined or __migrate_cluster_joined is failed

@@ -201,8 +201,8 @@ def test_the_cgroup_driver_of_containerd(top: dict[str, str], options: dict[str,
         "runc": {"runtimeType": "io.containerd.runc.v2", "options": options},
     }
     config = {**top, "containerd": {"defaultRuntimeName": "runc", "runtimes": runtimes}}
-    assert node.containerd_driver(json.dumps(config)) == driver
-    assert node.containerd_driver("") == ""
+    assert cri.containerd_driver(json.dumps(config)) == driver
+    assert cri.containerd_driver("") == ""
 
 
 def test_a_log_that_is_gone_does_not_hide_the_others(tmp_path: Path) -> None:
