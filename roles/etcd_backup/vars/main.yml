@@ -10,3 +10,5 @@ __etcd_backup_retention: "{{ etcd_backup_retention }}"
 __etcd_backup_controller_retention: "{{ etcd_backup_controller_retention }}"
 __etcd_backup_controller_directory: "{{ etcd_backup_controller_directory }}"
 __etcd_backup_program: /usr/local/lib/kubeops/etcd-backup
+# create_cluster registers this for joined.yml.
+__etcd_backup_inherited: {}
