@@ -244,6 +244,7 @@ def test_a_kubelet_without_its_client_certificate_is_recovered(tour: Tour) -> No
 def test_a_certificate_from_an_external_ca_is_served(tour: Tour, tmp_path: Path) -> None:
     wanted = {"external_ca_directory": str(tmp_path), "external_ca_select": "all", "external_ca_names": ["apiserver"]}
     authority = tuple(Client(tour).read(f"{PKI}/ca.{part}").encode() for part in ("crt", "key"))
+    repairs.require_healthy(tour)  # a controller manager that is just restarting needs the key
     tour.sh("cp1", f"mv {PKI}/ca.key /root")
     try:
         tour.play("external_ca", **wanted)
