@@ -8,3 +8,4 @@ bugfixes:
     restarted its API server, its kubelet could ignore them for a minute, while the next node was drained.
   - restore_etcd, rescue_etcd and start_cluster no longer fail their test with pods while a kubelet still waits to
     reconnect to the API.
+  - rebuild_cluster no longer fails its verification while kube-proxy on a worker still waits to reconnect to the API.

@@ -18,6 +18,7 @@
         dns_address: "{{ __cluster_verify_options.dns_address }}"
         dns_name: "{{ __cluster_verify_options.dns_name }}"
         paths: "{{ __cluster_verify_options.paths }}"
+        timeout: "{{ __cluster_verify_options.timeout }}"
       vars:
         __cluster_verify_options: >-
           {{ lookup('kubeops.cluster.module_options', 'create/cluster.py:view_from_node',

@@ -34,6 +34,9 @@ from .pods import PORT
 THREADS = 32
 SECONDS = 2.0
 PAUSE_SECONDS = 0.5
+# After the API was down, kube-proxy and CoreDNS see new Services only when they have reconnected. Their back-off is up
+# to 60 seconds: NewReflectorWithOptions in client-go's tools/cache/reflector.go.
+SETTLE_SECONDS = 90
 # The source of a probe that is not sent from a pod.
 NODE = "node"
 DNS_SERVICE, DNS_POD, LARGE, API_SERVICE, ENDPOINT = (

@@ -12,6 +12,7 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._core.ip import bracket
 from ....module_utils._health.verify.inbound import KUBELET_PORT
 from ....module_utils._health.verify.local import neighbours
+from ....module_utils._health.verify.paths import SETTLE_SECONDS
 from ....module_utils._health.verify.pods import NAME as SERVER
 from ....module_utils._network.cni import vxlan
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
@@ -348,6 +349,7 @@ def view_from_node(host: Host, *, verified: PerHost, started: PerHost) -> dict[s
             paths["pod"] = None
     return {
         "paths": paths,
+        "timeout": SETTLE_SECONDS,
         "node_name": node_name(host),
         "pods": started[host.name]["pods"],
         "peers": host["cluster_verify_peers"],

@@ -11,7 +11,7 @@ from typing import Any
 from ....module_utils._core import clock
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._core.finding import some
-from ....module_utils._health.verify.paths import NODE
+from ....module_utils._health.verify.paths import NODE, SETTLE_SECONDS
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._rules.diagnosis.model import PodTest, quote_path
 from ..._run.control_plane import ControlPlanes
@@ -23,10 +23,10 @@ from ..create import cluster
 MODULE = f"{COLLECTION}verify_pods"
 # For pods that report no error. It includes the first pull of their image.
 START_SECONDS = 60
-# After the API was down, CoreDNS sees new Services only when it has reconnected. Its back-off is up to 60 seconds:
-# NewReflectorWithOptions in client-go's tools/cache/reflector.go. All nodes share this time.
-SETTLE_SECONDS, MIN_SECONDS = 90, 5
-# A kubelet has the same back-off, in which it sees no new pod. Its share of this time (unlocked.py) must be longer.
+# All nodes share SETTLE_SECONDS, and each gets at least this.
+MIN_SECONDS = 5
+# A kubelet has the same back-off as kube-proxy, in which it sees no new pod. Its share of this time (unlocked.py) must
+# be longer.
 AFTER_OUTAGE_SECONDS = 180
 SHOWN = 5
 DIAGNOSE = "do not repeat this playbook. Run diagnose_cluster, which finds the cause"
