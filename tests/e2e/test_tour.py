@@ -298,7 +298,7 @@ def test_a_backup_reaches_the_controller(tour: Tour) -> None:
         etcd_backup_timer="present",
         etcd_backup_timer_delay="10000h",  # it must not fire during the tour
     )
-    tour.play("backup_etcd")
+    tour.play("backup_etcd", etcd_backup_schedule="daily")  # with a test restore
     snapshot = max(directory.glob("etcd-*.json")).with_suffix("")
     assert snapshot.read_bytes().startswith(b"age-encryption.org/")
     now = tour.state.writes
