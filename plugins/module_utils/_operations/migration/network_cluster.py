@@ -139,7 +139,7 @@ def _network_of(daemon_set: Object) -> str:
 
 
 def _stored(api: ApiClient) -> dict[str, Any]:
-    found: Any = simple_yaml.parse(stored_configuration.read(api))
+    found: Any = simple_yaml.parse(stored_configuration.read(api), simple_yaml.as_typed)
     return dict(found)
 
 
