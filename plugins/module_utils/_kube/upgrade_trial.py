@@ -63,18 +63,26 @@ def with_tag(manifest: str, tag: str) -> str:
     return manifest.replace(pod.image, f"{pod.image.removesuffix(pod.version)}{tag}")
 
 
+def _command(component: str) -> re.Pattern[str]:
+    return re.compile(rf"^( +- ){component}\n", re.MULTILINE)
+
+
+def is_editable(manifest: str, component: str) -> bool:
+    """Whether the lines after which a trial inserts its own are formatted as kubeadm writes them."""
+    return bool(_LABELS.search(manifest) and _command(component).search(manifest))
+
+
 def started(manifest: str, component: str, target: str) -> str:
     """The manifest for a trial of the target version; unchanged if it has that version. Raises Refusal."""
     pod = static_pod.parse(manifest)
     if pod.version == target:
         return manifest
     old, new = KubeVersion.parse(pod.version), KubeVersion.parse(target)
-    command = re.compile(rf"^( +- ){component}\n", re.MULTILINE)
     problems = {
         f"it is in a trial of {pod.version}": bool(previous(manifest)),
         f"it already has the flag --{FLAG}": FLAG in pod.arguments,
         f"it has version {pod.version}": not (old < new and new.line <= old.line.plus(1)),
-        "it is not formatted as kubeadm writes it": not (_LABELS.search(manifest) and command.search(manifest)),
+        "it is not formatted as kubeadm writes it": not is_editable(manifest, component),
     }
     if any(problems.values()):
         raise Refusal(
@@ -84,7 +92,7 @@ def started(manifest: str, component: str, target: str) -> str:
             rule="upgrade.trial",
         )
     text = _LABELS.sub(rf"\g<0>    {LABEL}: {pod.version}\n", with_tag(manifest, target), count=1)
-    return command.sub(rf"\g<0>\g<1>--{FLAG}={old.line}\n", text, count=1) if old.line < new.line else text
+    return _command(component).sub(rf"\g<0>\g<1>--{FLAG}={old.line}\n", text, count=1) if old.line < new.line else text
 
 
 def rolled_back(manifest: str) -> str:

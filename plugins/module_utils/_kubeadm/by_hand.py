@@ -47,6 +47,8 @@ class Settings:
 
 # By node and component.
 Manual = Mapping[str, Mapping[str, Settings]]
+# etcd reads these only when it has no data.
+INITIAL_FLAGS = Settings({"initial-cluster": (), "initial-cluster-state": ()})
 
 
 def settings(pod: Mapping[str, Any]) -> Settings:

@@ -314,8 +314,7 @@ def _manifest(wanted: Generated, live: Live, name: str) -> str:
     if name != "etcd":
         return text
     # For reordered flags, initial_flags.kept would expect a restart, and so change the initial flags.
-    initial = by_hand.Settings({"initial-cluster": (), "initial-cluster-state": ()})
-    return old if by_hand.same(old, text, initial) else initial_flags.kept(text, old)
+    return old if by_hand.same(old, text, by_hand.INITIAL_FLAGS) else initial_flags.kept(text, old)
 
 
 def _manifests(wanted: Generated, live: Live) -> list[Change]:

@@ -325,15 +325,17 @@ def manifest_diffs(live: Mapping[str, str], generated: Sequence[Mapping[str, str
     for name, whole in live.items():
         text = _without_comments(whole)
         texts = [_without_comments(one[name]) for one in generated if name in one]
-        wanted = [initial_flags.kept(one, text) if name == ETCD else one for one in texts]
-        if text and not any(_has_same_lines(text, one) for one in wanted):
-            found[name] = _diff(name, text, wanted[0])
+        if text and not any(_is_same(name, text, one) for one in texts):
+            found[name] = _diff(name, text, initial_flags.kept(texts[0], text) if name == ETCD else texts[0])
     return found
 
 
-def _has_same_lines(live: str, wanted: str) -> bool:
-    """encrypt_secrets leaves flags and volumes in another order. Other formatting counts: a trial edits the text."""
-    return sorted(live.splitlines()) == sorted(wanted.splitlines()) and by_hand.same(live, wanted, by_hand.Settings())
+def _is_same(name: str, live: str, wanted: str) -> bool:
+    """By the comparison of create_cluster, which is the fix for drift. A trial must also be able to edit the text."""
+    if name == ETCD:
+        return by_hand.same(live, wanted, by_hand.INITIAL_FLAGS)
+    editable = upgrade_trial.is_editable(live, name) or not upgrade_trial.is_editable(wanted, name)
+    return editable and by_hand.same(live, wanted, by_hand.Settings())
 
 
 def _without_comments(text: str) -> str:

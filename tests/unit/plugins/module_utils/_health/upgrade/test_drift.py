@@ -81,9 +81,30 @@ def test_exchanged_lines(one: str, other: str, different: bool) -> None:
     assert bool(node.manifest_diffs({"kube-apiserver": "".join(lines)}, [{"kube-apiserver": ETCD}])) is different
 
 
-def test_other_formatting_is_drift() -> None:
-    quoted = ETCD.replace("- --snapshot-count=10000", '- "--snapshot-count=10000"')
-    assert node.manifest_diffs({"kube-apiserver": quoted}, [{"kube-apiserver": ETCD}])
+@pytest.mark.parametrize("name", ["etcd", "kube-apiserver"])
+@pytest.mark.parametrize(
+    ("generated", "typed"),
+    [
+        pytest.param("- --snapshot-count=10000", '- "--snapshot-count=10000"', id="quotes"),
+        pytest.param("- --snapshot-count=10000", "- --snapshot-count=10000  # ticket 7", id="a comment"),
+        pytest.param("  volumes:\n", "\n  volumes:\n", id="an empty line"),
+        pytest.param(
+            "- mountPath: /var/lib/etcd\n      name: etcd-data",
+            "- name: etcd-data\n      mountPath: /var/lib/etcd",
+            id="the name first",
+        ),
+    ],
+)
+def test_what_create_cluster_leaves_is_no_drift(name: str, generated: str, typed: str) -> None:
+    text = ETCD.replace("    - etcd\n", f"    - {name}\n")
+    assert generated in text
+    assert node.manifest_diffs({name: text.replace(generated, typed)}, [{name: text}]) == {}
+
+
+def test_formatting_that_a_trial_cannot_edit_is_drift() -> None:
+    text = ETCD.replace("    - etcd\n", "    - kube-apiserver\n")
+    quoted = text.replace("- kube-apiserver", '- "kube-apiserver"')
+    assert node.manifest_diffs({"kube-apiserver": quoted}, [{"kube-apiserver": text}])
 
 
 @pytest.mark.parametrize(
