@@ -19,5 +19,5 @@ bugfixes:
     ``ok``.
   - plan_upgrade - a release that cannot be installed no longer hides the findings about drains and binaries.
   - plan_upgrade - ``gate.drift`` advises another kubeadm binary only if one is missing.
-  - plan_upgrade - ``gate.drift`` accepts a manifest that differs only in comments, quotes or the order of keys. It refused
-    a manually added volume even after ``kubeops_manual_settings=keep``.
+  - plan_upgrade - ``gate.drift`` accepts files that differ only in comments, quotes or the order of keys. It refused a
+    manually added volume even after ``kubeops_manual_settings=keep``.

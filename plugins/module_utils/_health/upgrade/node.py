@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from ..._core import clock, files, paths, selinux
+from ..._core import clock, files, paths, selinux, simple_yaml
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._etcd import initial_flags, programs
@@ -255,7 +255,10 @@ def _kubelet_config(runner: Runner, patches: str, live: str) -> tuple[str, str]:
 
 
 def kubelet_diff(live: str, wanted: str) -> str:
-    """Empty if they are equal, or if kubeadm would generate no configuration (pure)."""
+    """Empty if they have the same settings, or if kubeadm would generate no configuration (pure)."""
+    with contextlib.suppress(simple_yaml.NotRead):  # then the text is compared
+        if simple_yaml.parse(live) == simple_yaml.parse(wanted):
+            return ""
     return _diff("kubelet config.yaml", live, wanted) if wanted and live.strip() != wanted.strip() else ""
 
 

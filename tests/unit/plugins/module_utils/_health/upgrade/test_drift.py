@@ -101,6 +101,18 @@ def test_what_create_cluster_leaves_is_no_drift(name: str, generated: str, typed
     assert node.manifest_diffs({name: text.replace(generated, typed)}, [{name: text}]) == {}
 
 
+@pytest.mark.parametrize(
+    ("live", "different"),
+    [
+        ("port: 10250\nmaxPods: 200  # for the cache\n", False),
+        ("maxPods: 201\nport: 10250\n", True),
+        ("maxPods: &pods 200\nport: 10250\n", True),
+    ],
+)
+def test_a_kubelets_settings_are_compared(live: str, different: bool) -> None:
+    assert bool(node.kubelet_diff(live, "maxPods: 200\nport: 10250\n")) is different
+
+
 def test_formatting_that_a_trial_cannot_edit_is_drift() -> None:
     text = ETCD.replace("    - etcd\n", "    - kube-apiserver\n")
     quoted = text.replace("- kube-apiserver", '- "kube-apiserver"')
