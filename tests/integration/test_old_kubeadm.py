@@ -20,7 +20,16 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.system_obj
     CLUSTER_INFO,
     KUBEADM_CONFIG,
 )
-from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import addons, command, config, generate, upgrade
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import (
+    addons,
+    command,
+    config,
+    drift,
+    dry_run,
+    generate,
+    output,
+    upgrade,
+)
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.encryption import flag
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehearsal import binaries_archive, copy, pod
 from ansible_collections.kubeops.cluster.plugins.module_utils._version import kubeadm
@@ -101,6 +110,25 @@ def test_it_reads_what_a_newer_kubeadm_has_stored(old: Old) -> None:
     stored = (Path(__file__).parents[1] / "unit/fixtures/kubeadm/1.31.4/cluster_configuration.yaml").read_text()
     text = config.dump(old.documents()[:1]) + "---\n" + generate.with_version(stored, old.version)
     assert "--max-requests-inflight=500" in generate.static_pods(old.runner, text)["kube-apiserver"]
+
+
+@pytest.mark.parametrize("old", ["1.29", "1.31"], indirect=True)
+@pytest.mark.parametrize("flags", [{}, {"authorization-mode": "Node,RBAC"}], ids=str)
+def test_a_change_uploads_what_the_plan_expects(old: Old, flags: dict[str, Any], tmp_path: Path) -> None:
+    overlay = {"ClusterConfiguration": {"certificatesDir": str(old.pki)}}
+    documents = config.init_documents(
+        config.Cluster(old.version, api_server=config.Component(flags), extra=overlay), NODE
+    )
+
+    def stored(*argv: str) -> dict[str, Any]:
+        with command.config_file(config.dump(documents)) as path:
+            printed = dry_run.run(old.runner, ["kubeadm", "init", *argv, "--dry-run", "--config", path], str(tmp_path))
+        return {"kubeadm-config": output.dry_run_config_maps(printed)["kubeadm-config"]}
+
+    created = stored("--skip-phases", ",".join({*generate.SKIPPED, "kubelet-start"} - {"certs", "kubeconfig"}))
+    wanted = generate.Generated(config_maps=generate.as_uploaded(created, documents))
+    for live in (created, stored("phase", "upload-config", "kubeadm")):
+        assert drift.plan(wanted, drift.Live(config_maps=live)).diffs == ()
 
 
 def test_the_kubelet_flags_of_a_worker(old: Old) -> None:

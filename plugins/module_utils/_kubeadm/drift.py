@@ -14,7 +14,7 @@ from .._core.plan import Plan, Refused, Step, named_diff
 from .._etcd import initial_flags
 from .._kube import kubeconfig, static_pod, upgrade_trial
 from . import by_hand, cluster_configuration, kubelet_flags, made_with
-from .generate import FLAGS_FILE, Generated, without_found_resolver
+from .generate import FLAGS_FILE, Generated, without_added_mode, without_found_resolver
 from .identity import Identity
 
 CONFIG_MAP = "config_map"
@@ -279,7 +279,7 @@ def _config_maps(wanted: Generated, live: Live) -> list[Change]:
             old = live.config_maps.get(name, {}).get(key, "")
             text = _as_terse(generated, old)
             text = kubeconfig.with_server(text, server) if server and key == PROXY_KUBECONFIG else text
-            if text.strip() not in (old.strip(), without_found_resolver(old).strip()):
+            if text.strip() not in (old.strip(), without_added_mode(without_found_resolver(old)).strip()):
                 own = {"name": name, "server": server} if server else {"name": name}
                 step = Step(CONFIG_MAP, f"ConfigMap {name}/{key}", "the ConfigMap differs from the settings", own)
                 changes.append((step, old, text))

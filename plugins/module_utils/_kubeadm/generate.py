@@ -47,6 +47,11 @@ _VERSION = re.compile(r"^(kubernetesVersion:\s*)\S+", re.MULTILINE)
 # Where systemd-resolved runs, kubeadm gives this file to the kubelet of that machine. kubeadm init then uploads it for
 # every node, kubeadm init phase upload-config does not (mutateResolverConfig in componentconfigs/kubelet_unix.go).
 _FOUND_RESOLVER = re.compile(r"^resolvConf: /run/systemd/resolve/resolv\.conf\n", re.MULTILINE)
+# kubeadm 1.29 adds its default to the settings while it generates the API server's manifest. So init uploads it, and
+# init phase upload-config does not (getAPIServerCommand in phases/controlplane/manifests.go).
+_ADDED_MODE = re.compile(
+    r"^(?:  extraArgs:\n    authorization-mode: Node,RBAC\n(?!    )|    authorization-mode: Node,RBAC\n)", re.MULTILINE
+)
 _SOCKET = re.compile(r"^containerRuntimeEndpoint: unix://.*", re.MULTILINE)
 # kubeadm copies the endpoint as written, with or without unix://. parse.runtime_endpoint returns only its path.
 _OWN_SOCKET = re.compile(r"(?:containerRuntimeEndpoint: |--container-runtime-endpoint=)[\"']?([^\s\"']+)")
@@ -141,6 +146,19 @@ def shared(config_maps: Mapping[str, Mapping[str, str]], documents: Sequence[con
     }
 
 
+def without_added_mode(cluster: str) -> str:
+    """Return the ClusterConfiguration without the authorization mode that kubeadm adds by itself."""
+    return _ADDED_MODE.sub("", cluster)
+
+
+def as_uploaded(config_maps: Mapping[str, Mapping[str, str]], documents: Sequence[config.Document]) -> dict[str, Any]:
+    """Return the ConfigMaps of a dry run of init as the phase upload-config writes them (pure)."""
+    maps = shared(config_maps, documents)
+    if "kubeadm-config" in maps and '"authorization-mode"' not in config.dump(documents):
+        maps["kubeadm-config"] = {key: without_added_mode(text) for key, text in maps["kubeadm-config"].items()}
+    return maps
+
+
 def _init(runner: Runner, documents: Sequence[config.Document], skipped: Sequence[str]) -> Generated:
     with tempfile.TemporaryDirectory(dir=paths.RUN) as scratch, command.config_file(config.dump(documents)) as path:
         # The phases that upload look for it here, to read from the live API; a dry run writes nothing.
@@ -151,7 +169,7 @@ def _init(runner: Runner, documents: Sequence[config.Document], skipped: Sequenc
             files.write_atomic(copy, kubeconfig.with_server(files.read_text(copy) or "", own), mode=0o600)
         argv = ["init", "--dry-run", "--config", path, "--skip-phases", ",".join(skipped)]
         text = _dry_run(runner, argv, scratch)
-        config_maps = shared(output.dry_run_config_maps(text), documents)
+        config_maps = as_uploaded(output.dry_run_config_maps(text), documents)
         return Generated(
             manifests=files.read_named(scratch, MANIFESTS, ".yaml"),
             kubelet=files.read_named(scratch, KUBELET_FILES),
