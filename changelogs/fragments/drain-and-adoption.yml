@@ -6,6 +6,8 @@ bugfixes:
   - adopt_cluster, create_cluster - keep the cluster's own ``resolvConf``, kube-proxy's ``clusterCIDR``, an external
     etcd's ``httpEndpoints``, the API server's shutdown flags, and kubelet settings that differ from what kubeadm derives.
     ``adopt_cluster`` names every stored field that it cannot keep.
+  - adopt_cluster - does not write a component's flags or volumes if its manifest has manual ones. These variables undid
+    the manual changes, even with ``kubeops_manual_settings=keep``, which now warns of a variable that does so.
   - preflight - if a cluster-wide variable differs only in each host's address or name, the fix says what to write instead.
 minor_changes:
   - preflight - the rule ``variables.one_node`` refuses a shared setting with one node's address or name if other nodes

@@ -146,6 +146,7 @@ class Found:
     lost: dict[str, list[str]]
     manual: dict[str, Any]
     as_stored: dict[str, Any] = field(default_factory=dict)
+    overridden: tuple[str, ...] = ()
 
     def warnings(self, run: str = "this run") -> list[str]:
         """Say what the user may not expect of a run."""
@@ -159,7 +160,8 @@ class Found:
             f"Static pod manifests were edited manually: {lines}. A run that changes the same component will stop. "
             f"Set {MANUAL} to keep, which makes the edits cluster settings, or to drop."
         )
-        return [*taken, *([by_whom] if lines else []), *etcd_pin.stale_pins(self.kept.values())]
+        despite = [f"{text}, although {MANUAL} is keep. To keep it, edit that variable." for text in self.overridden]
+        return [*taken, *despite, *([by_whom] if lines else []), *etcd_pin.stale_pins(self.kept.values())]
 
 
 def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:
@@ -171,8 +173,8 @@ def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:
     play = given(of_play, of_play)
     live = live_cluster.read(answer, groups, {*known, *play})
     policies = {str({**play, **hosts[host]}.get(MANUAL, REFUSE)) for host in groups.get(GROUP, []) if host in hosts}
-    if policies == {"keep"}:
-        live = live_settings.with_manual(live, by_hand.together(by_hand.read(answer["manual"])))
+    to_keep = by_hand.together(by_hand.read(answer["manual"])) if policies == {"keep"} else {}
+    live = live_settings.with_manual(live, to_keep)
     advertised = answer.get("advertised", {})
     nodes = [
         live_settings.Registered(name, tuple(own), advertised.get(name, "")) for name, own in answer["nodes"].items()
@@ -185,10 +187,13 @@ def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:
         for host, values in hosts.items()
     }
     lost: dict[str, list[str]] = {}
-    for host in groups.get(GROUP, []):
-        lost.update(live_settings.taken_away(live, {**play, **hosts[host]}) if host in hosts else {})
+    overridden: dict[str, None] = {}
+    for own in ({**play, **hosts[host]} for host in groups.get(GROUP, []) if host in hosts):
+        lost.update(live_settings.taken_away(live, own))
+        overridden.update(dict.fromkeys(live_settings.overridden(to_keep, own)))
     manual = answer["manual"] if REFUSE in policies else {}
-    return Found({host: values for host, values in kept.items() if values}, lost, manual, live_settings.as_stored(live))
+    kept = {host: values for host, values in kept.items() if values}
+    return Found(kept, lost, manual, live_settings.as_stored(live), tuple(overridden))
 
 
 def facts(kept: Mapping[str, Any], extra: Mapping[str, Any]) -> dict[str, Any]:

@@ -116,7 +116,12 @@ def taints(node: Values) -> list[dict[str, str]] | None:
 def settings(seen: Values, live: LiveCluster) -> Iterator[Setting]:
     """Return the variables that all hosts share, in the order of the documentation."""
     found = {**live_settings.kept(live, {}), "kubeops_version": seen["version"], **_balancer(seen, live)}
-    found = with_gates(mappings.merge({**found, **_binaries(seen)}, _for_new_nodes(seen)))
+    found = mappings.merge({**found, **_binaries(seen)}, _for_new_nodes(seen))
+    manual = by_hand.read(seen["live"]["manual"])
+    # A variable would take precedence over the manual changes, or remove them in a later run without keep.
+    edited = {name for own in manual.values() for one in own.items() for name in live_settings.variables_of(*one)}
+    unwritten = sorted(edited & found.keys())
+    found = with_gates({name: value for name, value in found.items() if name not in edited})
     if seen.get("coredns") and "coredns" not in live.addons:
         found["cluster_verify_dns"] = True
     yield from (Setting("", None, comment) for comment in _remarks(seen, live))
@@ -135,8 +140,10 @@ def settings(seen: Values, live: LiveCluster) -> Iterator[Setting]:
             yield Setting(name, None, comment)
         else:
             yield Setting(name, found[name], comments.get(name, ""))
-    lines = by_hand.lines(by_hand.read(seen["live"]["manual"]))
-    if lines:
+    for name in unwritten:
+        comment = f"{name} is not written here, because it would undo the changes below. The cluster keeps its value."
+        yield Setting(name, None, comment)
+    if lines := by_hand.lines(manual):
         comment = f"Manual changes to static pod manifests: {'; '.join(lines)}. Uncomment this to keep them:"
         yield Setting(live_settings.MANUAL, "keep", comment, offered=True)
 

@@ -18,10 +18,11 @@ from ...module_utils._core.forms import is_dns_name
 from ...module_utils._core.ip import as_address
 from ...module_utils._core.mappings import merge
 from ...module_utils._host.hardening import profiles
-from ...module_utils._kube.static_pod import RETRY_AFTER, WATCH_GRACE
+from ...module_utils._kube.static_pod import KUBERNETES, RETRY_AFTER, WATCH_GRACE
 from ...module_utils._kubeadm import graceful_shutdown
 from ...module_utils._kubeadm.by_hand import Settings
 from ...module_utils._kubeadm.config import ADDONS, ADMISSION, API_SERVER_VOLUME, NODE_RESTRICTION, Document
+from ...module_utils._kubeadm.config import arguments as as_arguments
 from ...module_utils._network.dns.cache import nameservers
 from . import stored_fields, suggestions
 from .schema import BY_NAME, EXTRA_SERVICE_SUBNETS
@@ -53,6 +54,7 @@ COMPONENTS = (
     ("scheduler", "kubeops_scheduler_extra_args", "control_plane_scheduler_extra_volumes"),
 )
 ETCD_FLAGS = "kubeops_etcd_extra_args"
+BY_POD = dict(zip(KUBERNETES, COMPONENTS))
 # Keys of kubeops_external_etcd, and what kubeadm calls them.
 ETCD_FILES = {"ca_file": "caFile", "cert_file": "certFile", "key_file": "keyFile"}
 EXTRA = "kubeops_kubeadm_extra"
@@ -169,19 +171,35 @@ def of_node(nodes: Iterable[Registered], host: str, address: str, given: Given) 
 
 def with_manual(live: LiveCluster, manual: Mapping[str, Settings]) -> LiveCluster:
     """Return the cluster with the manual changes to each component's manifest added to its configuration."""
-    parts = {
-        "kube-apiserver": "apiServer",
-        "kube-controller-manager": "controllerManager",
-        "kube-scheduler": "scheduler",
-    }
     cluster = dict(live.cluster)
-    for component, part in parts.items():
+    for component, (part, _flags_variable, _volumes_variable) in BY_POD.items():
         if component in manual:
             cluster[part] = _joined(cluster.get(part), manual[component])
     if "etcd" in manual:
         etcd = cluster.get("etcd") or {}
         cluster["etcd"] = {**etcd, "local": _joined(etcd.get("local"), Settings(manual["etcd"].flags))}
     return replace(live, cluster=cluster)
+
+
+def variables_of(component: str, manual: Settings) -> list[str]:
+    """The variables that would have these manual changes."""
+    _part, flags, volumes = BY_POD.get(component, ("", ETCD_FLAGS, ""))
+    return [name for name, changes in ((flags, manual.flags), (volumes, manual.volumes)) if name and changes]
+
+
+def overridden(manual: Mapping[str, Settings], given: Given) -> Iterator[str]:
+    """Name the manual changes that keep does not keep, because a variable takes precedence."""
+    for component, own in manual.items():
+        _part, flags, volumes = BY_POD.get(component, ("", ETCD_FLAGS, ""))
+        wanted = given.get(flags) or {}
+        for name, values in own.flags.items():
+            flag, owner = f"{component} runs with --{name}={','.join(values)}", FLAG_OWNERS.get(name)
+            if name in wanted and [one["value"] for one in as_arguments({name: wanted[name]})] != list(values):
+                yield f"{flag}, but the value in {flags} replaces it"
+            elif name not in wanted and owner in given:
+                yield f"{flag}, but {owner} decides that flag"
+        if own.volumes and volumes in given:
+            yield f"{component} has the manual volumes {', '.join(own.volumes)}, which stay only if {volumes} has them"
 
 
 def _joined(part: Mapping[str, Any] | None, manual: Settings) -> Document:

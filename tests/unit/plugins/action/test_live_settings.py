@@ -154,6 +154,23 @@ def test_extra_variables_do_not_hide_what_is_kept() -> None:
     assert "kubeops_api_server_extra_args" not in counts and counts["kubeops_cgroup_driver"] == "cgroupfs"
 
 
+@pytest.mark.parametrize(
+    ("given", "warning"),
+    [
+        ({}, ""),
+        ({"kubeops_api_server_extra_args": {"audit-log-maxage": 90}}, ""),
+        ({"kubeops_api_server_extra_args": {"audit-log-maxage": 7}}, "maxage=90, but the value in kubeops_api_server"),
+        ({"kubeops_audit_policy": "default"}, "maxage=90, but kubeops_audit_policy decides"),
+        ({"control_plane_api_server_extra_volumes": []}, "has the manual volumes oidc"),
+    ],
+)
+def test_keep_names_what_a_variable_overrides(given: dict[str, Any], warning: str) -> None:
+    edits = {"flags": {"audit-log-maxage": ["90"]}, "volumes": {"oidc": {"name": "oidc"}}}
+    own = {**given, "kubeops_manual_settings": "keep"}
+    found = live_settings.compare({**ANSWER, "manual": {"cp1": {"kube-apiserver": edits}}}, variables({"cp1": own}))
+    assert [warning in one for one in found.warnings() if "is keep" in one] == ([True] if warning else [])
+
+
 def test_two_values_cannot_both_be_kept() -> None:
     given = variables({"cp1": {"kubeops_manual_settings": "keep"}})
     with pytest.raises(ValueError, match="a different --v on cp2"):

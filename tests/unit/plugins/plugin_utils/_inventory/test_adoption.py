@@ -106,6 +106,7 @@ def made_of(variables: Mapping[str, Any], live: LiveCluster) -> LiveCluster:
 def test_the_inventory_has_all_of_the_cluster(name: str) -> None:
     """A run has nothing to keep that the inventory lacks, and a cluster made of it is the same."""
     recorded = Recorded.of(name)
+    recorded.seen["live"]["manual"] = {}
     variables, live = recorded.variables, replace(recorded.live, other_balancer=False)
     assert live_settings.kept(live, variables) == {}
     again = live_settings.kept(made_of(variables, live), {})
@@ -122,6 +123,7 @@ def test_a_cluster_with_the_defaults_needs_next_to_nothing() -> None:
 
 def test_settings_of_their_own() -> None:
     recorded = Recorded.of("odd")
+    recorded.seen["live"]["manual"] = {}
     found = recorded.variables
     assert found["kubeops_feature_gates"] == {"ContextualLogging": True}
     assert found["kubeops_kubelet_config"] == {"maxPods": 99}
@@ -135,9 +137,15 @@ def test_settings_of_their_own() -> None:
             "kubeops_node_taints": [{"key": "gpu", "value": "true", "effect": "NoSchedule"}],
         }
     }  # fmt: skip
+
+
+def test_manual_changes_are_offered() -> None:
+    recorded = Recorded.of("odd")
     offered = [one for one in recorded.adopted.settings if one.offered]
     assert [(one.name, one.value) for one in offered] == [("kubeops_manual_settings", "keep")]
     assert "kube-apiserver on cp1: --event-ttl=3h" in offered[0].comment
+    assert "kubeops_api_server_extra_args" not in recorded.variables, "it would undo --event-ttl"
+    assert live_settings.kept(recorded.live, recorded.variables).keys() == {"kubeops_api_server_extra_args"}
 
 
 def test_kubespray() -> None:
