@@ -8,6 +8,7 @@ import os
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -109,6 +110,12 @@ def test_a_failure_is_repeated_only_if_it_has_left_the_screen(tmp_path: Path, la
     ]
     repeated = output(tmp_path, tasks).partition(BANNER)[2].strip("* \n")
     assert repeated == ("Check (cp1, cp2)\n  It is full.\n  Fix: empty it." if later_tasks else "")
+
+
+def test_the_logs_of_a_failed_kubeadm_are_not_repeated() -> None:
+    task = SimpleNamespace(name="Upgrade", action="kubeops.cluster.kubeadm_upgrade")
+    found = {"failed": True, "msg": "It failed. Fix: this.", "evidence": {"kubelet_log": ["E0105 " * 200] * 20}}
+    assert list(failure_callback._reasons(task, found)) == [("Upgrade\nIt failed.\nFix: this.", ())]
 
 
 def test_many_and_long_failures_fit_on_one_screen() -> None:
