@@ -55,6 +55,9 @@ VERIFY_SECONDS = 180.0
 READY_SECONDS = 60.0
 LEADERS = ("kube-controller-manager", "kube-scheduler")
 LEADER_SECONDS = 60.0
+# After an outage of the API, a watch backs off for up to a minute, and again if it must list (NewReflectorWithOptions
+# in client-go's tools/cache/reflector.go). Meanwhile the scheduler or a kubelet does not see the pod of kubeadm's Job.
+WATCH_SECONDS = 120.0
 ETCD_MANIFEST = f"{paths.MANIFESTS}/etcd.yaml"
 # kubeadm applies patches in the order of their names, so this one has the last word on etcd's command.
 INITIAL_FLAGS_PATCH = "etcd~birth+strategic.yaml"
@@ -119,7 +122,19 @@ def act(runner: Runner, target: str, action: str, settings: upgrade.Settings) ->
             await_leaders(api, LEADER_SECONDS)
     with _arguments(target, action, settings) as arguments, mirror_pods.synced_promptly(static_pods.active()):
         argv = ["upgrade", action, *arguments, *(["--yes"] if action == upgrade.APPLY else [])]
-        return command.run(runner, argv, TIMEOUT_SECONDS)
+        return run_patiently(runner, argv, WATCH_SECONDS)
+
+
+def run_patiently(runner: Runner, argv: Sequence[str], seconds: float) -> list[output.Phase]:
+    """Repeat kubeadm while only its test Job fails. That is a preflight check, so nothing has been changed."""
+    deadline = clock.monotonic() + seconds
+    while True:
+        try:
+            return command.run(runner, argv, TIMEOUT_SECONDS)
+        except KubeopsError as error:
+            only_the_job = error.seen.count("[ERROR ") == 1 and "[ERROR CreateJob]" in error.seen
+            if not (only_the_job and "did not complete" in error.seen) or clock.monotonic() >= deadline:
+                raise
 
 
 @contextmanager

@@ -180,3 +180,33 @@ def test_leaders_count_once_they_renew_their_leases(manager: list[Any], schedule
 
     api: Any = SimpleNamespace(get=get)
     assert upgrade_act.await_leaders(api, 0) is leading
+
+
+# Of kubeadm 1.32.3, while the scheduler's watch was backing off.
+SLOW_JOB = (
+    "error execution phase preflight: [preflight] Some fatal errors occurred:\n\t[ERROR CreateJob]: Job "
+    '"upgrade-health-check-1799137367859" in the namespace "kube-system" did not complete in 15s: no condition of type '
+    "Complete"
+)
+
+
+@pytest.mark.parametrize(
+    ("seen", "seconds", "repeated"),
+    [
+        (SLOW_JOB, 60, True),
+        (SLOW_JOB, 0, False),
+        (f"{SLOW_JOB}\n\t[ERROR ControlPlaneNodesReady]: there are NotReady control-planes", 60, False),
+        ("error execution phase control-plane: timed out", 60, False),
+    ],
+)
+def test_only_a_slow_job_is_repeated(monkeypatch: pytest.MonkeyPatch, seen: str, seconds: int, repeated: bool) -> None:
+    errors = [KubeopsError("kubeadm upgrade apply failed", seen)]
+
+    def run(*_arguments: object) -> list[Any]:
+        if errors:
+            raise errors.pop()
+        return []
+
+    monkeypatch.setattr(upgrade_act.command, "run", run)
+    with nullcontext() if repeated else pytest.raises(KubeopsError):
+        assert upgrade_act.run_patiently(RUNNER, ["upgrade", "apply"], seconds) == []
