@@ -148,7 +148,7 @@ class Access:
     def items(self, path: str) -> list[Object]:
         """Empty for ValidatingAdmissionPolicies and their bindings on Kubernetes 1.29, which lacks their v1."""
         found = self.api("GET", path, ignore=404 if "/validatingadmissionpolic" in path else None)
-        return list(found["items"]) if found else []
+        return list(found.get("items", ())) if found else []  # 1.30 omits the key if it has no policy
 
     def restart_pods(self, host: str, prefixes: Sequence[str]) -> None:
         """Remove their sandboxes. Unlike a killed container, a new sandbox starts without a back-off."""
