@@ -25,7 +25,7 @@ FLAG = "emulated-version"
 FINISH = "commit it with upgrade_cluster, or roll it back with upgrade_cluster -e upgrade_cluster_mode=rollback"
 
 _LABEL = re.compile(rf"^    {re.escape(LABEL)}: (\S+)\n", re.MULTILINE)
-_LABELS = re.compile(r"^  labels:\n", re.MULTILINE)
+_LABELS = re.compile(r"^  labels:\n(?=    \S)", re.MULTILINE)
 _FLAG = re.compile(rf"^ +- --{FLAG}=.*\n", re.MULTILINE)
 
 

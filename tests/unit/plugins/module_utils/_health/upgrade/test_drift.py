@@ -113,10 +113,16 @@ def test_a_kubelets_settings_are_compared(live: str, different: bool) -> None:
     assert bool(node.kubelet_diff(live, "maxPods: 200\nport: 10250\n")) is different
 
 
-def test_formatting_that_a_trial_cannot_edit_is_drift() -> None:
+@pytest.mark.parametrize(
+    ("generated", "typed"),
+    [
+        ("- kube-apiserver", '- "kube-apiserver"'),
+        ("    component: etcd\n    tier:", "      component: etcd\n      tier:"),
+    ],
+)
+def test_formatting_that_a_trial_cannot_edit_is_drift(generated: str, typed: str) -> None:
     text = ETCD.replace("    - etcd\n", "    - kube-apiserver\n")
-    quoted = text.replace("- kube-apiserver", '- "kube-apiserver"')
-    assert node.manifest_diffs({"kube-apiserver": quoted}, [{"kube-apiserver": text}])
+    assert node.manifest_diffs({"kube-apiserver": text.replace(generated, typed)}, [{"kube-apiserver": text}])
 
 
 @pytest.mark.parametrize(
