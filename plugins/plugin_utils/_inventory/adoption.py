@@ -118,10 +118,8 @@ def settings(seen: Values, live: LiveCluster) -> Iterator[Setting]:
     found = {**live_settings.kept(live, {}), "kubeops_version": seen["version"], **_balancer(seen, live)}
     found = mappings.merge({**found, **_binaries(seen)}, _for_new_nodes(seen))
     manual = by_hand.read(seen["live"]["manual"])
-    # A variable would take precedence over the manual changes, or remove them in a later run without keep.
-    edited = {name for own in manual.values() for one in own.items() for name in live_settings.variables_of(*one)}
-    unwritten = sorted(edited & found.keys())
-    found = with_gates({name: value for name, value in found.items() if name not in edited})
+    unwritten = _unwritten(found, manual)
+    found = with_gates({name: value for name, value in found.items() if name not in unwritten})
     if seen.get("coredns") and "coredns" not in live.addons:
         found["cluster_verify_dns"] = True
     yield from (Setting("", None, comment) for comment in _remarks(seen, live))
@@ -140,12 +138,23 @@ def settings(seen: Values, live: LiveCluster) -> Iterator[Setting]:
             yield Setting(name, None, comment)
         else:
             yield Setting(name, found[name], comments.get(name, ""))
-    for name in unwritten:
-        comment = f"{name} is not written here, because it would undo the changes below. The cluster keeps its value."
-        yield Setting(name, None, comment)
+    for name, lost in sorted(unwritten.items()):
+        yield Setting(name, None, f"{name} is not written, because it would undo {lost}. The cluster keeps its value.")
     if lines := by_hand.lines(manual):
         comment = f"Manual changes to static pod manifests: {'; '.join(lines)}. Uncomment this to keep them:"
         yield Setting(live_settings.MANUAL, "keep", comment, offered=True)
+
+
+def _unwritten(found: Values, manual: by_hand.Manual) -> dict[str, str]:
+    """The variables that must stay unset, with what each would undo, even with keep or in a later run without it."""
+    edited = {name for own in manual.values() for one in own.items() for name in live_settings.variables_of(*one)}
+    unwritten = dict.fromkeys(edited & found.keys(), "the manual changes below")
+    sections = (found.get(EXTRA) or {}).get("ClusterConfiguration", {})
+    for part, flags, _volumes in live_settings.COMPONENTS:
+        # A component's section counts as setting its flags.
+        if part in sections and (flags in edited or holds_secret(found.get(flags))):
+            unwritten[EXTRA] = f"the flags of {part}"
+    return unwritten
 
 
 def with_gates(found: Values) -> dict[str, Any]:

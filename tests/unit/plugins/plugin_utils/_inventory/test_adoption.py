@@ -139,6 +139,22 @@ def test_settings_of_their_own() -> None:
     }  # fmt: skip
 
 
+@pytest.mark.parametrize("cause", ["manual flag", "secret"])
+def test_a_section_does_not_remove_flags_that_are_not_written(cause: str) -> None:
+    recorded = Recorded.of("odd")
+    live = recorded.seen["live"]
+    cluster = yaml.safe_load(live["cluster"])
+    cluster["apiServer"]["extraEnvs"] = [{"name": "GOGC", "value": "50"}]
+    if cause == "secret":
+        live["manual"] = {}
+        cluster["apiServer"]["extraArgs"].append({"name": "etcd-servers", "value": "https://me:hush@db.example"})
+    live["cluster"] = yaml.safe_dump(cluster)
+    assert "kubeops_api_server_extra_args" not in recorded.variables
+    kept = live_settings.kept(recorded.live, recorded.variables)
+    assert kept["kubeops_api_server_extra_args"]["api-audiences"] == ["one", "two"]
+    assert kept["kubeops_kubeadm_extra"]["ClusterConfiguration"]["apiServer"]["extraEnvs"]
+
+
 def test_manual_changes_are_offered() -> None:
     recorded = Recorded.of("odd")
     offered = [one for one in recorded.adopted.settings if one.offered]
