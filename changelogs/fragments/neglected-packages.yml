@@ -13,3 +13,5 @@ bugfixes:
   - A disabled apt source, or a file such as ``kubernetes.list.save``, no longer keeps the repository from being added.
   - With dnf, Kubernetes packages are upgraded despite excludes in ``dnf.conf`` and unreachable unrelated repositories.
     An interrupted run no longer loses a lock of the versionlock plugin.
+  - With apt, a run also waits if another process has locked the downloads, or has dpkg's lock when packages are to be
+    held.

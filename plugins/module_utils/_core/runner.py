@@ -111,7 +111,7 @@ class Runner:
             ) from error
         result = Result(process.returncode, stdout, stderr, monotonic() - started, command)
         if check and result.rc != 0:
-            raise _failure(result)
+            raise failure(result)
         return result
 
     @contextmanager
@@ -198,7 +198,8 @@ def _environment(extra: Mapping[str, str] | None, hidden: Collection[str] = ()) 
     return environment
 
 
-def _failure(result: Result) -> KubeopsError:
+def failure(result: Result) -> KubeopsError:
+    """The error for a command that has exited with another code than 0."""
     return KubeopsError(
         f"{_label(result.argv)} failed",
         seen=f"exit code {result.rc}: {_tail(result.stderr or result.stdout)}",

@@ -5,24 +5,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+import re
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext
+from functools import partial
 from pathlib import Path
 
-from ..._core import workdir
+from ..._core import clock, workdir
 from ..._core.errors import KubeopsError
 from ..._core.files import write_atomic
-from ..._core.runner import Runner
+from ..._core.runner import Result, Runner, failure
 from ..files.model import MARKER, FileRequest
 from . import sources
 from .fetch import fetch
 from .model import ANY, Package, Seen, Source, Wanted
 
 QUERY = ("dpkg-query", "--show", "--showformat=${Package}\t${db:Status-Abbrev}\t${Version}\t${Provides}\n", "*")
+LOCK_SECONDS = 300
+# GetLock in apt's apt-pkg/contrib/fileutl.cc, and modstatdb_lock in dpkg's lib/dpkg/dbmodify.c.
+LOCKED = re.compile(r"Could not get lock|locked by another process")
 APT = (
     "apt-get",
     "--yes",
-    "--option=DPkg::Lock::Timeout=300",
+    f"--option=DPkg::Lock::Timeout={LOCK_SECONDS}",
     "--option=DPkg::Options::=--force-confdef",
     "--option=DPkg::Options::=--force-confold",
 )
@@ -71,11 +76,39 @@ class Apt:
             names = [_file(package.deb, directory) if package.deb else spec(package) for package in packages]
             with nullcontext() if wanted.services else no_services():
                 environment = ENVIRONMENT if wanted.services else {**ENVIRONMENT, **NO_SERVICES}
-                self._runner.run([*APT, *options, "install", *names], env=environment)
+                run(self._runner, [*APT, *options, "install", *names], env=environment)
 
     def hold(self, names: Sequence[str]) -> None:
         """Hold these packages, so that OS updates do not change them."""
-        self._runner.run(["apt-mark", "hold", *names])
+        run(self._runner, ["apt-mark", "hold", *names])
+
+
+def run(
+    runner: Runner,
+    argv: Sequence[str],
+    env: Mapping[str, str] | None = None,
+    timeout: float | None = None,
+    check: bool = True,
+) -> Result:
+    """Like Runner.run, but wait while another process has a lock, as the daily updates do.
+
+    DPkg::Lock::Timeout covers neither the locks of the lists and of the downloads, nor apt-mark.
+    """
+
+    def is_locked(done: Result) -> bool:
+        return done.rc != 0 and bool(LOCKED.search(done.stderr))
+
+    attempt = partial(runner.run, argv, env=env, timeout=timeout, check=False)
+    result = clock.watch(attempt, lambda done: not is_locked(done), LOCK_SECONDS)
+    if check and is_locked(result):
+        raise KubeopsError(
+            f"another process has locked the package manager for {LOCK_SECONDS} s",
+            failure(result).seen,
+            "wait until that process has ended, then run again",
+        )
+    if check and result.rc != 0:
+        raise failure(result)
+    return result
 
 
 def rows(listed: str) -> list[list[str]]:

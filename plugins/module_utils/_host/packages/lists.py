@@ -7,14 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..._core import clock
 from ..._core.errors import KubeopsError
 from ..._core.runner import Result, Runner
-from . import retired
+from . import apt, retired
 from .repositories import Repository, key_setting
 from .sources import location
 
-LOCK_SECONDS = 300
 TIMEOUT_SECONDS = 600.0
 # Make apt exit with an error on transient failures, too.
 APT = ("apt-get", "--quiet", "--option=APT::Update::Error-Mode=any", "--option=Acquire::Retries=3", "update")
@@ -43,15 +41,8 @@ def _names(failed: str, repository: Repository) -> bool:
 
 
 def _apt(runner: Runner) -> str:
-    """Refresh the lists; wait if another apt process holds the lock."""
-    last: list[Result] = []
-
-    def done() -> bool:
-        last[:] = [runner.run(APT, timeout=TIMEOUT_SECONDS, check=False)]
-        return "Could not get lock" not in last[0].stderr
-
-    clock.until(done, LOCK_SECONDS, poll_seconds=5)
-    return "" if last[0].rc == 0 else _complaints(last[0])
+    result = apt.run(runner, APT, timeout=TIMEOUT_SECONDS, check=False)
+    return "" if result.rc == 0 else _complaints(result)
 
 
 def _complaints(result: Result) -> str:

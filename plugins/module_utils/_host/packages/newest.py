@@ -13,7 +13,7 @@ from fnmatch import fnmatchcase
 from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
 from ..._version.version import numbers
-from . import retired
+from . import apt, retired
 from .apt import APT, QUERY, rows
 from .manager import of_node
 from .model import Package, Wanted
@@ -102,9 +102,9 @@ def upgrade(runner: Runner, keep: Sequence[str], check_mode: bool, keep_minor: I
         steps = listed(result.stdout) if result.rc == 100 else []
     if steps and not check_mode:
         automatic = _automatically_installed(runner, lines)
-        runner.run(argv, env=NONINTERACTIVE)
+        apt.run(runner, argv, env=NONINTERACTIVE)  # dnf waits by itself
         if automatic:
-            runner.run(["apt-mark", "auto", *automatic])
+            apt.run(runner, ["apt-mark", "auto", *automatic])
     return Plan(tuple(steps), warnings=tuple(line.warning for line in lines))
 
 

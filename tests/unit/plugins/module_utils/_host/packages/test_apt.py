@@ -3,10 +3,15 @@
 
 from __future__ import annotations
 
+import fcntl
+import shutil
 import subprocess
+import threading
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.packages import apt
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.packages.model import Package, Seen, Wanted
 
@@ -28,6 +33,29 @@ def test_what_apt_may_change(package: Package, replace: str, held: tuple[str, ..
     """apt restores the holds itself, because the run may be interrupted."""
     seen = Seen(dict.fromkeys(held, "1"), frozenset(held))
     assert apt.arguments([package], Wanted((package,), replace=replace), seen) == options
+
+
+@pytest.mark.skipif(not shutil.which("apt-get"), reason="no apt on this machine")
+@pytest.mark.parametrize(
+    ("command", "lock"),
+    [
+        ("apt-get -oDir::Cache={0} -oDir::Cache::archives={0} -oDir::State={0} -oDPkg::Lock::Timeout=9 clean", "lock"),
+        ("dpkg --admindir={0} --force-not-root --log=/dev/null --set-selections", "lock-frontend"),
+    ],
+    ids=["downloads", "holds"],
+)
+def test_a_lock_is_waited_for(command: str, lock: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    runner, argv = Runner(Programs()), command.format(tmp_path).split()
+    for name in ("partial", "updates", "lists/partial"):
+        (tmp_path / name).mkdir(parents=True)
+    with (tmp_path / lock).open("w") as file:
+        fcntl.lockf(file, fcntl.LOCK_EX)
+        monkeypatch.setattr(apt, "LOCK_SECONDS", 0)
+        with pytest.raises(KubeopsError, match="another process has locked"):
+            apt.run(runner, argv)
+        monkeypatch.undo()
+        threading.Timer(0.3, fcntl.lockf, (file, fcntl.LOCK_UN)).start()
+        assert apt.run(runner, argv).rc == 0
 
 
 def test_services_of_others_start(tmp_path: Path) -> None:
