@@ -14,6 +14,7 @@ bugfixes:
     storage even if its namespace has a CSI driver.
   - preflight - no longer warns that Debian 13 is not tested.
 minor_changes:
+  - A run that waits in vain for the password prompt of sudo-rs ends with the fix, ``ansible_become_exe``.
   - A failed playbook ends with the cause and the fix, if later output has pushed them off the screen.
   - A failed wait for Ceph names the failing health checks. If only a flag such as ``noout`` remains, the wait ends at
     Rook's next status update, with the command that unsets it.

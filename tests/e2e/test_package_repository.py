@@ -9,6 +9,7 @@ from __future__ import annotations
 import io
 import shutil
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from datetime import datetime, timedelta, timezone
 from http import HTTPStatus
 from pathlib import Path
@@ -46,11 +47,9 @@ class Site(Registry):
         return super().send_head()
 
 
-@pytest.fixture(scope="module")
-def old(
-    make_cluster: Callable[[str, str, str], Cluster], tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Cluster]:
-    """A cluster at the last minor but one. Each repository has a key of its own, which was published again."""
+@contextmanager
+def repositories(made: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, object]]:
+    """Serve the last two minors, and yield the variables for them. Each has its own key, which was published again."""
     directory, keys = tmp_path_factory.mktemp("site"), Keys(tmp_path_factory.mktemp("k"))
     cni = plugins(tmp_path_factory.mktemp("cni"))
     for version in bundle_versions()[-2:]:
@@ -61,7 +60,6 @@ def old(
         publish(directory, minor, packages(version, cni), keys, minor)
     publish(directory / "distribution", "1", [Package("chrony-lab", "1", {"usr/bin/chrony-lab": ""})], keys, minor)
     Site.images, Site.away = Images(BUNDLE), directory / "away"
-    made = make_cluster(own_lab("repository"), bundle_versions()[-2], "cp1:control_plane,w1:workers")
     certificate = Certificate(tmp_path_factory.mktemp("tls"), f"{made.address('cp1').rpartition('.')[0]}.1")
     with served(directory, certificate.address, Site, certificate) as url:
         authority = certificate.file.read_text()
@@ -71,9 +69,21 @@ def old(
             made.sh(node, f"echo '{authority}' > /usr/local/share/ca-certificates/site.crt; update-ca-certificates")
             made.sh(node, f"echo '{distribution}' > /etc/apt/sources.list.d/distribution.list")
         mirrors = {"registry.k8s.io": [{"url": url, "ca": authority}]}
-        yield made.created(
-            kubeops_package_source="repository", kubeops_repository_url=url, kubeops_registry_mirrors=mirrors
-        )
+        yield {
+            "kubeops_package_source": "repository",
+            "kubeops_repository_url": url,
+            "kubeops_registry_mirrors": mirrors,
+        }
+
+
+@pytest.fixture(scope="module")
+def old(
+    make_cluster: Callable[[str, str, str], Cluster], tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[Cluster]:
+    """A cluster at the last minor but one."""
+    made = make_cluster(own_lab("repository"), bundle_versions()[-2], "cp1:control_plane,w1:workers")
+    with repositories(made, tmp_path_factory) as variables:
+        yield made.created(**variables)
 
 
 def target() -> str:

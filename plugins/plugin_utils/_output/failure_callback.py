@@ -24,6 +24,12 @@ BANNER_ROWS = 2
 # A long message begins with its cause and ends with its fix. A log may be between them.
 FIRST_LINES, LAST_LINES = 5, 8
 TO_REACH = "start the host, or correct its address and login in the inventory; then run again"
+# Raised by _bare_run in Ansible's plugins/connection/ssh.py. sudo-rs wraps the prompt that Ansible gives it.
+NO_PROMPT = "waiting for privilege escalation prompt"
+TO_BECOME = (
+    "if the host has sudo-rs, as Ubuntu 26.04 does, set ansible_become_exe: sudo.ws, because Ansible does not "
+    "recognize its password prompt. Otherwise check that sudo responds there"
+)
 
 
 class FailureCallback(CallbackBase):
@@ -72,8 +78,9 @@ class FailureCallback(CallbackBase):
         task, found = part(result, "task"), part(result, "result")
         for text, hosts in _reasons(task, found):
             self._hosts.setdefault(text, []).extend(hosts or [part(result, "host").get_name()])
-        # The callback kubeops_plan prints a refused plan after the recap.
-        self._rows += rows(json.dumps(found, default=str)) + (ROWS if "plan" in found else 0)
+        # The callback kubeops_plan prints a refused plan after the recap. Ansible's message about sudo has no fix.
+        always = "plan" in found or NO_PROMPT in str(found.get("msg"))
+        self._rows += rows(json.dumps(found, default=str)) + (ROWS if always else 0)
 
 
 def _reasons(task: Any, found: Mapping[str, Any]) -> Iterator[tuple[str, Sequence[str]]]:
@@ -82,7 +89,7 @@ def _reasons(task: Any, found: Mapping[str, Any]) -> Iterator[tuple[str, Sequenc
     about = [one.get("hosts") or ("inventory",) for one in findings if one["level"] == ERROR]
     # The logs in the evidence would push the cause off the screen again.
     for index, one in enumerate(failures(task, {**found, "findings": findings, "evidence": None})):
-        fix = one.fix or (TO_REACH if found.get("unreachable") else "")
+        fix = one.fix or (TO_BECOME if NO_PROMPT in one.message else TO_REACH if found.get("unreachable") else "")
         lines = [one.rule or one.task, one.message, f"Fix: {fix}" if fix else ""]
         yield harmless("\n".join(filter(None, lines))), about[index] if about else ()
 

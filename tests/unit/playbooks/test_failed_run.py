@@ -112,6 +112,11 @@ def test_a_failure_is_repeated_only_if_it_has_left_the_screen(tmp_path: Path, la
     assert repeated == ("Check (cp1, cp2)\n  It is full.\n  Fix: empty it." if later_tasks else "")
 
 
+def test_a_missing_prompt_of_sudo_gets_a_fix(tmp_path: Path) -> None:
+    printed = output(tmp_path, [{"fail": {"msg": "Timeout (12s) waiting for privilege escalation prompt:"}}])
+    assert "ansible_become_exe: sudo.ws" in printed.partition(BANNER)[2]
+
+
 def test_the_logs_of_a_failed_kubeadm_are_not_repeated() -> None:
     task = SimpleNamespace(name="Upgrade", action="kubeops.cluster.kubeadm_upgrade")
     found = {"failed": True, "msg": "It failed. Fix: this.", "evidence": {"kubelet_log": ["E0105 " * 200] * 20}}
