@@ -29,7 +29,9 @@ cp -a /usr/bin/sudo /usr/bin/sudo.ws
 chmod u+s /usr/bin/sudo-rs
 ln -sf sudo-rs /usr/bin/sudo
 cp /etc/pam.d/sudo /etc/pam.d/sudo-i
-for program in $(coreutils --list); do [ ! -e "/usr/bin/$program" ] || coreutils ln -sf coreutils "/usr/bin/$program"; done
+for program in $(coreutils --list); do
+  [ ! -e "/usr/bin/$program" ] || coreutils ln -sf coreutils "/usr/bin/$program"
+done
 """
 # The daily update, download and upgrade of /usr/lib/apt/apt.systemd.daily, over and over.
 HOLDER = """\

@@ -131,7 +131,7 @@ def run_patiently(runner: Runner, argv: Sequence[str], seconds: float) -> list[o
     while True:
         try:
             return command.run(runner, argv, TIMEOUT_SECONDS)
-        except KubeopsError as error:
+        except KubeopsError as error:  # noqa: PERF203 - an attempt takes 15 s
             only_the_job = error.seen.count("[ERROR ") == 1 and "[ERROR CreateJob]" in error.seen
             if not (only_the_job and "did not complete" in error.seen) or clock.monotonic() >= deadline:
                 raise

@@ -134,6 +134,6 @@ def _edited(component: str, has_removed: bool, apply: Apply) -> str:
         )
     return (
         "the first command makes manual flags and volumes cluster settings; other changes need a kubeadm patch in "
-        "kubeops_patches before it. The second discards all manual changes instead. If only the indentation or quotes differ, "
-        f"undo that in the file.\n{keep}\n{drop}"
+        "kubeops_patches before it. The second discards all manual changes instead. If only the indentation or "
+        f"quotes differ, undo that in the file.\n{keep}\n{drop}"
     )
