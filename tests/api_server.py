@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import json
-import socket
 import subprocess
 import time
 from collections.abc import Iterator
@@ -22,17 +21,13 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session import CA, IDENTITY, Session
 
 from tests.e2e.cluster import BUNDLE
+from tests.ports import free_port
 
 LOOPBACK = "127.0.0.1"
 DAY = timedelta(days=1)
 SYSTEM_NAMESPACES = ("kube-system", "kube-public", "default", "kube-node-lease")
 # Files in the directory of a running server.
 ETCD_URL, ETCD_PID = "etcd-url", "etcd.pid"
-
-
-def free_port() -> int:
-    with socket.create_server((LOOPBACK, 0)) as listener:
-        return int(listener.getsockname()[1])
 
 
 def _binary(name: str, directory: Path, version: str = "") -> str:
@@ -77,8 +72,8 @@ def running(directory: Path, *flags: str, version: str = "") -> Iterator[Session
         ],
     ]  # fmt: skip
     with ExitStack() as stack:
-        log = stack.enter_context((directory / "log").open("w"))
-        for argv in commands:
+        for argv, name in zip(commands, ("etcd.log", "log"), strict=True):
+            log = stack.enter_context((directory / name).open("w"))
             process = stack.enter_context(subprocess.Popen(argv, cwd=directory, stdout=log, stderr=log))
             stack.callback(process.kill)
             (directory / f"{Path(argv[0]).name}.pid").write_text(str(process.pid))

@@ -8,7 +8,6 @@ import json
 import os
 import platform
 import shutil
-import socket
 import subprocess
 import sys
 import time
@@ -24,6 +23,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.gateway impo
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion
 
+from tests.ports import free_port
 from tools import paths
 
 PROGRAMS = ("etcd", "etcdctl", "etcdutl")
@@ -83,13 +83,6 @@ def minor(binary: Path) -> str:
     """The minor version of an etcd, as 3.6."""
     said = subprocess.run([str(binary), "--version"], capture_output=True, text=True, check=True).stdout
     return said.split()[2].rpartition(".")[0]
-
-
-def free_port() -> int:
-    """A port of loopback that nobody listens on now."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
 
 
 @dataclass

@@ -6,11 +6,10 @@ from __future__ import annotations
 import base64
 import json
 import shutil
-import socket
 import subprocess
 import time
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from functools import cached_property
@@ -22,6 +21,8 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
+
+from tests.ports import free_port
 
 BUCKET, DOMAIN = "backups", "s3.localhost"
 ACCESS_KEY, SECRET_KEY = "KUBEOPSTESTKEY", "secret-of-the-test-bucket"
@@ -103,7 +104,7 @@ def running(directory: Path, address: str = "127.0.0.1") -> Iterator[S3Server]:
     home = directory / "seaweedfs"
     (home / "data").mkdir(parents=True)
     _write_files(home, address)
-    ports = _free_ports()
+    ports = {f"{part}.port{kind}": free_port() for part in PARTS for kind in ("", ".grpc")}
     argv = [
         "weed", "-logtostderr", "server", "-dir=data", "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
         "-master.telemetry=false", "-master.peers=none", "-master.volumeSizeLimitMB=1024", "-volume.max=64",
@@ -123,12 +124,6 @@ def running(directory: Path, address: str = "127.0.0.1") -> Iterator[S3Server]:
             shutil.rmtree(home / "data")
             for part in PARTS:  # no option moves these sockets
                 Path(f"/tmp/seaweedfs-{part}-grpc-{ports[f'{part}.port.grpc']}.sock").unlink(missing_ok=True)
-
-
-def _free_ports() -> dict[str, int]:
-    flags = [f"{part}.port{kind}" for part in PARTS for kind in ("", ".grpc")]
-    with ExitStack() as held:
-        return {flag: held.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for flag in flags}
 
 
 def _write_files(home: Path, address: str) -> None:

@@ -13,7 +13,8 @@ from typing import Any
 from urllib.parse import urlencode
 from urllib.request import ProxyHandler, build_opener
 
-from tests.api_server import LOOPBACK, free_port
+from tests.api_server import LOOPBACK
+from tests.ports import free_port
 from tools import prerequisites
 
 from .cluster import REPO

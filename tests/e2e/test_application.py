@@ -19,9 +19,9 @@ from pathlib import Path
 import pytest
 
 from tests import helm_chart
-from tests.api_server import free_port
 from tests.lab import cgroups
 from tests.lab.paths import Paths
+from tests.ports import free_port
 from tests.recipes import recipes
 from tests.virtual_machine import eventually, reboot
 

@@ -21,6 +21,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import snaps
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.gateway import Gateway
 
 from tests import api_server, shop, signed_plans
+from tests.ports import free_port
 
 from .background import in_background
 from .cluster import FULL_ONLY, Cluster, PlaybookRun, Probe
@@ -151,7 +152,7 @@ def memory_mib(argument: str) -> float:
 
 def enlarged(backup: Path, directory: Path) -> Path:
     """The snapshot with more ConfigMaps of 2 kB. Creating them through an API server would take minutes."""
-    etcd, (client, peer) = api_server._binary("etcd", directory), (api_server.free_port() for __ in range(2))
+    etcd, (client, peer) = api_server._binary("etcd", directory), (free_port() for __ in range(2))
     argv = [f"{etcd}utl", "snapshot", "restore", str(backup), "--data-dir=default.etcd"]
     subprocess.run(argv, cwd=directory, check=True, capture_output=True)
     gateway = Gateway(f"http://{api_server.LOOPBACK}:{client}", "", "", "")

@@ -26,6 +26,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session i
 from tests import api_server, published_charts
 from tests.e2e.cluster import BUNDLE, FULL_ONLY
 from tests.e2e.conftest import bundle_versions
+from tests.ports import free_port
 from tests.shop import ENCODED, IMAGE, Body, definition, manifest, objects, owned_by
 
 pytestmark = FULL_ONLY
@@ -279,7 +280,7 @@ def test_kubectl_applies_an_export_and_a_restore_keeps_its_field_manager(shop: S
 
 
 def test_a_custom_resource_is_read_without_its_conversion_webhook(shop: Shop) -> None:
-    unreachable = {"url": f"https://{api_server.LOOPBACK}:{api_server.free_port()}"}
+    unreachable = {"url": f"https://{api_server.LOOPBACK}:{free_port()}"}
     conversion = {"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": unreachable}}
     spec, newer = shop.get("Widget")["spec"], f"/apis/{shop.name}.test/v2/widgets"
     shop.patch("CustomResourceDefinition", spec={**definition(shop.name, "v1", "v2")["spec"], "conversion": conversion})

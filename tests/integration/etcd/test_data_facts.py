@@ -12,7 +12,8 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 
 from tests import ansible_module
 from tests.e2e.cluster import FULL_ONLY
-from tests.embedded_etcd import EtcdCluster, free_port
+from tests.embedded_etcd import EtcdCluster
+from tests.ports import free_port
 
 START_SECONDS = 20
 

@@ -26,7 +26,8 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._operations.etcd_i
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.etcd_instance.daemon import EtcdExitedError
 
 from tests.e2e.cluster import FULL_ONLY
-from tests.embedded_etcd import START_SECONDS, Authority, binaries, free_port, minor, packaged
+from tests.embedded_etcd import START_SECONDS, Authority, binaries, minor, packaged
+from tests.ports import free_port
 
 NAMES = ("e1", "e2", "e3")
 

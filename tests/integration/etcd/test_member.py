@@ -19,7 +19,8 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._operations.etcd_i
 
 from tests import ansible_module
 from tests.e2e.cluster import FULL_ONLY
-from tests.embedded_etcd import EtcdCluster, binaries, free_port
+from tests.embedded_etcd import EtcdCluster, binaries
+from tests.ports import free_port
 
 PROGRAMS = str(binaries()[-1].parent) if binaries() else ""
 

@@ -30,8 +30,9 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd i
 from tests import ansible_module, s3_server
 from tests.backup_files import backup, controller, fetched, uploaded
 from tests.e2e.cluster import FULL_ONLY
-from tests.embedded_etcd import EtcdCluster, free_port
+from tests.embedded_etcd import EtcdCluster
 from tests.integration.etcd.test_unattended import settings
+from tests.ports import free_port
 from tests.rehearsal import STAND_IN, Rehearsal, role
 from tests.s3_server import BUCKET, DOMAIN, SECRET_KEY, S3Server
 

@@ -16,7 +16,8 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.gateway impo
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.etcd_instance import probe, versions
 
 from tests.e2e.cluster import FULL_ONLY
-from tests.embedded_etcd import START_SECONDS, EtcdCluster, binaries, free_port, minor, packaged
+from tests.embedded_etcd import START_SECONDS, EtcdCluster, binaries, minor, packaged
+from tests.ports import free_port
 
 OLD = (3, 5, 26)
 

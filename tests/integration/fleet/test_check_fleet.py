@@ -24,11 +24,12 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.fleet.
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session import IDENTITY
 
 from tests import fleet
-from tests.api_server import ETCD_PID, LOOPBACK, free_port
+from tests.api_server import ETCD_PID, LOOPBACK
 from tests.e2e.cluster import FULL_ONLY, PlaybookRun
 from tests.fleet import Data, Server
 from tests.integration.fleet import gateways
 from tests.integration.test_report_in_browser import CHROMIUM, measured
+from tests.ports import free_port
 from tests.unit.plugins.plugin_utils._rules.check import test_check as checked
 from tools import paths
 
