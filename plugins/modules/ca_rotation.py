@@ -132,7 +132,7 @@ files:
   returned: success
   type: list
   elements: str
-  version_added: 1.2.0
+  version_added: 1.3.0
 static_pods:
   description:
     - The restarts of static pods that are not kubeadm's, and that mount one of RV(files). For V(observed), those of the
@@ -142,7 +142,7 @@ static_pods:
   type: list
   elements: str
   sample: ["restart kube-system/kube-vip: this static pod mounts /etc/kubernetes/admin.conf"]
-  version_added: 1.2.0
+  version_added: 1.3.0
 node_name:
   description: Name of the Node object, empty where the machine has none.
   returned: success

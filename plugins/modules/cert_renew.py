@@ -120,7 +120,7 @@ static_pods:
   type: list
   elements: str
   sample: ["restart kube-system/kube-vip: this static pod mounts /etc/kubernetes/admin.conf"]
-  version_added: 1.2.0
+  version_added: 1.3.0
 backup:
   description: Archive of the PKI as it was before. Empty where nothing was renewed.
   returned: success

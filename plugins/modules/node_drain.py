@@ -46,7 +46,7 @@ options:
       - C(cordoned) marks the nodes unschedulable and evicts nothing. Use it before draining several nodes in turn, so
         that no pod moves twice.
       - C(drained) cordons the nodes and evicts their pods.
-      - C(recorded) only records the extended resources, for maintenance without a drain. Added in 1.2.0.
+      - C(recorded) only records the extended resources, for maintenance without a drain. Added in 1.3.0.
       - C(schedulable) waits for the recorded resources, and uncordons the nodes that this module cordoned.
       - C(settled) only waits for O(wait_for), warns of missing devices, and ignores O(batches). Added in 1.2.0.
     type: str

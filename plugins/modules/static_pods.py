@@ -33,9 +33,9 @@ options:
         is down, and waits until all are healthy. It also ends V(released), and does what V(refreshed) does. Added in
         1.1.0.
       - V(released) stops kube-vip's static pod until V(verified), and waits until another node has the virtual
-        address. It leaves kube-vip running if no other one is ready, or if it is not in ARP mode. Added in 1.2.0.
+        address. It leaves kube-vip running if no other one is ready, or if it is not in ARP mode. Added in 1.3.0.
       - V(refreshed) restarts the static pods that are not kubeadm's, and that started before a certificate, key or
-        kubeconfig which they mount was written. Run it on one node at a time. Added in 1.2.0.
+        kubeconfig which they mount was written. Run it on one node at a time. Added in 1.3.0.
     type: str
     choices: [stopped, started, prepared, withdrawn, observed, verified, released, refreshed]
     required: true
@@ -68,7 +68,7 @@ options:
     type: list
     elements: path
     default: []
-    version_added: 1.2.0
+    version_added: 1.3.0
 """
 
 EXAMPLES = r"""
@@ -109,23 +109,23 @@ kube_vip:
   description: Whether this node has kube-vip.
   returned: state is prepared
   type: bool
-  version_added: 1.2.0
+  version_added: 1.3.0
 paused:
   description: Whether kube-vip is stopped for a maintenance.
   returned: state is observed or released
   type: bool
-  version_added: 1.2.0
+  version_added: 1.3.0
 last:
   description: Whether kube-vip keeps running because no other one is ready.
   returned: state is released
   type: bool
-  version_added: 1.2.0
+  version_added: 1.3.0
 notes:
   description: What was done with static pods that are not kubeadm's.
   returned: state is released, refreshed or verified
   type: list
   elements: str
-  version_added: 1.2.0
+  version_added: 1.3.0
 no_writes:
   description: Why the cluster rejects a Lease, such as a full etcd or an admission webhook. Empty if it accepts one.
   returned: state is verified, except in check mode

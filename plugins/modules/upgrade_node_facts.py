@@ -49,7 +49,7 @@ options:
         as in M(kubeops.cluster.packages).
     type: dict
     default: {}
-    version_added: 1.2.0
+    version_added: 1.3.0
   settle_timeout:
     description: Seconds to retry while the node's kubelet or API server is not healthy.
     type: int
