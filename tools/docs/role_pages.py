@@ -41,7 +41,7 @@ def default_of(role: roles.Role, name: str) -> str:
     """Default for the table: the literal, and the collection-wide variable that it follows."""
     default = role.defaults.get(name)
     read = schema_default(default)
-    if read is None:
+    if read is None or not str(default).endswith("}}"):  # the variable may be only the start of the value
         return markdown.value(default)
     literal = markdown.value(read[1])
     return f"`{read[0]}`, else {literal}" if read[1] not in ("", None) else f"`{read[0]}`"

@@ -503,7 +503,8 @@ VARIABLES: tuple[Variable, ...] = (
         "list",
         [],
         "Node taints: a list of mappings with C(key), C(value) and C(effect). On a control plane node, any list, even "
-        "C([]), replaces kubeadm's default taint.",
+        "C([]), replaces kubeadm's default taint. To keep that, list the key C(node-role.kubernetes.io/control-plane) "
+        "with the effect C(NoSchedule).",
         per_host=True,
     ),
     Variable(
@@ -646,7 +647,7 @@ VARIABLES: tuple[Variable, ...] = (
         "str",
         "",
         "Allowed signers file (see ssh-keygen) on the controller, with the SSH keys of those who may approve plans. If "
-        "set, nothing is changed without O(kubeops_approved_plan).",
+        "set, the playbooks in O(kubeops_approval_scope) change nothing without O(kubeops_approved_plan).",
         same=True,
     ),
     Variable(
