@@ -15,6 +15,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output import failure_callback
 
 from tests.benchmarks import scale
+from tests.e2e.cluster import FULL_ONLY
 from tools import paths
 
 pytestmark = pytest.mark.oldest_core
@@ -68,6 +69,7 @@ def test_a_refused_plan_is_printed_once_and_keeps_its_result(tmp_path: Path) -> 
     assert all(error["findings"][0][key] in last_screen for key in ("message", "fix"))
 
 
+@pytest.mark.parametrize("hosts", [5, pytest.param(50, marks=FULL_ONLY)])
 @pytest.mark.parametrize(
     ("playbook", "variables", "cause", "fix", "in_result"),
     [
@@ -77,10 +79,10 @@ def test_a_refused_plan_is_printed_once_and_keeps_its_result(tmp_path: Path) -> 
     ],
     ids=["invalid option, in msg and findings", "no confirmation", "unknown hook"],
 )
-def test_one_host_of_fifty_reports_a_refusal(
-    tmp_path: Path, playbook: str, variables: dict[str, Any], cause: str, fix: str, in_result: int
+def test_only_one_host_reports_a_refusal(
+    tmp_path: Path, playbook: str, variables: dict[str, Any], cause: str, fix: str, in_result: int, hosts: int
 ) -> None:
-    inventory = scale.inventory(50, new=False)
+    inventory = scale.inventory(hosts, new=False)
     inventory["all"]["vars"].update(variables)
     inventory["all"]["vars"]["answers"]["cluster_identity"] = {"text": "the cluster kubernetes"}
     (tmp_path / "hosts.json").write_text(json.dumps(inventory))
