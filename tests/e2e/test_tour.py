@@ -97,12 +97,12 @@ def tour(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iter
 # The first day: one control plane node and one worker
 
 
-@step(cluster=False, gates=True)
+@step(cluster=False)
 def test_check_mode_on_bare_nodes_changes_nothing(tour: Tour) -> None:
     check_bare_nodes(tour)
 
 
-@step("create_cluster", cluster=False, gates=True)
+@step("create_cluster", cluster=False)
 def test_the_next_run_completes_a_killed_creation_and_shows_no_secret(tour: Tour) -> None:
     finished = tour.run_killed_in("Initialise the cluster", 2.0, "create_cluster")
     assert finished is None, f"The run ended before it could be killed:\n{finished.tail()}"
@@ -121,15 +121,18 @@ def test_the_next_run_completes_a_killed_creation_and_shows_no_secret(tour: Tour
     assert tour.play("create_cluster").changed_tasks == set()
 
 
-@step("install_addons", gates=True)
+@step("install_addons")
 def test_an_add_on_runs(tour: Tour) -> None:
-    """It is the application that every later step must leave running, on cp1 while the only worker is drained."""
+    """web moves to cp1 when the only worker is drained. agent stays on the worker."""
     web = yaml.safe_load(deployment("web"))
     web["metadata"]["namespace"] = writes.NAMESPACE
     tolerations = [{"key": "node-role.kubernetes.io/control-plane", "operator": "Exists"}]
     web["spec"]["template"]["spec"]["tolerations"] = tolerations
+    agent = {**yaml.safe_load(deployment("agent")), "kind": "DaemonSet"}
+    agent["metadata"]["namespace"] = writes.NAMESPACE
+    del agent["spec"]["replicas"]
     namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": writes.NAMESPACE}}
-    tour.play("install_addons", kubeops_extra_addons=[{"name": "web", "objects": [namespace, web]}])
+    tour.play("install_addons", kubeops_extra_addons=[{"name": "web", "objects": [namespace, web, agent]}])
     assert Client(tour).api("GET", f"{writes.DEPLOYMENTS}/web")["status"]["readyReplicas"] == 2
 
 
@@ -186,7 +189,7 @@ def test_the_upgrade_is_rehearsed_without_a_restart(tour: Tour, version: str) ->
     assert tour.containers("cp1", "kube-apiserver", "etcd") == before
 
 
-@step("upgrade_cluster", new_pod=True, gates=True)
+@step("upgrade_cluster", new_pod=True)
 def test_upgrade_by_one_minor_version(tour: Tour, version: str) -> None:
     tour.configure(kubeops_version=version)
     tour.play("upgrade_cluster")
@@ -198,7 +201,7 @@ def test_upgrade_by_one_minor_version(tour: Tour, version: str) -> None:
 # Repairs
 
 
-@step("diagnose_cluster", "maintain_etcd", gates=True)
+@step("diagnose_cluster", "maintain_etcd")
 def test_the_printed_command_repairs_a_full_etcd(tour: Tour) -> None:
     outage = outages.OUTAGES["etcd_full_of_history"]
     at_once = replace(outage, steps=lambda cluster: (0 for _seconds in outage.steps(cluster)))
@@ -268,7 +271,7 @@ def test_the_certificate_that_expires_first_is_found_and_renewed(tour: Tour) -> 
     assert tour.served("cp1").not_valid_after_utc > old.not_valid_after_utc
 
 
-@step("rotate_ca", new_pod=True)
+@step("rotate_ca", new_pod=True, long=True)
 def test_certificates_of_the_old_ca_are_rejected(tour: Tour) -> None:
     """Of etcd's CA. The cluster's CA takes a minute longer: test_ca_rotation.py."""
     old = [one for one in credentials.certificates(Client(tour)) if one["name"] == credentials.ETCD_CA]
@@ -358,17 +361,17 @@ def test_a_restore_brings_back_the_state_of_the_backup(tour: Tour) -> None:
 
 @step("rebuild_cluster", new_pod=True)
 def test_a_lost_control_plane_is_rebuilt_while_the_pods_run(tour: Tour) -> None:
-    running = tour.containers("w1", "web")
+    running = tour.containers("w1", "agent")
     tour.install({"cp1": "control_plane"})
     tour.play("rebuild_cluster", **from_backup(tour))
     expect_backup(tour)
-    assert running and {*running} <= {*tour.containers("w1", "web")}
+    assert running and tour.containers("w1", "agent") == running
 
 
 # Work on the machines
 
 
-@step("patch_nodes", new_pod=True)
+@step("patch_nodes", new_pod=True, long=True)
 def test_only_the_node_that_needs_it_is_rebooted(tour: Tour) -> None:
     tour.sh("cp1", "touch /run/same-boot")
     tour.sh("w1", "touch /run/same-boot /run/reboot-required")
@@ -376,7 +379,7 @@ def test_only_the_node_that_needs_it_is_rebooted(tour: Tour) -> None:
     assert [node for node in tour.node_names if "same-boot" in tour.sh(node, "ls /run")] == ["cp1"]
 
 
-@step("migrate_cluster", new_pod=True)
+@step("migrate_cluster", new_pod=True, long=True)
 def test_the_pods_move_to_another_subnet(tour: Tour) -> None:
     tour.configure(kubeops_pod_subnet="10.248.0.0/16")
     tour.play("migrate_cluster")
@@ -384,7 +387,7 @@ def test_the_pods_move_to_another_subnet(tour: Tour) -> None:
     assert {pod["status"]["podIP"][:7] for pod in pods if pod["status"]["phase"] == "Running"} == {"10.248."}
 
 
-@step("stop_cluster", "start_cluster", new_pod=True)
+@step("stop_cluster", "start_cluster", new_pod=True, long=True)
 def test_the_cluster_is_stopped_and_started(tour: Tour) -> None:
     tour.play("stop_cluster", **CONFIRMED)
     assert [tour.sh(node, "pgrep -l 'etcd|kube|coredns'; true") for node in tour.node_names] == ["", ""]
@@ -404,10 +407,23 @@ def test_the_worker_gets_another_address(tour: Tour) -> None:
     ]
 
 
+@step("add_nodes", new_pod=True)
+def test_a_worker_joins(tour: Tour) -> None:
+    tour.install({"w2": "workers"})
+    tour.play("add_nodes")
+
+
+@step("remove_node")
+def test_the_worker_leaves_again(tour: Tour) -> None:
+    tour.play("remove_node", node="w2", **CONFIRMED)
+    assert tour.sh("w2", LEFT) == ""
+    tour.discard("w2")
+
+
 # Three control plane nodes. They use a whole core when idle, so put other steps before these.
 
 
-@step("move_endpoint")
+@step("move_endpoint", long=True)
 def test_the_api_moves_to_a_virtual_address(tour: Tour) -> None:
     old, vip = f"{tour.address('cp1')}:{API_PORT}", tour.lab_address(VIP_OCTET)
     tour.configure(kubeops_vip=vip, kubeops_endpoint=f"{vip}:8443", kubeops_old_endpoints=[old])
@@ -417,7 +433,7 @@ def test_the_api_moves_to_a_virtual_address(tour: Tour) -> None:
     assert "w1" in tour.kubectl("cp1", "get nodes")
 
 
-@step("add_nodes", new_pod=True)
+@step("add_nodes", new_pod=True, long=True)
 def test_two_control_plane_nodes_join(tour: Tour) -> None:
     tour.install({"cp2": "control_plane", "cp3": "control_plane"})
     with tour.api_stays_up():
@@ -425,21 +441,21 @@ def test_two_control_plane_nodes_join(tour: Tour) -> None:
     assert [tour.sh(node, BACKUP_TIMER).strip() for node in ("cp1", "cp2", "cp3")] == ["active"] * 3
 
 
-@step("drill_node_failure")
+@step("drill_node_failure", long=True)
 def test_the_cluster_survives_the_drill(tour: Tour) -> None:
     run = tour.play("drill_node_failure", node="cp2", drill_node_failure_toleration=1, **CONFIRMED)
     assert "a pod was running again on the recovered node" in run.output, run.tail()
     assert "blackhole" not in tour.sh("cp2", "ip rule")
 
 
-@step("rescue_etcd")
+@step("rescue_etcd", long=True)
 def test_an_etcd_member_gets_its_data_back(tour: Tour) -> None:
     """Afterwards, cp3's API server has the data, which it reads from its own member alone."""
     recovery.lose_data(tour, ["cp3"])
     tour.play("rescue_etcd", node="cp3", **CONFIRMED)
 
 
-@step("replace_control_plane", new_pod=True)
+@step("replace_control_plane", new_pod=True, long=True)
 def test_a_dead_control_plane_node_is_replaced_while_the_api_stays_up(tour: Tour) -> None:
     old = Client(tour).api("GET", "/api/v1/nodes/cp3")["metadata"]["uid"]
     tour.install({"cp3": "control_plane"})
@@ -452,7 +468,7 @@ def test_a_dead_control_plane_node_is_replaced_while_the_api_stays_up(tour: Tour
 # The end
 
 
-@step("remove_node")
+@step("remove_node", long=True)
 def test_the_first_control_plane_node_leaves_while_the_api_stays_up(tour: Tour) -> None:
     with tour.api_stays_up():
         tour.play("remove_node", node="cp1", **CONFIRMED)

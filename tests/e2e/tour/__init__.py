@@ -73,12 +73,12 @@ class Tour(Site):
         return found
 
 
-def step(*playbooks: str, cluster: bool = True, new_pod: bool = False, gates: bool = False) -> Callable[[Step], Step]:
+def step(*playbooks: str, cluster: bool = True, new_pod: bool = False, long: bool = False) -> Callable[[Step], Step]:
     """Make a test a step. It fails unless Ansible has completed each of these playbooks, without --check.
 
     cluster: afterwards, the cluster must have all data and no leftovers, and gets more data.
     new_pod: it must also start a pod. That takes some seconds, so it is for steps that restart or replace something.
-    gates: it runs in `make test`. The others run only with the long tests.
+    long: it runs only with the long tests, and only such steps may depend on it.
     After a failed step, the tour continues if the cluster still works.
     """
 
@@ -104,6 +104,6 @@ def step(*playbooks: str, cluster: bool = True, new_pod: bool = False, gates: bo
                 tour.save()
 
         marked: Step = pytest.mark.playbooks(*playbooks)(run)
-        return marked if gates else FULL_ONLY(marked)
+        return FULL_ONLY(marked) if long else marked
 
     return decorate
