@@ -8,4 +8,6 @@ bugfixes:
     restarted its API server, its kubelet could ignore them for a minute, while the next node was drained.
   - restore_etcd, rescue_etcd and start_cluster no longer fail their test with pods while a kubelet still waits to
     reconnect to the API.
+  - repair_cluster - after it has brought the API back, it waits until kubelets, kube-proxy and CoreDNS have reconnected.
+    It reported them as faults with an unknown cause.
   - rebuild_cluster no longer fails its verification while kube-proxy on a worker still waits to reconnect to the API.

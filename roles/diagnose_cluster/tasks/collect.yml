@@ -10,6 +10,7 @@
 - name: Start test pods on each node
   kubeops.cluster.node_step:
     function: health/diagnosis.py:start_pods
+    options: {after_outage: "{{ __diagnose_cluster_after_outage }}"}
     per_host: {collected: __diagnose_cluster_evidence}
   register: __diagnose_cluster_pods
   run_once: true
@@ -17,6 +18,7 @@
 - name: Test DNS, Service and pod connectivity
   kubeops.cluster.node_step:
     function: health/diagnosis.py:paths
+    inputs: {after_outage: "{{ __diagnose_cluster_after_outage }}"}
     per_host: {collected: __diagnose_cluster_evidence, started: __diagnose_cluster_pods}
   register: __diagnose_cluster_paths
   timeout: 120

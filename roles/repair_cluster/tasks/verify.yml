@@ -2,7 +2,10 @@
 ---
 - name: Diagnose again
   ansible.builtin.import_role: {name: kubeops.cluster.diagnose_cluster, tasks_from: inspect, rolespec_validate: false}
-  vars: {__diagnose_cluster_repairing: false}
+  vars:
+    __diagnose_cluster_repairing: false
+    # Kubelets, kube-proxy and CoreDNS need up to a minute to reconnect.
+    __diagnose_cluster_after_outage: "{{ __repair_cluster.api_was_down }}"
 
 - name: Show what is still wrong
   kubeops.cluster.role_plan:

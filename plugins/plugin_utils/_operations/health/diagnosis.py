@@ -84,10 +84,14 @@ def _runs_pods(answer: Result) -> bool:
     return "evidence" in answer and {KUBELET, RUNTIME}.isdisjoint(failing)
 
 
-def paths(host: Host, *, collected: PerHost, started: PerHost = NO_RESULTS) -> dict[str, Any] | None:
+def paths(
+    host: Host, *, collected: PerHost, started: PerHost = NO_RESULTS, after_outage: bool = False
+) -> dict[str, Any] | None:
     """Options of node_paths; None if no API server has reported the targets."""
     reported_by_api = _cluster(host, collected)
     found = path_options(host, reported_by_api.get("targets"), reported_by_api.get("nodes") or (), collected)
+    if found and after_outage and "time" in started[host.name]:
+        found["patience"] = pod_test.patience(started[host.name])
     return with_test_pods(host, found, started[host.name])
 
 

@@ -76,14 +76,18 @@ def paths_from(host: Host, started: Result, name: str) -> dict[str, Any] | None:
     found = cluster.test_paths(host, started, name)
     if "pod" not in found:
         return None
-    left = SETTLE_SECONDS - int(clock.now().timestamp() - started["time"])
     # The pods of a machine that stays down remain endpoints for most of a minute.
     running = {pod["node"] for pod in started["pods"]}
     return {
         **found,
         "dns_pods": [pod for pod in found["dns_pods"] if pod["node"] in running],
-        "patience": max(left, MIN_SECONDS),
+        "patience": patience(started),
     }
+
+
+def patience(started: Result) -> int:
+    """The seconds for which a node repeats a probe that fails."""
+    return max(SETTLE_SECONDS - int(clock.now().timestamp() - started["time"]), MIN_SECONDS)
 
 
 def outcome(host: Host, started: Result, probes: Mapping[str, Any]) -> PodTest:

@@ -192,6 +192,7 @@ def plan(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHost) 
         # A maintenance ends with requests that need the rights of admin.conf.
         "in_maintenance": [] if any(one["area"] == ADMIN for one in _objects(seen)) else serving,
         "left": left,
+        "api_was_down": not any(node.api_ready for node in seen.control_planes),
         "objects_host": seen.access.api_host if objects else "",
         "network": [one["object"] for one in network],
         "restarts": any(one["restarts"] for one in objects),

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import time
 from typing import Any
 
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import diagnosis
@@ -34,6 +35,16 @@ def test_paths_are_those_that_a_control_plane_names() -> None:
     found = diagnosis.paths(host("diagnose_cluster"), collected=told)
     assert found and found["pod"]["name"] == "a"
     assert diagnosis.paths(host("diagnose_cluster", "w1"), collected=told) is None  # it has not joined
+
+
+def test_only_after_an_outage_probes_outlast_the_back_off_of_kube_proxy() -> None:
+    told, started = answer(ready=True, targets=TARGETS, nodes={"cp1": {}}), {"cp1": {"time": time.time()}}
+    usual, patient = (
+        diagnosis.paths(host("diagnose_cluster"), collected=told, started=started, after_outage=after_outage)
+        for after_outage in (False, True)
+    )
+    assert usual and "patience" not in usual
+    assert patient and patient["patience"] > 60
 
 
 def test_a_host_without_an_answer_is_silent() -> None:
