@@ -102,6 +102,7 @@ def upgrade_late(items: list[pytest.Item]) -> None:
     """Upgrade an old cluster just before cp1 is removed, so that most steps of the tour run on the old version."""
     for version in wanted_versions():
         own = [item for item in items if item.path.stem == "test_tour" and item.name.endswith(f"[{version}]")]
+        # Of two steps with the same playbook, the later one counts.
         steps = {name: item for item in own for mark in item.iter_markers("playbooks") for name in mark.args}
         if "remove_node" in steps and is_old(version_before(version)):
             for name in ("plan_upgrade", "rehearse_upgrade", "upgrade_cluster"):

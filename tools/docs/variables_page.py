@@ -107,7 +107,8 @@ first two rows are only warnings, and the next four and the last are not checked
   to get the default. Playbooks that read it warn at their start (`variables.blank`), unless it is a list without a
   fixed default. They refuse a null error budget. Ansible's validation of the role's arguments can also fail, for more
   types with ansible-core 2.16 than with 2.19.
-- On an existing cluster, an unset variable or a null string keeps the cluster's value. To revert a setting, set it to
+- On an existing cluster, an unset variable or a null string keeps the cluster's value, except for
+  `kubeops_node_kubelet_config`. To revert a setting, set it to
   the default. A mapping such as `kubeops_kubelet_config` replaces the cluster's settings: entries that it lacks are
   removed, with a warning. Flags that the collection sets itself stay, such as the API server's two `shutdown-*` flags.
 - Keep secrets such as `kubeops_registry_auth` in

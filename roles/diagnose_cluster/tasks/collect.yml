@@ -33,9 +33,9 @@
     inputs: {started: "{{ __diagnose_cluster_pods }}"}
   run_once: true
 
-- name: Read what the nodes have logged about test pods that failed
+- name: Collect evidence again if test pods have failed, or have waited for a recovery
   ansible.builtin.include_tasks: evidence.yml
-  when: __diagnose_cluster_pods.without_pods.failed | default({}) | length > 0
+  when: __diagnose_cluster_after_outage | bool or __diagnose_cluster_pods.without_pods.failed | default({}) | length > 0
 
 - name: Find the components that fail
   kubeops.cluster.role_plan:

@@ -5,7 +5,7 @@
   vars:
     __diagnose_cluster_repairing: false
     # Kubelets, kube-proxy and CoreDNS need up to a minute to reconnect.
-    __diagnose_cluster_after_outage: "{{ __repair_cluster.api_was_down }}"
+    __diagnose_cluster_after_outage: "{{ __repair_cluster.after_outage }}"
 
 - name: Show what is still wrong
   kubeops.cluster.role_plan:

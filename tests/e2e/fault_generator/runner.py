@@ -32,7 +32,7 @@ from .user import HEALTH_PORTS, Trial
 SYMPTOM_SECONDS = 4
 # A slow restart or leader election must not count against the diagnosis.
 TRANSIENT_SECONDS = 45
-COMMAND_SECONDS = 150
+COMMAND_SECONDS = 240  # a repair may wait a minute for the clients of the API to reconnect
 RECOVERY_SECONDS = 60
 UNDO_SECONDS = 180
 COMMAND_FIELDS = ("commands", "inspect", "undo")

@@ -90,7 +90,7 @@ def paths(
     """Options of node_paths; None if no API server has reported the targets."""
     reported_by_api = _cluster(host, collected)
     found = path_options(host, reported_by_api.get("targets"), reported_by_api.get("nodes") or (), collected)
-    if found and after_outage and "time" in started[host.name]:
+    if found and after_outage:
         found["patience"] = pod_test.patience(started[host.name])
     return with_test_pods(host, found, started[host.name])
 

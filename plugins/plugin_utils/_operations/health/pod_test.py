@@ -87,7 +87,8 @@ def paths_from(host: Host, started: Result, name: str) -> dict[str, Any] | None:
 
 def patience(started: Result) -> int:
     """The seconds for which a node repeats a probe that fails."""
-    return max(SETTLE_SECONDS - int(clock.now().timestamp() - started["time"]), MIN_SECONDS)
+    now = clock.now().timestamp()
+    return max(SETTLE_SECONDS - int(now - started.get("time", now)), MIN_SECONDS)
 
 
 def outcome(host: Host, started: Result, probes: Mapping[str, Any]) -> PodTest:

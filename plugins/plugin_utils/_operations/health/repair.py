@@ -171,6 +171,7 @@ def plan(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHost) 
     cases = differences.cases(seen, symptoms)
     found = {name: case.differences for name, case in cases.items() if case.differences and name in (asked or cases)}
     due = {name: cases[name].repairable for name in found if cases[name].repairable}
+    balancers = any(one.component in model.BALANCERS for own in due.values() for one in own)
     serving = [name for name in due if _interrupts(cases[name])]
     batches = [[name for name in due if name not in serving], *([name] for name in serving)]
     left = [f"{name}, {one.path}: {one.obstacle}" for name, own in found.items() for one in own if one.obstacle]
@@ -192,7 +193,7 @@ def plan(host: Host, *, collected: PerHost, probed: PerHost, compared: PerHost) 
         # A maintenance ends with requests that need the rights of admin.conf.
         "in_maintenance": [] if any(one["area"] == ADMIN for one in _objects(seen)) else serving,
         "left": left,
-        "api_was_down": not any(node.api_ready for node in seen.control_planes),
+        "after_outage": balancers or not any(node.api_ready for node in seen.control_planes),
         "objects_host": seen.access.api_host if objects else "",
         "network": [one["object"] for one in network],
         "restarts": any(one["restarts"] for one in objects),

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import time
 from typing import Any
 
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.health import diagnosis
@@ -38,9 +37,9 @@ def test_paths_are_those_that_a_control_plane_names() -> None:
 
 
 def test_only_after_an_outage_probes_outlast_the_back_off_of_kube_proxy() -> None:
-    told, started = answer(ready=True, targets=TARGETS, nodes={"cp1": {}}), {"cp1": {"time": time.time()}}
+    told = answer(ready=True, targets=TARGETS, nodes={"cp1": {}})
     usual, patient = (
-        diagnosis.paths(host("diagnose_cluster"), collected=told, started=started, after_outage=after_outage)
+        diagnosis.paths(host("diagnose_cluster"), collected=told, after_outage=after_outage)
         for after_outage in (False, True)
     )
     assert usual and "patience" not in usual
