@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+release_summary: >-
+  Migrations of a running cluster, upgrades from Kubernetes 1.29 on, GPUs and sandbox runtimes, and a diagnosis that
+  tests the network with pods. Read the porting guide below before you update.
+breaking_changes:
+  - >-
+    AWX - build the execution environment again, and run ``configure_awx``.
+  - >-
+    Backups - if you use the timer, run ``backup_etcd -e etcd_backup_timer=present``. This updates it, and installs it
+    on control plane nodes that joined later.
+  - >-
+    Create and sign approved plans again after the update.
+  - >-
+    Run ``create_cluster`` once, so that existing hosts get the systemd drop-ins for a start after a power cut. Read its
+    dry run first.
+minor_changes:
+  - >-
+    Documentation - the manual is shorter. ``docs/before_production.md`` sets up off-site backups, a restore drill,
+    renewal, alerts and approvers, and ``docs/rules.md`` is an index of rule ids.
