@@ -29,7 +29,7 @@ ENDPOINT = "endpoint"  # API requests of this machine, through the load balancer
 # The share of requests that may fail.
 GOALS = {API: 0.0, ENDPOINT: 0.0, POD: 0.001, SERVICE: 0.001}
 POLL_SECONDS = 0.5
-# Timeouts grow by this factor with a virtual machine, whose emulated CPU any module saturates. Its reboot is longer.
+# Timeouts and intervals grow by this factor with a virtual machine. The full load would saturate its emulated CPU.
 EMULATED = 10
 SHOWN_FAILURES = 10
 NAME = "load-client"

@@ -110,7 +110,7 @@ class Client:
                 self._idle.append((opened, connection))
 
     def run(self) -> None:
-        service = self.settings["service"]
+        service, interval = self.settings["service"], INTERVAL * self.settings["slowness"]
         with ThreadPoolExecutor(int((2 * TIMEOUT + API_TIMEOUT) / INTERVAL)) as pool:
             for number in itertools.count():
                 if not (self._namespace and self._namespace.exists()):
@@ -122,7 +122,7 @@ class Client:
                     peer = peers[number % len(peers)]
                     _node, name, address = peer.split("/")
                     pool.submit(record, POD, peer, self.hostname, address, name)
-                time.sleep(INTERVAL - time.monotonic() % INTERVAL)
+                time.sleep(interval - time.monotonic() % interval)
 
 
 def record(kind: str, target: str, request: Callable[..., None], *arguments: str) -> None:
