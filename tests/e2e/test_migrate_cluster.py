@@ -219,8 +219,9 @@ def test_to_calico_is_killed_in_each_phase(cluster: Cluster) -> None:
 
 @NEEDS_CALICO
 def test_another_subnet_on_calico(cluster: Cluster) -> None:
-    with migrating(cluster, starting_from(cluster, "calico").elsewhere()):
-        succeeds(cluster)
+    with migrating(cluster, starting_from(cluster, "calico").elsewhere()) as problems:
+        if "calico-node was updated" in succeeds(cluster).output:
+            problems.append("the agents were replaced in a second pass over the nodes")
 
 
 def test_a_new_node_joins(cluster: Cluster) -> None:

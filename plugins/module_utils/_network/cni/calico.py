@@ -26,6 +26,7 @@ MODES = {
     "none": (NEVER, NEVER),
 }
 POOL_IPIP, POOL_VXLAN = "CALICO_IPV4POOL_IPIP", "CALICO_IPV4POOL_VXLAN"
+POOL_SUBNETS = ("CALICO_IPV4POOL_CIDR", "CALICO_IPV6POOL_CIDR")
 
 
 def tunnel(encapsulation: str) -> str:
@@ -60,6 +61,16 @@ def configured_encapsulation(daemon_set: Mapping[str, Any]) -> str:
 def live_encapsulation(daemon_sets: Iterable[Mapping[str, Any]]) -> str:
     """The same for a cluster; empty if it does not run Calico."""
     return next((configured_encapsulation(item) for item in daemon_sets if item["metadata"]["name"] == NODE), "")
+
+
+def awaits_subnets(daemon_set: Mapping[str, Any], pod: Mapping[str, Any], subnets: Iterable[str]) -> bool:
+    """Whether the DaemonSet names these subnets for its IP pools, and its pod does not."""
+
+    def named(spec: Mapping[str, Any]) -> set[str]:
+        env = (entry for one in spec["containers"] for entry in one.get("env") or ())
+        return {entry.get("value", "") for entry in env if entry["name"] in POOL_SUBNETS}
+
+    return named(pod["spec"]) != named(daemon_set["spec"]["template"]["spec"]) == set(subnets)
 
 
 def set_env(found: dict[str, Any], values: Mapping[str, str]) -> None:

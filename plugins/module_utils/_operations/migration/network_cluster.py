@@ -15,13 +15,13 @@ from ..._core.finding import some
 from ..._core.ip import as_address
 from ..._core.runner import Runner
 from ..._health.verify import addresses
-from ..._kube import workload
+from ..._kube import daemon_set, workload
 from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, config_map_data, object_path, ready_url
 from ..._kube.apply.kubectl import Kubectl
 from ..._kube.apply.objects import key
 from ..._kube.drain.model import selected
 from ..._kubeadm import stored_configuration
-from ..._network.cni import bridge, calico_probe, installed
+from ..._network.cni import bridge, calico, calico_probe, installed
 from . import calico_pools, flannel, network_settings, node_object
 from .network_model import CALICO, FLANNEL, LABEL, Move
 
@@ -134,8 +134,8 @@ def _pool(spec: Object) -> Pool:
     return {"cidr": spec["cidr"], "selector": selector, "block_size": spec.get("blockSize", 0)}
 
 
-def _network_of(daemon_set: Object) -> str:
-    return installed.BY_DAEMON_SET.get(daemon_set["metadata"]["name"], "")
+def _network_of(item: Object) -> str:
+    return installed.BY_DAEMON_SET.get(item["metadata"]["name"], "")
 
 
 def _stored(api: ApiClient) -> dict[str, Any]:
@@ -195,7 +195,18 @@ def switch_node(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
         _label(api, node, "true" if move.forward else None)
     if ranges := move.ranges(node):
         node_object.recreate(api, node, ranges)
+    if move.plugin == CALICO and move.forward:
+        _delete_outdated_agent(api, node, move.wanted["subnets"])
     return True
+
+
+def _delete_outdated_agent(api: ApiClient, node: str, subnets: list[str]) -> None:
+    """It has been stopped, and so has the kubelet, which would have to confirm a graceful deletion."""
+    for item in (one for one in api.items(DAEMON_SETS) if _network_of(one) == CALICO and workload.on_delete(one)):
+        agents = daemon_set.DaemonSet(api, item["metadata"]["namespace"], item["metadata"]["name"])
+        pod = agents.pods(item, node).get(node)
+        if pod and calico.awaits_subnets(item, pod, subnets):
+            api.delete(f"{object_path('pods', pod['metadata']['name'], agents.namespace)}?gracePeriodSeconds=0")
 
 
 def _label(api: ApiClient, node: str, value: str | None) -> bool:

@@ -138,8 +138,11 @@ def _service_subnets(host: Host) -> str:
     return ",".join([host["cni_service_subnet"], *sorted(map(str, extra))])
 
 
-def pod_network(host: Host) -> dict[str, Any] | None:
-    """Its manifest; None where nobody applies one, or where this run is for new nodes alone."""
+def pod_network(host: Host, subnet: str = "") -> dict[str, Any] | None:
+    """Its manifest; None where nobody applies one, or where this run is for new nodes alone.
+
+    subnet: instead of the inventory's pod subnet.
+    """
     if host["cni_plugin"] in ("bridge", "none") or host.joining is not None or not has_control_plane(host):
         return None
     if cilium.from_chart(host):
@@ -150,7 +153,7 @@ def pod_network(host: Host) -> dict[str, Any] | None:
         "source": source,
         "sha256": digest,
         "bundle": host["cni_bundle"],
-        "pod_subnet": host["cni_pod_subnet"],
+        "pod_subnet": subnet or host["cni_pod_subnet"],
         "node_ip": uses_node_ip(host),
         **windows(host),
     }

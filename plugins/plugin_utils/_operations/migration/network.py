@@ -88,6 +88,7 @@ def _switches(move: Move) -> dict[str, bool]:
         "deploys": move.replaces_plugin and move.forward,
         "replaces_plugin": move.replaces_plugin,
         "renumbers": move.renumbers,
+        "holds_agents": move.forward and move.renumbers and move.plugin == CALICO,
         "keeps_bridge": move.plugin == BRIDGE,
         "mixes": move.renumbers or len(set(plugins)) > 1,
     }

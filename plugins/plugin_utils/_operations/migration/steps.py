@@ -11,6 +11,7 @@ from typing import Any
 
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._kube.apply.objects import as_list
+from ....module_utils._kube.workload import on_delete
 from ....module_utils._operations.migration import calico_pools
 from ....module_utils._operations.migration.network_model import CALICO, LABEL, Move
 from ..._run.control_plane import ControlPlanes
@@ -49,6 +50,15 @@ def deploy_network(control_planes: ControlPlanes, host: Host, _options: Result, 
         for spec in (item["spec"]["template"]["spec"] for item in items if item["kind"] == "DaemonSet"):
             spec["nodeSelector"] = {**spec.get("nodeSelector", {}), LABEL: "true"}
     return network_rollout.apply_pod_network(control_planes, host, {**options, "content": as_list(items)})
+
+
+def calico_with(host: Host, *, subnets: Sequence[str]) -> dict[str, Any] | None:
+    """Options of pod_network with this pod subnet; None if the manifest leaves the update of its agents to the user."""
+    options, manifest = network_rollout.pod_network(host), cluster.pod_network(host, ",".join(subnets))
+    if options is None or manifest is None:
+        return None
+    items = json.loads(manifest["content"])["items"]
+    return None if any(on_delete(item) for item in items if item["kind"] == "DaemonSet") else {**options, **manifest}
 
 
 def firewall_for_both(host: Host, *, settings: Result) -> dict[str, Any] | None:
@@ -155,5 +165,6 @@ STEPS: Steps = {
     "migration_observe": cluster_step_on_demand("migrate_cluster", "migration", plan.questions),
     "migration_in_cluster": cluster_step_on_demand("migrate_cluster", "migration", in_cluster),
     "migration_deploy_network": procedure("migrate_cluster", deploy_network),
+    "migration_calico": cluster_step_on_demand("migrate_cluster", "pod_network", calico_with),
     "migration_test_node": procedure("migrate_cluster", test_node),
 }

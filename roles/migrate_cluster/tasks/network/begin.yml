@@ -48,6 +48,25 @@
   run_once: true
   when: not __migrate_cluster_network.replaces_plugin
 
+# Other changes of the manifest wait for the end, because the way back would not revert them.
+- name: Let each node's change replace its agent of Calico, which saves a second pass over the nodes
+  when: __migrate_cluster_network.holds_agents
+  run_once: true
+  block:
+    - name: Check whether only the subnet of Calico's manifest has changed
+      kubeops.cluster.node_step:
+        function: migration/steps.py:calico_with
+        inputs: {subnets: "{{ __migrate_cluster_network.entry.old.subnets }}"}
+      check_mode: true
+      changed_when: false
+      register: __migrate_cluster_calico
+
+    - name: Apply Calico's manifest with the new subnet, and suspend its rolling update
+      kubeops.cluster.node_step:
+        function: migration/steps.py:calico_with
+        inputs: {subnets: "{{ __migrate_cluster_network.entry.new.subnets }}"}
+      when: __migrate_cluster_calico.plan is defined and __migrate_cluster_calico.plan | length == 0
+
 - name: Stop the allocation of pod CIDRs, one controller manager at a time
   kubeops.cluster.migration:
     step: controller_manager

@@ -102,3 +102,21 @@ def test_dual_stack(subnet: str, nat: str) -> None:
     assert (env["CALICO_IPV4POOL_CIDR"], env["CALICO_IPV6POOL_CIDR"]) == ("10.244.0.0/16", subnet)
     assert (env["CALICO_IPV6POOL_NAT_OUTGOING"], env["IP6_AUTODETECTION_METHOD"]) == (nat, calico.INTERNAL_IP)
     assert json.loads(config["data"]["cni_network_config"])["ipam"]["assign_ipv6"] == "true"
+
+
+@pytest.mark.parametrize(
+    ("pod", "template", "awaits"),
+    [
+        (["10.1.0.0/16", "fd00:1::/56"], ["10.2.0.0/16", "fd00:1::/56"], True),
+        (["10.2.0.0/16", "fd00:1::/56"], ["10.2.0.0/16", "fd00:1::/56"], False),  # replaced already
+        (["10.1.0.0/16", "fd00:1::/56"], ["10.1.0.0/16", "fd00:1::/56"], False),  # the manifest waits for the end
+        (["10.0.0.0/16", "fd00:1::/56"], ["10.1.0.0/16", "fd00:1::/56"], False),  # the user's own unfinished update
+    ],
+)
+def test_a_migration_replaces_an_agent_only_for_its_own_subnets(pod, template, awaits):
+    def spec(subnets):
+        env = [{"name": name, "value": value} for name, value in zip(calico.POOL_SUBNETS, subnets)]
+        return {"spec": {"containers": [{"name": calico.NODE, "env": [{"name": "IP", "value": "autodetect"}, *env]}]}}
+
+    daemon_set = {"spec": {"template": spec(template)}}
+    assert calico.awaits_subnets(daemon_set, spec(pod), ["10.2.0.0/16", "fd00:1::/56"]) is awaits
