@@ -31,6 +31,8 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from tests import quiet
+from tests.lab import cgroups
+from tests.lab.errors import LabError
 from tools import lint, paths, prerequisites, processes
 from tools.lab_bundle import cache
 from tools.packages import PackageError
@@ -46,7 +48,8 @@ LONG_SANITY_TESTS = ("pylint", "pep8", "yamllint", "ansible-doc", "import")
 LAB_SETUP = (sys.executable, "-m", "tests.lab", "setup")
 SETUP_LIMIT = 300  # seconds for the lab's packages
 # The niceness of each lane. Linters have no time limits of their own, so they get only what the tests leave.
-LANES = {"lint": 19, "unit": 5, "integration": 5, "short": 5}
+LANES = {"lint": 19, "unit": 10, "integration": 5, "short": 10}
+NICE_STEP = 1.25  # each step of niceness divides the CPU weight by this: sched(7)
 
 
 @dataclass
@@ -308,11 +311,15 @@ def in_background(
     file.unlink(missing_ok=True)
     minutes = (deadline - time.monotonic()) / 60
     command = [sys.executable, "-m", "tools.run_tests", "--lane", f"--minutes={minutes}", f"--results={file}"]
-    with log.open("wb") as output:
+    with log.open("wb") as output, contextlib.ExitStack() as stack:
         process = processes.start(
             [*command, *(suite.name for suite in suites)], paths.ROOT, environment, output, LANES[lane]
         )
         try:
+            # Niceness alone does not hold Ansible's workers, which begin sessions of their own. A cgroup needs root.
+            with contextlib.suppress(OSError, LabError):
+                name, weight = f"kubeops-tests-{process.pid}", NICE_STEP ** -LANES[lane]
+                stack.enter_context(cgroups.confined(cgroups.detect(), name, process.pid, weight))
             yield process
             processes.wait(process, max(0.0, deadline - time.monotonic()) + INTERRUPT_GRACE)
         finally:

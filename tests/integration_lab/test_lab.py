@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import signal
+import subprocess
 import time
 from pathlib import Path
 
@@ -51,6 +52,18 @@ def _lives_in(process: Path, scope: str) -> bool:
         return alive and scope in (process / "cgroup").read_text()
     except OSError:
         return False
+
+
+def test_a_new_session_stays_confined() -> None:
+    layout, script = cgroups.detect(), "read go; setsid sh -c 'echo $$; exec sleep 60'"
+    with subprocess.Popen(["sh", "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as shell:
+        name = f"kubeops-tests-{shell.pid}"
+        with cgroups.confined(layout, name, shell.pid, 0.25):
+            print("go", file=shell.stdin, flush=True)
+            assert int(shell.stdout.readline()) in cgroups.processes(layout, name)
+            file, weight = {1: ("cpu.shares", 256), 2: ("cpu.weight", 25)}[layout.version]
+            assert {int(found.read_text()) for root in layout.roots for found in (root / name).glob(file)} == {weight}
+    assert name not in cgroups.children(layout, "")
 
 
 @FULL_ONLY

@@ -19,6 +19,8 @@ from tests.lab.errors import LabError
 
 NEEDED = frozenset({"cpu", "cpuset", "memory", "pids"})
 _CPUSET_FILES = ("cpuset.cpus", "cpuset.mems")
+# The file of a group's CPU weight and its default, by cgroup version.
+_WEIGHTS = {1: ("cpu.shares", 1024), 2: ("cpu.weight", 100)}
 
 
 @dataclass(frozen=True)
@@ -80,13 +82,29 @@ def favored(layout: Layout, name: str) -> Iterator[None]:
     By default, all nodes together weigh as much as one Ansible worker. etcd then stalls for seconds on a busy host,
     which it would not do on machines of its own.
     """
-    file, default = ("cpu.shares", 1024) if layout.version == 1 else ("cpu.weight", 100)
+    file, default = _WEIGHTS[layout.version]
     (path,) = {(root / name / file).resolve() for root in layout.roots if (root / name / file).exists()}
     path.write_text(str(8 * default))
     try:
         yield
     finally:
         path.write_text(str(default))
+
+
+@contextmanager
+def confined(layout: Layout, name: str, pid: int, weight: float) -> Iterator[None]:
+    """Give a new process and all its descendants this fraction of the default CPU weight. The end kills them."""
+    file, default = _WEIGHTS[layout.version]
+    cpu = Layout(layout.version, tuple(root for root in layout.roots if layout.version == 2 or (root / file).exists()))
+    try:
+        for procs in create(cpu, name):
+            procs.with_name(file).write_text(str(max(2, round(weight * default))))
+            procs.write_text(str(pid))
+        yield
+    finally:
+        with suppress(LabError):  # a group that stays behind harms nobody, and must not hide the results
+            kill(cpu, name)
+            remove(cpu, name)
 
 
 def _delegate(group: Path) -> None:
