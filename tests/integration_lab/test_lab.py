@@ -60,7 +60,7 @@ def test_a_new_session_stays_confined() -> None:
         name = f"kubeops-tests-{shell.pid}"
         with cgroups.confined(layout, name, shell.pid, 0.25):
             print("go", file=shell.stdin, flush=True)
-            assert int(shell.stdout.readline()) in cgroups.processes(layout, name)
+            assert shell.stdout and int(shell.stdout.readline()) in cgroups.processes(layout, name)
             file, weight = {1: ("cpu.shares", 256), 2: ("cpu.weight", 25)}[layout.version]
             assert {int(found.read_text()) for root in layout.roots for found in (root / name).glob(file)} == {weight}
     assert name not in cgroups.children(layout, "")
