@@ -12,8 +12,8 @@ breaking_changes:
   - >-
     Create and sign approved plans again after the update.
   - >-
-    Run ``create_cluster`` once, so that existing hosts get the systemd drop-ins for a start after a power cut. Read its
-    dry run first.
+    If hosts were set up before 1.2.0, run ``create_cluster`` once. They get the systemd drop-ins for a start after a
+    power cut. Read its dry run first.
 minor_changes:
   - >-
     Documentation - the manual is shorter. ``docs/before_production.md`` sets up off-site backups, a restore drill,
