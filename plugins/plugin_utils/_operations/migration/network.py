@@ -237,6 +237,9 @@ def _before(move: Move) -> Iterator[Work]:
         yield work(f"deploy {move.plugin} beside {move.unwanted['plugin']}; pods keep their network", both, 60)
     if move.renumbers:
         yield work(f"route {' and '.join(move.subnets)}, and restart kube-proxy", both, 30)
+    if _switches(move)["holds_agents"]:
+        change = "give calico-node the new subnet and the update strategy OnDelete, if nothing else in it changes"
+        yield work(change, "each of its pods is then replaced while its node is drained", 15)
     if move.entry["ranges"]:
         yield work("restart the controller managers without allocation of pod CIDRs", both, 30)
 
