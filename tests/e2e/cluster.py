@@ -37,9 +37,8 @@ BUNDLE = Path(os.environ.get("KUBEOPS_BUNDLE") or "/var/lib/kubeops/bundle")
 FIVE_NODES = "cp1:control_plane,cp2:control_plane,cp3:control_plane,w1:workers,w2:workers"
 
 # More of the same kind, too long for every run of continuous integration.
-FULL_ONLY = pytest.mark.skipif(
-    not os.environ.get("KUBEOPS_E2E_FULL"), reason="takes too long for every run; KUBEOPS_E2E_FULL=1 runs it"
-)
+FULL = bool(os.environ.get("KUBEOPS_E2E_FULL"))
+FULL_ONLY = pytest.mark.skipif(not FULL, reason="takes too long for every run; KUBEOPS_E2E_FULL=1 runs it")
 
 # Answered by every API server that serves, without credentials. /readyz is no measure of what clients
 # see: a server that is told to stop says 500 there at once, so that balancers leave, and still serves.

@@ -24,7 +24,7 @@ from tests.lab.inventory import SHARED_DISK
 from tests.lab.model import HOST_OCTET
 
 from . import outages, repairs
-from .cluster import Cluster
+from .cluster import FULL, Cluster
 from .conftest import KEEP, is_old, own_lab, version_before
 from .disaster import identity, recipient
 from .fault_generator import access
@@ -48,6 +48,11 @@ NOT_IN_THE_TOUR = {
     "configure_awx": "needs an AWX server",
     "take_over_cluster": "needs a cluster that Kubespray created: test_take_over.py",
     "verify_windows": "needs a Windows server; test_windows_workers.py has a simulated one",
+}
+ONLY_IN_THE_LONG_TOUR = {
+    "drill_node_failure": "needs a quorum of three",
+    "replace_control_plane": "needs a quorum of three",
+    "rescue_etcd": "needs a quorum of three",
 }
 KUBELET_PORT, VIP_OCTET, SPARE_OCTET = 10250, 100, 240
 BACKUP_TIMER = "systemctl is-active kubeops-etcd-backup.timer; true"
@@ -191,8 +196,9 @@ def test_the_upgrade_is_rehearsed_without_a_restart(tour: Tour, version: str) ->
 
 @step("upgrade_cluster", new_pod=True)
 def test_upgrade_by_one_minor_version(tour: Tour, version: str) -> None:
+    """Only the long tests restart etcd. The kubelet waits for an API server without etcd, which takes 100 s."""
     tour.configure(kubeops_version=version)
-    tour.play("upgrade_cluster")
+    tour.play("upgrade_cluster", upgrade_cluster_etcd=FULL)
     assert Client(tour).api("GET", "/version")["gitVersion"] == f"v{version}"
     images = tour.kubectl("cp1", "-n kube-system get pods -o jsonpath='{.items[*].spec.containers[*].image}'").split()
     assert {image.rpartition(":")[2] for image in images if "/kube-" in image} == {f"v{version}"}
@@ -217,6 +223,12 @@ def test_a_kubelet_without_its_configuration_is_repaired(tour: Tour) -> None:
 # Keys and certificates
 
 
+@step("recover_certificates", new_pod=True)
+def test_a_kubelet_without_its_client_certificate_is_recovered(tour: Tour) -> None:
+    tour.sh("w1", "systemctl stop kubelet; rm -f /var/lib/kubelet/pki/kubelet-client-*; systemctl start kubelet")
+    tour.play("recover_certificates")
+
+
 @step("encrypt_secrets")
 def test_secrets_are_encrypted_in_etcd(tour: Tour) -> None:
     encrypted = "grep -ac k8s:enc: /var/lib/etcd/member/snap/db || true"
@@ -237,17 +249,11 @@ def test_a_kubelet_gets_a_serving_certificate(tour: Tour) -> None:
     assert new != old and new.issuer == tour.served("cp1").issuer
 
 
-@step("recover_certificates", new_pod=True)
-def test_a_kubelet_without_its_client_certificate_is_recovered(tour: Tour) -> None:
-    tour.sh("w1", "systemctl stop kubelet; rm -f /var/lib/kubelet/pki/kubelet-client-*; systemctl start kubelet")
-    tour.play("recover_certificates")
-
-
 @step("external_ca")
 def test_a_certificate_from_an_external_ca_is_served(tour: Tour, tmp_path: Path) -> None:
+    """A controller manager that starts to lead needs the CA's key. In the step before, it has already signed."""
     wanted = {"external_ca_directory": str(tmp_path), "external_ca_select": "all", "external_ca_names": ["apiserver"]}
     authority = tuple(Client(tour).read(f"{PKI}/ca.{part}").encode() for part in ("crt", "key"))
-    repairs.require_healthy(tour)  # a controller manager that is just restarting needs the key
     tour.sh("cp1", f"mv {PKI}/ca.key /root")
     try:
         tour.play("external_ca", **wanted)
@@ -271,11 +277,12 @@ def test_the_certificate_that_expires_first_is_found_and_renewed(tour: Tour) -> 
     assert tour.served("cp1").not_valid_after_utc > old.not_valid_after_utc
 
 
-@step("rotate_ca", new_pod=True, long=True)
+@step("rotate_ca", new_pod=True)
 def test_certificates_of_the_old_ca_are_rejected(tour: Tour) -> None:
-    """Of etcd's CA. The cluster's CA takes a minute longer: test_ca_rotation.py."""
-    old = [one for one in credentials.certificates(Client(tour)) if one["name"] == credentials.ETCD_CA]
-    tour.play("rotate_ca", rotate_ca_authorities="etcd-ca", rotate_ca_made_before=now(), **CONFIRMED)
+    """Of the front proxy's CA, which is the quickest. test_ca_rotation.py has the others."""
+    old = [one for one in credentials.certificates(Client(tour)) if one["name"] == "front-proxy-ca"]
+    assert old
+    tour.play("rotate_ca", rotate_ca_authorities="front-proxy-ca", rotate_ca_made_before=now(), **CONFIRMED)
     tour.state.retired += old  # checked after this step and all later ones
 
 
@@ -321,9 +328,13 @@ def test_the_backup_is_uploaded_and_listed(tour: Tour, tmp_path: Path) -> None:
 
 @step("check_cluster")
 def test_the_weekly_check_passes(tour: Tour) -> None:
+    """After an upgrade without etcd, its manifest may differ from the new kubeadm's. Nothing else may."""
     found = result(tour, "check_cluster", check_cluster_fail_on="error", **ANY_HOST)
     passed = {name for name, status in statuses(found).items() if status == "ok"}
-    assert passed >= {"nodes", "etcd", "certificates", "backups", "drift", "network"}, json.dumps(found, indent=2)
+    assert passed >= {"nodes", "etcd", "certificates", "backups", "network"}, json.dumps(found, indent=2)
+    (drift,) = (check for check in found["checks"] if check["name"] == "drift")
+    etcd_alone = ["/manifests/etcd.yaml" in finding["message"] for finding in drift["findings"]] == [True]
+    assert drift["status"] == "ok" or (etcd_alone and not FULL), drift
 
 
 @step("drill_restore")
@@ -359,11 +370,12 @@ def test_a_restore_brings_back_the_state_of_the_backup(tour: Tour) -> None:
     expect_backup(tour)
 
 
-@step("rebuild_cluster", new_pod=True)
+@step("rebuild_cluster", new_pod=FULL)
 def test_a_lost_control_plane_is_rebuilt_while_the_pods_run(tour: Tour) -> None:
+    """After two outages in a row, w1 needs a minute to see a new pod. Only the long tests wait for that here."""
     running = tour.containers("w1", "agent")
     tour.install({"cp1": "control_plane"})
-    tour.play("rebuild_cluster", **from_backup(tour))
+    tour.play("rebuild_cluster", **from_backup(tour), cluster_verify_depth="auto" if FULL else "quick")
     expect_backup(tour)
     assert running and tour.containers("w1", "agent") == running
 
@@ -371,12 +383,37 @@ def test_a_lost_control_plane_is_rebuilt_while_the_pods_run(tour: Tour) -> None:
 # Work on the machines
 
 
-@step("patch_nodes", new_pod=True, long=True)
-def test_only_the_node_that_needs_it_is_rebooted(tour: Tour) -> None:
-    tour.sh("cp1", "touch /run/same-boot")
-    tour.sh("w1", "touch /run/same-boot /run/reboot-required")
+def rebooted(tour: Tour, *, needed_by: str) -> list[str]:
+    """The nodes that patch_nodes reboots."""
+    for node in tour.node_names:
+        tour.sh(node, "touch /run/same-boot")
+    tour.sh(needed_by, "touch /run/reboot-required")
     tour.play("patch_nodes", patch_nodes_only="reboots")
-    assert [node for node in tour.node_names if "same-boot" in tour.sh(node, "ls /run")] == ["cp1"]
+    return [node for node in tour.node_names if "same-boot" not in tour.sh(node, "ls /run")]
+
+
+@step("stop_cluster", "start_cluster", new_pod=True)
+def test_the_cluster_is_stopped_and_started(tour: Tour) -> None:
+    tour.play("stop_cluster", **CONFIRMED)
+    assert [tour.sh(node, "pgrep -l 'etcd|kube|coredns'; true") for node in tour.node_names] == ["", ""]
+    tour.power_off("--all")
+    tour.power_on()
+    tour.play("start_cluster")
+
+
+@step("patch_nodes", new_pod=True)
+def test_only_the_node_that_needs_it_is_rebooted(tour: Tour) -> None:
+    assert rebooted(tour, needed_by="w1") == ["w1"]
+
+
+@step("migrate_cluster", new_pod=True)
+def test_the_pod_subnet_grows_while_the_pods_run(tour: Tour) -> None:
+    running = tour.containers("w1", "agent")
+    tour.configure(kubeops_pod_subnet="10.244.0.0/15")
+    tour.play("migrate_cluster")
+    assert "--cluster-cidr=10.244.0.0/15" in tour.sh("cp1", "pgrep -a kube-controller")
+    assert "10.244.0.0/15" in tour.kubectl("cp1", "-n kube-system get configmap kube-proxy -o yaml")
+    assert running and tour.containers("w1", "agent") == running
 
 
 @step("migrate_cluster", new_pod=True, long=True)
@@ -385,15 +422,6 @@ def test_the_pods_move_to_another_subnet(tour: Tour) -> None:
     tour.play("migrate_cluster")
     pods = Client(tour).api("GET", f"/api/v1/namespaces/{writes.NAMESPACE}/pods")["items"]
     assert {pod["status"]["podIP"][:7] for pod in pods if pod["status"]["phase"] == "Running"} == {"10.248."}
-
-
-@step("stop_cluster", "start_cluster", new_pod=True, long=True)
-def test_the_cluster_is_stopped_and_started(tour: Tour) -> None:
-    tour.play("stop_cluster", **CONFIRMED)
-    assert [tour.sh(node, "pgrep -l 'etcd|kube|coredns'; true") for node in tour.node_names] == ["", ""]
-    tour.power_off("--all")
-    tour.power_on()
-    tour.play("start_cluster")
 
 
 @step("change_address", new_pod=True)
@@ -407,13 +435,13 @@ def test_the_worker_gets_another_address(tour: Tour) -> None:
     ]
 
 
-@step("add_nodes", new_pod=True)
+@step("add_nodes", new_pod=True, long=True)
 def test_a_worker_joins(tour: Tour) -> None:
     tour.install({"w2": "workers"})
     tour.play("add_nodes")
 
 
-@step("remove_node")
+@step("remove_node", long=True)
 def test_the_worker_leaves_again(tour: Tour) -> None:
     tour.play("remove_node", node="w2", **CONFIRMED)
     assert tour.sh("w2", LEFT) == ""
@@ -423,7 +451,7 @@ def test_the_worker_leaves_again(tour: Tour) -> None:
 # Three control plane nodes. They use a whole core when idle, so put other steps before these.
 
 
-@step("move_endpoint", long=True)
+@step("move_endpoint")
 def test_the_api_moves_to_a_virtual_address(tour: Tour) -> None:
     old, vip = f"{tour.address('cp1')}:{API_PORT}", tour.lab_address(VIP_OCTET)
     tour.configure(kubeops_vip=vip, kubeops_endpoint=f"{vip}:8443", kubeops_old_endpoints=[old])
@@ -433,12 +461,18 @@ def test_the_api_moves_to_a_virtual_address(tour: Tour) -> None:
     assert "w1" in tour.kubectl("cp1", "get nodes")
 
 
-@step("add_nodes", new_pod=True, long=True)
+@step("add_nodes", new_pod=True)
 def test_two_control_plane_nodes_join(tour: Tour) -> None:
     tour.install({"cp2": "control_plane", "cp3": "control_plane"})
     with tour.api_stays_up():
         tour.play("add_nodes")
     assert [tour.sh(node, BACKUP_TIMER).strip() for node in ("cp1", "cp2", "cp3")] == ["active"] * 3
+
+
+@step("patch_nodes", new_pod=True, long=True)
+def test_a_control_plane_node_reboots_while_the_api_stays_up(tour: Tour) -> None:
+    with tour.api_stays_up():
+        assert rebooted(tour, needed_by="cp1") == ["cp1"]
 
 
 @step("drill_node_failure", long=True)
@@ -468,7 +502,7 @@ def test_a_dead_control_plane_node_is_replaced_while_the_api_stays_up(tour: Tour
 # The end
 
 
-@step("remove_node", long=True)
+@step("remove_node", new_pod=True)
 def test_the_first_control_plane_node_leaves_while_the_api_stays_up(tour: Tour) -> None:
     with tour.api_stays_up():
         tour.play("remove_node", node="cp1", **CONFIRMED)

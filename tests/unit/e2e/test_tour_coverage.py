@@ -25,6 +25,8 @@ def test_every_playbook_is_in_the_tour_or_has_a_reason():
     playbooks = {file.stem for file in (paths.ROOT / "playbooks").glob("*.yml")}
     assert steps.NOT_IN_THE_TOUR.keys() == playbooks - toured, "add a step to tests/e2e/test_tour.py"
     assert toured <= playbooks
+    in_every_run = {name for mark, *long in marks if not long for name in mark.args}
+    assert steps.ONLY_IN_THE_LONG_TOUR.keys() == toured - in_every_run, "add a step without long=True"
 
 
 @pytest.mark.parametrize(
