@@ -17,8 +17,8 @@ minor_changes:
     plan_upgrade - the plan prints the inventory line and the ``migrate_cluster`` command for cgroup v1, Docker Engine,
     an outdated CRI-O and, in the new warning ``gate.cgroup_driver``, cgroupfs.
   - >-
-    While a migration is unfinished, checks and the diagnosis name it instead of reporting drift. Backups, certificate
-    renewal, repairs, recovery, stop, start and the removal of nodes work; other changes and adoption are refused.
+    While a migration is unfinished, checks and the diagnosis name it instead of reporting drift. Backups, the
+    maintenance of certificates and etcd, repairs, recovery, stop, start, resets and the removal of nodes work.
   - >-
     node_facts - the new section ``migration`` has what an unfinished migration has stored on the node.
   - >-

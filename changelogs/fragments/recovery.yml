@@ -5,11 +5,15 @@ security_fixes:
     diagnose_cluster - the archive could contain passwords from the configuration of haproxy and keepalived, and from
     logged commands of containers, probes and volume drivers. It now keeps only load balancer settings that are known to
     be safe, and hides the arguments of those commands. If you have shared an archive, search it for such passwords.
+  - >-
+    preflight - a finding about a role's variable could show its value from Ansible Vault.
 minor_changes:
+  - >-
+    AWX - the survey of a restore offers ``etcd_restore_bump_revision``.
   - >-
     check_cluster - reports ``backups.restore`` if a control plane node has no binary that can restore a snapshot.
   - >-
-    A run that waits in vain for the password prompt of sudo-rs ends with the fix, ``ansible_become_exe``.
+    A timeout at the password prompt of sudo-rs names the fix, ``ansible_become_exe``.
   - >-
     A failed playbook ends with the cause and the fix, if later output has pushed them off the screen.
   - >-
@@ -42,9 +46,6 @@ bugfixes:
     upgrade_cluster - a control plane node accepts pods as soon as it is uncordoned. After a new minor version had
     restarted its API server, its kubelet could ignore them for a minute, while the next node was drained.
   - >-
-    restore_etcd, rescue_etcd and start_cluster no longer fail their test with pods while a kubelet still waits to
-    reconnect to the API.
-  - >-
     repair_cluster - after it has brought the API back, it waits until kubelets, kube-proxy and CoreDNS have
     reconnected. It reported them as faults with an unknown cause.
   - >-
@@ -62,3 +63,7 @@ bugfixes:
     storage even if its namespace has a CSI driver.
   - >-
     preflight - no longer warns that Debian 13 is not tested.
+  - >-
+    preflight - refuses a virtual address that a host already has, also if keepalived is installed there.
+  - >-
+    check_cluster - no longer reports Calico's pods as outside their node's pod CIDR.

@@ -6,9 +6,11 @@ minor_changes:
     gets a RuntimeClass that selects the nodes that have it, and a test pod.
   - >-
     With ``nvidia`` in ``kubeops_node_runtimes``, nodes get NVIDIA's container toolkit, a current CDI specification and
-    the device plugin. Preflight checks the driver. ``node_prep_nvidia_repository`` names a mirror.
+    the device plugin. Preflight checks the driver. ``node_prep_nvidia_repository`` names a mirror. This is tested with
+    a simulated driver, not with a real GPU.
   - >-
     build_bundle - ``bundle_nvidia_version`` adds NVIDIA's container toolkit and the device plugin's image.
+    ``bundle_nvidia_url`` names a mirror.
   - >-
     After a patch, reboot, upgrade or drain for kubelet settings, a node is uncordoned only when it offers its extended
     resources, such as GPUs, again. Otherwise this run and later ones stop, whatever ``upgrade_cluster_max_fail`` is.

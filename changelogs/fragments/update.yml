@@ -14,7 +14,18 @@ breaking_changes:
   - >-
     If hosts were set up before 1.2.0, run ``create_cluster`` once. They get the systemd drop-ins for a start after a
     power cut. Read its dry run first.
+  - >-
+    Diagnoses, repairs, starts and restores now create test pods. ``cluster_verify_depth=quick`` turns this off.
+  - >-
+    Maintenance stops if a node does not offer its extended resources again. Exempt those whose counts vary with the
+    Node annotation ``kubeops.io/ignored-resources``.
+  - >-
+    Shared settings that name one node's address (``variables.one_node``) are refused, and so are new overrides that the
+    container runtime rejects or ignores.
+  - >-
+    After a refused plan, a ``rescue`` in your own playbook must read the plan from ``plan_upgrade_result``.
 minor_changes:
   - >-
     Documentation - the manual is shorter. ``docs/before_production.md`` sets up off-site backups, a restore drill,
-    renewal, alerts and approvers, and ``docs/rules.md`` is an index of rule ids.
+    renewal, alerts and approvers, and ``docs/rules.md`` is an index of rule ids. Most pages of ``docs/details`` are
+    now part of their guides.

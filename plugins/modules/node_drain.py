@@ -201,6 +201,7 @@ returned:
   description: Pods that came to a node in spite of its cordon and are still there, by node.
   returned: when nodes were drained
   type: dict
+  version_added: 1.3.0
 control_plane:
   description: The control plane node that ran the module.
   returned: success

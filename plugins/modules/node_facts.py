@@ -202,6 +202,7 @@ ansible_facts:
           type: dict
           returned: always
           sample: {record: "", pending: []}
+          version_added: 1.3.0
         python:
           description:
             - The Python that modules run in, and the library C(cryptography) in it; V(null) without it.

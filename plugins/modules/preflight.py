@@ -183,6 +183,7 @@ refuses_too_old:
   description: Whether the playbook must refuse a cluster whose Kubernetes version is too old to be managed.
   type: bool
   returned: in the phase V(playbook)
+  version_added: 1.3.0
 release_data:
   description: The date of the collection's Kubernetes release data, and its age.
   returned: in the phase V(inventory)

@@ -83,6 +83,7 @@ installed:
   description: This node's pod network, pod subnet and runtime socket, and the record of an unfinished migration.
   returned: with V(observed) and V(saved)
   type: dict
+  version_added: 1.3.0
 before:
   description:
     - The names of the cluster's C(nodes), hashes of its C(settings), and whether they are C(saved).

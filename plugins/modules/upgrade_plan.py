@@ -148,6 +148,7 @@ obstacles:
   returned: without O(work)
   type: list
   elements: dict
+  version_added: 1.3.0
 road:
   description: As RV(kubeops.cluster.version_skew#module:road).
   returned: always
@@ -167,7 +168,7 @@ disruption:
     - C(api_server_restarts), C(nodes_drained), C(pods_evicted), C(workloads_interrupted) (the only pods of theirs, on
       nodes that are drained), C(seconds) (an estimate), C(api_stops) and C(apis_removed).
     - For an upgrade also C(drains_saved_by_last_hop), how many drains fewer O(workers=last_hop) needs, and
-      C(static_pods_restarted), the unmanaged ones that mount a renewed file.
+      C(static_pods_restarted), the unmanaged ones that mount a renewed file. Both were added in 1.3.0.
   returned: always
   type: dict
 changes:

@@ -16,6 +16,7 @@ description:
     server's proxy. What an earlier run has left behind is removed first.
   - With O(state=started), creates the same in a new namespace, and returns why pods do not start instead of failing.
     If nobody deletes that namespace, a timer on the node or a later call does so after ten minutes or more.
+    This state was added in 1.3.0.
   - With O(state=absent), deletes the namespace, without waiting until it is gone.
   - With O(state=verified), notes O(network) in the annotation C(kubeops.io/verified-network) of the Nodes, where
     M(kubeops.cluster.cluster_verify) finds it. So if a verification fails or is killed, the next run repeats it.

@@ -3,6 +3,7 @@
 argument_specs:
   main:
     short_description: Change the pod network, subnets, cgroups or container runtime of a running cluster
+    version_added: 1.3.0
     description:
       - Compares the inventory with the settings that C(create_cluster) refuses to change. It makes the cluster accept
         both states, then drains, changes, tests and uncordons each node, and removes the old state at the end.
