@@ -66,6 +66,7 @@ OLD_KUBEADM = {
         "kubernetes-node-1.32.3-h6d84b8b_0.conda": "063ee1d817ee574d52bc037651c96b7dcb7c832fc228fb705bc52a88fec86786"
     },
 }
+OLDEST_KUBEADM = "1.29"  # only long tests need the others
 
 
 def installed(program: str) -> bool:
@@ -132,13 +133,13 @@ def weed(directory: Path) -> Path:
     return packages.from_conda_forge(SEAWEEDFS, directory / "root") / "bin/weed"
 
 
-def old_kubeadms() -> None:
+def old_kubeadms(long_tests: bool) -> None:
     """Install them from conda-forge, as kubeadm-1.29 and so on."""
 
     def unpacked(minor: str, directory: Path) -> Path:
         return packages.from_conda_forge(OLD_KUBEADM[minor], directory / "root") / "bin/kubeadm"
 
-    for minor in OLD_KUBEADM:
+    for minor in OLD_KUBEADM if long_tests else [OLDEST_KUBEADM]:
         local_program(f"kubeadm-{minor}", partial(unpacked, minor))
 
 
@@ -167,7 +168,7 @@ def install_all(long_tests: bool = True) -> bool:
         "pwsh": lambda: local_program("pwsh", pwsh),
         "helm": lambda: local_program("helm", helm),
         "weed": lambda: local_program("weed", weed),
-        "old versions of kubeadm": old_kubeadms,
+        "old versions of kubeadm": partial(old_kubeadms, long_tests),
     }
     failed = [what for what, step in steps.items() if not attempt(what, step)]
     return not failed

@@ -48,7 +48,7 @@ LONG_SANITY_TESTS = ("pylint", "pep8", "yamllint", "ansible-doc", "import")
 LAB_SETUP = (sys.executable, "-m", "tests.lab", "setup")
 SETUP_LIMIT = 300  # seconds for the lab's packages
 # The niceness of each lane. Linters have no time limits of their own, so they get only what the tests leave.
-LANES = {"lint": 19, "unit": 10, "integration": 5, "short": 10}
+LANES = {"lint": 19, "unit": 10, "integration": 10, "short": 10}
 NICE_STEP = 1.25  # each step of niceness divides the CPU weight by this: sched(7)
 
 

@@ -67,10 +67,10 @@ def fill_etcd(cluster: Cluster, name: str) -> None:
     if cluster.extra_vars.get("kubeops_etcd_extra_args") != QUOTA:
         cluster.created(kubeops_etcd_extra_args=QUOTA)
     cluster.sh("cp1", f"{KUBECTL} get namespace bulk || {KUBECTL} create namespace bulk")
-    write = f"{KUBECTL} -n bulk create configmap {name} --from-file=/tmp/bulk -o json --dry-run=client"
-    apply = f"{KUBECTL} apply --server-side -f -"
-    text = "base64 /dev/urandom | head -c 800000 > /tmp/bulk"
-    said = cluster.sh("cp1", f"for i in $(seq 200); do {text}; {write} | {apply} 2>&1 || break; done")
+    template = json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "%s"}, "data": {"bulk": "%s"}})
+    write = f'printf {shlex.quote(template)} {name} "$(head -c 600000 /dev/urandom | base64 -w0)"'
+    apply = f"{KUBECTL} -n bulk apply --server-side --validate=false -f -"
+    said = cluster.sh("cp1", f"for i in $(seq 200); do {write} | {apply} 2>&1 || break; done")
     assert "database space exceeded" in said, said
 
 

@@ -57,6 +57,8 @@ ONLY_IN_THE_LONG_TOUR = {
 KUBELET_PORT, VIP_OCTET, SPARE_OCTET = 10250, 100, 240
 BACKUP_TIMER = "systemctl is-active kubeops-etcd-backup.timer; true"
 LEFT = "find /etc/kubernetes /var/lib/etcd /var/lib/kubelet -type f 2>/dev/null; pgrep -l 'etcd|kube'; true"
+# For steps that start their own pod. The upgrade has already run the same test with pods, so only long tests repeat it.
+ONE_POD_TEST = {} if FULL else {"cluster_verify_depth": "quick", "upgrade_cluster_verify_depth": "quick"}
 
 
 def minor(version: str) -> int:
@@ -388,7 +390,7 @@ def rebooted(tour: Tour, *, needed_by: str) -> list[str]:
     for node in tour.node_names:
         tour.sh(node, "touch /run/same-boot")
     tour.sh(needed_by, "touch /run/reboot-required")
-    tour.play("patch_nodes", patch_nodes_only="reboots")
+    tour.play("patch_nodes", patch_nodes_only="reboots", **ONE_POD_TEST)
     return [node for node in tour.node_names if "same-boot" not in tour.sh(node, "ls /run")]
 
 
@@ -410,7 +412,7 @@ def test_only_the_node_that_needs_it_is_rebooted(tour: Tour) -> None:
 def test_the_pod_subnet_grows_while_the_pods_run(tour: Tour) -> None:
     running = tour.containers("w1", "agent")
     tour.configure(kubeops_pod_subnet="10.244.0.0/15")
-    tour.play("migrate_cluster")
+    tour.play("migrate_cluster", **ONE_POD_TEST)
     assert "--cluster-cidr=10.244.0.0/15" in tour.sh("cp1", "pgrep -a kube-controller")
     assert "10.244.0.0/15" in tour.kubectl("cp1", "-n kube-system get configmap kube-proxy -o yaml")
     assert running and tour.containers("w1", "agent") == running

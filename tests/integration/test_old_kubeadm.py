@@ -35,7 +35,8 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rehear
 from ansible_collections.kubeops.cluster.plugins.module_utils._version import kubeadm
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import images
 
-from tools.prerequisites import OLD_KUBEADM
+from tests.e2e.cluster import FULL_ONLY
+from tools.prerequisites import OLD_KUBEADM, OLDEST_KUBEADM
 
 NODE = config.Node(
     "cp1", "10.64.0.11", cri_socket="unix:///run/containerd/containerd.sock", kubelet_extra_args={"v": 2}
@@ -67,7 +68,11 @@ class Old:
         return config.init_documents(config.Cluster(self.version, api_server=flags, extra=overlay), NODE)
 
 
-@pytest.fixture(params=list(OLD_KUBEADM))
+def versions(*minors: str) -> list[Any]:
+    return [pytest.param(minor, marks=() if minor == OLDEST_KUBEADM else FULL_ONLY) for minor in minors]
+
+
+@pytest.fixture(params=versions(*OLD_KUBEADM))
 def old(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Old:
     program = shutil.which(f"kubeadm-{request.param}")
     if not program:
@@ -112,7 +117,7 @@ def test_it_reads_what_a_newer_kubeadm_has_stored(old: Old) -> None:
     assert "--max-requests-inflight=500" in generate.static_pods(old.runner, text)["kube-apiserver"]
 
 
-@pytest.mark.parametrize("old", ["1.29", "1.31"], indirect=True)
+@pytest.mark.parametrize("old", versions("1.29", "1.31"), indirect=True)
 @pytest.mark.parametrize("flags", [{}, {"authorization-mode": "Node,RBAC"}], ids=str)
 def test_a_change_uploads_what_the_plan_expects(old: Old, flags: dict[str, Any], tmp_path: Path) -> None:
     overlay = {"ClusterConfiguration": {"certificatesDir": str(old.pki)}}

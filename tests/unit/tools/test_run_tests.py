@@ -169,7 +169,7 @@ def test_lanes_run_beside_the_other_suites(
     suites = [Suite(name, lambda _suite, _limit: Result(passed=5), lane=lane) for name, lane in names.items()]
     results = run_tests.run_with_lanes(suites, time.monotonic() + 60)
     assert [(name, result.passed) for name, result in results.items()] == list(zip(names, (4, 4, 4, 5)))
-    assert order == ["lint at 19", "tools", "bundle", "unit at 10", "integration at 5"]
+    assert order == ["lint at 19", "tools", "bundle", "unit at 10", "integration at 10"]
     assert "output of integration" in capfd.readouterr().out
 
 
