@@ -59,6 +59,11 @@ bugfixes:
   - >-
     Inline ``!vault`` values were refused as not being strings before ansible-core 2.19.
   - >-
+    A missing or wrong Vault password, an unreadable target version of an upgrade and a missing ``node`` now come with
+    a fix. The fix for an unquoted maintenance window has the time that was typed, instead of 05:00.
+  - >-
+    list_backups - no longer says that it found no snapshot if a target could not be listed.
+  - >-
     stop_cluster - Rook's Ceph daemons stop after their clients in any namespace, and the pod network stops after
     storage even if its namespace has a CSI driver.
   - >-

@@ -14,6 +14,7 @@ from ansible.plugins.callback import CallbackBase
 
 from ...module_utils._core.finding import ERROR, counted, some
 from .._ansible.events import is_handled, part
+from .._rules.inventory.rules_playbook import TO_DECRYPT
 from .._run import output
 from .progress.text import harmless, in_order
 from .report_callback import COLLECTION, failures
@@ -24,12 +25,17 @@ BANNER_ROWS = 2
 # A long message begins with its cause and ends with its fix. A log may be between them.
 FIRST_LINES, LAST_LINES = 5, 8
 TO_REACH = "start the host, or correct its address and login in the inventory; then run again"
-# Raised by _bare_run in Ansible's plugins/connection/ssh.py. sudo-rs wraps the prompt that Ansible gives it.
-NO_PROMPT = "waiting for privilege escalation prompt"
 TO_BECOME = (
     "if the host has sudo-rs, as Ubuntu 26.04 does, set ansible_become_exe: sudo.ws, because Ansible does not "
     "recognize its password prompt. Otherwise check that sudo responds there"
 )
+# For Ansible's own errors, which have no fix.
+FIXES = {
+    # Raised by _bare_run in Ansible's plugins/connection/ssh.py. sudo-rs wraps the prompt that Ansible gives it.
+    "waiting for privilege escalation prompt": TO_BECOME,
+    # Raised by VaultLib in parsing/vault/__init__.py, without a password and with a wrong one.
+    "no vault secrets": f"{TO_DECRYPT}. It must be the one that encrypted this value",
+}
 
 
 class FailureCallback(CallbackBase):
@@ -78,8 +84,8 @@ class FailureCallback(CallbackBase):
         task, found = part(result, "task"), part(result, "result")
         for text, hosts in _reasons(task, found):
             self._hosts.setdefault(text, []).extend(hosts or [part(result, "host").get_name()])
-        # The callback kubeops_plan prints a refused plan after the recap. Ansible's message about sudo has no fix.
-        always = "plan" in found or NO_PROMPT in str(found.get("msg"))
+        # The callback kubeops_plan prints a refused plan after the recap.
+        always = "plan" in found or _missing_fix(str(found.get("msg")))
         self._rows += rows(json.dumps(found, default=str)) + (ROWS if always else 0)
 
 
@@ -89,9 +95,13 @@ def _reasons(task: Any, found: Mapping[str, Any]) -> Iterator[tuple[str, Sequenc
     about = [one.get("hosts") or ("inventory",) for one in findings if one["level"] == ERROR]
     # The logs in the evidence would push the cause off the screen again.
     for index, one in enumerate(failures(task, {**found, "findings": findings, "evidence": None})):
-        fix = one.fix or (TO_BECOME if NO_PROMPT in one.message else TO_REACH if found.get("unreachable") else "")
+        fix = one.fix or _missing_fix(one.message) or (TO_REACH if found.get("unreachable") else "")
         lines = [one.rule or one.task, one.message, f"Fix: {fix}" if fix else ""]
         yield harmless("\n".join(filter(None, lines))), about[index] if about else ()
+
+
+def _missing_fix(message: str) -> str:
+    return "" if "Fix: " in message else next((fix for words, fix in FIXES.items() if words in message), "")
 
 
 def rows(text: str) -> int:

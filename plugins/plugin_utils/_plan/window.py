@@ -57,8 +57,14 @@ def minutes(value: object) -> int | None:
         hour, minute = (part for part in found.groups() if part is not None)
         return int(hour) * 60 + int(minute)
     if isinstance(value, (int, float)) or text.isdigit():
-        raise ValueError(f'{text} is a number, and YAML reads 5:00 as 300; write the time in quotes, such as "05:00"')
-    raise ValueError(f'{text!r} is not a valid time; write hours and minutes, such as "05:00"')
+        time = meant(value)
+        raise ValueError(f"{text} is a number. Without quotes, YAML reads {time.lstrip('0')} as {minutes(time)}")
+    raise ValueError(f"{text!r} is not a valid time in hours and minutes")
+
+
+def meant(value: object) -> str:
+    """The time that YAML would read as this number, or else an example."""
+    return _text(value) if isinstance(value, int) and 60 <= value <= DAY else "05:00"
 
 
 def _text(minute: int) -> str:

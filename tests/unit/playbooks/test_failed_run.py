@@ -12,6 +12,7 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._output import failure_callback
 
 from tests.benchmarks import scale
@@ -117,6 +118,12 @@ def test_a_failure_is_repeated_only_if_it_has_left_the_screen(tmp_path: Path, la
 def test_a_missing_prompt_of_sudo_gets_a_fix(tmp_path: Path) -> None:
     printed = output(tmp_path, [{"fail": {"msg": "Timeout (12s) waiting for privilege escalation prompt:"}}])
     assert "ansible_become_exe: sudo.ws" in printed.partition(BANNER)[2]
+
+
+def test_a_forgotten_vault_password_gets_a_fix(tmp_path: Path) -> None:
+    secret = {"__ansible_vault": VaultLib([("default", VaultSecret(b"phrase"))]).encrypt("text").decode()}
+    printed = output(tmp_path, [{"debug": {"msg": "It is {{ secret }}"}}], secret=secret)
+    assert "Fix: give the password with --ask-vault-pass" in printed.partition(BANNER)[2], printed
 
 
 def test_the_logs_of_a_failed_kubeadm_are_not_repeated() -> None:

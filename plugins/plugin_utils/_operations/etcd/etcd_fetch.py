@@ -158,6 +158,8 @@ def _summary(found: catalog.Catalog) -> str:
     times = [f"{entry.taken_at:%Y-%m-%dT%H:%M:%SZ}" for entry in found.entries]
     if times:
         return f"the oldest snapshot is from {times[0]}, the newest from {times[-1]}"
+    if found.failed:
+        return "not every target could be listed, so it is unknown whether there is a snapshot"
     others = f", only of {', '.join(sorted(found.others))}" if found.others else ""
     return f"found no snapshot of this cluster{others}"
 

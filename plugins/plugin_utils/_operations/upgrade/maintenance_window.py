@@ -10,7 +10,7 @@ from zoneinfo import ZoneInfo
 
 from ....module_utils._core import clock
 from ....module_utils._core.errors import Refusal
-from ..._plan.window import Window, minutes, window
+from ..._plan.window import Window, meant, minutes, window
 from ..._run.host import Host
 
 START, END, ZONE = "upgrade_cluster_not_before", "upgrade_cluster_not_after", "upgrade_cluster_time_zone"
@@ -33,7 +33,7 @@ def _require_time(host: Host, name: str) -> None:
     try:
         minutes(host[name])
     except ValueError as error:
-        raise Refusal(f"{name}: {error}", fix=f'write {name}: "05:00"', rule=RULE) from error
+        raise Refusal(f"{name}: {error}", fix=f'write {name}: "{meant(host[name])}"', rule=RULE) from error
 
 
 def local_time(host: Host) -> datetime:

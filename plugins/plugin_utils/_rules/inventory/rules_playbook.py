@@ -13,16 +13,19 @@ from datetime import date
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._version.releases import NEWEST
+from ....module_utils._version.version import KubeVersion
 from ..._inventory.groups import EVERYONE, Joining
 from ..._inventory.model import Inventory, Surroundings
 from . import rules_controller, rules_environment, rules_sources
 from .rules_groups import groups_given, hosts_without_role
 from .rules_variables import types_and_choices
+from .rules_version import version_form
 
 TEMPLATE_RULE = "variables.template"
+TO_DECRYPT = "give the password with --ask-vault-pass or --vault-password-file"
 # By words in Ansible's error. The first that match count.
 TEMPLATE_FIXES = (
-    ("decrypt|vault secret", "give the password with --ask-vault-pass or --vault-password-file"),
+    ("decrypt|vault secret", TO_DECRYPT),
     ("not found|not locate|access the file", "name the file by its full path: lookup('file', inventory_dir ~ '/FILE')"),
     ("from_yaml|yaml.org|while (parsing|scanning)", "correct the file; for a chart's values, leave out from_yaml"),
     (
@@ -79,7 +82,7 @@ def check(inventory: Inventory, run: Run, broken: Sequence[Finding] = ()) -> lis
         *rules_controller.check(run.ansible_core),
         *_no_hosts(inventory, around, run),
         *_broken(run, broken),
-        *(() if any(one.variable in run.variables for one in broken) else _unset(inventory, run)),
+        *(() if any(one.variable in run.variables for one in broken) else _required(inventory, around, run)),
         *_named(inventory, run),
         *_relative(inventory),
         *rules_environment.check(run.environments, drill=run.drill),
@@ -164,9 +167,15 @@ def _broken(run: Run, broken: Iterable[Finding]) -> Iterator[Finding]:
             yield replace(finding, level=WARNING)
 
 
-def _unset(inventory: Inventory, run: Run) -> Iterator[Finding]:
-    """A required variable is missing."""
-    if run.variables and not any(inventory.is_given(name) for name in run.variables):
+def _required(inventory: Inventory, around: Surroundings, run: Run) -> Iterator[Finding]:
+    """A required variable is missing, or the target version cannot be read."""
+    given = [name for name in run.variables if inventory.is_given(name)]
+    if given == ["kubeops_version"]:
+        try:
+            KubeVersion.parse(inventory.value("kubeops_version"))
+        except ValueError:
+            yield from version_form(inventory, around)
+    elif run.variables and not given:
         name = run.variables[0]
         example = SAMPLE_VALUES.get(name, f"{NEWEST}.0")
         fix = f"write {name}: {example} in the inventory, or pass -e {name}={example.strip('[]')}"
@@ -181,7 +190,8 @@ def _named(inventory: Inventory, run: Run) -> Iterator[Finding]:
         if not names or unknown:
             meant = [host for name in unknown for host in difflib.get_close_matches(name, known)]
             what = f"no host called {some(unknown)} is in {_either(run.needs)}" if names else "must name a host"
-            fix = f"name one host, or several with commas: {some(list(dict.fromkeys(meant)) or known)}"
+            choices = some(list(dict.fromkeys(meant)) or known)
+            fix = f"pass -e {variable}=HOST, or several hosts with commas and no spaces. Choose from {choices}"
             yield Finding("playbook.hosts", ERROR, what, fix, variable=variable, value=",".join(names))
 
 

@@ -28,7 +28,7 @@ def test_times_as_people_write_them(given: object, found: int | None) -> None:
 @pytest.mark.parametrize(
     ("given", "said"),
     [
-        (300, "300 is a number, and YAML reads 5:00 as 300"),
+        (300, "300 is a number. Without quotes, YAML reads 5:00 as 300"),
         (500, "500 is a number"),
         ("0500", "0500 is a number"),
         (5.3, "5.3 is a number"),

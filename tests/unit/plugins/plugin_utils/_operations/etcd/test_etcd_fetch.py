@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import snapshot_store
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship.catalog import Catalog
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_fetch
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.etcd_fetch import choose, fetch, selector
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
@@ -49,6 +50,12 @@ def test_selection(text: str, name: str) -> None:
 def test_refusals(text: str, words: str) -> None:
     with pytest.raises(Refusal, match=words):
         chosen(text)
+
+
+@pytest.mark.parametrize(("failed", "words"), [([], "found no snapshot"), (["down"], "unknown whether there is")])
+def test_no_snapshot_is_certain_only_if_all_targets_were_listed(failed, words, monkeypatch) -> None:
+    monkeypatch.setattr(etcd_fetch, "read_catalog", lambda _host: Catalog({}, failed))
+    assert words in str(etcd_fetch.listing(Host({"etcd_fetch_cluster_name": "prod"})))
 
 
 def test_if_the_newest_is_uncertain_a_snapshot_must_be_named() -> None:

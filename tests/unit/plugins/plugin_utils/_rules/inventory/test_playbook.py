@@ -53,11 +53,26 @@ def test_a_variable_by_either_name() -> None:
     assert check(given, run) == []
 
 
+@pytest.mark.parametrize(
+    ("variables", "meant"),
+    [
+        ({"kubeops_version": 1.4}, ["'1.40.0'"]),
+        ({"kubeops_version": "v1.36"}, ["'1.36.0'"]),
+        ({"kubeops_version": "v1.37.0-rc.1"}, []),
+        ({"kubeops_version": 1.4, "plan_upgrade_version": "1.36.3"}, []),
+    ],
+)
+def test_a_target_version_that_cannot_be_read(variables: dict[str, object], meant: list[str]) -> None:
+    run = Run(["workers"], ["w1"], variables=["kubeops_version", "plan_upgrade_version"])
+    findings = check(Inventory(GROUPS, {"w1": variables}), run)
+    assert [one.fix.rpartition("kubeops_version: ")[2] for one in findings if one.level == "error"] == meant
+
+
 def test_a_host_that_was_probably_meant() -> None:
     groups = {"workers": ["web-1", "web-2", "database"]}
     (finding,) = check(Inventory(groups, {}), Run(["workers"], ["web-1"], named={"node": ["web1"]}))
     assert finding.message == "no host called web1 is in the group workers"
-    assert finding.fix == "name one host, or several with commas: web-1, web-2"
+    assert finding.fix == "pass -e node=HOST, or several hosts with commas and no spaces. Choose from web-1, web-2"
 
 
 def test_nobody_there() -> None:
