@@ -274,6 +274,11 @@
       run_once: true
       when: __cluster_verify_passed.untainted | default([]) | length > 0
 
+    # With private_role_vars, the role above keeps its defaults to itself.
+    - name: Variables of the test pods
+      ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, public: true}
+      run_once: true
+
     - name: Create and test the RuntimeClasses
       kubeops.cluster.node_step: {function: "create/runtime_classes.py:classes"}
       run_once: true
