@@ -62,6 +62,8 @@ bugfixes:
     A missing or wrong Vault password, an unreadable target version of an upgrade and a missing ``node`` now come with
     a fix. The fix for an unquoted maintenance window has the time that was typed, instead of 05:00.
   - >-
+    issue_kubeconfig - refuses a binding in a namespace that does not exist. It reported success without the binding.
+  - >-
     list_backups - no longer says that it found no snapshot if a target could not be listed.
   - >-
     stop_cluster - Rook's Ceph daemons stop after their clients in any namespace, and the pod network stops after

@@ -56,6 +56,11 @@ def test_a_person_may_what_was_bound_and_no_more(cluster: Cluster, tmp_path: Pat
     assert "Forbidden" in as_user("get pods")
     assert "Forbidden" not in as_user("-n kube-public get pods")
 
+    typo = {**wanted, "issue_kubeconfig_bindings": [{"cluster_role": "edit", "namespace": "defualt"}]}
+    refused = cluster.run(playbook="issue_kubeconfig", extra=typo)
+    assert refused.rc != 0 and "kubectl create namespace defualt" in refused.output, refused.tail()
+    assert "Forbidden" not in as_user("-n kube-public get pods")
+
     masters = cluster.run(playbook="issue_kubeconfig", extra={**wanted, "issue_kubeconfig_groups": ["system:masters"]})
     assert masters.rc != 0
     assert "reserved" in masters.output

@@ -82,6 +82,7 @@ login.token: the token has expired, or expires soon
 maintenance-window: a time or the time zone of the maintenance window is invalid
 migration.cgroup_version: the node's kernel, boot loader, runtime or cgroup driver does not allow this cgroup version
 migration.runtime_socket: pods mount a socket or a directory of the old container runtime
+namespace_missing: the namespace of a binding does not exist
 network.service_subnets: the additional Service ranges of a running cluster differ from the inventory
 network.cilium: kubeops_cilium is invalid
 network.flannel_address: dual-stack flannel needs an IPv4 and an IPv6 address on one interface

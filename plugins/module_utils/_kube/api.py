@@ -85,7 +85,7 @@ class ApiClient:
         return api_object.items(self.get(path))
 
     def create(self, path: str, body: Mapping[str, Any]) -> dict[str, Any] | None:
-        """Create an object below a collection's path."""
+        """Create an object below a collection's path; None where its namespace or its kind does not exist."""
         return self._send("POST", path, body)
 
     def patch(self, path: str, body: Mapping[str, Any], kind: str = STRATEGIC_PATCH) -> dict[str, Any] | None:

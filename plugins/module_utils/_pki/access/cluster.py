@@ -9,6 +9,7 @@ https://kubernetes.io/docs/reference/access-authn-authz/certificate-signing-requ
 from __future__ import annotations
 
 import base64
+import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import timedelta
 from typing import Any
@@ -38,9 +39,10 @@ def sign(client: ApiClient, csr: str, span: timedelta) -> str:
 
 
 def missing(client: ApiClient, wanted: Sequence[Mapping[str, Any]]) -> list[Step]:
-    """Return the bindings to create; raises Refusal if a role is missing or an existing binding differs."""
+    """Return the bindings to create; raises Refusal if a namespace or role is missing, or a binding differs."""
     steps = []
     for binding in wanted:
+        _require_namespace(client, binding["metadata"].get("namespace", ""))
         _require_role(client, binding)
         found = client.get(_path(binding))
         if found is None:
@@ -110,6 +112,15 @@ def _signed(client: ApiClient, path: str) -> str:
             fix="check that a kube-controller-manager is the leader and has the CA key (--cluster-signing-key-file)",
         )
     return base64.b64decode(certificate).decode("ascii")
+
+
+def _require_namespace(client: ApiClient, name: str) -> None:
+    if name and client.get(object_path("namespaces", name)) is None:
+        raise Refusal(
+            f"the namespace {name} of a binding does not exist",
+            fix=f"correct the name, or run kubectl create namespace {shlex.quote(name)}",
+            rule="namespace_missing",
+        )
 
 
 def _require_role(client: ApiClient, binding: Mapping[str, Any]) -> None:
