@@ -31,7 +31,8 @@
       ansible.builtin.import_role: {name: kubeops.cluster.preflight, tasks_from: observe}
 
     - name: Variables of load_balancer
-      ansible.builtin.import_role: {name: kubeops.cluster.load_balancer, tasks_from: variables}
+      ansible.builtin.include_role: {name: kubeops.cluster.load_balancer, tasks_from: variables, public: true}
+      run_once: true
 
     - name: Check the SANs of the API server certificates
       kubeops.cluster.api_endpoint:

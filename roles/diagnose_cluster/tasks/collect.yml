@@ -5,7 +5,8 @@
   ansible.builtin.import_tasks: evidence.yml
 
 - name: Load the variables of the test pods
-  ansible.builtin.import_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, rolespec_validate: false}
+  ansible.builtin.include_role: {name: kubeops.cluster.cluster_verify, tasks_from: variables, public: true}
+  run_once: true
 
 - name: Start test pods on each node
   kubeops.cluster.node_step:

@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Has no tasks. A play imports it to get this role's variables.
+# Has no tasks. A play includes it to get this role's variables.
 ---
 []

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Variables of the load balancers
-  ansible.builtin.import_role: {name: kubeops.cluster.load_balancer, tasks_from: variables}
+  ansible.builtin.include_role: {name: kubeops.cluster.load_balancer, tasks_from: variables, public: true}
+  run_once: true
 
 - name: Show which cluster this is
   kubeops.cluster.cluster_identity:

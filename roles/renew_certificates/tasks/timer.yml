@@ -5,7 +5,8 @@
   ansible.builtin.import_tasks: timer_request.yml
 
 - name: Variables of check_certificates, for the metrics
-  ansible.builtin.import_role: {name: kubeops.cluster.check_certificates, tasks_from: variables}
+  ansible.builtin.include_role: {name: kubeops.cluster.check_certificates, tasks_from: variables, public: true}
+  run_once: true
 
 - name: Install the program
   when: renew_certificates_timer == 'present'
