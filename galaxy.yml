@@ -2,7 +2,7 @@
 ---
 namespace: kubeops
 name: cluster
-version: 1.2.0
+version: 1.3.0
 readme: README.md
 authors:
   - kubeops.cluster contributors

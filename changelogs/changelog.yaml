@@ -293,10 +293,11 @@ releases:
         - Windows - the next ``create_cluster`` labels managed workers with ``kubeops.io/windows-worker``.
           Their flannel and kube-proxy pods restart once if the cluster has an unmanaged
           Windows node, or if the role ``cni`` runs without ``preflight``.
-        - rebuild_cluster, restore_objects - in production, a rebuild and a restore that overwrites
-          objects need a second person's approval. Set ``kubeops_approvers`` before you need it.
-        - rescue_etcd - a rescue after members were removed from the inventory can require
-          ``etcd_rescue_gone``.
+        - rebuild_cluster, restore_objects - in production, a rebuild and a restore
+          that overwrites objects need a second person's approval. Set ``kubeops_approvers``
+          before you need it.
+        - rescue_etcd - a rescue after members were removed from the inventory can
+          require ``etcd_rescue_gone``.
         - restore_etcd - if all control plane nodes were reset, use ``rebuild_cluster``.
           A restore into a newly created cluster now keeps that cluster's settings
           and pod CIDRs. A worker whose pod CIDR is taken gets another one.
@@ -324,8 +325,13 @@ releases:
         - Backups - manifests record the UID of kube-system, so that clusters with
           the same name no longer prune each other's snapshots. ``list_backups``,
           ``newest`` and ``before:`` warn about them.
-        - Boots - on new hosts, keepalived and the routes of the pod network ``bridge`` start again
-          if their network interface appears late.
+        - Backups - with the extra variable ``etcd_backup_timer=present``, the backup
+          at the end of ``rotate_ca``, ``encrypt_secrets`` or ``move_endpoint`` left
+          the timer without a retention. If you ran that, update the timer with ``backup_etcd``.
+          These playbooks, ``stop_cluster`` and ``reset_cluster`` no longer change
+          the timer.
+        - Boots - on new hosts, keepalived and the routes of the pod network ``bridge``
+          start again if their network interface appears late.
         - Certificates - no longer need the module ``dsa`` of ``cryptography``, which
           is deprecated.
         - Checks no longer leave directories of kubeadm's dry runs in ``/etc/kubernetes/tmp``.
@@ -350,36 +356,16 @@ releases:
         - Inputs - a null string, such as the cluster name or the audit policy, keeps
           the setting of a live cluster. A null ``kubeops_plan_file`` no longer writes
           the plan to a file named ``None``.
-        - Inputs - a variable without a value no longer counts as the text ``None`` in
-          ``check_certificates``, ``backup_etcd`` and ``list_backups``. It no longer ends
-          ``diagnose_cluster`` with an error, or lets a refused ``plan_upgrade`` succeed.
-        - rescue_etcd - the extra variable ``etcd_restore_snapshot`` no longer replaces the
-          newest data with that snapshot. It is refused on the command line, and ignored
-          in a file. The extra variables ``etcd_backup_controller_directory`` and
-          ``etcd_restore_older`` no longer make the rescue fail.
-        - Backups - with the extra variable ``etcd_backup_timer=present``, the backup at
-          the end of ``rotate_ca``, ``encrypt_secrets`` or ``move_endpoint`` left the timer
-          without a retention. If you ran that, update the timer with ``backup_etcd``.
-          These playbooks, ``stop_cluster`` and ``reset_cluster`` no longer change the timer.
-        - reset_cluster - saves the final snapshot in the directory where it looks for it,
-          also if ``etcd_backup_controller_directory`` is an extra variable. If that was
-          empty, an earlier snapshot could be taken for the final one.
-        - start_cluster - extra variables such as ``renew_certificates_names`` no longer
-          keep expired certificates from being renewed.
-        - Restores and drills - the extra variable ``etcd_fetch_snapshot`` no longer
-          overrides the snapshot that was asked for.
-        - patch_nodes - extra variables for upgrades, such as ``upgrade_cluster_reboot``,
-          no longer cause reboots and installations that the plan does not show.
-        - backup_etcd - with a null cluster name, retention no longer deletes another
-          cluster's snapshots in the same directory. ``etcd_snapshot`` refuses to prune
-          with an empty ``cluster_name``.
-        - Inputs - a role variable without a value is reported before the first change.
-          A null error budget is refused; it used to end a run after its first restart.
-        - rotate_ca - no further workloads restart once the error budget is spent.
         - Inputs - a playbook's option with the prefix ``kubeops_``, or in the singular,
           gets the right suggestion instead of an unrelated one or none.
+        - Inputs - a role variable without a value is reported before the first change.
+          A null error budget is refused; it used to end a run after its first restart.
         - Inputs - a variable whose template fails is reported with the reason, and
           no longer as not set.
+        - Inputs - a variable without a value no longer counts as the text ``None``
+          in ``check_certificates``, ``backup_etcd`` and ``list_backups``. It no longer
+          ends ``diagnose_cluster`` with an error, or lets a refused ``plan_upgrade``
+          succeed.
         - Inputs - an empty cluster name no longer confirms a removal, restore, rescue,
           drill or CA rotation.
         - Inputs - an extra variable that Ansible has cut at a space is refused, and
@@ -420,12 +406,14 @@ releases:
           take the device ``tunl0`` for a network leak.
         - Repairs - ``repair_cluster`` restores a kubeadm ConfigMap with invalid YAML,
           or with a placeholder in its server URL. A restored ``kubelet-config`` keeps
-          the default graceful node shutdown. Other playbooks name the unreadable ConfigMap.
-          A new ``kubeadm-config`` without the cluster's encryption at rest, pod subnet
-          or DNS domain is refused.
+          the default graceful node shutdown. Other playbooks name the unreadable
+          ConfigMap. A new ``kubeadm-config`` without the cluster's encryption at
+          rest, pod subnet or DNS domain is refused.
         - Reset - keeps other programs' files with similar names in etcd's data directory
           and the kubelet's ``--root-dir``. An empty ``etcd_data_dir`` made it delete
           ``/restored*`` and ``/member``.
+        - Restores and drills - the extra variable ``etcd_fetch_snapshot`` no longer
+          overrides the snapshot that was asked for.
         - Upgrades - a control plane node that is rolled back gets its kubelet's files
           back, and the ``cri-socket`` annotation that kubeadm 1.33 needs. ``create_cluster``
           then reinstalls the cluster's kubeadm, instead of refusing.
@@ -449,6 +437,9 @@ releases:
           refuse them as ``node``, and ``reset_cluster`` lists them.
         - add_nodes - with the pod network ``bridge``, CoreDNS no longer moves to
           a node that the others have no route to.
+        - backup_etcd - with a null cluster name, retention no longer deletes another
+          cluster's snapshots in the same directory. ``etcd_snapshot`` refuses to
+          prune with an empty ``cluster_name``.
         - backup_etcd, etcd_snapshot - save the restored cluster if members that a
           restore left out have returned. Backups had their old data.
         - create_cluster - ``kubeops_on_partial`` also works if ``kubeadm init`` died
@@ -486,6 +477,12 @@ releases:
         - move_endpoint - refuses to remove an endpoint that Cilium still uses.
         - old_copies - keeps copies of etcd's data that were named by hand, such as
           ``etcd.before-upgrade-TIMESTAMP``.
+        - patch_nodes - extra variables for upgrades, such as ``upgrade_cluster_reboot``,
+          no longer cause reboots and installations that the plan does not show.
+        - plan_upgrade - after ``encrypt_secrets`` had enabled encryption, upgrades
+          were refused because the API server's flags had another order.
+        - plan_upgrade - what ``rotate_ca`` and ``move_endpoint`` write to CoreDNS
+          and kube-proxy no longer counts as a manual change.
         - recover_certificates - waits for the API servers before it approves CSRs.
           If a kubelet has restarted since its pending CSR, its next one is approved
           too.
@@ -502,11 +499,18 @@ releases:
           reports this split brain, and remove_node refuses the serving node.
         - rescue_etcd - the disk of a stopped member that an earlier rescue left out
           no longer replaces the newer data.
+        - rescue_etcd - the extra variable ``etcd_restore_snapshot`` no longer replaces
+          the newest data with that snapshot. It is refused on the command line, and
+          ignored in a file. The extra variables ``etcd_backup_controller_directory``
+          and ``etcd_restore_older`` no longer make the rescue fail.
         - rescue_etcd - with etcd up to 3.5.19, a member of a cluster of three or
           more no longer gives up its data for a member that has bootstrapped an empty
           cluster.
         - reset_cluster - if the final snapshot fails, that of another cluster with
           the same name no longer counts instead.
+        - reset_cluster - saves the final snapshot in the directory where it looks
+          for it, also if ``etcd_backup_controller_directory`` is an extra variable.
+          If that was empty, an earlier snapshot could be taken for the final one.
         - restore_etcd - a webhook that rejects Leases no longer makes live nodes
           look stale.
         - restore_etcd - refuses if members outside the inventory keep a quorum. They
@@ -518,43 +522,43 @@ releases:
         - restore_etcd, rescue_etcd - while an interrupted run has the API servers
           stopped, ``create_cluster`` and most other changes are refused, instead
           of offering to reset the nodes.
-        - plan_upgrade - after ``encrypt_secrets`` had enabled encryption, upgrades
-          were refused because the API server's flags had another order.
-        - plan_upgrade - what ``rotate_ca`` and ``move_endpoint`` write to CoreDNS
-          and kube-proxy no longer counts as a manual change.
+        - rotate_ca - a rolling restart that does not finish is reported with a pod
+          that is not ready, and the reason. The advice stops before the stage ``signed``.
         - rotate_ca - during an unfinished rotation, ``create_cluster`` and upgrades
           say to finish it. They offered to keep or drop its temporary flags. A new
           control plane node is refused too.
-        - rotate_ca - a rolling restart that does not finish is reported with a pod
-          that is not ready, and the reason. The advice stops before the stage ``signed``.
         - rotate_ca - evicts the pods that operators such as CloudNativePG create,
           one at a time. They used to keep the old CA and lose their access to the
           API. If a PodDisruptionBudget never allows that, the run stops before the
           new CA signs.
-        - take_over_cluster - no longer stops with the rule ``made_with`` after it has
-          moved etcd. Run it again to complete a take-over that stopped there.
+        - rotate_ca - no further workloads restart once the error budget is spent.
+        - start_cluster - extra variables such as ``renew_certificates_names`` no
+          longer keep expired certificates from being renewed.
         - take_over_cluster - keeps every previous version of ``group_vars/all.yml``.
+        - take_over_cluster - no longer stops with the rule ``made_with`` after it
+          has moved etcd. Run it again to complete a take-over that stopped there.
         - verify_pods - reports a change when it removes the taint ``kubeops.io/unverified``.
       major_changes:
-        - check_fleet - new playbook that checks all clusters of your kubeconfigs and lists the most
-          urgent first, in the terminal, as HTML, as JSON and as metrics. It reports lost etcd,
-          failing lists, rejected logins, missing login plugins and versions past their end of life.
-          It is tested only with kubeadm clusters.
+        - check_fleet - new playbook that checks all clusters of your kubeconfigs
+          and lists the most urgent first, in the terminal, as HTML, as JSON and as
+          metrics. It reports lost etcd, failing lists, rejected logins, missing login
+          plugins and versions past their end of life. It is tested only with kubeadm
+          clusters.
         - maintain_etcd - new playbook that compacts and defragments etcd, and clears
           the ``NOSPACE`` alarm. If live data fills the quota, it names the resources
           and namespaces that take the space.
-        - rebuild_cluster - new playbook that rebuilds a lost control plane on empty machines from a
-          backup, while the workers' pods keep running. A backup whose keys were rotated needs
-          ``rebuild_cluster_retired_keys``.
-          It keeps an inherited proxy, and takes in reset workers and Windows workers that the
-          backup lacks.
+        - rebuild_cluster - new playbook that rebuilds a lost control plane on empty
+          machines from a backup, while the workers' pods keep running. A backup whose
+          keys were rotated needs ``rebuild_cluster_retired_keys``. It keeps an inherited
+          proxy, and takes in reset workers and Windows workers that the backup lacks.
         - repair_cluster - new playbook that restores the manifests, certificates,
           keys, configuration files, binaries and API objects that the diagnosis names
           as causes. It repairs files without an API server, and keeps what it replaces.
-        - restore_objects - new playbook that compares an etcd snapshot with the running cluster,
-          and recreates or exports missing objects, such as a deleted namespace. It skips custom
-          resources that have finished or that a controller creates, and names what it leaves out.
-          Operators adopt their claims, and a claim's missing data source is removed.
+        - restore_objects - new playbook that compares an etcd snapshot with the running
+          cluster, and recreates or exports missing objects, such as a deleted namespace.
+          It skips custom resources that have finished or that a controller creates,
+          and names what it leaves out. Operators adopt their claims, and a claim's
+          missing data source is removed.
         - stop_cluster, start_cluster - new playbooks that back up a cluster and shut
           it down in order, and start it again, also after a power cut or with expired
           certificates. Other changes to a stopped cluster are refused, except resets
@@ -599,7 +603,8 @@ releases:
           ``kubeops_metrics``. The earlier names keep working. Two names with different
           values are refused. The paths of a snapshot and its key can be relative
           to the working directory. A playbook that changes the cluster refuses the
-          shared name of a snapshot or key on the command line if it would ignore it.
+          shared name of a snapshot or key on the command line if it would ignore
+          it.
         - Kubespray - ``adopt_cluster`` names every variable, key, host and group
           that it does not translate. It translates the bastion, ``ansible_ssh_host``,
           and old and new group names in one inventory.
@@ -729,7 +734,8 @@ releases:
       - description: Bring restored data up to date with the machines (internal)
         name: restored_cluster
         namespace: ''
-      - description: Compare a snapshot's objects with the cluster, and restore them (internal)
+      - description: Compare a snapshot's objects with the cluster, and restore them
+          (internal)
         name: snapshot_objects
         namespace: ''
     objects:
@@ -767,3 +773,319 @@ releases:
           name: run_input
           namespace: null
     release_date: '2027-01-04'
+  1.3.0:
+    changes:
+      breaking_changes:
+        - AWX - build the execution environment again, and run ``configure_awx``.
+        - After a refused plan, a ``rescue`` in your own playbook must read the plan
+          from ``plan_upgrade_result``.
+        - Backups - if you use the timer, run ``backup_etcd -e etcd_backup_timer=present``.
+          This updates it, and installs it on control plane nodes that joined later.
+        - Create and sign approved plans again after the update.
+        - Diagnoses, repairs, starts and restores now create test pods. ``cluster_verify_depth=quick``
+          turns this off.
+        - If hosts were set up before 1.2.0, run ``create_cluster`` once. They get
+          the systemd drop-ins for a start after a power cut. Read its dry run first.
+        - Maintenance stops if a node does not offer its extended resources again.
+          Exempt those whose counts vary with the Node annotation ``kubeops.io/ignored-resources``.
+        - On a cluster older than 1.29, playbooks that change it are refused (``version.too_old``),
+          except ``backup_etcd``, ``recover_certificates`` and ``start_cluster``.
+        - Shared settings that name one node's address (``variables.one_node``) are
+          refused, and so are new overrides that the container runtime rejects or
+          ignores.
+      bugfixes:
+        - A disabled apt source, or a file such as ``kubernetes.list.save``, no longer
+          keeps the repository from being added.
+        - A missing or wrong Vault password, an unreadable target version of an upgrade
+          and a missing ``node`` now come with a fix. The fix for an unquoted maintenance
+          window has the time that was typed, instead of 05:00.
+        - A refused plan of ``plan_upgrade``, ``upgrade_cluster`` or ``patch_nodes``
+          is printed once. A short task then fails with the first error and its fix.
+          In a ``rescue``, read the whole plan from ``plan_upgrade_result``.
+        - A renewed signing key is searched in the repositories of all later minor
+          versions, not only the next three.
+        - Binaries could not be read from an image if containerd had skipped or discarded
+          one of its layers.
+        - Control plane nodes that joined later got no backup timer, so backups stopped
+          once all original nodes were replaced. If another control plane node has
+          the timer, ``add_nodes``, ``replace_control_plane`` and ``create_cluster``
+          now install it when the inventory has ``etcd_backup_timer`` set to ``present``,
+          and otherwise print the command. With external etcd, the same applies to
+          the service ``kubeops-etcd-keys``.
+        - Inline ``!vault`` values were refused as not being strings before ansible-core
+          2.19.
+        - Preflight refuses an invalid option of a playbook once. Each host printed
+          the role's whole argument spec. A refused restore or rescue is also printed
+          for only one host.
+        - Restores, verified backups, the backup before an upgrade, rescues, rebuilds,
+          drills and rehearsals failed if the etcd image had no ``etcdutl``, as Kubernetes'
+          images up to 3.5.21-0 and 3.6.4-0 do not. They now use ``etcdctl`` 3.5,
+          or another etcd image on the node that has the same minor version.
+        - Static pods that kubeadm did not create, such as kube-vip, kept their old
+          credentials after a renewal, a CA rotation or an upgrade. Those that mount
+          a replaced certificate, key or kubeconfig are now restarted, one node at
+          a time. The plans of ``renew_certificates``, ``recover_certificates`` and
+          ``rotate_ca`` name them.
+        - The check of a restarted API server requested beta APIs, so ``gate.deprecated_apis``
+          could refuse the next upgrade.
+        - The etcd image's binaries are now preferred to those of another minor version
+          on the node's ``PATH``.
+        - The key file of an unmanaged Kubernetes source no longer gains or loses
+          other keys when it is renewed. It is also renewed for a mirror, for a source
+          in ``sources.list``, and from ``kubeops_repository_key``.
+        - With apt, a run also waits if another process has locked the downloads,
+          or has dpkg's lock when packages are to be held.
+        - With dnf, Kubernetes packages are upgraded despite excludes in ``dnf.conf``
+          and unreachable unrelated repositories. An interrupted run no longer loses
+          a lock of the versionlock plugin.
+        - add_nodes - with the pod network ``bridge``, it opened new nodes for pods
+          that the other nodes could not reach. It now adds the routes on those nodes.
+          While a Ready node lacks them, for example because of ``--limit``, new nodes
+          keep the taint ``kubeops.io/unverified``.
+        - adopt_cluster - does not write a component's flags or volumes if its manifest
+          has manual ones. These variables undid the manual changes, even with ``kubeops_manual_settings=keep``,
+          which now warns of a variable that does so.
+        - adopt_cluster, create_cluster - keep the cluster's own ``resolvConf``, kube-proxy's
+          ``clusterCIDR``, an external etcd's ``httpEndpoints``, the API server's
+          shutdown flags, and kubelet settings that differ from what kubeadm derives.
+          ``adopt_cluster`` names every stored field that it cannot keep.
+        - check_cluster - no longer reports Calico's pods as outside their node's
+          pod CIDR.
+        - container_runtime - each node's runtime tests a changed configuration before
+          any node gets it. Overrides that it rejects or ignores are refused; one
+          that a node has already causes a warning. A node whose runtime fails after
+          the restart gets its previous files back, and the remaining nodes are not
+          changed.
+        - diagnose_cluster - does not wait for a host that has just booted if waiting
+          cannot end the cause, and repeats a probe that has failed in an otherwise
+          working cluster.
+        - diagnose_cluster - symptoms, and effects of other findings, are no longer
+          ``certain``. Old errors of running containers and of a working haproxy are
+          no longer evidence.
+        - drill_restore - takes the key of encrypted Secrets from a complete backup,
+          so it no longer needs ``kubeops_encryption_config``. If the key is missing
+          or in a KMS, the drill is now refused at once, also with ``drill_restore_fail=false``.
+          It used to wait two minutes for the API server.
+        - etcd's data directory is now read from its volume, which a manual restore
+          often changes without ``--data-dir``. A restore wrote to the wrong directory
+          then. A manifest that would start etcd without its data is refused.
+        - issue_kubeconfig - refuses a binding in a namespace that does not exist.
+          It reported success without the binding.
+        - list_backups - no longer says that it found no snapshot if a target could
+          not be listed.
+        - node_drain - a drain ends when the pods that it began with are gone. Replacements
+          that tolerate the cordon, as those of tigera-operator do, are named in a
+          warning and in ``returned``. They were evicted again until the timeout.
+        - plan_upgrade - ``floor.container_runtime`` prints the command that upgrades
+          containerd, and ``gate.certificates`` one that installs ``python3-cryptography``
+          even if a repository is gone.
+        - plan_upgrade - ``gate.customisations`` no longer says that kubeadm overwrites
+          a changed ConfigMap.
+        - plan_upgrade - ``gate.drift`` accepts files that differ only in comments,
+          quotes or the order of keys. It refused a manually added volume even after
+          ``kubeops_manual_settings=keep``.
+        - plan_upgrade - ``gate.drift`` advises another kubeadm binary only if one
+          is missing.
+        - plan_upgrade - ``gate.drift`` no longer refuses a node whose kubeadm has
+          another patch release than its control plane.
+        - plan_upgrade - a release that cannot be installed no longer hides the findings
+          about drains and binaries.
+        - plan_upgrade - if nodes have different patch releases, a fix that needs
+          ``create_cluster``, ``migrate_cluster`` or ``patch_nodes`` begins with the
+          upgrade to a common one.
+        - plan_upgrade, version_skew - a rule that has no data, or whose nodes were
+          not inspected, is ``unknown`` instead of ``ok``.
+        - preflight - if a cluster-wide variable differs only in each host's address
+          or name, the fix says what to write instead.
+        - preflight - no longer warns that Debian 13 is not tested.
+        - preflight - refuses a virtual address that a host already has, also if keepalived
+          is installed there.
+        - rebuild_cluster no longer fails its verification while kube-proxy on a worker
+          still waits to reconnect to the API.
+        - rehearse_upgrade - a pinned stacked etcd below kubeadm's minimum for an
+          external etcd is a warning. The rehearsal said that the upgrade would fail,
+          although it works.
+        - repair_cluster - after it has brought the API back, it waits until kubelets,
+          kube-proxy and CoreDNS have reconnected. It reported them as faults with
+          an unknown cause.
+        - repair_cluster - restores an edited scheduler or controller manager manifest
+          on the only control plane node.
+        - repair_cluster no longer replaces a container runtime configuration that
+          NVIDIA's GPU Operator has edited.
+        - repair_cluster no longer takes the binaries of an upgrade from a bundle
+          for damaged ones, which made it fail.
+        - rescue_etcd - if voters disagree (``etcd_content``), the fix is to replace
+          the wrong one, and no longer a restore.
+        - rescue_etcd - replacing a stacked member no longer idles for minutes. Before
+          a kubelet restarts on a node whose etcd is down, the API server that would
+          keep it waiting is stopped.
+        - stop_cluster - Rook's Ceph daemons stop after their clients in any namespace,
+          and the pod network stops after storage even if its namespace has a CSI
+          driver.
+        - upgrade_cluster - a control plane node accepts pods as soon as it is uncordoned.
+          After a new minor version had restarted its API server, its kubelet could
+          ignore them for a minute, while the next node was drained.
+        - upgrade_cluster - cri-tools is upgraded together with kubeadm, which may
+          require a newer one than the held version.
+        - upgrade_cluster - no longer fails for a Corefile with plugins that kubeadm
+          does not know, or for a control plane Node with a wrong or missing ``cri-socket``
+          annotation.
+        - upgrade_cluster - no longer installs kube-proxy or CoreDNS in a cluster
+          that runs without them.
+        - upgrade_cluster - repeats ``kubeadm upgrade apply`` for two minutes if only
+          its test Job is too slow, as it is soon after a restart of the only API
+          server.
+        - upgrade_cluster, patch_nodes - an invalid hook or maintenance window is
+          printed once, not for each host.
+      major_changes:
+        - Existing clusters can be adopted, changed, restored and upgraded from Kubernetes
+          1.29 on. New clusters still need 1.33. See ``docs/old_clusters.md``.
+        - diagnose_cluster and repair_cluster start two test pods on each node for
+          some seconds, and call other pods, a new Service, DNS and the API from them.
+          ``cluster_verify_depth=quick`` turns this off. If the test cannot run, the
+          result has the finding ``unhealthy.not_tested`` instead of "Nothing wrong
+          was found".
+        - migrate_cluster - new playbook that changes a running cluster's pod network
+          (flannel or ``bridge`` to Calico, ``bridge`` to flannel), its pod subnet
+          and the size of the nodes' pod CIDRs. It also moves nodes from Docker Engine
+          or CRI-O to containerd, from ``cgroupfs`` to ``systemd``, and from cgroup
+          v1 to v2. It can stop between nodes, and go back until the last one. See
+          ``docs/migrations.md``.
+      minor_changes:
+        - A failed playbook ends with the cause and the fix, if later output has pushed
+          them off the screen.
+        - A failed wait for Ceph names the failing health checks. If only a flag such
+          as ``noout`` remains, the wait ends at Rook's next status update, with the
+          command that unsets it.
+        - A timeout at the password prompt of sudo-rs names the fix, ``ansible_become_exe``.
+        - AWX - the survey of a restore offers ``etcd_restore_bump_revision``.
+        - After a patch, reboot, upgrade or drain for kubelet settings, a node is
+          uncordoned only when it offers its extended resources, such as GPUs, again.
+          Otherwise this run and later ones stop, whatever ``upgrade_cluster_max_fail``
+          is. The Node annotation ``kubeops.io/ignored-resources`` exempts resources
+          whose counts vary.
+        - Before package lists are refreshed, sources of the retired repositories
+          ``apt.kubernetes.io`` and ``yum.kubernetes.io`` are disabled. The old file
+          is kept.
+        - Documentation - the manual is shorter. ``docs/before_production.md`` sets
+          up off-site backups, a restore drill, renewal, alerts and approvers, and
+          ``docs/rules.md`` is an index of rule ids. Most pages of ``docs/details``
+          are now part of their guides.
+        - While a migration is unfinished, checks and the diagnosis name it instead
+          of reporting drift. Backups, the maintenance of certificates and etcd, repairs,
+          recovery, stop, start, resets and the removal of nodes work.
+        - With ``nvidia`` in ``kubeops_node_runtimes``, nodes get NVIDIA's container
+          toolkit, a current CDI specification and the device plugin. Preflight checks
+          the driver. ``node_prep_nvidia_repository`` names a mirror. This is tested
+          with a simulated driver, not with a real GPU.
+        - '``kubeops_node_runtimes`` gives a group or host extra runtimes, such as
+          ``crun``, gVisor''s ``runsc`` or Kata. Each gets a RuntimeClass that selects
+          the nodes that have it, and a test pod.'
+        - adopt_cluster - if no API server responds, it writes an inventory of the
+          given control plane nodes, and prints the command that finds the cause.
+        - build_bundle - ``bundle_nvidia_version`` adds NVIDIA's container toolkit
+          and the device plugin's image. ``bundle_nvidia_url`` names a mirror.
+        - check_cluster - reports ``backups.restore`` if a control plane node has
+          no binary that can restore a snapshot.
+        - check_cluster - runs the test with pods with ``cluster_verify_depth=full``,
+          and if the pod network differs from the inventory. Otherwise it says that
+          the paths between nodes were not tested.
+        - create_cluster - existing hosts get the retries of keepalived and of the
+          routes of ``bridge``, the cleanup of empty CNI results, and logind's limit
+          if they have graceful node shutdown. The plan shows these files. Adding
+          them restarts nothing, and is not drift.
+        - create_cluster, migrate_cluster - ``kubeops_extra_service_subnets`` gives
+          a cluster of Kubernetes 1.33 or newer more Service addresses, without a
+          drain. ServiceCIDR objects that a cluster already has are kept, and trusted
+          by the firewall rules.
+        - diagnose_cluster - compares the live state of nodes with what it should
+          be and with healthy nodes, and prints a command that corrects it. This covers
+          addresses, interfaces, MTUs, routes, neighbor entries, sysctls, netfilter
+          rules, mounts, space and inodes, the host name, ``/etc/hosts``, stopped
+          or frozen processes, and limits of services.
+        - diagnose_cluster - if ``repair_cluster`` did not cure a difference, the
+          next diagnosis says so and prints what to inspect, for an hour or until
+          the file changes or the node reboots.
+        - diagnose_cluster - if the pod network fails, names the objects of its manifest
+          that are missing or differ from the inventory. ``repair_cluster`` restores
+          them, and restarts the agents.
+        - diagnose_cluster - reports a system DaemonSet or Deployment that lacks pods,
+          with the policy, quota, selector or taint that causes it.
+        - diagnose_cluster - the rule ``api.etcd_cluster_id`` finds an etcd member
+          with another cluster's data (``cluster ID mismatch``), and prints the command
+          that replaces it.
+        - diagnose_cluster - the rule ``node.extended_resources`` finds nodes that
+          have lost devices. ``stop_cluster`` and ``start_cluster`` warn of them.
+        - kube-vip, as a static pod in ARP mode, gives up the virtual address before
+          its node's maintenance, and starts again afterwards.
+        - managed_files - the service state ``untouched`` reloads systemd, and neither
+          starts nor restarts the unit.
+        - node_drain - the prediction names pods whose extended resources no other
+          node has free, and refuses if they would exhaust a PodDisruptionBudget.
+          New are the option ``extended_resources`` and the state ``recorded``.
+        - node_facts - the new section ``migration`` has what an unfinished migration
+          has stored on the node.
+        - node_prep - installs ``kernel-modules-extra`` on new nodes of the RHEL family
+          that lack a required module, instead of refusing them. With ``kubeops_package_source=bundle``,
+          preflight still prints the command.
+        - plan_upgrade - ``gate.etcd_restore`` warns about the etcd image of Kubernetes
+          1.34.0 and 1.34.1, which cannot restore a snapshot.
+        - plan_upgrade - ``gate.pod_network`` says before which step Calico or Cilium
+          must be upgraded, and to which release.
+        - plan_upgrade - the new rule ``gate.packages`` names retired sources and
+          expired signing keys. It refuses if apt cannot read its sources, if dpkg
+          was interrupted, or if no valid signing key can be found.
+        - plan_upgrade - the plan ends with the obstacles of all steps, in order and
+          with commands, and says which steps can run before them. The result has
+          the new keys ``obstacles`` and ``disruption.drains_saved_by_last_hop``.
+        - plan_upgrade - the plan prints the inventory line and the ``migrate_cluster``
+          command for cgroup v1, Docker Engine, an outdated CRI-O and, in the new
+          warning ``gate.cgroup_driver``, cgroupfs.
+        - plan_upgrade - the release data covers Kubernetes 1.29 and newer. The new
+          rules ``removed.admission_plugins``, ``removed.kubeadm_gates``, ``removed.scheduler_plugins``,
+          ``gate.cloud_provider``, ``gate.volumes`` and ``gate.container_runtime``
+          check what these versions remove or require.
+        - preflight - refuses a node whose cgroup version differs from the new variable
+          ``kubeops_cgroup_version``.
+        - preflight - the rule ``variables.one_node`` refuses a shared setting with
+          one node's address or name if other nodes would fail with it, such as ``bind-address``.
+          It warns of the others, such as ``advertise-address``.
+        - restore_etcd, rebuild_cluster - a snapshot with another pod network or pod
+          subnet than the machines, or from the middle of such a migration, is refused
+          before any change. A restore keeps a newer cgroup driver and runtime socket.
+        - start_cluster and restores end with the same test with pods, and fail if
+          it fails. If it cannot run, they say so. ``create_cluster``, ``add_nodes``
+          and upgrades use it for their verification.
+      release_summary: Migrations of a running cluster, upgrades from Kubernetes 1.29
+        on, GPUs and sandbox runtimes, and a diagnosis that tests the network with
+        pods. Read the porting guide below before you update.
+      security_fixes:
+        - diagnose_cluster - the archive could contain passwords from the configuration
+          of haproxy and keepalived, and from logged commands of containers, probes
+          and volume drivers. It now keeps only load balancer settings that are known
+          to be safe, and hides the arguments of those commands. If you have shared
+          an archive, search it for such passwords.
+        - preflight - a finding about a role's variable could show its value from
+          Ansible Vault.
+    fragments:
+      - diagnosis.yml
+      - migrations.yml
+      - old-clusters.yml
+      - recovery.yml
+      - runtimes.yml
+      - update.yml
+    modules:
+      - description: Observe a migration, or carry out one of its steps (internal)
+        name: migration
+        namespace: ''
+      - description: Create and test the RuntimeClasses of the nodes' extra runtimes
+          (internal)
+        name: runtime_classes
+        namespace: ''
+    objects:
+      role:
+        - description: Change the pod network, subnets, cgroups or container runtime
+            of a running cluster
+          name: migrate_cluster
+          namespace: null
+    release_date: '2027-01-05'
