@@ -18,5 +18,4 @@
     - kubeops.cluster.plan_upgrade
   post_tasks:
     - name: Report the result to workflows
-      kubeops.cluster.role_plan: {function: "upgrade/upgrade_steps.py:planned"}
-      run_once: true
+      ansible.builtin.import_role: {name: kubeops.cluster.plan_upgrade, tasks_from: report}

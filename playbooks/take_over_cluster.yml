@@ -41,7 +41,8 @@
       register: __take_over_found
 
     - name: Variables of cni
-      ansible.builtin.import_role: {name: kubeops.cluster.cni, tasks_from: variables, rolespec_validate: false}
+      ansible.builtin.include_role:
+        {name: kubeops.cluster.cni, tasks_from: variables, public: true, rolespec_validate: false}
 
     - name: Turn the settings into variables
       kubeops.cluster.role_plan:
@@ -184,10 +185,11 @@
   any_errors_fatal: true
   tasks:
     - name: Variables of kubernetes_packages
-      ansible.builtin.import_role: {name: kubeops.cluster.kubernetes_packages, tasks_from: variables}
+      ansible.builtin.include_role: &packages
+        {name: kubeops.cluster.kubernetes_packages, tasks_from: variables, public: true}
 
     - name: Variables of control_plane
-      ansible.builtin.import_role: &settings {name: kubeops.cluster.control_plane, tasks_from: variables}
+      ansible.builtin.include_role: &settings {name: kubeops.cluster.control_plane, tasks_from: variables, public: true}
 
     - name: Import the images of the bundle
       kubeops.cluster.bundle_install:
@@ -259,6 +261,9 @@
     - kubeops.cluster.container_runtime
     - kubeops.cluster.load_balancer
   tasks:
+    - name: Variables of kubernetes_packages
+      ansible.builtin.include_role: *packages
+
     - name: Remove Kubespray's binaries if others replace them
       kubeops.cluster.take_over:
         parts: [binaries]
@@ -301,7 +306,7 @@
   vars: *moving
   tasks:
     - name: Variables of control_plane
-      ansible.builtin.import_role: *settings
+      ansible.builtin.include_role: *settings
 
     - name: Update the ConfigMaps
       kubeops.cluster.node_step: {function: "nodes/endpoint.py:cluster"}
@@ -340,7 +345,7 @@
   any_errors_fatal: true
   tasks:
     - name: Variables of control_plane
-      ansible.builtin.import_role: *settings
+      ansible.builtin.include_role: *settings
 
     - name: Replace the etcd service with a static pod
       kubeops.cluster.node_step:
@@ -354,7 +359,7 @@
   any_errors_fatal: true
   tasks:
     - name: Variables of control_plane
-      ansible.builtin.import_role: *settings
+      ansible.builtin.include_role: *settings
 
     - name: Point the API server at its node's etcd
       kubeops.cluster.node_step:
@@ -368,7 +373,7 @@
   any_errors_fatal: true
   tasks:
     - name: Variables of control_plane
-      ansible.builtin.import_role: *settings
+      ansible.builtin.include_role: *settings
 
     - name: Replace CoreDNS with kubeadm's
       kubeops.cluster.take_over:

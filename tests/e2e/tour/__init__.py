@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from cryptography import x509
 
-from tests.e2e.cluster import FULL_ONLY, REPO, PlaybookRun, Probe
+from tests.e2e.cluster import FULL, FULL_ONLY, REPO, PlaybookRun, Probe
 from tests.e2e.fault_generator.access import API_PORT
 from tests.e2e.life import checks, playbook, writes
 from tests.e2e.life.attempt import failure
@@ -36,6 +36,8 @@ class Tour(Site):
         self._state, self.record = self.directory / "state.json", self.directory / "completed"
         self.state = State.load(self._state) if self._state.exists() else State(hosts=[], versions=[])
         self.extra_environment.update(ANSIBLE_CALLBACK_PLUGINS=str(CALLBACKS), KUBEOPS_TOUR_RECORD=str(self.record))
+        # Only the long tour, so that every playbook runs with and without this setting of users' ansible.cfg.
+        self.extra_environment["ANSIBLE_PRIVATE_ROLE_VARS"] = str(FULL)
         self.logs, self.broken_by = LOGS, ""
 
     def save(self) -> None:

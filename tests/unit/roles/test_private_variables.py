@@ -16,7 +16,8 @@ def has_only_defaults(role: str) -> bool:
 def test_the_defaults_of_other_roles_are_made_public() -> None:
     loading = [
         task
-        for task in role_tasks.below("roles/*/tasks/**/*.yml")
+        for pattern in ("roles/*/tasks/**/*.yml", "playbooks/**/*.yml")
+        for task in role_tasks.below(pattern)
         if task.options.get("tasks_from") == "variables" and has_only_defaults(task.options["name"])
     ]
     assert loading and not [f"{task.file}: {task.name}" for task in loading if not task.options.get("public")]
