@@ -33,7 +33,8 @@ def _require_time(host: Host, name: str) -> None:
     try:
         minutes(host[name])
     except ValueError as error:
-        raise Refusal(f"{name}: {error}", fix=f'write {name}: "{meant(host[name])}"', rule=RULE) from error
+        fix = f'write the time that you mean with a colon and in quotes, such as {name}: "{meant(host[name])}"'
+        raise Refusal(f"{name}: {error}", fix=fix, rule=RULE) from error
 
 
 def local_time(host: Host) -> datetime:

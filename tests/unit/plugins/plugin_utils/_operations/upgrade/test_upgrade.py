@@ -285,8 +285,8 @@ def test_the_end_of_the_window_names_what_is_left(monkeypatch: pytest.MonkeyPatc
     ("given", "said"),
     [
         ({"not_after": 300}, "upgrade_cluster_not_after: 300 is a number. Without quotes, YAML reads 5:00 as 300"),
-        ({"not_before": 1320}, 'reads 22:00 as 1320. Fix: write upgrade_cluster_not_before: "22:00"'),
-        ({"not_before": 2200}, 'reads 5:00 as 300. Fix: write upgrade_cluster_not_before: "05:00"'),
+        ({"not_before": 1320}, 'in quotes, such as upgrade_cluster_not_before: "22:00"'),
+        ({"not_before": 2200}, 'in quotes, such as upgrade_cluster_not_before: "05:00"'),
         ({"not_before": "late"}, "upgrade_cluster_not_before: 'late' is not a valid time"),
         ({"not_after": "5:00", "not_before": "05:00"}, "start and end are both 05:00"),
         ({"time_zone": "Europe/Bärlin"}, "upgrade_cluster_time_zone: unknown time zone 'Europe/Bärlin'"),
