@@ -57,7 +57,7 @@ def create(
             "ANSIBLE_CONFIG": str(inventory.with_name("ansible.cfg")),
             "ANSIBLE_CONNECTION_PLUGINS": str(ANSWERING),
             "ANSIBLE_PIPELINING": "1",
-            "ANSIBLE_PRIVATE_ROLE_VARS": str(private),
+            **({"ANSIBLE_PRIVATE_ROLE_VARS": "true"} if private else {}),
         },
         cwd=inventory.parent, capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL,
     )  # fmt: skip

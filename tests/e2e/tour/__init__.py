@@ -36,8 +36,9 @@ class Tour(Site):
         self._state, self.record = self.directory / "state.json", self.directory / "completed"
         self.state = State.load(self._state) if self._state.exists() else State(hosts=[], versions=[])
         self.extra_environment.update(ANSIBLE_CALLBACK_PLUGINS=str(CALLBACKS), KUBEOPS_TOUR_RECORD=str(self.record))
-        # Only the long tour, so that every playbook runs with and without this setting of users' ansible.cfg.
-        self.extra_environment["ANSIBLE_PRIVATE_ROLE_VARS"] = str(FULL)
+        # The quick tour leaves it unset. False is not the default: it makes the variables of included roles public.
+        if FULL:
+            self.extra_environment["ANSIBLE_PRIVATE_ROLE_VARS"] = "true"
         self.logs, self.broken_by = LOGS, ""
 
     def save(self) -> None:
