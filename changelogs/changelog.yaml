@@ -833,6 +833,8 @@ releases:
         - The key file of an unmanaged Kubernetes source no longer gains or loses
           other keys when it is renewed. It is also renewed for a mirror, for a source
           in ``sources.list``, and from ``kubeops_repository_key``.
+        - With ``private_role_vars`` in ``ansible.cfg``, ``plan_upgrade`` and other
+          playbooks failed on a variable of another role.
         - With apt, a run also waits if another process has locked the downloads,
           or has dpkg's lock when packages are to be held.
         - With dnf, Kubernetes packages are upgraded despite excludes in ``dnf.conf``
@@ -1088,4 +1090,4 @@ releases:
             of a running cluster
           name: migrate_cluster
           namespace: null
-    release_date: '2027-01-05'
+    release_date: '2027-01-06'
