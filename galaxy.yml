@@ -28,6 +28,7 @@ build_ignore:
   - .hypothesis
   - .mypy_cache
   - .pytest_cache
+  - .python-version
   - .ruff_cache
   - .yamllint
   - .ansible-lint

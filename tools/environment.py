@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Make the two virtual environments under .build (``make venv``); standard library only, Python 3.9 and newer.
 
-``.build/venv`` holds the newest ansible-core that any Python on this machine can run, ``.build/venv-oldest``
+``.build/venv`` holds the newest ansible-core on the Python of ``.python-version``, and ``.build/venv-oldest``
 ansible-core 2.16. ``.build/collections`` gets ansible.windows, which PyPI has inside the package ansible.
 A stamp in each names what it was made from: nothing is done twice.
 """
@@ -21,10 +21,11 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from tools import optimized_python, paths
+from tools import paths
 
 REQUIREMENTS = paths.ROOT / "requirements"
 STAMP = "kubeops.stamp"
+PYTHON = (paths.ROOT / ".python-version").read_text().strip()
 WINDOWS = "ansible_collections/ansible/windows/"
 
 
@@ -39,8 +40,8 @@ class Environment:
     required: bool = True
 
     def python(self) -> str | None:
-        """The first interpreter at hand that this environment may use."""
-        return next((found for version in self.pythons if (found := paths.find_python(version))), None)
+        """The real path of the first interpreter that it may use: PATH may have several links to the same one."""
+        return next((os.path.realpath(path) for version in self.pythons if (path := paths.find_python(version))), None)
 
     def is_made_from(self, python: str) -> bool:
         """Whether it exists, with this interpreter."""
@@ -49,7 +50,7 @@ class Environment:
 
 
 ENVIRONMENTS = (
-    Environment("newest", paths.VENV_NEWEST, ("3.13", "3.12", "3.11", "3.10"), "newest.txt"),
+    Environment("newest", paths.VENV_NEWEST, (PYTHON,), "newest.txt"),
     Environment("oldest", paths.VENV_OLDEST, ("3.10", "3.11", "3.12"), "oldest.txt", required=False),
 )
 
@@ -96,18 +97,15 @@ def describe(environment: Environment) -> str:
 
 
 def usable(environment: Environment) -> str:
-    """The interpreter it is made from; empty, and said, where this machine has none and can do without.
-
-    An existing environment is not replaced only to make it faster.
-    """
+    """The interpreter it is made from; empty, and said, where this machine has none and can do without."""
     python = environment.python()
     if python is None:
-        message = f"{environment.name}: none of Python {', '.join(environment.pythons)} found"
+        message = f"{environment.name}: no Python {' or '.join(environment.pythons)} found"
         if environment.required:
-            sys.exit(f"{message}. Fix: install one of them.")
+            sys.exit(f"{message}. Fix: install it, and put it on PATH.")
         print(f"{message}; its tests are skipped")
         return ""
-    return python if environment.is_made_from(python) else optimized_python.instead_of(python)
+    return python
 
 
 def up_to_date(environment: Environment, python: str) -> bool:
@@ -124,7 +122,7 @@ def add_windows_collection() -> None:
         return
     print("ansible.windows, from the package ansible", flush=True)
     pip = [str(paths.VENV_NEWEST / "bin" / "python"), "-m", "pip", "download", "--quiet", "--quiet", "--no-deps"]
-    pip += ["--disable-pip-version-check", "--only-binary=:all:", "--python-version=3.13", "--requirement", str(wanted)]
+    pip += ["--disable-pip-version-check", "--only-binary=:all:", "--requirement", str(wanted)]
     with tempfile.TemporaryDirectory() as directory:
         subprocess.run(pip, cwd=directory, check=True)
         with zipfile.ZipFile(next(Path(directory).glob("*.whl"))) as package:

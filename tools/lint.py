@@ -38,6 +38,7 @@ class Check:
     argv: tuple[str, ...]
     cwd: Path = paths.ROOT
     environment: dict[str, str] = field(default_factory=dict)
+    needs_oldest: bool = False
 
 
 @dataclass(frozen=True)
@@ -68,8 +69,20 @@ CHECKS = (
         cwd=paths.COLLECTIONS,
     ),
     Check(
+        "mypy-nodes",
+        (
+            str(paths.VENV_OLDEST / "bin" / "mypy"),
+            f"--config-file={paths.ROOT}/pyproject.toml",
+            "--python-version=3.9",
+            f"--package={PLUGINS}.modules",
+            f"--package={PLUGINS}.module_utils",
+        ),
+        cwd=paths.COLLECTIONS,
+        needs_oldest=True,
+    ),
+    Check(
         "mypy-tools",
-        (str(BIN / "mypy"), "--python-version=3.10", "tools", *TYPED_TESTS),
+        (str(BIN / "mypy"), "tools", *TYPED_TESTS),
         environment={"MYPYPATH": str(paths.COLLECTIONS)},
     ),
     Check(
@@ -107,6 +120,8 @@ def environment(check: Check) -> dict[str, str]:
 
 def run(check: Check, running: dict[str, processes.Process], deadline: float) -> Outcome:
     """Run one check, its output into its log; while it runs, it stands in running."""
+    if check.needs_oldest and not paths.VENV_OLDEST.is_dir():
+        return Outcome(check, "skip", 0.0, "no environment for the oldest ansible-core on this machine")
     started = time.monotonic()
     limit = max(0.0, deadline - started)
     log = LOGS / f"{check.name}.log"

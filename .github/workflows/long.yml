@@ -31,7 +31,7 @@ jobs:
         with:
           python-version: |
             3.10
-            3.13
+            3.15
       # The lab needs root, and git refuses root in another user's checkout.
       - run: sudo git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: sudo env "PATH=$PATH:$CONDA/bin" make long ARGS="--share ${{ matrix.share }}/${{ strategy.job-total }}"

@@ -42,7 +42,7 @@ jobs:
         with:
           python-version: |
             3.10
-            3.13
+            3.15
       - run: ${{ matrix.command }}
       - uses: actions/upload-artifact@v6
         if: ${{ !cancelled() }}

@@ -13,9 +13,10 @@ from tools.checks.report import report
 LINE = "SPDX-License-Identifier: GPL-3.0-or-later"
 WITHIN_LINES = 5
 WITHOUT_COMMENTS = frozenset({".json", ".pem", ".tar", ".gz", ".tgz", ".png"})
-# What real tools printed, and what our files must look like, stays as it is; so do the licence and generated changes.
+# What real tools printed, and what our files must look like, stays as it is. So do the licence, generated changes,
+# and the version that other programs read.
 EXEMPT_FOLDERS = frozenset({"fixtures", "golden"})
-EXEMPT_FILES = frozenset({Path("LICENSE"), Path("CHANGELOG.md"), Path("changelogs/changelog.yaml")})
+EXEMPT_FILES = frozenset(map(Path, ("LICENSE", "CHANGELOG.md", "changelogs/changelog.yaml", ".python-version")))
 
 
 def needs_line(path: Path) -> bool:

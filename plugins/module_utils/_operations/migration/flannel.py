@@ -45,7 +45,7 @@ def use_own_configurations(api: ApiClient) -> None:
     """This restarts the agents, one at a time. The kernel keeps their routes meanwhile."""
     containers = api_object.containers(api.get(DAEMON_SET) or {})
     others = [entry for one in containers if one["name"] == CONTAINER for entry in one.get("env", ())]
-    own = [
+    own: list[dict[str, object]] = [
         {"name": NODE, "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}},
         {"name": PATH, "value": f"/etc/kube-flannel/{_key(f'$({NODE})')}"},
     ]

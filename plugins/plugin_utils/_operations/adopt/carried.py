@@ -148,10 +148,11 @@ def leaves(document: Values, above: tuple[str, ...] = ()) -> Leaves:
     """The values of nested mappings by their path."""
     found: Leaves = {}
     for key, value in document.items():
+        path = (*above, key)
         if isinstance(value, Mapping):
-            found.update(leaves(value, (*above, key)))
+            found.update(leaves(value, path))
         elif value is not None:
-            found[(*above, key)] = value
+            found[path] = value
     return found
 
 
