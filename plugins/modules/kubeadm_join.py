@@ -61,9 +61,34 @@ options:
     elements: dict
     default: []
   credentials:
-    description: Set by the action. C(endpoint), C(token), C(ca_cert_hashes), C(certificate_key), C(encryption_config),
-      C(files).
+    description: Set by the action.
     type: dict
+    suboptions:
+      endpoint:
+        description: The control plane endpoint.
+        type: str
+        default: ''
+      token:
+        description: The bootstrap token.
+        type: str
+        default: ''
+      ca_cert_hashes:
+        description: The hashes of the CAs' public keys.
+        type: list
+        elements: str
+        default: []
+      certificate_key:
+        description: The key of the uploaded control plane certificates.
+        type: str
+        default: ''
+      encryption_config:
+        description: The content of O(encryption_file).
+        type: str
+        default: ''
+      files:
+        description: The content of files that the control plane components need, by path.
+        type: dict
+        default: {}
   certificates_dir:
     description: Set by the action. The cluster's C(certificatesDir), to which C(/etc/kubernetes/pki) is linked.
     type: path
@@ -148,6 +173,17 @@ from ..module_utils._kubeadm import (
 )
 from ..module_utils._kubeadm.confirmation import require_confirmation
 
+_SECRET = {"type": "str", "default": "", "no_log": True}
+# Only the secrets are no_log: ansible-core 2.22 would mask the endpoint in all later output, also in printed commands.
+CREDENTIALS = {
+    "endpoint": {"type": "str", "default": ""},
+    "token": _SECRET,
+    "ca_cert_hashes": {"type": "list", "elements": "str", "default": []},
+    "certificate_key": _SECRET,
+    "encryption_config": _SECRET,
+    "files": {"type": "dict", "default": {}, "no_log": True},
+}
+
 
 def main() -> None:
     """Parse options and run."""
@@ -162,7 +198,7 @@ def main() -> None:
             "encryption_file": {"type": "path", "default": ""},
             "extra": {"type": "dict", "default": {}},
             "after": {"type": "list", "elements": "dict", "default": []},
-            "credentials": {"type": "dict", "no_log": True},
+            "credentials": {"type": "dict", "options": CREDENTIALS},
             "certificates_dir": {"type": "path", "default": ""},
             "proxy_variables": {"type": "list", "elements": "str", "default": []},
             "known": {"type": "dict"},

@@ -119,6 +119,7 @@ def test_the_next_run_completes_a_killed_creation_and_shows_no_secret(tour: Tour
     assert Client(tour).symptoms(30) == []
     assert watch.secrets, "the watch must have seen the join credentials, or it proves nothing"
     assert leaks(run.output, watch.secrets) == []
+    assert "$REDACTED$" not in run.output, "Ansible has masked a secret that we print, or a value that is no secret"
     # Other suites run at the same time, and may have dummy keys in their command lines.
     assert not any(secret in line for secret in watch.secrets for line in watch.command_lines)
     assert watch.wide_files == set()

@@ -146,6 +146,14 @@ def test_modules_that_take_secrets_are_found() -> None:
     assert {"managed_files", "etcd_ship", "kubeadm_token", "kubeadm_join", "kubeadm_init", "ca_rotation"} <= found
 
 
+@pytest.mark.usefixtures("journal")
+def test_a_join_masks_its_secrets_but_not_the_endpoint(monkeypatch: pytest.MonkeyPatch) -> None:
+    secrets = {"token": "abcdef.0123456789abcdef", "certificate_key": "5e" * 32, "encryption_config": SECRET}
+    credentials = {**secrets, "endpoint": "api.example.com:6443", "files": {"/etc/webhook.conf": "token: of-the-hook"}}
+    module = _start(monkeypatch, _module("kubeadm_join"), {"credentials": credentials})
+    assert module.no_log_values == {*secrets.values(), "token: of-the-hook"}
+
+
 def test_what_is_no_secret_can_be_read_in_the_journal(monkeypatch: pytest.MonkeyPatch, journal: list[str]) -> None:
     entry = {
         "path": "/etc/example",
