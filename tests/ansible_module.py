@@ -37,5 +37,6 @@ def _result(done: subprocess.CompletedProcess[str], text: str) -> dict[str, Any]
     start = text.find("{")
     assert start >= 0, done.stdout + done.stderr
     result: dict[str, Any] = json.JSONDecoder().raw_decode(text[start:])[0]
+    result.pop("_ansible_new_secrets", None)  # ansible-core 2.22 tells the controller what to mask, which removes it
     result["failed"] = done.returncode != 0
     return result

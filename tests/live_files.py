@@ -8,6 +8,7 @@ ends where it restarts a service.
 from __future__ import annotations
 
 import json
+import shlex
 import subprocess
 import sys
 from typing import Any
@@ -19,8 +20,11 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.l
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import Cause, Evidence, Node
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.remedy import Command
 
-SETUP = """
+# Python may be installed below one of the replaced directories, and must still find its modules.
+SETUP = f"""
+python={shlex.quote(sys.base_prefix)}; cd "$python"
 for path in /run /opt /var/lib /var/tmp; do mount -t tmpfs -o size=64m none $path; done
+test -d "$python" || {{ mkdir -p "$python"; mount --no-canonicalize --bind . "$python"; }}
 cp -a /etc /opt/etc; mount --bind /opt/etc /etc; : > /etc/fstab; echo w1 > /etc/hostname; hostname w1
 mkdir -p /opt/cni/bin /var/lib/cni; cp /bin/sleep /opt/cni/bin/kube-proxy
 ip link set lo up; sysctl -qw net.ipv4.ip_forward=1

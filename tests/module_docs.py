@@ -22,7 +22,7 @@ TYPES: dict[str, tuple[type, ...]] = {
 # Ansible's common return values, and the parts of every error of this collection.
 COMMON = frozenset(
     {"changed", "failed", "msg", "diff", "invocation", "warnings", "deprecations", "exception", "ansible_facts"}
-    | {"what", "seen", "fix", "rule"}
+    | {"ansible_parsed", "what", "seen", "fix", "rule"}
 )
 
 

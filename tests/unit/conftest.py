@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import re
 import sys
+from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
@@ -47,3 +48,12 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     if SELECTIVE:
         config.hook.pytest_deselected(items=[item for item in items if not is_repeated(item)])
         items[:] = filter(is_repeated, items)
+
+
+@pytest.fixture(autouse=True)
+def _forget_secrets() -> Iterator[None]:
+    """From ansible-core 2.22 on, a process masks the values of no_log options for ever, also in later tests."""
+    yield
+    registry = sys.modules.get("ansible.module_utils._internal._secrets")
+    if registry and registry._secret_masker._secrets:
+        vars(registry._secret_masker).update(vars(registry.SecretMasker()))

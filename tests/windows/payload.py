@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import base64
+import gzip
 import json
 import re
 from dataclasses import dataclass
@@ -43,6 +44,8 @@ def read(command: str, data: bytes | None) -> Module | Script:
         return _module(manifest["module_args"])
     if "actions" in manifest:
         action = manifest["actions"][-1]
+        if "ArgumentJSON" in action["params"]:
+            return _module(json.loads(action["params"]["ArgumentJSON"]))
         sent = {variable["Name"]: variable["Value"] for variable in action["params"].get("Variables", [])}
         return _module(sent["complex_args"]) if "complex_args" in sent else Script(action["name"], action["params"])
     encoded = ENCODED.search(command)
@@ -51,6 +54,8 @@ def read(command: str, data: bytes | None) -> Module | Script:
 
 def _manifest(text: str) -> dict[str, Any]:
     last = text.rpartition(SEPARATOR)[2].strip() if SEPARATOR in text else ""
+    if last and not last.startswith("{"):  # ansible-core 2.22 compresses it
+        last = gzip.decompress(base64.b64decode(last)).decode()
     found: dict[str, Any] = json.loads(last) if last else {}
     return found
 
