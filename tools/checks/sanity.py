@@ -23,12 +23,14 @@ from tools.checks.report import SKIPPED
 SANITY = paths.BUILD / "sanity"
 CORES = {"newest": paths.VENV_NEWEST, "oldest": paths.VENV_OLDEST}
 NODE_PYTHONS = ("3.9", "3.10", "3.11")
-STYLE_TESTS = ("pylint", "pep8", "yamllint", "shellcheck")
+STYLE_TESTS = ("pep8", "yamllint", "shellcheck")
 # The oldest core repeats nothing that another check does: the newest core compiles all files, and the check
 # artifact-oldest loads all documentation.
 REPEATED_TESTS = (*STYLE_TESTS, "compile", "import", "ansible-doc")
 # It runs antsibull-changelog, which is a check of its own.
 NO_CHANGELOG = "--skip-test=changelog"
+# The oldest core runs it. The newest one installs a dependency of it from GitHub (sanity.pylint.txt of ansible-test).
+NO_PYLINT = "--skip-test=pylint"
 FULL = "KUBEOPS_E2E_FULL"
 NODE_FOLDERS = ("modules", "module_utils")
 ABSOLUTE = "ansible_collections.kubeops.cluster."
@@ -118,11 +120,11 @@ def runs(core: str, venv: Path, root: Path) -> list[list[str]]:
 
     Its import test compiles a file with all that it imports, and unloads everything for the next file. So except in a
     full run, it gets only the entry files: those of nodes on the oldest Python that nodes may have, the others on ours.
-    The oldest core leaves imports to its unit tests and to validate-modules, and style to the newest core.
+    The oldest core leaves imports to its unit tests and to validate-modules, and most style to the newest core.
     """
     own = next(venv.glob("lib/python*")).name.removeprefix("python")
     if os.environ.get(FULL):
-        return [["--python", own] if core == "oldest" else []]
+        return [["--python", own] if core == "oldest" else [NO_PYLINT]]
     if core == "oldest":
         return [["--python", own, NO_CHANGELOG, *(f"--skip-test={name}" for name in REPEATED_TESTS)]]
     oldest = next((version for version in NODE_PYTHONS if paths.find_python(version)), own)
@@ -133,6 +135,7 @@ def runs(core: str, venv: Path, root: Path) -> list[list[str]]:
         [
             *(f"--target-python={version}" for version in dict.fromkeys((oldest, own))),
             NO_CHANGELOG,
+            NO_PYLINT,
             "--skip-test=import",
         ],
         [f"--target-python={oldest}", "--test=import", *entry_files(node, root)],
