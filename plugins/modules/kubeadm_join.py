@@ -150,6 +150,7 @@ failed_phase:
   type: str
 """
 
+from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -261,6 +262,8 @@ def _act(
     document = config.join_document(node, credentials, params["role"] == "control_plane", params["extra"])
     if plan.keeps_etcd(observed, planned, known):
         document = act.without_etcd(runner, document)
+    # Without it, the kubelet logs an error every second. Packages create it, but kubeadm does not on a worker.
+    Path(paths.MANIFESTS).mkdir(mode=0o700, parents=True, exist_ok=True)
     phases += act.join(runner, document, params["role"])
     joined = act.verify(runner, params["role"])
     act.remove_startup_flag()

@@ -124,6 +124,7 @@ def test_the_next_run_completes_a_killed_creation_and_shows_no_secret(tour: Tour
     assert not any(secret in line for secret in watch.secrets for line in watch.command_lines)
     assert watch.wide_files == set()
     assert [tour.sh(node, SECRET_FILES) for node in tour.node_names] == ["", ""]
+    assert "Unable to read config path" not in tour.sh("w1", "journalctl --unit kubelet --lines 200")
     assert_no_key_is_exposed(tour, "cp1")
     assert_no_join_credentials(tour, tour.node_names)
     assert tour.play("create_cluster").changed_tasks == set()
