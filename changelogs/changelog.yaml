@@ -814,6 +814,11 @@ releases:
           the service ``kubeops-etcd-keys``.
         - Inline ``!vault`` values were refused as not being strings before ansible-core
           2.19.
+        - On ansible-core 2.22, the control plane endpoint was masked in all output
+          after a node had joined.
+        - On workers installed from a bundle, the kubelet logged an error every second.
+          Joins now create the missing directory ``/etc/kubernetes/manifests``. On existing
+          workers, create it yourself.
         - Preflight refuses an invalid option of a playbook once. Each host printed
           the role's whole argument spec. A refused restore or rescue is also printed
           for only one host.
@@ -1090,4 +1095,4 @@ releases:
             of a running cluster
           name: migrate_cluster
           namespace: null
-    release_date: '2027-01-06'
+    release_date: '2027-01-08'
