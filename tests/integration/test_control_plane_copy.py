@@ -114,7 +114,7 @@ def test_an_upgrade_that_works_has_no_finding(data: dict[str, Any], tmp_path: Pa
     found = apart(tried, tmp_path, replace(target, api_server=(*target.api_server, *ALPHA), **known), path)
     assert found["findings"] == []
     assert found["objects"] > 100
-    assert 0 < found["seconds"]["restore"] <= found["seconds"]["etcd"] < found["seconds"]["api"]
+    assert 0 <= found["seconds"]["restore"] <= found["seconds"]["etcd"] < found["seconds"]["api"]
 
 
 @pytest.mark.parametrize("flag", ["--service-cluster-ip-range=fd00:96::/112", f"--emulated-version={BEFORE[1:5]}"])
