@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # An image for jobs, with this collection and what it needs on the controller (docs/controller.md):
 #
-#   make build
+#   ansible-galaxy collection build --force --output-path .build/artifact
 #   ansible-builder build -f extensions/patterns/kubernetes_clusters/execution_environments/execution-environment.yml -t IMAGE
 ---
 version: 3
