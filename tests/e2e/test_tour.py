@@ -51,8 +51,11 @@ NOT_IN_THE_TOUR = {
 }
 ONLY_IN_THE_LONG_TOUR = {
     "drill_node_failure": "needs a quorum of three",
+    "migrate_cluster": "rare and planned, and make test has no room for its 90 s",
     "replace_control_plane": "needs a quorum of three",
     "rescue_etcd": "needs a quorum of three",
+    "start_cluster": "needs a stopped cluster",
+    "stop_cluster": "rare and planned, and make test has no room for the 110 s of a stop and a start",
 }
 KUBELET_PORT, VIP_OCTET, SPARE_OCTET = 10250, 100, 240
 BACKUP_TIMER = "systemctl is-active kubeops-etcd-backup.timer; true"
@@ -290,6 +293,23 @@ def test_certificates_of_the_old_ca_are_rejected(tour: Tour) -> None:
     tour.state.retired += old  # checked after this step and all later ones
 
 
+# A reboot
+
+
+def rebooted(tour: Tour, *, needed_by: str) -> list[str]:
+    """The nodes that patch_nodes reboots."""
+    for node in tour.node_names:
+        tour.sh(node, "touch /run/same-boot")
+    tour.sh(needed_by, "touch /run/reboot-required")
+    tour.play("patch_nodes", patch_nodes_only="reboots", **ONE_POD_TEST)
+    return [node for node in tour.node_names if "same-boot" not in tour.sh(node, "ls /run")]
+
+
+@step("patch_nodes", new_pod=True)
+def test_only_the_node_that_needs_it_is_rebooted(tour: Tour) -> None:
+    assert rebooted(tour, needed_by="w1") == ["w1"]
+
+
 # Backups, and the days on which they are needed
 
 
@@ -384,19 +404,10 @@ def test_a_lost_control_plane_is_rebuilt_while_the_pods_run(tour: Tour) -> None:
     assert running and tour.containers("w1", "agent") == running
 
 
-# Work on the machines
+# Planned work on the machines and the network
 
 
-def rebooted(tour: Tour, *, needed_by: str) -> list[str]:
-    """The nodes that patch_nodes reboots."""
-    for node in tour.node_names:
-        tour.sh(node, "touch /run/same-boot")
-    tour.sh(needed_by, "touch /run/reboot-required")
-    tour.play("patch_nodes", patch_nodes_only="reboots", **ONE_POD_TEST)
-    return [node for node in tour.node_names if "same-boot" not in tour.sh(node, "ls /run")]
-
-
-@step("stop_cluster", "start_cluster", new_pod=True)
+@step("stop_cluster", "start_cluster", new_pod=True, long=True)
 def test_the_cluster_is_stopped_and_started(tour: Tour) -> None:
     tour.play("stop_cluster", **CONFIRMED)
     assert [tour.sh(node, "pgrep -l 'etcd|kube|coredns'; true") for node in tour.node_names] == ["", ""]
@@ -405,16 +416,11 @@ def test_the_cluster_is_stopped_and_started(tour: Tour) -> None:
     tour.play("start_cluster")
 
 
-@step("patch_nodes", new_pod=True)
-def test_only_the_node_that_needs_it_is_rebooted(tour: Tour) -> None:
-    assert rebooted(tour, needed_by="w1") == ["w1"]
-
-
-@step("migrate_cluster", new_pod=True)
+@step("migrate_cluster", new_pod=True, long=True)
 def test_the_pod_subnet_grows_while_the_pods_run(tour: Tour) -> None:
     running = tour.containers("w1", "agent")
     tour.configure(kubeops_pod_subnet="10.244.0.0/15")
-    tour.play("migrate_cluster", **ONE_POD_TEST)
+    tour.play("migrate_cluster")
     assert "--cluster-cidr=10.244.0.0/15" in tour.sh("cp1", "pgrep -a kube-controller")
     assert "10.244.0.0/15" in tour.kubectl("cp1", "-n kube-system get configmap kube-proxy -o yaml")
     assert running and tour.containers("w1", "agent") == running
@@ -428,8 +434,9 @@ def test_the_pods_move_to_another_subnet(tour: Tour) -> None:
     assert {pod["status"]["podIP"][:7] for pod in pods if pod["status"]["phase"] == "Running"} == {"10.248."}
 
 
-@step("change_address", new_pod=True)
+@step("change_address", new_pod=FULL)
 def test_the_worker_gets_another_address(tour: Tour) -> None:
+    """In the quick tour, kube-proxy may not have reconnected since the rebuild. A later step starts a pod on w1."""
     address = tour.lab_address(SPARE_OCTET)
     tour.second_address("w1", "replace", address)
     tour.set_node_ip("w1", address)
