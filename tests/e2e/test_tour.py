@@ -60,8 +60,6 @@ ONLY_IN_THE_LONG_TOUR = {
 KUBELET_PORT, VIP_OCTET, SPARE_OCTET = 10250, 100, 240
 BACKUP_TIMER = "systemctl is-active kubeops-etcd-backup.timer; true"
 LEFT = "find /etc/kubernetes /var/lib/etcd /var/lib/kubelet -type f 2>/dev/null; pgrep -l 'etcd|kube'; true"
-# For steps that start their own pod. The upgrade has already run the same test with pods, so only long tests repeat it.
-ONE_POD_TEST = {} if FULL else {"cluster_verify_depth": "quick", "upgrade_cluster_verify_depth": "quick"}
 
 
 def minor(version: str) -> int:
@@ -297,11 +295,12 @@ def test_certificates_of_the_old_ca_are_rejected(tour: Tour) -> None:
 
 
 def rebooted(tour: Tour, *, needed_by: str) -> list[str]:
-    """The nodes that patch_nodes reboots."""
+    """The nodes that patch_nodes reboots. Only long tests repeat the test with pods that the upgrade has run."""
+    depth = {} if FULL else {"cluster_verify_depth": "quick", "upgrade_cluster_verify_depth": "quick"}
     for node in tour.node_names:
         tour.sh(node, "touch /run/same-boot")
     tour.sh(needed_by, "touch /run/reboot-required")
-    tour.play("patch_nodes", patch_nodes_only="reboots", **ONE_POD_TEST)
+    tour.play("patch_nodes", patch_nodes_only="reboots", **depth)
     return [node for node in tour.node_names if "same-boot" not in tour.sh(node, "ls /run")]
 
 
