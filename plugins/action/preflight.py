@@ -36,6 +36,7 @@ from ..plugin_utils._inventory.model import Inventory, Surroundings
 from ..plugin_utils._inventory.playbooks import BY_NAME, REPORT
 from ..plugin_utils._inventory.schema import CONTROL_PLANE, GROUPS, LEFT_ALONE, PREFIX, VARIABLES
 from ..plugin_utils._inventory.sizes import in_bytes
+from ..plugin_utils._operations.etcd import decrypted
 from ..plugin_utils._output.report import existing as report
 from ..plugin_utils._rules.inventory import rules as inventory_rules
 from ..plugin_utils._rules.inventory import (
@@ -147,6 +148,7 @@ class ActionModule(OnceForAllHosts):
             return self._conclude(result, [] if output.chosen() else reported(reports), {})
         new = self._joining(variables) if options["phase"] != "playbook" or options["needs"] else []
         if options["phase"] == "playbook":
+            decrypted.directory()  # removes the snapshots and keys that killed runs left on the controller
             return self._playbook(result, variables, options, new)
         inventory, broken = self._inventory(variables, new)
         around = surroundings(inventory, options["end_of_life"], self._loader)

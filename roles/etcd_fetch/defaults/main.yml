@@ -6,4 +6,4 @@ etcd_fetch_cluster_name: "{{ etcd_backup_cluster_name | default(kubeops_cluster_
 etcd_fetch_targets: []
 etcd_fetch_key_file: ""
 etcd_fetch_ca_file: ""
-etcd_fetch_directory: ~/.cache/kubeops/snapshots
+etcd_fetch_directory: ""

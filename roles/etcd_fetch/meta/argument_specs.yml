@@ -7,7 +7,7 @@ argument_specs:
     description:
       - Runs on the controller, and contacts no node. Compares the download with its manifest, and does not decrypt it.
       - C(etcd_fetch_result.path) is the file on the controller. Its manifest is next to it.
-      - Also downloads in check mode, so that a dry run can verify the snapshot. An earlier download is reused.
+      - Also downloads in check mode, so that a dry run can verify the snapshot.
     author: kubeops.cluster contributors
     options:
       etcd_fetch_snapshot:
@@ -37,5 +37,7 @@ argument_specs:
         description: CA certificates on the controller, which replace the C(ca_file) of S3 targets that have one.
       etcd_fetch_directory:
         type: str
-        default: ~/.cache/kubeops/snapshots
-        description: Directory on the controller for downloads. They are kept, with mode 0600.
+        default: ""
+        description: >-
+          Directory on the controller in which downloads are kept and reused, with mode 0600. If empty, a download is
+          removed when the run ends.

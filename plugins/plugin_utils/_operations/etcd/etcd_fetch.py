@@ -19,12 +19,13 @@ from ansible.errors import AnsibleFilterError
 from ....module_utils._core import clock, columns, side_by_side, timestamps
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.runner import Programs, Runner
-from ....module_utils._etcd import snapshot_store
+from ....module_utils._etcd import snapshot, snapshot_store
 from ....module_utils._etcd.retention import Entry, is_postdated
 from ....module_utils._etcd.ship import catalog, ship
 from ....module_utils._etcd.ship.proxy import Proxy
 from ..._run.host import Host
 from ..._run.step import SHOWN
+from . import decrypted
 from .etcd_backup_settings import etcd_backup_settings
 
 NEWEST, BEFORE = "newest", "before:"
@@ -37,6 +38,8 @@ HEADINGS = ("SNAPSHOT", "SIZE", "REVISION", "TESTED", "KEYS", "LOCATION")
 THREADS = 4
 # Before a restore, this many snapshots are checked for a second cluster: each manifest costs a request.
 COMPARED = 8
+# Earlier versions kept every download here.
+OLD_DOWNLOADS = "~/.cache/kubeops/snapshots"
 
 
 @dataclass(frozen=True)
@@ -96,18 +99,30 @@ def fetch(host: Host) -> dict[str, Any]:
         return {"path": path, "newer": []}
     found = read_catalog(host)
     entry = choose(found, wanted, clock.now())
-    directory = Path(host["etcd_fetch_directory"]).expanduser().absolute()
+    kept = host["etcd_fetch_directory"]
+    directory = Path(kept).expanduser().absolute() if kept else decrypted.directory() / "downloads"
     try:
         source = found.download(entry, str(directory))
     except OSError as error:
         raise KubeopsError(f"{directory} cannot be written", str(error), "set etcd_fetch_directory") from error
-    using = f"Using {entry.path} from {source.label}. Delete its copy in {directory} when you are done."
+    remove_old_downloads(host, entry.cluster_name)
+    using = f"Using {entry.path} from {source.label}." + (f" Its copy stays in {directory}." if kept else "")
     compared = [] if wanted.name else [one for one in found.entries if wanted.matches(one)][-COMPARED:]
     return {
         "path": str(directory / entry.path),
         "newer": [one.path for one in found.entries if one.taken_at > entry.taken_at],
         SHOWN: [using, *namesakes(_manifests(found, compared))],
     }
+
+
+def remove_old_downloads(host: Host, cluster_name: str) -> None:
+    """Remove what earlier versions left. Call it only if the cluster or a target is known to have the data."""
+    directory = Path(OLD_DOWNLOADS).expanduser()
+    if host.get("ansible_check_mode") or directory == Path(host.get("etcd_fetch_directory") or "").expanduser():
+        return
+    for entry in snapshot_store.entries(str(directory)):
+        if entry.cluster_name == cluster_name:
+            snapshot.remove(entry.path)
 
 
 def _cluster_name(host: Host) -> str:

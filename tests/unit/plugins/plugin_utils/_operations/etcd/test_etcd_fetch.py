@@ -3,9 +3,13 @@
 
 from __future__ import annotations
 
+import os
 from datetime import datetime, timezone
+from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
+from ansible import constants
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import snapshot_store
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship.catalog import Catalog
@@ -83,3 +87,25 @@ def test_a_local_file_does_not_hide_the_targets(text, tmp_path, monkeypatch) -> 
     monkeypatch.chdir(tmp_path)
     (tmp_path / text).touch()
     assert chosen(text) == NEW
+
+
+@pytest.mark.parametrize(
+    ("variables", "removed"),
+    [({}, True), ({"ansible_check_mode": True}, False), ({"etcd_fetch_directory": etcd_fetch.OLD_DOWNLOADS}, False)],
+)
+def test_no_download_outlives_its_run_unless_that_is_requested(variables, removed, tmp_path, monkeypatch) -> None:
+    temporary, cache = tmp_path / "tmp/this-run", tmp_path / ".cache/kubeops/snapshots"
+    killed = tmp_path / f"tmp/killed-run/{etcd_fetch.decrypted.PREFIX}{os.uname().nodename} {os.getpid()} 1"
+    old, other = cache / OLD, cache / OLD.replace("prod", "test")
+    for directory in (temporary, cache, killed):
+        directory.mkdir(parents=True)
+    old.touch()
+    other.touch()
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setattr(constants, "DEFAULT_LOCAL_TMP", str(temporary))
+    monkeypatch.setattr(Catalog, "download", lambda *_: SimpleNamespace(label="s3://b"))
+    monkeypatch.setattr(etcd_fetch, "read_catalog", lambda _host: Catalog({snapshot_store.named([NEW])[0]: []}))
+    path = Path(fetch(Host({"etcd_fetch_snapshot": NEW, "etcd_fetch_directory": "", **variables}))["path"])
+    kept = "etcd_fetch_directory" in variables
+    assert path.is_relative_to(cache if kept else temporary)
+    assert (old.exists(), other.exists(), killed.exists()) == (not removed, True, kept)
