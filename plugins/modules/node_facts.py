@@ -179,6 +179,8 @@ ansible_facts:
             - C(hosts_template) is the file from which cloud-init renders C(/etc/hosts); empty if it does not.
             - C(graceful_shutdown) says that the kubelet has the collection's default shutdown periods, and C(logind)
               that the node has the collection's drop-in for logind.
+            - C(pod_limits) has the collection's default limits of pods that the kubelet has, and
+              C(serving_certificates) says that it requests its serving certificate from the cluster.
           type: dict
           returned: always
         proxy:

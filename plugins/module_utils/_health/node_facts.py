@@ -31,7 +31,7 @@ from .._host.runtime import ownership
 from .._host.runtime.model import RUNTIMES
 from .._host.systemd import hold
 from .._host.systemd.probe import read_units
-from .._kubeadm import graceful_shutdown, installation
+from .._kubeadm import graceful_shutdown, installation, pod_limits
 from .._kubeadm.probe import probe_kubernetes
 from .._network.load_balancer import kind
 
@@ -104,10 +104,13 @@ def _python(runner: Runner) -> dict[str, str | None]:
 
 def _automation(runner: Runner) -> dict[str, Any]:
     """Programs that change the machine by themselves."""
+    kubelet = files.read_text(paths.KUBELET_CONFIG) or ""
     return {
         "needrestart": Path(reboot.NEEDRESTART_DROP_INS).is_dir(),
         "hosts_template": cloud_init.hosts_template(),
-        "graceful_shutdown": graceful_shutdown.in_file(files.read_text(paths.KUBELET_CONFIG) or ""),
+        "graceful_shutdown": graceful_shutdown.in_file(kubelet),
+        "pod_limits": pod_limits.in_file(kubelet),
+        "serving_certificates": "serverTLSBootstrap: true" in kubelet.splitlines(),
         "logind": Path(paths.LOGIND).exists(),
     }
 

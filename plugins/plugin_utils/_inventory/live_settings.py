@@ -19,7 +19,7 @@ from ...module_utils._core.ip import as_address
 from ...module_utils._core.mappings import merge
 from ...module_utils._host.hardening import profiles
 from ...module_utils._kube.static_pod import KUBERNETES, RETRY_AFTER, WATCH_GRACE
-from ...module_utils._kubeadm import graceful_shutdown
+from ...module_utils._kubeadm import graceful_shutdown, pod_limits
 from ...module_utils._kubeadm.by_hand import Settings
 from ...module_utils._kubeadm.config import ADDONS, ADMISSION, API_SERVER_VOLUME, NODE_RESTRICTION, Document
 from ...module_utils._kubeadm.config import arguments as as_arguments
@@ -276,14 +276,12 @@ def _scalars(live: LiveCluster) -> dict[str, Any]:
         "kubeops_api_port": live.api_port,
         "kubeops_cgroup_driver": live.kubelet.get("cgroupDriver"),
         "kubeops_swap": "tolerate" if live.kubelet.get("failSwapOn") is False else "off",
-        "kubeops_kubelet_serving_certificates": live.kubelet.get("serverTLSBootstrap"),
         "kubeops_container_runtime": live.runtime,
         "kubeops_addons": list(live.addons),
         "kubeops_cni": live.network,
         "kubeops_flannel_vxlan": live.vxlan,
         "kubeops_calico_encapsulation": live.calico_encapsulation,
         "kubeops_load_balancer": "external" if live.other_balancer else None,
-        "kubeops_encryption_at_rest": _encrypts(live) == paths.ENCRYPTION,
         "kubeops_external_etcd": None if live.etcd_hosts else _unmanaged_etcd(live),
     }
     found = {name: value for name, value in found.items() if value not in (None, "")}
@@ -306,15 +304,21 @@ def canonical(subnets: Any) -> str:
 
 
 def as_stored(live: LiveCluster) -> dict[str, Any]:
-    """The settings that the collection would write differently, although the inventory matches the cluster."""
+    """The settings that the inventory does not decide: the cluster's spelling, and the defaults of its creation."""
     networking = live.cluster.get("networking") or {}
     subnets = {"pod_subnet": networking.get("podSubnet"), "service_subnet": networking.get("serviceSubnet")}
     flags = arguments(live.cluster.get("apiServer"))
     plugins, disabled = flags.get(ADMISSION), flags.get(profiles.DISABLED)
+    defaults = {
+        "graceful_shutdown": graceful_shutdown.in_document(live.kubelet),
+        "pod_limits": pod_limits.in_document(live.kubelet),
+        "serving_certificates": bool(live.kubelet.get("serverTLSBootstrap")),
+        "encryption": _encrypts(live) == paths.ENCRYPTION,
+    }
     return {
         **{name: text for name, text in subnets.items() if text and text != canonical(text)},
         **({ADMISSION: plugins} if plugins and NODE_RESTRICTION not in f"{plugins} {disabled}" else {}),
-        **({"graceful_shutdown": True} if graceful_shutdown.in_document(live.kubelet) else {}),
+        **{name: value for name, value in defaults.items() if value},
     }
 
 
@@ -395,6 +399,7 @@ def _overlays(live: LiveCluster, given: Given) -> dict[str, Any]:
     gates = {"featureGates": FEATURE_GATES}
     shutdown = graceful_shutdown.DEFAULTS if graceful_shutdown.in_document(live.kubelet) else {}
     kubelet = _changed(live, "KubeletConfiguration", live.kubelet, (*_KUBELET_OWN, "resolvConf", *shutdown))
+    kubelet = pod_limits.without(kubelet, pod_limits.in_document(live.kubelet))
     resolver = live.kubelet.get("resolvConf")
     # An empty one turns the file off.
     kubelet.update({} if resolver in (None, stored_fields.FOUND_RESOLVER) else {"resolvConf": resolver})

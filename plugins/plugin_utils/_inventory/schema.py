@@ -406,7 +406,12 @@ VARIABLES: tuple[Variable, ...] = (
     ),
     Variable("kubeops_patches", "str", "", "Directory on the controller with kubeadm patches."),
     Variable(
-        "kubeops_kubelet_config", "dict", {}, "Fields of KubeletConfiguration for all nodes.", control_plane_same=True
+        "kubeops_kubelet_config",
+        "dict",
+        {},
+        "Fields of KubeletConfiguration for all nodes. A new cluster has C(podPidsLimit) 4096, and 512Mi of memory and "
+        "2000 process IDs in C(systemReserved).",
+        control_plane_same=True,
     ),
     Variable("kubeops_kube_proxy_config", "dict", {}, "Fields of KubeProxyConfiguration.", control_plane_same=True),
     Variable(
@@ -421,8 +426,9 @@ VARIABLES: tuple[Variable, ...] = (
     Variable(
         "kubeops_encryption_at_rest",
         "bool",
-        False,
-        "Encrypt Secrets at rest in etcd. For an existing cluster, also run the playbook C(encrypt_secrets).",
+        True,
+        "Encrypt Secrets at rest in etcd. If unset, an existing cluster is not changed: the playbook C(encrypt_secrets) "
+        "turns it on.",
         same=True,
     ),
     Variable(
@@ -443,8 +449,9 @@ VARIABLES: tuple[Variable, ...] = (
     Variable(
         "kubeops_kubelet_serving_certificates",
         "bool",
-        False,
-        "Use kubelet serving certificates signed by the cluster CA instead of self-signed ones.",
+        True,
+        "The cluster CA signs the kubelets' serving certificates, and the API server verifies them. If unset, an "
+        "existing cluster is not changed.",
         control_plane_same=True,
     ),
     Variable(

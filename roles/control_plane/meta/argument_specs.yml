@@ -157,10 +157,10 @@ argument_specs:
           Flags of this node's kubelet by name without dashes.
       control_plane_kubelet_serving_certificates:
         type: bool
-        default: false
+        default: true
         description: >-
-          Kubelets request their serving certificates from the cluster CA; the role C(kubelet_serving) approves matching
-          CSRs.
+          Kubelets request their serving certificates from the cluster CA, and the API server verifies them. If unset,
+          an existing cluster is not changed.
       control_plane_cluster_signing_duration:
         type: str
         default: "{{ kubeops_cluster_signing_duration | default('') }}"
@@ -174,11 +174,11 @@ argument_specs:
           Overlay of C(KubeProxyConfiguration).
       control_plane_encryption_at_rest:
         type: bool
-        default: false
+        default: true
         description: >-
           Encrypt Secrets in etcd with a random key, which is generated on the first control plane and copied to
-          those that join. The playbook C(encrypt_secrets) turns it on later, and rotates the key. Turning it off is
-          refused; the message lists the manual steps.
+          those that join. If unset, an existing cluster is not changed. The playbook C(encrypt_secrets) turns it on
+          later, and rotates the key. Turning it off is refused; the message lists the manual steps.
       control_plane_audit_policy:
         type: str
         default: "{{ kubeops_audit_policy | default('') }}"

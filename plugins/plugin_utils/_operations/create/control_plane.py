@@ -16,21 +16,24 @@ from ....module_utils._core import paths
 from ....module_utils._core.errors import KubeopsError
 from ....module_utils._core.mappings import merge
 from ....module_utils._host.hardening import profiles
+from ....module_utils._kubeadm import encryption
 from ....module_utils._kubeadm.lost_manifests import established
 from ....module_utils._operations.endpoint.plan import with_hosts
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.etcd_members import etcd_members
+from ..._inventory.live_settings import arguments
 from ..._run.host import ROLES, Host, unique
 from ..._run.maintenance import ETCD, Disruption, DryRun, of_plan
 from ..._run.step import RoleStep, Steps, on_demand
 from ..nodes import endpoint
-from . import api_server_files, as_stored, dns, hardening, new_nodes, node_shutdown
+from . import api_server_files, as_stored, dns, hardening, new_nodes, node_shutdown, protection
 from .api_server_defaults import api_server_defaults
 from .audit_policies import audit_policies
 from .choose_init_host import choose_init_host
 from .patch_files import addon_marks, patch_files
 from .pod_security_admission import pod_security_admission
 
+ENCRYPTED = "kubeops_encryption_at_rest"
 # Files of the client of an external etcd, by option, with their modes.
 ETCD_CLIENT = {
     "ca_file": (f"{paths.KUBEOPS}/external-etcd/ca.crt", "0644"),
@@ -50,7 +53,7 @@ def patches(host: Host, role: str, place: str = paths.KUBEOPS) -> list[dict[str,
     """Files with kubeadm's patches, by a role's variables and the node's kubelet settings. place: on the node."""
     directory = str(host[f"{role}_patches"] or "")
     found = [str(path) for path in Path(host.find(directory)).glob("[!.]*") if path.is_file()] if directory else []
-    own = patch_files(found, place, None if host.windows else host.get("kubeops_node_kubelet_config"))
+    own = patch_files(found, place, None if host.windows else protection.node_kubelet(host))
     return [*own, *addon_marks(host, own)]
 
 
@@ -160,6 +163,7 @@ def kubelet(host: Host) -> dict[str, Any]:
         "cgroupDriver": host["control_plane_cgroup_driver"],
         "failSwapOn": host["control_plane_swap"] != "tolerate",
         "serverTLSBootstrap": hardening.serving_certificates(host, "control_plane_kubelet_serving_certificates"),
+        **protection.limits_of_pods(host),
         **hardening.profile(host).kubelet,
         **dns.for_kubelets(host),
         **node_shutdown.for_kubelets(host),
@@ -200,8 +204,22 @@ def scheduler(host: Host) -> dict[str, Any]:
 
 def encryption_file(host: Host) -> str:
     """Keys of the encryption at rest; empty without it."""
-    wanted = host.yes("control_plane_encryption_at_rest") or hardening.implied(host, "kubeops_encryption_at_rest")
-    return paths.ENCRYPTION if wanted else ""
+    by_default = host.yes("control_plane_encryption_at_rest") and protection.encrypts(host)
+    by_default = by_default and not _has_own_encryption(host)
+    return paths.ENCRYPTION if by_default or requests_encryption(host) else ""
+
+
+def requests_encryption(host: Host) -> bool:
+    """Whether the inventory asks for encryption at rest, also for a cluster that lacks it."""
+    is_true = protection.is_given(host, ENCRYPTED) and host.yes("control_plane_encryption_at_rest")
+    return is_true or bool(hardening.implied(host, ENCRYPTED))
+
+
+def _has_own_encryption(host: Host) -> bool:
+    """Such as a KMS provider."""
+    overlay = protection.setting(host, "kubeadm_extra").get("ClusterConfiguration") or {}
+    flags = {**protection.setting(host, "api_server_extra_args"), **arguments(overlay.get("apiServer"))}
+    return bool(flags.get(encryption.FLAG, paths.ENCRYPTION) != paths.ENCRYPTION)
 
 
 def cluster(host: Host) -> dict[str, Any]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -15,11 +15,11 @@ from ....module_utils._core import paths
 from ....module_utils._host.files.model import MARKER
 from ....module_utils._kubeadm import overlay
 from ....module_utils._kubeadm.graceful_shutdown import DEFAULTS
-from ....module_utils._kubeadm.state import COMPLETE
 from ..._rules.inventory.kubelet_fields import shutdown_seconds
 from ..._run import observed
 from ..._run.host import Host, unique
 from .patch_files import patch_files
+from .protection import is_new_cluster, of_kubelets, setting
 
 KIND = "KubeletConfiguration"
 # The kubelet exits if the defaults are mixed with these: see SHUTDOWN_FIELDS in _windows/kubelet.py.
@@ -35,11 +35,9 @@ PATCHED_SECONDS = 3600
 
 def for_kubelets(host: Host) -> dict[str, str]:
     """The defaults, for a new cluster and for one that has them, unless the inventory has its own settings."""
-    if OWN_SETTINGS.search(
-        str([_setting(host, name) for name in ("kubelet_config", "kubeadm_extra", "feature_gates")])
-    ):
+    if OWN_SETTINGS.search(str([setting(host, name) for name in ("kubelet_config", "kubeadm_extra", "feature_gates")])):
         return {}
-    return dict(DEFAULTS) if _has_defaults(host) or (_is_new_cluster(host) and not _set_for_a_node(host)) else {}
+    return dict(DEFAULTS) if _has_defaults(host) or (is_new_cluster(host) and not _set_for_a_node(host)) else {}
 
 
 def logind_files(host: Host) -> list[dict[str, str]]:
@@ -49,39 +47,18 @@ def logind_files(host: Host) -> list[dict[str, str]]:
     The kubelet then gives up graceful shutdown: https://github.com/kubernetes/kubernetes/issues/102818
     """
     exists = (host.node.get("automation") or {}).get("logind")
-    own = (_setting(host, "kubelet_config"), _setting(host, "kubeadm_extra").get(KIND), host.get(OF_NODE[0]))
+    own = (setting(host, "kubelet_config"), setting(host, "kubeadm_extra").get(KIND), host.get(OF_NODE[0]))
     seconds = max(shutdown_seconds(overlay.read(KIND, fields or {}).fields) for fields in own)
     if any("shutdownGracePeriod" in text for text in _patches(host, map(host.get, PATCHES))):
         seconds = max(seconds, PATCHED_SECONDS)
-    if not (exists or seconds or _has_defaults(host) or (_is_new_cluster(host) and not host.member)):
+    if not (exists or seconds or _has_defaults(host) or (is_new_cluster(host) and not host.member)):
         return []
     limit = math.ceil(max(seconds, shutdown_seconds(DEFAULTS)))
     return [{"path": paths.LOGIND, "content": f"# {MARKER}\n[Login]\nInhibitDelayMaxSec={limit}\n"}]
 
 
-def _setting(host: Host, name: str) -> Mapping[str, Any]:
-    """Also outside of the role control_plane."""
-    return dict(host.get(f"control_plane_{name}") or host.get(f"kubeops_{name}") or {})
-
-
 def _has_defaults(host: Host) -> bool:
-    """From the cluster's configuration, or from the control planes' files if that is lost or the API is down."""
-    if "as_stored" in host.live and not host.live.get("kubelet_config_lost"):
-        return bool(host.live["as_stored"].get("graceful_shutdown"))
-    nodes = map(host.node_of, host.group("control_plane"))
-    return any((node.get("automation") or {}).get("graceful_shutdown") for node in nodes)
-
-
-def _is_new_cluster(host: Host) -> bool:
-    names = host.group("control_plane")
-    return bool(names) and "as_stored" not in host.live and all(_is_new(host.node_of(name)) for name in names)
-
-
-def _is_new(node: Mapping[str, Any]) -> bool:
-    """Also if kubeadm init was interrupted early. A host that was not checked may belong to a cluster."""
-    found = node.get("kubernetes") or {"state": COMPLETE}
-    markers = found.get("markers") or {}
-    return found["state"] != COMPLETE and not markers.get("kubelet_config") and not markers.get("etcd_data")
+    return bool(of_kubelets(host, "graceful_shutdown"))
 
 
 def _set_for_a_node(host: Host) -> bool:

@@ -1,0 +1,91 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Protections that a new cluster gets without a variable. An existing cluster keeps those that it has.
+
+Turning one on restarts components, so check_cluster names the missing ones, and the user decides when.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ....module_utils._core import paths
+from ....module_utils._core.mappings import merge
+from ....module_utils._kubeadm import pod_limits
+from ....module_utils._kubeadm.state import COMPLETE
+from ..._inventory.schema import NODE_KUBELET
+from ..._run.host import Host
+
+# The Static memory manager needs reservedMemory to equal the sum of all reservations, which the user has calculated.
+MEMORY_MANAGER = "reservedMemory"
+
+
+def is_new_cluster(host: Host) -> bool:
+    """Whether this run creates the cluster."""
+    names = host.group("control_plane")
+    return bool(names) and "as_stored" not in host.live and all(_is_new(host.node_of(name)) for name in names)
+
+
+def _is_new(node: Mapping[str, Any]) -> bool:
+    """Also if kubeadm init was interrupted early. A host that was not checked may belong to a cluster."""
+    found = node.get("kubernetes") or {"state": COMPLETE}
+    markers = found.get("markers") or {}
+    return found["state"] != COMPLETE and not markers.get("kubelet_config") and not markers.get("etcd_data")
+
+
+def is_given(host: Host, variable: str) -> bool:
+    """Whether the user has set a collection-wide variable, or its name in the role control_plane."""
+    return variable in host.variables or host.in_inventory(variable.replace("kubeops_", "control_plane_"))
+
+
+def of_kubelets(host: Host, name: str) -> Any:
+    """Which of the defaults called `name` the kubelets have.
+
+    From the cluster's configuration, or from the control plane nodes' files if that is lost or the API is down.
+    """
+    if "as_stored" in host.live and not host.live.get("kubelet_config_lost"):
+        return host.live["as_stored"].get(name)
+    nodes = map(host.node_of, host.group("control_plane"))
+    return next(filter(None, ((node.get("automation") or {}).get(name) for node in nodes)), None)
+
+
+def encrypts(host: Host) -> bool:
+    """Whether the API servers encrypt Secrets with the collection's key file, or will do so in a new cluster."""
+    nodes = (host.node_of(name).get("kubernetes") or {} for name in host.group("control_plane"))
+    on_a_node = any(node.get("made_with", {}).get("encryption") == paths.ENCRYPTION for node in nodes)
+    return on_a_node or bool(host.live.get("as_stored", {}).get("encryption")) or is_new_cluster(host)
+
+
+def signs_kubelets(host: Host) -> bool:
+    """Whether kubelets request their serving certificates from the cluster, or will do so in a new cluster."""
+    return bool(of_kubelets(host, "serving_certificates")) or is_new_cluster(host)
+
+
+def limits_of_pods(host: Host) -> dict[str, Any]:
+    """Fields of the cluster's KubeletConfiguration. Those of the inventory are merged over them."""
+    found = dict(of_kubelets(host, "pod_limits") or (pod_limits.DEFAULTS if is_new_cluster(host) else {}))
+    if MEMORY_MANAGER in _cluster_kubelet(host):
+        return pod_limits.without(found, {pod_limits.RESERVED: {"memory": ""}})
+    return found
+
+
+def node_kubelet(host: Host) -> Mapping[str, Any]:
+    """The node's own kubelet settings. With the memory manager, they remove the default reservation of memory."""
+    fields: Mapping[str, Any] = host.get(NODE_KUBELET) or {}
+    if not fields.get(MEMORY_MANAGER) or "memory" in (_cluster_kubelet(host).get(pod_limits.RESERVED) or {}):
+        return fields
+    is_reserved = "memory" in limits_of_pods(host).get(pod_limits.RESERVED, {})
+    return merge({pod_limits.RESERVED: {"memory": None}}, fields) if is_reserved else fields
+
+
+def _cluster_kubelet(host: Host) -> dict[str, Any]:
+    """The inventory's fields, also outside of the role control_plane."""
+    extra = setting(host, "kubeadm_extra").get("KubeletConfiguration")
+    return merge(setting(host, "kubelet_config"), extra or {})
+
+
+def setting(host: Host, name: str) -> Mapping[str, Any]:
+    """A mapping of the role control_plane, also outside of it."""
+    return dict(host.get(f"control_plane_{name}") or host.get(f"kubeops_{name}") or {})
