@@ -26,6 +26,7 @@ description:
   - Long-running pods of operators are evicted, one of each owner at a time. If a PodDisruptionBudget protects the
     remaining ones, their node is cordoned until the operator releases them.
   - Refuses a paused Deployment and a StatefulSet with a partition, because their pods would never be replaced.
+  - Refuses to replace a pod with data in an emptyDir, unless the pod accepts that as it does for a drain.
   - Workloads restart in the same way when a new service account key signs, once for both.
 extends_documentation_fragment: kubeops.cluster.attributes.reads
 options:
@@ -46,6 +47,15 @@ options:
     type: str
     choices: [all, system, none]
     default: all
+  upcoming:
+    description:
+      - With O(stage=observed), those of V(ca) and V(sa) whose rotation will restart pods. The module then only refuses
+        what the stage V(published) would refuse.
+    type: list
+    elements: str
+    choices: [ca, sa]
+    default: []
+    version_added: 1.3.0
   at_once:
     description: Number of workloads that restart at the same time, at least 1.
     type: int
@@ -107,11 +117,12 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core.errors import KubeopsError, Refusal
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.plan import Plan, refuse
+from ..module_utils._core.plan import Plan, Refused, refuse
 from ..module_utils._core.runner import Runner
 from ..module_utils._health.api_probe import judge, unit
 from ..module_utils._kube import api
-from ..module_utils._operations.ca_rotation import key_files, model, operator_pods, publish, report, tokens
+from ..module_utils._kube.workload import APPS
+from ..module_utils._operations.ca_rotation import key_files, losses, model, operator_pods, publish, report, tokens
 
 WAS_UNREADY = (
     "these workloads were not ready before the restart, so the run did not wait for them; their old pods keep the "
@@ -140,6 +151,7 @@ def main() -> None:
                 "default": report.WITHDRAWN,
             },
             "restart_workloads": {"type": "str", "choices": ["all", "system", "none"], "default": "all"},
+            "upcoming": {"type": "list", "elements": "str", "choices": ["ca", "sa"], "default": []},
             "at_once": {"type": "int", "default": 10},
             "timeout": {"type": "int", "default": 900},
             "error_budget": {"type": "int", "default": -1},
@@ -154,6 +166,8 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     params = module.params
     if params["at_once"] < 1:
         raise KubeopsError(f"at_once is {params['at_once']}", fix="set rotate_ca_restart_at_once to 1 or more")
+    if params["stage"] == model.OBSERVED and params["upcoming"]:
+        return _check_restarts(params)
     if params["stage"] in (model.OBSERVED, model.DROPPED):
         return _check_tokens(module)
     rule = publish.Rule(exact=params["stage"] == report.WITHDRAWN)
@@ -161,8 +175,9 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         client.require_healthy()
         steps = publish.plan(client, params["restart_workloads"], rule)
         due = [step for step in steps if step.action == "restart"]
-        refuse(publish.refusals(due))
         operated = _evictions(client, params).observe()
+        if due or operated:
+            refuse(_refusals(client, params["restart_workloads"] if due else "none", operated))
         steps += operator_pods.steps(operated)
         named = [] if rule.exact else _not_restarted(client, params["restart_workloads"], operated)
         if not module.check_mode:
@@ -176,6 +191,22 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     return {**Plan(tuple(steps), warnings=warnings).as_result(), "unready": unready}
 
 
+def _check_restarts(params: dict[str, Any]) -> dict[str, Any]:
+    with api.admin() as client:
+        client.require_healthy()
+        operated = _evictions(client, params).observe()
+        refuse(_refusals(client, params["restart_workloads"], operated))
+    return Plan().as_result()
+
+
+def _refusals(client: api.ApiClient, scope: str, operated: list[operator_pods.Member]) -> list[Refused]:
+    due, mark = publish.due_workloads(client, scope)
+    pods = client.items(api.object_path("pods", ""))
+    replica_sets = client.items(api.object_path("replicasets", "", group=APPS))
+    replaced = [*losses.restarted(due, mark, pods, replica_sets), *(member.pod for member in operated if member.old)]
+    return [*publish.refusals([publish.restart_step(workload, mark) for workload in due]), *losses.refusals(replaced)]
+
+
 def _require_budget(runner: Runner, budget: int) -> None:
     """Without a running probe, this node's statistics are those of an earlier run."""
     if not unit.why_blind(runner):
@@ -185,6 +216,8 @@ def _require_budget(runner: Runner, budget: int) -> None:
 def _evictions(client: api.ApiClient, params: dict[str, Any]) -> operator_pods.Restart:
     scope = params["restart_workloads"]
     times = publish.publication_times(client) if publish.new_ca() and scope != "none" else {}
+    if model.CLUSTER in params["upcoming"] and not publish.new_ca() and scope != "none":
+        times = dict.fromkeys(publish.publication_times(client), publish.NEVER)
     published = {name: at for name, at in times.items() if publish.in_scope(name, scope)}
     return operator_pods.Restart(client, published, params["timeout"], params["at_once"])
 

@@ -16,7 +16,9 @@ description:
   - An action that runs the module on the first healthy host of the group C(control_plane), whichever host the task is
     for.
   - Before it cordons anything, it refuses PodDisruptionBudgets that never allow an eviction, pods without a controller,
-    and pods with data in an emptyDir.
+    and pods with data in an emptyDir. A pod accepts these losses with the cluster autoscaler's annotations
+    C(cluster-autoscaler.kubernetes.io/safe-to-evict) and
+    C(cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes).
   - A budget is not refused if a custom resource owns it or its pod, as with Longhorn, CloudNativePG and Rook. Such
     operators release the pod after the cordon, so the module cordons the node and waits.
   - A drain ends when the pods that it began with are gone. A replacement that returns to the node, because it tolerates

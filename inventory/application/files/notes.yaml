@@ -15,6 +15,9 @@ items:
       instances: 2
       imageName: ghcr.io/cloudnative-pg/postgresql:17
       storage: {size: 1Gi}
+      # The pods' emptyDir volumes hold nothing that PostgreSQL needs after a restart.
+      inheritedMetadata:
+        annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: "scratch-data,shm"}
       affinity: {podAntiAffinityType: required}
       # Open connections must not delay the stop for longer than a node's shutdown waits.
       smartShutdownTimeout: 5

@@ -15,9 +15,8 @@ application_address: 192.0.2.200
 # MetalLB's speakers find each other on this port.
 kubeops_firewall_ports: [7946/tcp, 7946/udp]
 
-# Upgrades and patches. PostgreSQL's pods have scratch data in emptyDir volumes, and writes fail during a switchover.
+# Upgrades and patches. Writes fail during a switchover of PostgreSQL.
 upgrade_cluster_at_once: auto
-upgrade_cluster_delete_empty_dir: true
 upgrade_cluster_urls: ["http://{{ application_address }}/healthz"]
 upgrade_cluster_url_budget: 60
 upgrade_cluster_wait_for:
@@ -62,6 +61,7 @@ kubeops_extra_addons:
       gateway: {enabled: false}  # each application has its own
       deployment:
         replicas: 2
+        podAnnotations: {cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: "data,tmp"}
         lifecycle: {preStop: {sleep: {seconds: 5}}}  # until kube-proxy has dropped the pod
       podDisruptionBudget: {enabled: true, maxUnavailable: 1}
 
@@ -107,6 +107,8 @@ kubeops_extra_addons:
     repository: https://cloudnative-pg.github.io/charts
     version: 0.29.0
     sha256: 668e065ff53508d58238788fd35b355a925060843629a951df0e6a9362e6d32f
+    values:
+      podAnnotations: {cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: scratch-data}
 
   - name: notes
     manifest: "{{ inventory_dir }}/files/notes.yaml"

@@ -48,6 +48,14 @@
   run_once: true
   when: __rotate_ca_progress.refusals | length > 0
 
+- name: Refuse if a workload cannot be restarted, or would lose data
+  kubeops.cluster.ca_publish:
+    stage: observed
+    upcoming: "{{ __rotate_ca_progress.upcoming }}"
+    restart_workloads: "{{ rotate_ca_restart_workloads }}"
+  run_once: true
+  when: __rotate_ca_progress.upcoming | length > 0
+
 - name: Name the legacy token Secrets that would stop working
   kubeops.cluster.ca_publish:
     stage: observed

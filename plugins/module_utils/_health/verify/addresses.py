@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..._core.ip import as_address
+from ..._kube.drain.scratch import lost_volumes
 from .model import SeenNode, pod_condition
 
 # The annotation that the kubelet sets on mirror pods.
@@ -33,6 +34,7 @@ class Pod:
     controlled: a controller recreates it when it is deleted.
     agent: it uses the host network and provides the pod network.
     by_calico: Calico has set up its network. After a migration, such a pod may be older than its Node.
+    has_data: deleting it would lose data.
     """
 
     namespace: str
@@ -45,6 +47,7 @@ class Pod:
     agent: bool
     ready: bool
     by_calico: bool = False
+    has_data: bool = False
 
     @property
     def label(self) -> str:
@@ -115,4 +118,5 @@ def _pod(item: Mapping[str, Any]) -> Pod:
         agent=host_network and any(path.startswith(CNI) for path in mounted),
         ready=pod_condition(item).ready,
         by_calico=bool(metadata.get("annotations", {}).get(CALICO_ADDRESS)),
+        has_data=bool(lost_volumes(item)),
     )

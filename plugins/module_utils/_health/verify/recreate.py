@@ -34,7 +34,10 @@ def plan(pods: Iterable[addresses.Pod], node: SeenNode, node_ranges: bool | None
         for pod in addresses.old_agents(listed, node)
     ]
     reason = f"its IP is outside the node's pod CIDR {', '.join(node.ranges)}"
-    steps = [Step(DELETE if pod.controlled else SANDBOX, pod.label, reason, {"pod": pod}) for pod in outside]
+    steps = [
+        Step(DELETE if pod.controlled and not pod.has_data else SANDBOX, pod.label, reason, {"pod": pod})
+        for pod in outside
+    ]
     return Plan((*agents, *steps), (), {"unreachable": [pod.label for pod in outside]}, {"unreachable": []})
 
 
@@ -86,7 +89,7 @@ class Here:
         self.client.delete(object_path("pods", pod.name, pod.namespace))
 
     def _new_sandbox(self, pod: addresses.Pod) -> None:
-        """No controller would recreate it. The kubelet restarts its containers in a new sandbox with a new IP."""
+        """For a pod with data or without a controller. The kubelet restarts it in a new sandbox with a new IP."""
         runtime = cri.local()
         for sandbox in runtime.sandboxes():
             if sandbox.ready and sandbox.uid == pod.uid:

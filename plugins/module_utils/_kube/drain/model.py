@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .. import api_object
-from . import quantities
+from . import quantities, scratch
 
 MIRROR = "kubernetes.io/config.mirror"
 # Annotations of a Node. Only a node that this collection cordoned is uncordoned again.
@@ -59,7 +59,8 @@ class Pod:
         owner: kind and name of its controller, for instance ReplicaSet/web-5d8; empty for an unmanaged pod.
         pending: it has not started yet; no budget applies to it.
         apart: it must not share a node with others of its kind (required anti-affinity by hostname).
-        empty_dirs: names of its emptyDir volumes that can hold data.
+        empty_dirs: names of its emptyDir volumes that can hold data, and whose loss it has not accepted.
+        safe_volumes, safe_to_evict: the losses that it accepts.
         claims, ephemeral_claims: names of its PersistentVolumeClaims; the latter are deleted with the pod.
         own_account: it has another ServiceAccount than default, as every operator has.
         ignores_cordon: it tolerates the cordon, or its creator chose the node. Its replacement may do the same.
@@ -86,11 +87,21 @@ class Pod:
     ignores_cordon: bool = False
     created: str = ""
     extended: Mapping[str, int] = field(default_factory=dict)
+    safe_volumes: tuple[str, ...] = ()
+    safe_to_evict: bool = False
 
     @property
     def key(self) -> str:
         """namespace/name."""
         return f"{self.namespace}/{self.name}"
+
+    @property
+    def acceptance(self) -> str:
+        """How its workload accepts the loss of empty_dirs. A Deployment names its ReplicaSets after this label."""
+        suffix = f"-{self.labels.get('pod-template-hash')}"
+        deployed = self.owner.startswith("ReplicaSet/") and self.owner.endswith(suffix)
+        workload = f"Deployment/{self.owner.partition('/')[2].removesuffix(suffix)}" if deployed else self.owner
+        return scratch.acceptance(self.namespace, self.name, workload, (*self.safe_volumes, *self.empty_dirs))
 
     @property
     def stays(self) -> bool:
@@ -219,7 +230,7 @@ def pod(item: Mapping[str, Any]) -> Pod:
         pending=phase == "Pending",
         ready=api_object.is_ready(item),
         apart=_apart(spec, metadata.get("labels", {})),
-        empty_dirs=tuple(volume["name"] for volume in volumes if _holds_data(volume)),
+        empty_dirs=scratch.lost_volumes(item),
         labels=metadata.get("labels", {}),
         claims=tuple(one["persistentVolumeClaim"]["claimName"] for one in volumes if "persistentVolumeClaim" in one),
         ephemeral_claims=tuple(f"{metadata['name']}-{one['name']}" for one in volumes if "ephemeral" in one),
@@ -228,16 +239,13 @@ def pod(item: Mapping[str, Any]) -> Pod:
         or bool(_writers(metadata, "nodeName")),
         created=metadata.get("creationTimestamp", ""),
         extended=quantities.extended_requests(spec),
+        safe_volumes=scratch.safe_volumes(metadata),
+        safe_to_evict=scratch.is_safe_to_evict(metadata),
     )
 
 
 def _owner(references: Iterable[Mapping[str, Any]]) -> str:
     return next((f"{entry['kind']}/{entry['name']}" for entry in references), "")
-
-
-def _holds_data(volume: Mapping[str, Any]) -> bool:
-    """An emptyDir of huge pages is only the way to allocate that memory."""
-    return "emptyDir" in volume and not volume["emptyDir"].get("medium", "").startswith("HugePages")
 
 
 def budget(item: Mapping[str, Any]) -> Budget:

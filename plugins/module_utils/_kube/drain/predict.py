@@ -16,6 +16,7 @@ from typing import Any
 
 from ..._core.finding import ERROR, WARNING, Finding
 from .model import Budget, Node, Pod, leaving
+from .scratch import SAFE_TO_EVICT
 from .storage import Volume
 
 UNMANAGED = "drain.unmanaged_pod"
@@ -168,24 +169,21 @@ def _blocker(rule: str, pod: Pod, message: str, fix: str, *, passing: bool = Fal
 
 
 def _losses(pod: Pod, accepted: Accepted) -> Iterator[Blocker]:
-    if not pod.owner and not accepted.unmanaged:
+    if not (pod.owner or pod.safe_to_evict or accepted.unmanaged):
         yield _blocker(
             UNMANAGED,
             pod,
             f"pod {pod.key} on {pod.node} has no controller, so it would not be recreated after its eviction",
-            f"delete the pod or run it in a Deployment, or accept its loss with {_option('evict_unmanaged')}",
+            "delete the pod or run it in a Deployment, or accept its loss with "
+            f"`kubectl -n {pod.namespace} annotate --overwrite pod {pod.name} {SAFE_TO_EVICT}=true`",
         )
     if pod.empty_dirs and not accepted.empty_dir:
         yield _blocker(
             EMPTY_DIR,
             pod,
             f"pod {pod.key} on {pod.node} would lose the data in its emptyDir {', '.join(pod.empty_dirs)}",
-            f"move the data to a PersistentVolume, or accept its loss with {_option('delete_empty_dir')}",
+            f"{pod.acceptance}. Otherwise move the data to a PersistentVolume",
         )
-
-
-def _option(name: str) -> str:
-    return f"-e upgrade_cluster_{name}=true (upgrades, patches, settings) or -e remove_node_{name}=true (removals)"
 
 
 def _budgets(pod: Pod, budgets: Sequence[Budget]) -> Iterator[Blocker]:

@@ -164,8 +164,8 @@ def short_of_pods(before: Sequence[Member], now: Sequence[Member]) -> list[str]:
 def obstacle(one: Member, found: Sequence[Member]) -> str:
     """Why an eviction could cost data or a quorum, which only a budget would prevent; empty if it cannot (pure)."""
     others = [other for other in found if other.owner == one.owner and other.pod.uid != one.pod.uid]
-    if one.pod.empty_dirs and not any(other.serves for other in others):
-        return f"{one.owner} has data in emptyDir volumes, and no other ready pod"
+    if one.pod.empty_dirs:
+        return f"{one.owner} has data in emptyDir volumes"
     if one.serves and not all(other.serves for other in others):
         return f"another pod of {one.owner} is not ready"
     return ""

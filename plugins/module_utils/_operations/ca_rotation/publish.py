@@ -137,6 +137,12 @@ def plan(client: ApiClient, restart: str, rule: Rule) -> list[Step]:
     return [*steps, *(restart_step(one, mark) for one in due(workloads(client, restart, mark), mark))]
 
 
+def due_workloads(client: ApiClient, scope: str) -> tuple[list[Workload], str]:
+    """Return the workloads that the rotation still restarts or waits for, and their mark, also before it begins."""
+    mark = _mark() or "not begun"
+    return due(workloads(client, scope, mark), mark), mark
+
+
 def due(found: Sequence[Workload], mark: str) -> list[Workload]:
     """Return workloads whose pods are to be replaced or waited for, the cluster's own first."""
     left = [one for one in found if one.mark != mark or not (one.was_unready(mark) or rolled_out(one.item))]

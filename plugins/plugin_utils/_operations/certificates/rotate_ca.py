@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 from ....module_utils._core.errors import Refusal
@@ -50,7 +51,17 @@ def progress(host: Host, *, started: Result, cluster: Result, seen: PerHost) -> 
     results = {name: seen[name] for name in hosts if name in present}
     left_out = [name for name in hosts if name not in present]
     nodes = cluster["ansible_facts"]["kubeops_cluster"]["nodes"]
-    return report.report(started, results, control_planes, left_out, nodes)
+    compared = report.report(started, results, control_planes, left_out, nodes)
+    return {**compared, "upcoming": upcoming(started["authorities"], results.values(), host["rotate_ca_until"])}
+
+
+def upcoming(authorities: Sequence[str], nodes: Iterable[Result], until: str) -> list[str]:
+    """The authorities for which this run may restart pods. It does not once a node has dropped the old one."""
+    if ORDER.index(until) < ORDER.index(PUBLISHED):
+        return []
+    found = [authority for node in nodes for authority in node.get("authorities", ())]
+    past = {authority["name"] for authority in found if authority["reached"] == model.DROPPED}
+    return [name for name in (model.CLUSTER, model.SERVICE_ACCOUNT) if name in authorities and name not in past]
 
 
 def stage(host: Host, *, started: Result) -> dict[str, Any]:

@@ -155,12 +155,12 @@ SCRATCH = [{"name": "data", "emptyDir": {}}]
         (pod("Cluster/db"), [], ""),
         (pod("Cluster/db", volumes=SCRATCH), [], "emptyDir"),
         (pod("Cluster/db", volumes=SCRATCH), [pod("Cluster/other", "b")], "emptyDir"),
-        (pod("Cluster/db", volumes=SCRATCH), [pod("Cluster/db", "b")], ""),
+        (pod("Cluster/db", volumes=SCRATCH), [pod("Cluster/db", "b")], "emptyDir"),
         (pod("Cluster/db"), [{**pod("Cluster/db", "b"), "status": {}}], "not ready"),
         ({**pod("Cluster/db"), "status": {}}, [pod("Cluster/db", "b")], ""),
     ],
 )
-def test_no_eviction_costs_the_only_copy_or_a_second_replica(one: dict[str, Any], others: list[Any], why: str) -> None:
+def test_no_eviction_costs_data_or_a_second_replica(one: dict[str, Any], others: list[Any], why: str) -> None:
     found = operator_pods.members([one, *others], (), (), PUBLISHED)
     obstacle = operator_pods.obstacle(found[0], found)
     assert why in obstacle and bool(obstacle) is bool(why)
