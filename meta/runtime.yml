@@ -26,7 +26,6 @@ action_groups:
     - cluster_plan
     - cluster_verify
     - cni_bridge
-    - cni_manifest
     - control_plane_copy
     - control_plane_version
     - coredns_spread

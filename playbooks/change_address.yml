@@ -56,8 +56,8 @@
 
 - name: Load balancers - update backend and peer addresses
   hosts: >-
-    {{ ['load_balancers' if groups['load_balancers'] | default([]) else 'control_plane'] | kubeops.cluster.hosts_due('all')
-       + (['control_plane', 'workers'] | kubeops.cluster.hosts_due('local')
+    {{ ['load_balancers' if groups['load_balancers'] | default([]) else 'control_plane'] | kubeops.cluster.hosts_due('always')
+       + (['control_plane', 'workers'] | kubeops.cluster.hosts_due('with_local_load_balancer')
           if node | default('') | kubeops.cluster.host_names | select('in', groups['control_plane'] | default([])) | list else []) }}
   gather_facts: false
   tasks:

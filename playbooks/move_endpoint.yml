@@ -122,8 +122,8 @@
 
 - name: Load balancers - serve both endpoints
   hosts: >-
-    {{ ['load_balancers' if groups['load_balancers'] | default([]) else 'control_plane'] | kubeops.cluster.hosts_due('all')
-       + ['control_plane', 'workers'] | kubeops.cluster.hosts_due('local') }}
+    {{ ['load_balancers' if groups['load_balancers'] | default([]) else 'control_plane'] | kubeops.cluster.hosts_due('always')
+       + ['control_plane', 'workers'] | kubeops.cluster.hosts_due('with_local_load_balancer') }}
   gather_facts: false
   any_errors_fatal: true
   roles:

@@ -18,7 +18,7 @@
   hosts: >-
     {{ (node | default('') | kubeops.cluster.host_names)
        + [['control_plane', 'load_balancers'] | kubeops.cluster.group_pattern(groups)]
-       + (['workers'] | kubeops.cluster.hosts_due('local')
+       + (['workers'] | kubeops.cluster.hosts_due('with_local_load_balancer')
           if node | default('') | kubeops.cluster.host_names | select('in', groups['control_plane'] | default([])) | list else []) }}
   gather_facts: false
   vars:

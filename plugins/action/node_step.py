@@ -16,7 +16,6 @@ from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.module_call import failure
 from ..plugin_utils._ansible import actions
 from ..plugin_utils._operations.registry import fits, step_of
-from ..plugin_utils._operations.released_names import STEPS
 from ..plugin_utils._run import host, inputs, several_lines
 from ..plugin_utils._run.control_plane import ControlPlanes
 from ..plugin_utils._run.maintenance import Maintenance, succeeded
@@ -29,21 +28,12 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the module's result; unchanged if the step does not apply to the host."""
         result: dict[str, Any] = super().run(tmp, task_vars)
-        __, given = self.validate_argument_spec(
-            {
-                "name": {"type": "str", "choices": list(STEPS)},
-                "options": {"type": "dict", "default": {}},
-                **inputs.OPTIONS,
-            },
-            required_one_of=[("function", "name")],
-            mutually_exclusive=[("function", "name")],
-        )
+        __, given = self.validate_argument_spec({"options": {"type": "dict", "default": {}}, **inputs.OPTIONS})
         here = host.of_task(self, task_vars or {})
         if here.windows:
             host.without_sudo(self)
         try:
-            step = STEPS[given["name"]] if given["name"] else step_of(given["function"])
-            step = step.given(inputs.of_task(here, given["inputs"], given["per_host"]))
+            step = step_of(given["function"]).given(inputs.of_task(here, given["inputs"], given["per_host"]))
             options = step.options(here) if fits(step, here) else None
             if options is None:
                 reason = "The step does not apply to this host"

@@ -12,7 +12,6 @@ from ansible.utils.display import Display
 
 from ..module_utils._core.errors import KubeopsError
 from ..plugin_utils._operations.registry import function
-from ..plugin_utils._operations.released_names import DECISIONS
 from ..plugin_utils._run import host, inputs, output_path, several_lines
 from ..plugin_utils._run.step import SHOWN, WRITTEN
 
@@ -27,16 +26,11 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         """Return the values, or fail with the refusal."""
         result: dict[str, Any] = super().run(tmp, task_vars)
-        __, options = self.validate_argument_spec(
-            {"role": {"type": "str", "choices": list(DECISIONS)}, **inputs.OPTIONS},
-            required_one_of=[("function", "role")],
-            mutually_exclusive=[("function", "role")],
-        )
+        __, options = self.validate_argument_spec(inputs.OPTIONS)
         here = host.of_task(self, task_vars or {})
         given = inputs.of_task(here, options["inputs"], options["per_host"])
         try:
-            decide = function(DECISIONS[options["role"]] if options["role"] else options["function"])
-            decided = dict(decide(here, **given) or {})
+            decided = dict(function(options["function"])(here, **given) or {})
             for path, text in decided.pop(WRITTEN, {}).items():
                 if path and not self._task.check_mode:
                     output_path.write(path, text)

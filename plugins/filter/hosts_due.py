@@ -31,12 +31,10 @@ options:
       - V(always) selects all hosts.
       - V(existing_load_balancers) and V(formerly_single_node) select existing hosts that must be updated when a control
         plane node joins.
-      - V(without_routes) selects the existing nodes that need static routes to nodes that join. It was added in 1.3.0.
+      - V(without_routes) selects the existing nodes that need static routes to nodes that join.
       - V(with_local_load_balancer) is like V(if_host_changes) if every node has its own load balancer, and otherwise
         selects no host.
       - V(if_host_has_values_to_keep) selects the hosts for which M(kubeops.cluster.live_settings) found values to keep.
-      - These names were added in 1.2.0. In the same order, their short forms are V(due), V(setup), V(whole), V(all),
-        V(balancers), V(alone), V(local) and V(kept).
     type: str
     choices:
       - if_host_changes
@@ -48,15 +46,7 @@ options:
       - without_routes
       - with_local_load_balancer
       - if_host_has_values_to_keep
-      - due
-      - setup
-      - whole
-      - all
-      - balancers
-      - alone
-      - local
-      - kept
-    default: due
+    required: true
 """
 
 EXAMPLES = r"""
@@ -79,43 +69,31 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed impo
 from jinja2 import pass_context
 
 PLAN = "__cluster_plan"
-BESIDE = ("balancers", "alone", "routes")
-# Most short forms are keys of the plan.
-SHORT_FORMS = {
-    "if_host_changes": "due",
-    "always": "all",
-    "if_host_setup_changes": "setup",
-    "if_anything_changes": "whole",
-    "if_host_has_values_to_keep": "kept",
-    "existing_load_balancers": "balancers",
-    "formerly_single_node": "alone",
-    "without_routes": "routes",
-    "with_local_load_balancer": "local",
-}
+# The keys of the plan for the selections of existing hosts, which need not be among those that join.
+EXISTING = {"existing_load_balancers": "balancers", "formerly_single_node": "alone", "without_routes": "routes"}
 
 
 @pass_context
-def hosts_due(context: Mapping[str, Any], names: Sequence[str], which: str = "due") -> list[str]:
+def hosts_due(context: Mapping[str, Any], names: Sequence[str], which: str) -> list[str]:
     """Apply the plan; see DOCUMENTATION."""
-    which = SHORT_FORMS.get(which, which)
-    if context.get("playbook_skipped") or (which == "local" and load_balancer(context) != "local"):
+    if context.get("playbook_skipped") or (which == "with_local_load_balancer" and load_balancer(context) != "local"):
         return []
     groups, chosen = context["groups"], context.get("kubeops_joining")
     members = dict.fromkeys(host for name in names for host in groups.get(name) or ())
     left = groups.get(LEFT_ALONE) or ()
     hosts = [host for host in members if host not in left and (chosen is None or host in chosen)]
     hostvars = context.get("hostvars") or {}  # --syntax-check and --list-hosts have none
-    if which == "kept":
+    if which == "if_host_has_values_to_keep":
         known = (host for host in hosts if host in hostvars)
         return [host for host in known if host in live(raw(hostvars, host)).get("kept", ())]
-    plan = {} if which == "all" else planned(hosts, hostvars)
-    if which in BESIDE:
-        return list(plan.get(which, ()))
+    plan = {} if which == "always" else planned(hosts, hostvars)
+    if which in EXISTING:
+        return list(plan.get(EXISTING[which], ()))
     if not plan:
         return hosts
-    if which == "whole":
+    if which == "if_anything_changes":
         return hosts if plan["whole"] else []
-    due = set(plan.get(which, plan["due"]))
+    due = set(plan["setup" if which == "if_host_setup_changes" else "due"])
     return [host for host in hosts if host in due]
 
 

@@ -48,8 +48,6 @@ from ansible.plugins.lookup import LookupBase
 from ..plugin_utils._run import node_program
 
 MODULE_UTILS = Path(__file__).resolve().parents[1] / "module_utils"
-# Names that playbooks written for version 1.0 use.
-MOVED = {"_ship.unattended": "_etcd.ship.unattended"}
 
 
 class LookupModule(LookupBase):
@@ -57,7 +55,7 @@ class LookupModule(LookupBase):
 
     def run(self, terms: list[str], variables: Any = None, **kwargs: Any) -> list[str]:
         """Return the paths of the programs."""
-        return [_written(MOVED.get(term, term)) for term in terms]
+        return [_written(term) for term in terms]
 
 
 def _written(module: str) -> str:

@@ -22,10 +22,8 @@ options:
       - The function, as C(FILE:NAME). The file is relative to C(plugins/plugin_utils/_operations).
       - The file's table C(STEPS) gives its module, and says where that runs.
     type: str
+    required: true
     version_added: 1.2.0
-  name:
-    description: A name from an earlier release, instead of O(function).
-    type: str
   options:
     description: Additional options for the module.
     type: dict

@@ -22,10 +22,8 @@ options:
       - The function, as C(FILE:NAME). The file is relative to C(plugins/plugin_utils/_operations).
       - It returns the values for the role, or raises a refusal.
     type: str
+    required: true
     version_added: 1.2.0
-  role:
-    description: A name from an earlier release, instead of O(function).
-    type: str
   inputs:
     description: Keyword arguments for the decision's function, such as results of earlier tasks.
     type: dict

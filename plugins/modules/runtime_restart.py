@@ -17,7 +17,6 @@ description:
     before, it also waits for that. Containers keep running meanwhile, except in Docker Engine without
     C(live-restore).
   - It always restarts. M(kubeops.cluster.managed_files) tells whether a restart is due.
-  - For members of a cluster, use the batches of P(kubeops.cluster.runtime_restart_batches#filter).
 options:
   units:
     description: Units, in the order in which they are restarted.

@@ -51,19 +51,21 @@ options:
     choices: [every_hop, last_hop]
     default: every_hop
   workers_at_once:
-    description: Workers of a batch, drained at the same time, as O(kubeops.cluster.upgrade_order#filter:at_once).
+    description:
+      - Workers in a batch, as a number or a percentage of the group's workers, rounded down to at least one.
+      - V(auto) takes as many workers of one zone as PodDisruptionBudgets and free capacity allow.
     type: raw
     default: 1
   max_unavailable:
-    description: As O(kubeops.cluster.upgrade_order#filter:max_unavailable).
+    description: Maximum size of any batch, as a number or a percentage of all workers. 0 means no limit.
     type: raw
     default: 0
   canary:
-    description: As O(kubeops.cluster.upgrade_order#filter:canary).
+    description: Number of workers to upgrade first, in batches of their own.
     type: int
     default: 0
   groups:
-    description: As O(kubeops.cluster.upgrade_order#filter:groups).
+    description: Worker groups with their own batch size, in order, each with C(name), C(hosts) and C(at_once).
     type: list
     elements: dict
     default: []
@@ -155,8 +157,7 @@ road:
   type: dict
 order:
   description:
-    - The order of the hosts in the first step of RV(road), as from the filter P(kubeops.cluster.upgrade_order#filter).
-      Empty if there is no step.
+    - The order of the hosts in the first step of RV(road). Empty if there is no step.
   returned: always
   type: dict
 support:

@@ -9,6 +9,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.environment_file import environment_file
 
 from tests.e2e.cluster import FULL_ONLY
 from tests.integration_lab.lab_runner import REPOSITORY, LabRunner
@@ -30,7 +31,7 @@ PLAY = [
                         {"path": "/etc/test/client.key", "content": KEY, "mode": "0600", "secret": True},
                         {
                             "path": "/etc/test/values.env",
-                            "content": "{{ variables | kubeops.cluster.environment_file }}",
+                            "content": "{{ environment_text }}",
                             "mode": "0600",
                             "secret": True,
                         },
@@ -80,7 +81,7 @@ def test_no_secret_is_logged_or_shown(shared_lab: LabRunner, tmp_path: Path, ven
     )  # fmt: skip
     playbook, variables = tmp_path / "play.yml", tmp_path / "variables.json"
     playbook.write_text(json.dumps(PLAY))
-    variables.write_text(json.dumps({"variables": {"VALUE": VALUE, "NEXT": "next"}}))
+    variables.write_text(json.dumps({"environment_text": environment_file({"VALUE": VALUE, "NEXT": "next"})}))
     done = subprocess.run(
         [venv / "bin" / "ansible-playbook", "-i", inventory, playbook, "-e", f"@{variables}", "-vvv", "--diff"],
         cwd=REPOSITORY, capture_output=True, text=True, check=False,

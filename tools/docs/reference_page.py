@@ -45,14 +45,9 @@ that the playbooks make. For your own playbooks, use the roles and plugins in th
 {modules}
 ## Other plugins
 
-{plugins}
-## Kept for compatibility
-
-The collection does not call these. They keep working for existing playbooks; do not use them in new ones.
-
-{compatibility}"""
+{plugins}"""
 # The end of a plugin's short_description, so that ansible-doc --list shows it.
-PUBLIC, INTERNAL, COMPATIBILITY = "", " (internal)", " (compatibility)"
+PUBLIC, INTERNAL = "", " (internal)"
 PLUGIN_COLUMNS = ["Plugin", "Kind", "What it does"]
 
 
@@ -89,7 +84,7 @@ def plugin_rows(mark: str) -> Iterator[list[str]]:
     for folder, kind in plugin_pages.TYPES.items():
         for name, entry in plugin_pages.documentation(folder).items():
             text = entry["doc"]["short_description"]
-            if mark == next((one for one in (INTERNAL, COMPATIBILITY) if text.endswith(one)), PUBLIC):
+            if mark == (INTERNAL if text.endswith(INTERNAL) else PUBLIC):
                 yield [f"[`{name}`]({folder}/{name}.md)", kind, markdown.cell(text.removesuffix(mark))]
 
 
@@ -107,7 +102,7 @@ def pages() -> dict[Path, str]:
     """Both pages."""
     generated = markdown.GENERATED.format(source="the playbooks, roles and plugins themselves")
     public = {"playbooks": playbook_table(), "roles": role_table(), **plugin_tables(PUBLIC)}
-    internal = {"compatibility": markdown.table(PLUGIN_COLUMNS, plugin_rows(COMPATIBILITY)), **plugin_tables(INTERNAL)}
+    internal = plugin_tables(INTERNAL)
     return {
         Path("docs/reference.md"): PAGE.format(generated=generated, **public),
         Path("docs/internal.md"): INTERNAL_PAGE.format(generated=generated, **internal),

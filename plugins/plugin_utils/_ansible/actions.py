@@ -68,20 +68,8 @@ def upload(action: ActionBase, source: Path, name: str) -> str:
 
     The directory belongs to the user who logs in. The action copy would run two more modules for each file.
     """
-    target = _temporary_path(action, name)
-    action._transfer_file(str(source), target)
-    return target
-
-
-def upload_text(action: ActionBase, text: str, name: str) -> str:
-    """Like upload, for a text. The user that the task becomes can read it."""
-    target = _temporary_path(action, name)
-    action._transfer_data(target, text)
-    action._fixup_perms2((action._connection._shell.tmpdir, target))
-    return target
-
-
-def _temporary_path(action: ActionBase, name: str) -> str:
     shell = action._connection._shell
     # If a second temporary directory were created, Ansible would not clean up the first.
-    return str(shell.join_path(shell.tmpdir or action._make_tmp_path(), name))
+    target = str(shell.join_path(shell.tmpdir or action._make_tmp_path(), name))
+    action._transfer_file(str(source), target)
+    return target

@@ -15,7 +15,7 @@ from .host import Host
 
 # The options of node_step and role_plan.
 OPTIONS = {
-    "function": {"type": "str"},
+    "function": {"type": "str", "required": True},
     "inputs": {"type": "dict", "default": {}},
     "per_host": {"type": "dict", "default": {}},
 }

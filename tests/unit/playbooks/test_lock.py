@@ -36,7 +36,7 @@ def test_a_refused_add_nodes_leaves_existing_nodes_alone_after_a_new_host_failed
     stage = Rehearsal(tmp_path, groups, answers={"cluster_lock": {"failed": True}}, roles=())
     plan = {"set_fact": {"__cluster_plan": {"whole": True, "due": ["cp2"], "balancers": ["cp1"]}}}
     preflight = [{"fail": {}, "when": "inventory_hostname == 'cp3'"}, plan]
-    balancers = "{{ ['control_plane'] | kubeops.cluster.hosts_due('balancers') }}"
+    balancers = "{{ ['control_plane'] | kubeops.cluster.hosts_due('existing_load_balancers') }}"
     plays = [
         {"hosts": "cp2:cp3", "gather_facts": False, "tasks": preflight},
         playbook("common/lock", playbook_locks_if_due=True),

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations import registry, released_names
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations import registry
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import parameters
 
 from tests.returned_keys import UnreadableError, returned_keys
@@ -98,10 +98,6 @@ def test_a_task_passes_the_inputs_that_its_functions_take() -> None:
 def test_a_function_belongs_to_one_step() -> None:
     functions = [step.function for step in registry.STEPS.values()]
     assert [name for name, step in registry.STEPS.items() if functions.count(step.function) > 1] == []
-
-
-def test_every_released_name_has_its_function() -> None:
-    assert all(map(registry.function, released_names.DECISIONS.values()))
 
 
 def test_steps_and_decisions_read_no_result_by_name() -> None:

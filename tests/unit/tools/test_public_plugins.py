@@ -10,7 +10,7 @@ import pytest
 pytest.importorskip("antsibull_docs_parser", reason="pages are generated in the newest environment alone")
 
 from tools import paths
-from tools.docs.reference_page import COMPATIBILITY, INTERNAL
+from tools.docs.reference_page import INTERNAL
 
 PUBLIC = {
     "modules": {
@@ -27,5 +27,5 @@ PUBLIC = {
 def test_all_other_plugins_are_marked_as_internal(kind: str) -> None:
     texts = {path.stem: path.read_text() for path in (paths.ROOT / "plugins" / kind).glob("[a-z]*.py")}
     texts.update({path.stem: path.read_text() for path in (paths.ROOT / "plugins" / kind).glob("*.yml")})
-    marked = re.compile(rf"^ *short_description: .*({re.escape(INTERNAL)}|{re.escape(COMPATIBILITY)})$", re.MULTILINE)
+    marked = re.compile(rf"^ *short_description: .*{re.escape(INTERNAL)}$", re.MULTILINE)
     assert {name for name, text in texts.items() if not marked.search(text)} == PUBLIC[kind]

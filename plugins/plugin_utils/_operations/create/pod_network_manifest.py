@@ -107,7 +107,7 @@ def _digest(content: bytes) -> str:
 
 
 def fitted(options: Mapping[str, Any]) -> str:
-    """The adapted objects as one JSON document, for the options of the module cni_manifest.
+    """The adapted objects as one JSON document.
 
     windows and node_ip: see adapt. service_subnet: if set, the objects for Windows nodes are included.
     also_on: see windows_manifest.documents.

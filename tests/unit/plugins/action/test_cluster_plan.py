@@ -46,7 +46,7 @@ def test_roles_name_a_variable_of_the_wrong_type(monkeypatch: pytest.MonkeyPatch
 def test_a_step_that_cannot_be_decided_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
     variables = {**UNPINNED, "cni_bundle": "", "cni_pod_subnet": ""}
     variables.update(groups={"control_plane": ["cp1"]}, ansible_play_hosts=["cp1"])
-    found = run(monkeypatch, node_step, variables, name="pod_network")
+    found = run(monkeypatch, node_step, variables, function="create/network_rollout.py:apply_pod_network")
     assert found["failed"] and "is not pinned" in found["msg"]
 
 

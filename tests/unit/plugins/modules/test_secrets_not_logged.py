@@ -20,7 +20,7 @@ from ansible.module_utils.common.parameters import PASS_VARS
 MODULES = Path(__file__).parents[4] / "plugins" / "modules"
 # These run on the controller alone, as action plugins.
 WITHOUT_CODE = (
-    *("cluster_plan", "cni_manifest", "fleet_check", "node_step", "preflight"),
+    *("cluster_plan", "fleet_check", "node_step", "preflight"),
     *("role_plan", "submit_plan", "upgrade_plan", "windows_join"),
 )
 # Ansible finds none of these in the text of a list: a newline, both quotes, a backslash, a letter beyond ASCII.

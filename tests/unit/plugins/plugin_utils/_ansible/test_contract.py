@@ -135,7 +135,7 @@ def test_a_file_is_found_beside_the_playbook_and_decrypted(run: dict[str, Any]) 
 def test_uploads_share_a_directory_that_ends_with_the_task(run: dict[str, Any]) -> None:
     files = seen(run, "files")
     (directory,) = {Path(path).parent for path in files["copies"]}
-    assert (files["same"], files["text"], directory.exists()) == (True, "a text", False)
+    assert (files["same"], directory.exists()) == (True, False)
 
 
 def test_another_action_runs_with_its_own_options(run: dict[str, Any]) -> None:

@@ -24,12 +24,11 @@ class ActionModule(ActionBase):
 
     def files(self, task_vars):
         found = actions.find_file(self, "sealed")
-        copies = [actions.upload(self, found, "a"), actions.upload_text(self, "a text", "b")]
+        copies = [actions.upload(self, found, "a"), actions.upload(self, found, "b")]
         return {
             "decrypted": host.of_task(self, task_vars).read("sealed"),
             "copies": copies,
             "same": Path(copies[0]).read_bytes() == found.read_bytes(),
-            "text": Path(copies[1]).read_text(),
         }
 
     def another_action(self, task_vars):

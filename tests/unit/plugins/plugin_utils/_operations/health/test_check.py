@@ -131,7 +131,7 @@ def test_a_half_changed_node_is_a_finding() -> None:
 def test_one_host_reads_the_targets_and_a_missing_secret_stops_no_check(tmp_path: Path) -> None:
     target = {"type": "s3", "endpoint": "e", "bucket": "b", "access_key": "a", "secret_key": "{{ vaulted }}"}
     variables = yaml.safe_load((paths.ROOT / "roles/check_cluster/defaults/main.yml").read_text())
-    task = {"kubeops.cluster.node_step": {"name": "node_health", "per_host": {"clusters": "unset"}}}
+    task = {"kubeops.cluster.node_step": {"function": "health/check.py:node", "per_host": {"clusters": "unset"}}}
     stage = Rehearsal(tmp_path, {"control_plane": ["cp1", "cp2"]})
     done = stage.run([task, {**task, "vars": {"vaulted": "secret"}}], **variables, etcd_backup_targets=[target])
     assert done.returncode == 0, done.stdout + done.stderr

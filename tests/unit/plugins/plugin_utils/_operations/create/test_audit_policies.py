@@ -14,7 +14,7 @@ import yaml
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create.audit_policies import audit_policies
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import observed
 
-FILES = Path(__file__).parents[4] / "roles" / "control_plane" / "files"
+FILES = Path(__file__).parents[6] / "roles" / "control_plane" / "files"
 FIRST, SECOND = ((FILES / name).read_text() for name in ("audit-policy.yaml", "audit-policy-2.yaml"))
 # The name that clusters made with the first release have in their API servers' flags.
 RELEASED = "/etc/audit-policy-9506b11b.yaml"

@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+breaking_changes:
+  - >-
+    Plugins that are marked as internal can now change in any release. If your own playbooks call one, use a role or a
+    plugin from the reference instead.
+  - >-
+    The module ``cni_manifest`` and the 20 filters that ``ansible-doc`` marked with ``(compatibility)`` are removed.
+    Use the role ``cni`` instead of the module, and the collection's roles instead of the filters. The variable
+    ``cni_manifest`` works as before.
+  - >-
+    ``node_step`` and ``role_plan`` no longer take ``name`` and ``role``. Give ``function``, as the collection's tasks
+    do. The filter ``hosts_due`` needs the long name of its selection, such as ``always`` instead of ``all``.
