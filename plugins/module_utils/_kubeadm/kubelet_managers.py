@@ -28,6 +28,7 @@ FLAGS = {
     "systemReserved": "system-reserved",
     "memoryManagerPolicy": "memory-manager-policy",
     "reservedMemory": "reserved-memory",
+    "podPidsLimit": "pod-max-pids",
 }
 STRICT = "strict-cpu-reservation"
 _POLICY = re.compile(r"policyName\W+(\w+)")
@@ -42,36 +43,40 @@ def outdated(old: Settings, new: Settings, states: Mapping[str, str]) -> dict[st
 
 def _reason(name: str, old: Settings, new: Settings, state: str) -> str:
     field, default = POLICIES[name]
-    before, after = (_value(one, field) or default for one in (old, new))
+    before, after = (field_value(one, field) or default for one in (old, new))
     if before != after:
         # A kubelet that never started with the old settings can go back without a drain.
         return "" if after in _POLICY.findall(state) else f"{field} changes from {before} to {after}"
     if after == default:
         return ""
     if name == MEMORY:
-        return "reservedMemory changes" if _value(old, "reservedMemory") != _value(new, "reservedMemory") else ""
+        return (
+            "reservedMemory changes" if field_value(old, "reservedMemory") != field_value(new, "reservedMemory") else ""
+        )
     if _is_strict(old) != _is_strict(new):
         return f"the option {STRICT} changes"
     matters = _is_strict(new) or _ASSIGNED.search(state)
     return "the reserved CPUs change" if matters and _reserved_cpus(old) != _reserved_cpus(new) else ""
 
 
-def _value(settings: Settings, field: str) -> Any:
+def field_value(settings: Settings, field: str) -> Any:
+    """A field of the configuration, or the flag that overrides it."""
     return settings.flag(FLAGS[field]) or simple_yaml.top_level(settings.config, field)
 
 
-def _entry(settings: Settings, field: str, key: str) -> str:
-    value = _value(settings, field)
+def entry(settings: Settings, field: str, key: str) -> str:
+    """One entry of a field that is a mapping; empty if it is not set."""
+    value = field_value(settings, field)
     return str((value if isinstance(value, dict) else dict(re.findall(r"([^=,]+)=([^,]*)", str(value)))).get(key, ""))
 
 
 def _is_strict(settings: Settings) -> bool:
-    return _entry(settings, "cpuManagerPolicyOptions", STRICT).lower() in ("true", "t", "1")
+    return entry(settings, "cpuManagerPolicyOptions", STRICT).lower() in ("true", "t", "1")
 
 
 def _reserved_cpus(settings: Settings) -> Any:
     """Their list, or else their number, which the kubelet rounds up."""
-    texts = (_entry(settings, field, "cpu") for field in ("kubeReserved", "systemReserved"))
+    texts = (entry(settings, field, "cpu") for field in ("kubeReserved", "systemReserved"))
     amounts = filter(None, (re.fullmatch(r"(\d*\.?\d+)(m?)", text) for text in texts))
     total = sum(Decimal(found[1]) / (1000 if found[2] else 1) for found in amounts)
-    return _value(settings, "reservedSystemCPUs") or math.ceil(total)
+    return field_value(settings, "reservedSystemCPUs") or math.ceil(total)

@@ -424,11 +424,19 @@ VARIABLES: tuple[Variable, ...] = (
         same=True,
     ),
     Variable(
+        "kubeops_network_policies",
+        "bool",
+        True,
+        "Enforce NetworkPolicies with flannel. If unset, a new flannel cluster enforces them, and any other cluster "
+        "keeps what it has. Calico and Cilium always enforce them.",
+        same=True,
+    ),
+    Variable(
         "kubeops_encryption_at_rest",
         "bool",
         True,
-        "Encrypt Secrets at rest in etcd. If unset, an existing cluster is not changed: the playbook C(encrypt_secrets) "
-        "turns it on.",
+        "Encrypt Secrets at rest in etcd. If unset, an existing cluster is not changed: the playbook "
+        "C(encrypt_secrets) turns it on.",
         same=True,
     ),
     Variable(

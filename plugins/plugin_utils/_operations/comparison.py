@@ -74,6 +74,8 @@ GROUPS_OF = {
     "etcd": ("etcd",),
     "worker": ("workers",),
     "load_balancer": ("control_plane", "workers", "load_balancers"),
+    "etcd_backup": ("control_plane", "etcd"),
+    "renew_certificates": ("control_plane",),
     "old_copies": ("control_plane", "workers", "etcd"),
 }
 

@@ -47,7 +47,7 @@ MEMBERSHIP_RULES = ("node_unknown", "node_missing")
 # that an interrupted run did not restart.
 FINDINGS = ("findings", "pods", "unverified", "restarts_due")
 # Stages that configure a node of the cluster. No role before them depends on what they change.
-AFTER_SETUP = ("control_plane", "worker", "cni", VERIFY, *HOUSEKEEPING)
+AFTER_SETUP = ("control_plane", "worker", "cni", VERIFY, "etcd_backup", "renew_certificates", *HOUSEKEEPING)
 
 
 @dataclass(frozen=True)

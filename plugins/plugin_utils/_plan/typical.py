@@ -28,6 +28,7 @@ SECONDS = {
     "cni": 10,
     "cluster_verify": 10,
     "old_copies": 1,
+    "etcd_backup": 5,
     "renew_certificates": 10,
     "kubelet_client": 10,
     "encrypt_secrets": 30,

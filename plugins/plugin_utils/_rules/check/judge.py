@@ -20,7 +20,7 @@ from ....module_utils._version.judge import judge as judge_versions
 from ..._plan.decide import NOT_CHECKED
 from ..._plan.wording import readable
 from .. import migration
-from . import extensions, job, rebuild
+from . import extensions, job, protection, rebuild
 from .model import Check, Limits, Measure, Seen
 
 DAY, HOUR = 86400, 3600
@@ -153,7 +153,7 @@ def _snapshots(seen: Seen, limits: Limits) -> Check:
         {**one, "host": host} for host, node in seen.nodes.items() for one in node["backups"] or () if one["complete"]
     ]
     title, unread = "etcd backups", _unread(seen, "backups")
-    run = "run backup_etcd -e etcd_backup_schedule=daily every day"
+    run = f"run {seen.commands.playbook('backup_etcd')}"
     if not found and not seen.etcd_hosts:
         return Check("backups", title, UNMANAGED)
     if not found:
@@ -308,4 +308,5 @@ CHECKS: Iterable[Callable[[Seen, Limits], Check]] = (
     webhooks,
     rebuild.check,
     job.check,
+    protection.check,
 )

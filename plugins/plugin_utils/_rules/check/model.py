@@ -55,6 +55,8 @@ class Seen:
         etcd_hosts: the hosts of the etcd members; none if etcd is externally managed.
         kubespray: Kubespray manages the cluster with this inventory, so drift was not checked.
         backup_settings: targets and recipients, if the inventory sets these variables of etcd_backup.
+        controller: the backups and the backup keys that the controller has, see health/backups.py.
+        declined: by host, the protections that the inventory turns off.
         migration: an unfinished one, so drift was not checked. half_changed: the hosts at which it was interrupted.
     """
 
@@ -68,6 +70,8 @@ class Seen:
     etcd_hosts: Sequence[str] = ()
     kubespray: bool = False
     backup_settings: Collection[str] = ()
+    controller: Row = field(default_factory=dict)
+    declined: Mapping[str, Collection[str]] = field(default_factory=dict)
     pod_test: PodTest = field(default_factory=PodTest)
     migration: Migration | None = None
     half_changed: Sequence[str] = ()

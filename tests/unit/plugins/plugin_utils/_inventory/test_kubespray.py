@@ -97,7 +97,7 @@ def test_a_new_cluster_is_refused_without_the_irreversible_settings() -> None:
     errors = [one for one in findings(THEIRS) if one.level == "error"]
     assert {one.variable for one in errors} == {
         "etcd_deployment_type", "kube_pods_subnet", "kube_service_addresses", "cluster_name", "container_manager",
-        "kube_encrypt_secret_data", "kube_network_node_prefix",
+        "kube_network_node_prefix",
     }  # fmt: skip
     assert "write kubeops_pod_subnet: 10.233.64.0/18" in [one.fix for one in errors]
 

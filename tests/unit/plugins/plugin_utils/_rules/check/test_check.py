@@ -77,6 +77,8 @@ def healthy_node(name: str) -> Data:
             "local": [],
         },
         "paths": [{"kind": "dns_service", "target": "10.96.0.10", "source": "node", "seen": "", "milliseconds": 1.0}],
+        "protection": {"process_limit": True, "memory_reservation": True}
+        | ({"encryption": True, "kubelet_verification": True} if control_plane else {}),
         "notes": {},
     }
 
@@ -112,6 +114,7 @@ def test_a_healthy_cluster_is_ok_in_every_line() -> None:
             "resources",
             "extensions",
             "function",
+            "protection",
         ],
         "ok",
     )
