@@ -21,6 +21,7 @@ from .model import Check, Limits, Seen
 NAME, TITLE = "protection", "Protection"
 DECLINED = "turned off in the inventory"
 ENCRYPTED, SERVING = "kubeops_encryption_at_rest", "kubeops_kubelet_serving_certificates"
+VARIABLES = (ENCRYPTED, SERVING, KUBELET, NODE_KUBELET)
 
 
 @dataclass(frozen=True)
