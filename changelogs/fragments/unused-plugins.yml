@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
+minor_changes:
+  - The modules ``static_pods`` and ``old_copies`` are now public, and their options and return values are stable.
 breaking_changes:
   - >-
     Plugins that are marked as internal can now change in any release. If your own playbooks call one, use a role or a

@@ -20,19 +20,6 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-- name: Images that a mirror needs
-  ansible.builtin.debug:
-    msg: "{{ ['metrics-server', 'dns-autoscaler'] | kubeops.cluster.addon_images }}"
-"""
-
-RETURN = r"""
-_value:
-  description: Image references with tags.
-  type: list
-  elements: str
-"""
-
 from collections.abc import Mapping, Sequence
 from typing import Any, Callable
 

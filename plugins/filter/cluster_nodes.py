@@ -17,23 +17,6 @@ positional: hostvars
 extends_documentation_fragment: kubeops.cluster.inventory.hosts
 """
 
-EXAMPLES = r"""
-- name: Address of every API server
-  ansible.builtin.debug:
-    msg: "{{ groups['control_plane'] | kubeops.cluster.cluster_nodes(hostvars) | map(attribute='address') }}"
-"""
-
-RETURN = r"""
-_value:
-  description:
-    - One entry for each host, in the order given. C(host) is the inventory name, C(name) the Node's name,
-      C(address) the first of C(addresses).
-  type: list
-  elements: dict
-  sample:
-    - {host: cp1, name: cp1, address: 192.0.2.11, addresses: [192.0.2.11]}
-"""
-
 from typing import Any, Callable
 
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.cluster_nodes import cluster_nodes

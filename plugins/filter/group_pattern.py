@@ -27,18 +27,6 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-- name: Every node
-  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.group_pattern(groups) }}"
-"""
-
-RETURN = r"""
-_value:
-  description: The names of the groups with hosts, joined by colons; those of all groups where none has any.
-  type: str
-  sample: control_plane:workers
-"""
-
 from collections.abc import Mapping, Sequence
 from typing import Any, Callable
 

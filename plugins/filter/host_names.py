@@ -19,19 +19,6 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-- name: The hosts that were named
-  hosts: "{{ node | kubeops.cluster.host_names }}"
-"""
-
-RETURN = r"""
-_value:
-  description: The names.
-  type: list
-  elements: str
-  sample: [w3, w4]
-"""
-
 from typing import Any, Callable
 
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import named

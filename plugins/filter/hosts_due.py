@@ -49,18 +49,6 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-- name: Nodes
-  hosts: "{{ ['control_plane', 'workers'] | kubeops.cluster.hosts_due('if_host_changes') }}"
-"""
-
-RETURN = r"""
-_value:
-  description: Names of hosts.
-  type: list
-  elements: str
-"""
-
 from collections.abc import Mapping, Sequence
 from typing import Any, Callable
 

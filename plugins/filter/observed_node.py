@@ -20,18 +20,6 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-- name: Observe the node
-  kubeops.cluster.node_facts:
-  when: not ansible_facts | kubeops.cluster.observed_node
-"""
-
-RETURN = r"""
-_value:
-  description: The facts; empty where this run has not read them.
-  type: dict
-"""
-
 from collections.abc import Mapping
 from typing import Any, Callable
 

@@ -29,21 +29,6 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-- name: Packages
-  ansible.builtin.package:
-    name: haproxy
-  environment: >-
-    {{ kubeops_http_proxy | kubeops.cluster.proxy_environment(kubeops_https_proxy, kubeops_no_proxy) }}
-"""
-
-RETURN = r"""
-_value:
-  description: The variables by name.
-  type: dict
-  sample: {http_proxy: "http://proxy.example.com:3128", no_proxy: ".example.com"}
-"""
-
 from typing import Any, Callable
 
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.proxy_environment import proxy_environment

@@ -27,17 +27,6 @@ options:
     version_added: 1.2.0
 """
 
-EXAMPLES = r"""
-- name: A play of your own that is started with -e kubeops_addons=coredns,kube-proxy
-  hosts: "{{ 'control_plane' | kubeops.cluster.read_extra_vars }}"
-"""
-
-RETURN = r"""
-_value:
-  description: The input.
-  type: raw
-"""
-
 from typing import Any, Callable
 
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.extra_vars import (

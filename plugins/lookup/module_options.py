@@ -27,22 +27,6 @@ options:
     default: {}
 """
 
-EXAMPLES = r"""
-- name: Harden the files of the node
-  kubeops.cluster.node_hardening:
-    profile: "{{ __worker_options.profile }}"
-    network: "{{ __worker_options.network }}"
-  vars:
-    __worker_options: "{{ lookup('kubeops.cluster.module_options', 'create/hardening.py:node') }}"
-"""
-
-RETURN = r"""
-_raw:
-  description: The options that have a value. Empty if the task does not apply to the host.
-  type: list
-  elements: dict
-"""
-
 import json
 from collections.abc import Mapping
 from datetime import date

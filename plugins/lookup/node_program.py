@@ -22,21 +22,6 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-- name: Install the program for the backup timer
-  ansible.builtin.copy:
-    src: "{{ lookup('kubeops.cluster.node_program', '_etcd.ship.unattended') }}"
-    dest: /usr/local/lib/kubeops/etcd-backup
-    mode: "0755"
-"""
-
-RETURN = r"""
-_raw:
-  description: Path of each program on the controller.
-  type: list
-  elements: path
-"""
-
 import os
 import tempfile
 from pathlib import Path

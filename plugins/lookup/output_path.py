@@ -24,22 +24,6 @@ options:
     default: ''
 """
 
-EXAMPLES = r"""
-- name: Write your own report next to those of this collection
-  ansible.builtin.copy:
-    content: "{{ report }}"
-    dest: "{{ lookup('kubeops.cluster.output_path', 'report.txt', default='/tmp/report.txt') }}"
-    mode: "0600"
-  delegate_to: localhost
-"""
-
-RETURN = r"""
-_raw:
-  description: The path.
-  type: list
-  elements: str
-"""
-
 from pathlib import Path
 from typing import Any
 

@@ -20,19 +20,6 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-- name: Show the node that this run was given, if any
-  ansible.builtin.debug:
-    msg: "{{ query('kubeops.cluster.run_input', 'node') }}"
-"""
-
-RETURN = r"""
-_list:
-  description: The values of those variables that this run was given.
-  type: list
-  elements: raw
-"""
-
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase

@@ -49,26 +49,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Use the virtual address on this node
-  kubeops.cluster.api_endpoint:
-    endpoint: 192.0.2.100:8443
-    old_endpoints: ['192.0.2.11:6443']
-    stage: node
-"""
-
-RETURN = r"""
-cilium:
-  description: The endpoints that Cilium's agents use instead of the Service C(kubernetes). They are not changed.
-  returned: when O(stage=cluster)
-  type: list
-  elements: str
-  version_added: 1.2.0
-plan:
-  description: The steps, each with its reason. Empty where nothing uses an old endpoint.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "kubeconfig", "target": "/etc/kubernetes/kubelet.conf", "reason": "it points to https://192.0.2.11:6443"}]
+# Internal: see the roles and playbooks of this collection.
 """
 
 from collections.abc import Callable, Sequence

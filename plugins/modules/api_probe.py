@@ -73,32 +73,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Start measuring API availability
-  kubeops.cluster.api_probe:
-    state: started
-    server: 192.0.2.100:8443
-
-- name: Fail if more than ten requests failed
-  kubeops.cluster.api_probe:
-    state: asked
-    budget: 10
-"""
-
-RETURN = r"""
-account:
-  description:
-    - C(started), C(requests), C(failed), C(slowest) and C(longest_outage) in seconds, and the first C(failures), each
-      with C(at), C(request) and C(reason). Empty where nothing was counted.
-    - These are for O(server). C(service) and each item of C(urls) have the same keys, and also C(address), C(failing)
-      (whether the latest request failed) and C(unmeasured) (why requests are not counted).
-  returned: state is asked or stopped
-  type: dict
-  sample: {"started": "2026-11-20T09:00:00.000000Z", "requests": 5400, "failed": 0, "slowest": 0.61,
-           "longest_outage": 0.0, "failures": []}
-blind:
-  description: Why the client is not counting, which makes the statistics incomplete. Empty if it is counting.
-  returned: state is asked or stopped
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 import inspect

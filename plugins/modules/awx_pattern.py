@@ -100,25 +100,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Apply the pattern of this collection
-  kubeops.cluster.awx_pattern:
-    url: https://awx.example.com
-    token: "{{ vaulted_token }}"
-    playbooks_url: https://git.example.com/clusters.git
-    inventories_url: https://git.example.com/clusters.git
-    clusters: {production: production/hosts.yml}
-    credentials: [SSH key of the nodes]
-    pattern: "{{ lookup('ansible.builtin.file', 'meta/pattern.json') | from_json }}"
-  delegate_to: localhost
-"""
-
-RETURN = r"""
-plan:
-  description: What was done, or would be in check mode, each with C(action), C(target) and C(reason).
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "create", "target": "projects Kubernetes playbooks", "reason": "it does not exist"}]
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

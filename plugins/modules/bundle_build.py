@@ -162,24 +162,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Build a bundle for two minor versions
-  kubeops.cluster.bundle_build:
-    directory: /srv/bundle
-    kubernetes_versions: [1.35.6, 1.36.3]
-    crictl_version: v1.36.0
-    cni_version: v1.9.0
-"""
-
-RETURN = r"""
-plan:
-  description: The downloads and pulls, in order.
-  returned: success
-  type: list
-  elements: dict
-manifest:
-  description: Path of the manifest.
-  returned: success
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 import re

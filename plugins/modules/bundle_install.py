@@ -91,28 +91,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Install Kubernetes from the bundle
-  kubeops.cluster.bundle_install:
-    bundle: /var/lib/kubeops/bundle
-    kubernetes_version: 1.36.3
-    control_plane: "{{ inventory_hostname in groups['control_plane'] }}"
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, each with its reason.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - action: import
-      target: registry.k8s.io/pause:3.10.2
-      reason: missing
-needed:
-  description: Paths of the bundle that the plan reads.
-  returned: success
-  type: list
-  elements: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -50,20 +50,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Send queries for the company's zone to its own server
-  kubeops.cluster.cluster_dns:
-    stub_zones:
-      corp.example.com: [192.0.2.53]
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, each with its reason.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - {action: update, target: ConfigMap kube-system/coredns, reason: the DNS settings differ from the inventory}
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

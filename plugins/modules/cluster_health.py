@@ -25,41 +25,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Read the state of the cluster
-  kubeops.cluster.cluster_health:
-    expected:
-      nodes:
-        - {name: cp1, address: 192.0.2.11, control_plane: true}
-        - {name: w1, address: 192.0.2.21}
-"""
-
-RETURN = r"""
-findings:
-  description: As RV(kubeops.cluster.cluster_verify#module:findings).
-  returned: always
-  type: list
-  elements: dict
-versions:
-  description: All that M(kubeops.cluster.upgrade_cluster_facts) returns.
-  returned: always
-  type: dict
-targets:
-  description: C(dns_address), C(api_address), C(dns_pods), and in C(sources) a pod for each node.
-  returned: always
-  type: dict
-aggregated_apis:
-  description: C(name), C(service), C(available) and C(reason) of each APIService that a Service serves.
-  returned: always
-  type: list
-  elements: dict
-job:
-  description: The result of each test of the cluster's functions, and in C(notes) the errors of the others.
-  returned: always
-  type: dict
-uid:
-  description: UID of the namespace C(kube-system), which identifies the cluster.
-  returned: always
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

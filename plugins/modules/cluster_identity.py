@@ -29,43 +29,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: See which cluster this is
-  kubeops.cluster.cluster_identity:
-    name: production
-  register: cluster
-"""
-
-RETURN = r"""
-text:
-  description: A summary, for use inside a sentence.
-  returned: success
-  type: str
-  sample: the cluster production (API https://192.0.2.100:8443; ...; made on 2026-03-01, 296 days ago; nodes cp1, w1)
-api:
-  description: URL of the API. Empty if it is unknown.
-  returned: success
-  type: str
-  sample: https://192.0.2.100:8443
-ca_fingerprint:
-  description: SHA-256 fingerprint of the CA's certificate.
-  returned: success
-  type: str
-made_at:
-  description: When the cluster was created, from its first namespace, or from its CA if no API server responds.
-  returned: success
-  type: str
-  sample: "2026-03-01T10:00:00Z"
-nodes:
-  description: Names of the nodes. Empty if no API server responds.
-  returned: success
-  type: list
-  elements: str
-  sample: [cp1, w1]
-uid:
-  description: UID of the namespace kube-system. Empty if no API server responds.
-  returned: success
-  type: str
-  version_added: 1.1.0
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

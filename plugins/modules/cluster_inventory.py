@@ -39,20 +39,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Write an inventory
-  kubeops.cluster.cluster_inventory:
-    dest: inventory/prod
-"""
-
-RETURN = r"""
-dest:
-  description: The directory.
-  returned: success
-  type: str
-control_plane:
-  description: The host that was asked.
-  returned: success
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -77,52 +77,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Copy this control plane as the next version would run it
-  kubeops.cluster.control_plane_copy:
-    state: present
-    version: 1.36.3
-    kubeadm: /var/lib/kubeops/releases/v1.36.3/kubeadm
-
-- name: Start the copy
-  kubeops.cluster.control_plane_copy:
-    state: started
-  register: tried
-
-- name: Remove the copy
-  kubeops.cluster.control_plane_copy:
-    state: absent
-"""
-
-RETURN = r"""
-version:
-  description: Version of the API server.
-  returned: state is present, packed or started, not in check mode
-  type: str
-  sample: v1.36.3
-etcd_version:
-  description: Version of etcd.
-  returned: state is present or started, not in check mode
-  type: str
-  sample: 3.6.8
-findings:
-  description:
-    - The problems found, each with C(rule), C(level), C(message) and C(fix). A C(warning) does not prevent the
-      components from working.
-  returned: state is started, not in check mode
-  type: list
-  elements: dict
-  sample: [{"fix": "before the upgrade, remove it from kubeops_feature_gates, and run create_cluster",
-            "hosts": [], "level": "error", "rule": "rehearsal.feature_gates", "value": "", "variable": "",
-            "message": "kube-apiserver: feature gate Old is unknown, so it would not start"}]
-objects:
-  description: How many objects were read.
-  returned: state is started, not in check mode
-  type: int
-seconds:
-  description: Seconds until the data was restored, etcd served, the API server was ready, and everything was read.
-  returned: state is started, not in check mode
-  type: dict
-  sample: {"all": 21.5, "api": 14.2, "etcd": 2.1, "restore": 1.1}
+# Internal: see the roles and playbooks of this collection.
 """
 
 from pathlib import Path

@@ -35,30 +35,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Read the versions of this control plane
-  kubeops.cluster.control_plane_version:
-  register: seen
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, each with its reason. Empty if there is nothing to do.
-  returned: unless O(state=observed)
-  type: list
-  elements: dict
-components:
-  description: By component, the C(version) in its manifest, and in a trial the C(previous) version.
-  returned: with O(state=observed)
-  type: dict
-  sample: {"kube-apiserver": {"version": "v1.36.3", "previous": "v1.35.6"}}
-api_ready:
-  description: Whether this node's API server is ready.
-  returned: with O(state=observed)
-  type: bool
-configured:
-  description: The version in the cluster's ClusterConfiguration. Empty if it cannot be read.
-  returned: with O(state=observed)
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -33,21 +33,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Spread the CoreDNS replicas
-  kubeops.cluster.coredns_spread:
-    nodes: [cp1, cp2, cp3, w1]
-"""
-
-RETURN = r"""
-plan:
-  description: The eviction and its reason; empty where the replicas are spread.
-  returned: always
-  type: list
-  elements: dict
-  sample:
-    - action: evict
-      target: coredns-6f6b679f8f-4xq2m
-      reason: "all 2 replicas run on cp1, so cluster DNS would fail with that node"
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

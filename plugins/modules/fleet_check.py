@@ -85,9 +85,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Check the clusters that kubectl knows
-  kubeops.cluster.fleet_check:
-    report: fleet.html
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

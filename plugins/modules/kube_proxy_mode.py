@@ -46,21 +46,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Find the nodes that do not use nftables
-  kubeops.cluster.kube_proxy_mode:
-    mode: nftables
-"""
-
-RETURN = r"""
-plan:
-  description: One entry for each node that has another mode.
-  returned: with O(state=planned)
-  type: list
-  elements: dict
-rollout:
-  description: The C(nodes) to switch in order, their C(modes), and the C(configuration) that kubeadm has stored.
-  returned: if the plan has entries
-  type: dict
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -79,22 +79,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Check whether an API server still responds
-  kubeops.cluster.kubeadm_rebuild:
-    state: observed
-    endpoint: 192.0.2.100:8443
-"""
-
-RETURN = r"""
-described:
-  description: The cluster's key IDs, version and endpoint, whether a rotation is unfinished, when the last migration
-    ended, and the newest manifest.
-  returned: state is described
-  type: dict
-observed:
-  description: What the host has of Kubernetes, of etcd and of an unfinished rebuild, and which old machines respond.
-  returned: state is observed
-  type: dict
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -99,17 +99,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Apply changed settings, one control plane at a time
-  kubeops.cluster.kubeadm_reconfigure:
-    role: control_plane
-    cluster:
-      version: 1.36.3
-      endpoint: 192.0.2.100:8443
-      extra_sans: [api.example.com]
-    node:
-      name: cp1
-      ip: 192.0.2.1
-  throttle: 1
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

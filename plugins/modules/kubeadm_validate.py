@@ -26,22 +26,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Validate the kubeadm configuration
-  kubeops.cluster.kubeadm_validate:
-    cluster:
-      version: 1.36.3
-      pod_subnet: 10.244.0.0/16
-    node:
-      name: cp1
-      ip: 192.0.2.1
-      cri_socket: unix:///run/containerd/containerd.sock
-"""
-
-RETURN = r"""
-asked:
-  description: Whether the node has kubeadm in that version.
-  returned: success
-  type: bool
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -50,23 +50,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Run the new kubelet
-  kubeops.cluster.kubelet_upgrade:
-    version: 1.36.3
-
-- name: Prepare the node for a reboot
-  kubeops.cluster.kubelet_upgrade:
-    version: 1.36.3
-    state: prepared
-"""
-
-RETURN = r"""
-plan:
-  description: The step, with its reason. Empty on a node that is Ready with this version.
-  returned: state is running or pulled
-  type: list
-  elements: dict
-  sample: [{"action": "restart", "target": "kubelet", "reason": "the node runs v1.35.6, v1.36.3 is installed"}]
+# Internal: see the roles and playbooks of this collection.
 """
 
 from collections.abc import Mapping

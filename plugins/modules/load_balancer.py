@@ -140,32 +140,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Balance two API servers behind 192.0.2.100:8443
-  kubeops.cluster.load_balancer:
-    port: 8443
-    backends:
-      cp1: 192.0.2.11
-      cp2: 192.0.2.12
-    vip: 192.0.2.100
-    node_name: cp1
-    node_ip: 192.0.2.11
-    peers: [192.0.2.12]
-"""
-
-RETURN = r"""
-plan:
-  description: What was (in check mode would be) done, in order.
-  returned: always
-  type: list
-  elements: dict
-  sample:
-    - {action: write, target: /etc/haproxy/haproxy.cfg, reason: its content or mode differs}
-    - {action: reload, target: haproxy, reason: its configuration changes}
-refusals:
-  description: Rules that forbid the change. The module fails when there are any.
-  returned: always
-  type: list
-  elements: dict
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -49,21 +49,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Send nobody to this API server any more
-  kubeops.cluster.load_balancer_server:
-    name: "{{ inventory_hostname }}"
-    state: drain
-    linger: -1
-  delegate_to: "{{ item }}"
-  loop: "{{ groups['control_plane'] }}"
-
-- name: End what goes on there; the first wait is a wait on all load balancers
-  kubeops.cluster.load_balancer_server:
-    name: "{{ inventory_hostname }}"
-    state: drain
-    linger: "{{ 3 if item == groups['control_plane'] | first else 0 }}"
-  delegate_to: "{{ item }}"
-  loop: "{{ groups['control_plane'] }}"
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

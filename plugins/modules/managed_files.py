@@ -159,20 +159,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Configure haproxy and reload it when that changed something
-  kubeops.cluster.managed_files:
-    files:
-      - path: /etc/haproxy/haproxy.cfg
-        content: "{{ lookup('ansible.builtin.template', 'haproxy.cfg.j2') }}"
-        validate: haproxy -c -f %s
-      - path: /etc/haproxy/stats.password
-        content: "{{ stats_password }}"
-        mode: "0600"
-        secret: true
-    services:
-      - name: haproxy
-        state: reloaded
-        enabled: true
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

@@ -30,17 +30,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Observe the node
-  kubeops.cluster.migration:
-    step: observe_node
-"""
-
-RETURN = r"""
-state:
-  description: The record of an unfinished migration, and what each kind of change has observed.
-  returned: with O(step=observe_node) and O(step=observe_cluster)
-  type: dict
-  sample: {name: w1, record: null, pending: [], kinds: {network: {active: flannel, routes: {}, editable: true}}}
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -34,21 +34,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Upgrade everything but the container runtime
-  kubeops.cluster.newest_packages:
-    keep: [containerd*, runc]
-"""
-
-RETURN = r"""
-plan:
-  description: Packages that were upgraded, installed or removed, or would be in check mode.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - action: upgrade
-      target: libc6
-      reason: 2.36-9 to 2.36-10
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -43,21 +43,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Use the new address of this machine
-  kubeops.cluster.node_address:
-    addresses: [192.0.2.61]
-    endpoint: api.example.com:8443
-    others: [192.0.2.12, 192.0.2.13]
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, each with its reason. Empty where the node has these addresses.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "kubelet", "target": "/var/lib/kubelet/kubeadm-flags.env",
-            "reason": "the kubelet's --node-ip differs"}]
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

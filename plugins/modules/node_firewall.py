@@ -68,24 +68,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Open the firewall of a worker that uses flannel
-  kubeops.cluster.node_firewall:
-    sources: [10.0.0.0/24]
-    ports: [10250/tcp, 8472/udp]
-    pod_subnets: [10.244.0.0/16]
-    service_subnets: [10.96.0.0/12]
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, in order, each with its reason.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - action: allow
-      target: 'ufw: proto tcp from 10.0.0.0/24 to 0.0.0.0/0 port 10250'
-      reason: the cluster needs it
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -33,20 +33,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Restore permissions after a package update
-  kubeops.cluster.node_hardening:
-"""
-
-RETURN = r"""
-plan:
-  description: One step for each file.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - action: set mode
-      target: /var/lib/kubelet/config.yaml
-      reason: is 0644, wanted 0600
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

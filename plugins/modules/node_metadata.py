@@ -33,27 +33,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: A node for databases
-  kubeops.cluster.node_metadata:
-    nodes:
-      w1:
-        labels:
-          disk: nvme
-        taints:
-          - {key: dedicated, value: database, effect: NoSchedule}
-  run_once: true
-"""
-
-RETURN = r"""
-patched:
-  description: Names of the Nodes that were or would be changed.
-  returned: success
-  type: list
-  elements: str
-control_plane:
-  description: The control plane node that ran the module.
-  returned: when a control plane node responded
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -38,23 +38,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Take this node down for at most five minutes
-  kubeops.cluster.node_outage:
-    state: present
-    seconds: 300
-    nodes: {cp1: true, w1: true, w2: true}
-
-- name: Bring it back
-  kubeops.cluster.node_outage:
-    state: absent
-"""
-
-RETURN = r"""
-at:
-  description: When the outage or the recovery started, in UTC.
-  returned: not in check mode
-  type: str
-  sample: "2026-11-21T01:00:00.123456+00:00"
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

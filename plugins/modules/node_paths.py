@@ -94,26 +94,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Test DNS and the API from this node
-  kubeops.cluster.node_paths:
-    dns_address: 10.96.0.10
-    api_address: 10.96.0.1
-    endpoint: 192.0.2.100:8443
-"""
-
-RETURN = r"""
-paths:
-  description:
-    - For each probe, C(kind) (V(dns_service), V(dns_pod), V(large_packets), V(api_service), V(api_server), V(endpoint),
-      V(test_pod), V(new_service) or V(name)), C(target), C(source), C(milliseconds), and C(seen), which is the error,
-      or empty on success.
-    - A probe of a pod has that pod's C(node). From the node, it also has C(routed), which is false if only a default
-      route leads to that pod.
-  returned: always
-  type: list
-  elements: dict
-  sample:
-    - {kind: dns_service, target: 10.96.0.10, source: node, seen: "", milliseconds: 1.2}
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -65,9 +65,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Let the kubelet start its pods again
-  kubeops.cluster.node_power:
-    state: started
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

@@ -28,21 +28,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Read logs and configuration
-  kubeops.cluster.node_records:
-  register: result
-"""
-
-RETURN = r"""
-files:
-  description: The text of each file, by its name in the archive.
-  returned: success
-  type: dict
-hidden:
-  description: Start and end of each secret in O(findings).
-  returned: success
-  type: list
-  elements: list
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -38,28 +38,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Delete a worker whose machine no longer exists
-  kubeops.cluster.node_registration:
-    name: w3
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, each with its reason. Empty where nothing was left.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "delete", "reason": "the node is being removed", "target": "Node w3"}]
-volumes:
-  description: Volumes that are still attached to the node, each with its driver.
-  returned: success
-  type: list
-  elements: str
-  sample: [pvc-2f1c (ebs.csi.aws.com)]
-control_plane:
-  description: The control plane node that ran the module.
-  returned: success
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -43,29 +43,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Clean a machine that was removed from its cluster
-  kubeops.cluster.node_reset:
-"""
-
-RETURN = r"""
-plan:
-  description: The steps in their order. Empty where the machine is clean.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - {action: stop, target: kubelet, reason: it is running}
-    - {action: remove, target: pods, reason: the container runtime has pods}
-    - {action: delete, target: /etc/kubernetes, reason: "created by Kubernetes, its pod network or this collection"}
-ansible_facts:
-  description: Clears the facts that M(kubeops.cluster.node_facts) has gathered.
-  returned: success, without check mode
-  type: dict
-  contains:
-    kubeops_node:
-      description: Empty.
-      returned: always
-      type: dict
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -66,25 +66,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Prepare the kernel for Kubernetes
-  kubeops.cluster.node_settings:
-    swap: 'off'
-    modules: [overlay, br_netfilter]
-    sysctls:
-      net.ipv4.ip_forward: 1
-      net.bridge.bridge-nf-call-iptables: 1
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, in order, each with its reason.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - action: sysctl
-      target: net.ipv4.ip_forward
-      reason: is 0, expected 1
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

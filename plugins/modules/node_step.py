@@ -43,15 +43,5 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Set labels and taints through any control plane node that responds
-  kubeops.cluster.node_step:
-    function: create/cluster.py:metadata
-"""
-
-RETURN = r"""
-plan:
-  description: What was done, or would be in check mode. Everything else is as the module returns it.
-  returned: success
-  type: list
-  elements: dict
+# Internal: see the roles and playbooks of this collection.
 """

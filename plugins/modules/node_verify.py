@@ -79,17 +79,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: This control plane's own components
-  kubeops.cluster.node_verify:
-    node_name: cp1
-"""
-
-RETURN = r"""
-findings:
-  description: What is wrong, in the shape of RV(kubeops.cluster.cluster_verify#module:findings).
-  returned: always
-  type: list
-  elements: dict
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -61,30 +61,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Check that the upgraded nodes are Ready
-  kubeops.cluster.nodes_ready:
-    nodes: [w1, w2]
-  run_once: true
-  register: readiness
-"""
-
-RETURN = r"""
-not_ready:
-  description:
-    - The condition of each node that is not Ready, by name, and of each workload that has not rolled out. Empty if all
-      are ready.
-  returned: success
-  type: dict
-  sample: {"w2": "Ready is Unknown: NodeStatusUnknown"}
-lost_resources:
-  description: Why maintenance must stop, if any node of the cluster has lost extended resources in one. Else empty.
-  returned: success
-  type: str
-  version_added: 1.3.0
-control_plane:
-  description: The control plane node that ran the module.
-  returned: success
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 import operator

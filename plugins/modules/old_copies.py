@@ -9,7 +9,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: old_copies
-short_description: Remove old copies of replaced files, keys and etcd data (internal)
+short_description: Remove old copies of replaced files, keys and etcd data
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:

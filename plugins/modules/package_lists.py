@@ -45,22 +45,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Renew keys and refresh the package lists
-  kubeops.cluster.package_lists:
-    keys:
-      kubeops-kubernetes: /srv/keys/kubernetes.asc
-"""
-
-RETURN = r"""
-plan:
-  description: The keys that were replaced, or would be in check mode.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - action: replace key
-      target: /etc/apt/keyrings/kubeops-kubernetes.asc
-      reason: valid until 2026-12-29 14:11 UTC
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -37,19 +37,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Get the next kubeadm
-  kubeops.cluster.package_program:
-    name: kubeadm
-    version: 1.36.3
-    path: /root/kubeadm
-"""
-
-RETURN = r"""
-plan:
-  description: The file that was written, or would be in check mode.
-  returned: success
-  type: list
-  elements: dict
+# Internal: see the roles and playbooks of this collection.
 """
 
 from pathlib import Path

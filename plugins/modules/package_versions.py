@@ -33,20 +33,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: List the available versions
-  kubeops.cluster.package_versions:
-    repository_url: "https://pkgs.k8s.io/core:/stable:"
-    running: [1.35.6]
-    target: 1.36.3
-"""
-
-RETURN = r"""
-versions:
-  description: The versions, oldest first. Empty, with a warning, if the repository is unreachable.
-  returned: success
-  type: list
-  elements: str
-  sample: [1.35.5, 1.35.6, 1.36.3]
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

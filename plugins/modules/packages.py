@@ -153,25 +153,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Install containerd without starting it
-  kubeops.cluster.packages:
-    packages:
-      - name: containerd
-        dnf_name: containerd.io
-        version: 2.1.4
-    services: false
-"""
-
-RETURN = r"""
-plan:
-  description: What was done, or would be in check mode.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - action: install
-      target: containerd 2.1.4
-      reason: is not installed
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

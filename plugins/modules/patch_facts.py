@@ -41,29 +41,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Look for new packages and pending reboots
-  kubeops.cluster.patch_facts:
-  register: pending
-"""
-
-RETURN = r"""
-packages:
-  description: As RV(kubeops.cluster.newest_packages#module:plan).
-  returned: success
-  type: list
-  elements: dict
-reboot:
-  description: Reasons for a reboot. Empty if none is needed.
-  returned: success
-  type: list
-  elements: str
-  sample: ["kernel 6.1.0-28-amd64 was installed since the last boot"]
-swap:
-  description: Swap that the next boot would turn on, if the kubelet does not start with swap.
-  returned: success
-  type: list
-  elements: str
-  version_added: 1.1.0
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

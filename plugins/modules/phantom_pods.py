@@ -34,17 +34,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Find phantom pods
-  kubeops.cluster.phantom_pods:
-"""
-
-RETURN = r"""
-phantoms:
-  description: Pods that run here and are unknown to the API, before they were cleared.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"id": "5d1f…", "name": "web-6f6b", "namespace": "default", "uid": "0d6b7c0e-8f5c-4f43-9c1d-5c3c1e6a3f0b"}]
+# Internal: see the roles and playbooks of this collection.
 """
 
 import operator

@@ -31,19 +31,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Recreate unreachable pods
-  kubeops.cluster.pod_addresses:
-    node_ranges: true
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, each with its reason. Empty where every pod can be reached.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "delete", "target": "default/web-1 (10.244.2.7)",
-            "reason": "its address is not from 10.244.5.0/24"}]
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

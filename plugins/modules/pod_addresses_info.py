@@ -26,17 +26,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Find unreachable pods
-  kubeops.cluster.pod_addresses_info:
-  register: unreachable
-"""
-
-RETURN = r"""
-pods:
-  description: Pods with their addresses, by name of their node.
-  returned: success
-  type: dict
-  sample: {w2: ["default/web-1 (10.244.2.7)"]}
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

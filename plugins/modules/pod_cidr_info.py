@@ -36,20 +36,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Pod subnets, once w1 has one
-  kubeops.cluster.pod_cidr_info:
-    wait_for: [w1]
-  register: subnets
-"""
-
-RETURN = r"""
-nodes:
-  description: One entry for each Node object, by name.
-  returned: always
-  type: list
-  elements: dict
-  sample:
-    - {name: w1, addresses: [192.0.2.21], pod_cidrs: [10.244.1.0/24]}
+# Internal: see the roles and playbooks of this collection.
 """
 
 import json

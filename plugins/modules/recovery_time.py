@@ -57,38 +57,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Start test pods
-  kubeops.cluster.recovery_time:
-    state: present
-    node: w1
-
-- name: Measure the failover
-  kubeops.cluster.recovery_time:
-    state: lost
-    node: w1
-    since: "{{ outage.at }}"
-    timeout: 420
-"""
-
-RETURN = r"""
-nodes:
-  description: All nodes of the cluster, each with whether it is Ready.
-  returned: state is present
-  type: dict
-  sample: {"cp1": true, "w1": true}
-leases:
-  description: Control plane components whose leader runs on this node.
-  returned: state is present, not in check mode
-  type: list
-  elements: str
-  sample: [kube-scheduler]
-seconds:
-  description:
-    - Seconds until new leaders were elected (C(leader)), a pod ran on another node (C(move)), and a pod ran again on
-      the recovered node (C(restart)). Events that did not happen in time are omitted.
-  returned: state is lost or returned, not in check mode
-  type: dict
-  sample: {"leader": 14.5, "move": 341.2}
+# Internal: see the roles and playbooks of this collection.
 """
 
 from datetime import datetime

@@ -19,27 +19,7 @@ options: {}
 """
 
 EXAMPLES = r"""
-- name: List the cluster's nodes
-  kubeops.cluster.registered_nodes:
-  register: registered
-"""
-
-RETURN = r"""
-nodes:
-  description:
-    - The first C(InternalIP) of each Node, by its name.
-  returned: success
-  type: dict
-  sample: {cp1: 192.0.2.11, w1: 192.0.2.21}
-unfinished:
-  description:
-    - Nodes that an interrupted run may have left. They joined within the last day, after a node that was verified, and
-      were never verified themselves. Unverified Windows nodes without a pod network are included at any age,
-      as are nodes with the taint C(kubeops.io/unverified).
-  returned: success
-  type: list
-  elements: str
-  sample: [w1]
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

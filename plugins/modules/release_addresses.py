@@ -21,17 +21,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Release leaked addresses
-  kubeops.cluster.release_addresses:
-"""
-
-RETURN = r"""
-released:
-  description: The addresses that are free again.
-  returned: success
-  type: list
-  elements: str
-  sample: [10.244.2.7]
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

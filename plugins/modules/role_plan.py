@@ -39,15 +39,5 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Decide what is to be installed
-  kubeops.cluster.role_plan:
-    function: create/container_runtime_program.py:plan
-  register: __container_runtime
-"""
-
-RETURN = r"""
-decisions:
-  description: The values that the role's tasks read, each under its own name.
-  returned: success
-  type: dict
+# Internal: see the roles and playbooks of this collection.
 """

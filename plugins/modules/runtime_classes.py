@@ -36,22 +36,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Offer gVisor on w2
-  kubeops.cluster.runtime_classes:
-    nodes: {w1: [], w2: [runsc]}
-    image: registry.k8s.io/e2e-test-images/agnhost:2.53
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, in order.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - action: test
-      target: runsc on w2
-      reason: no test pod has run there
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -49,27 +49,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Restart containerd, one control plane at a time
-  kubeops.cluster.runtime_restart:
-    units: [containerd]
-    sockets: [/run/containerd/containerd.sock]
-    url: https://127.0.0.1:6443/readyz
-  throttle: 1
-"""
-
-RETURN = r"""
-seconds:
-  description: Seconds until the sockets and, if it was waited for, the URL responded.
-  returned: when it restarted
-  type: dict
-  sample:
-    sockets: 0.41
-    url: 0.44
-stops_containers:
-  description: Whether the restart would stop the running containers. It is false if O(url) does not answer.
-  returned: in check mode
-  type: bool
-  version_added: 1.1.0
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -42,22 +42,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Find stale Node objects in the restored data
-  kubeops.cluster.stale_nodes:
-    nodes: [cp1, cp2, cp3, w1]
-    required: [cp1, cp2, cp3]
-  register: leftovers
-"""
-
-RETURN = r"""
-nodes:
-  description:
-    - Node names in four lists. C(alive) nodes renewed their leases. C(silent) nodes are expected but did not.
-      C(missing) nodes are expected but have no Node object. C(stale) nodes are not expected and did not renew their
-      leases.
-  returned: always
-  type: dict
-  sample: {"alive": ["cp1", "w1"], "missing": [], "silent": [], "stale": ["w7"]}
+# Internal: see the roles and playbooks of this collection.
 """
 
 from dataclasses import asdict

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: static_pods
-short_description: Stop and start the static pods of a control plane, and check them around maintenance (internal)
+short_description: Stop and start the static pods of a control plane, and check them around maintenance
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:

@@ -71,9 +71,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Disable Kubespray's renewal timer
-  kubeops.cluster.take_over:
-    parts: [timer]
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

@@ -34,9 +34,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Observe the cluster for an upgrade
-  kubeops.cluster.upgrade_cluster_facts:
-  run_once: true
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

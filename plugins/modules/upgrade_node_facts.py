@@ -61,39 +61,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Observe the node for an upgrade
-  kubeops.cluster.upgrade_node_facts:
-"""
-
-RETURN = r"""
-ansible_facts:
-  description: The facts.
-  returned: always
-  type: dict
-  contains:
-    kubeops_upgrade:
-      description:
-        - C(name) of the Node, C(state), C(busy) (another run still works on it), C(kubelet_healthy), C(api_ready),
-          C(binaries) (version by name), C(runtime), C(cgroup), C(cgroup_driver),
-          C(cgroup_v1_accepted), C(flags) and C(gates) by
-          component, C(local) (components that speak to this node's own API server), C(disk) (MiB by path),
-          C(etcd_data_mib), C(certificates) (C(name), C(path), C(verdict), C(seconds_left)), C(drift) (a diff by
-          component), C(kubelet_drift) (a diff of the kubelet's configuration with what kubeadm would write from the
-          cluster's, of every node), C(duplicate_manifests) (static pods with more than one manifest), C(manifests) (by
-          component, its C(version), and in a trial upgrade the C(previous) one), C(selinux) (enabled),
-          C(subordinate_ids) (by file, the last ID of the user kubelet), C(installation) (as in C(kubeops_node)),
-          C(unmanaged_pods) (static pods that mount a file which an upgrade renews), C(etcd_data_moved) (etcd's data
-          directory, if kubeadm would use another), C(scheduler_plugins) (by configuration file, removed ones),
-          C(etcdutl) (installed outside the etcd image), C(apt) (the node has it).
-        - If O(target) is a repository, C(packages) has the C(retired) sources, the C(expired) signing keys, apt's
-          C(error) with a C(command) that disables its cause, C(interrupted) (dpkg), and C(unsigned) (why O(repository)
-          has no valid key).
-        - C(certificates_note), C(drift_note) and C(kubelet_drift_note) say why these could not be read. C(drift_passes)
-          is true if a retry may succeed.
-        - During an upgrade, manifests are compared with the output of both the previous kubeadm, which the role
-          upgrade_cluster keeps, and the installed one.
-      returned: always
-      type: dict
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

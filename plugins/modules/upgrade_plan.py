@@ -120,17 +120,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Observe the cluster
-  kubeops.cluster.upgrade_cluster_facts:
-  run_once: true
-  register: seen
-
-- name: Plan the upgrade
-  kubeops.cluster.upgrade_plan:
-    cluster: "{{ seen.cluster }}"
-    target: 1.36.3
-    skip:
-      gate.customisations: our CoreDNS settings are applied again by another playbook
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

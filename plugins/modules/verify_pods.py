@@ -90,69 +90,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Pods that answer
-  kubeops.cluster.verify_pods:
-    nodes:
-      - {name: w1, address: 192.0.2.21}
-
-- name: The way to them works, and need not be tried again
-  kubeops.cluster.verify_pods:
-    state: verified
-    network: flannel 10.244.0.0/16
-    nodes:
-      - {name: w1, address: 192.0.2.21}
-
-- name: They are no longer needed
-  kubeops.cluster.verify_pods:
-    state: absent
-"""
-
-RETURN = r"""
-findings:
-  description: What is wrong, in the shape of RV(kubeops.cluster.cluster_verify#module:findings).
-  returned: always
-  type: list
-  elements: dict
-pods:
-  description: Pods that are ready.
-  returned: always
-  type: list
-  elements: dict
-  sample:
-    - {name: echo-x7k2p, node: w1, address: 10.244.1.2}
-clients:
-  description: The client pods that are ready, in the format of RV(pods).
-  returned: with O(state=present) or O(state=started), except in check mode
-  type: list
-  elements: dict
-  version_added: 1.3.0
-services:
-  description: The new Service, as C(address:port). On each node, it leads to that node's server.
-  returned: with RV(clients)
-  type: list
-  elements: str
-  version_added: 1.3.0
-targets:
-  description: The Services and endpoints of DNS and the API, as options of M(kubeops.cluster.node_paths).
-  returned: with RV(clients)
-  type: dict
-  version_added: 1.3.0
-namespace:
-  description: The new namespace.
-  returned: with O(state=started), except in check mode
-  type: str
-  version_added: 1.3.0
-without_pods:
-  description: By node, why it has no pods. C(failed) has the faults of the cluster, and C(untested) the other reasons.
-  returned: with RV(namespace)
-  type: dict
-  version_added: 1.3.0
-untainted:
-  description: Nodes whose taint C(kubeops.io/unverified) was removed.
-  returned: with O(state=verified), except in check mode
-  type: list
-  elements: str
-  version_added: 1.1.0
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -23,18 +23,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Hand the virtual address to another load balancer
-  kubeops.cluster.virtual_address:
-"""
-
-RETURN = r"""
-plan:
-  description: The step, with its reason. Empty where keepalived does not run.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - {action: stop, target: keepalived, reason: another load balancer takes the virtual address}
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

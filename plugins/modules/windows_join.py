@@ -43,25 +43,5 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Join the node
-  kubeops.cluster.windows_join:
-    role: worker
-    node:
-      name: win1
-      ip: 192.0.2.31
-    programs:
-      kubelet: v1.36.3
-    left_behind: false
-    extra: {}
-"""
-
-RETURN = r"""
-control_plane:
-  description: The control plane that created the bootstrap token.
-  returned: when a token was requested
-  type: str
-output:
-  description: Output of kubeadm, without the token.
-  returned: when kubeadm ran
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """

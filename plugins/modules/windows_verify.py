@@ -64,37 +64,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Wait for flannel and kube-proxy
-  kubeops.cluster.windows_verify:
-    nodes: [win1, win2]
-
-- name: Test the network from a pod
-  kubeops.cluster.windows_verify:
-    nodes: [win1]
-    test_pods:
-      server_image: registry.k8s.io/e2e-test-images/agnhost:2.53
-      dns_domain: cluster.local
-"""
-
-RETURN = r"""
-checks:
-  description: The result of each check. C(fix) is empty if it passed.
-  returned: when the API server responded
-  type: list
-  elements: dict
-  sample:
-    - {node: win1, name: service, detail: can connect to a Service, fix: ""}
-findings:
-  description: The failed checks, in the format of RV(kubeops.cluster.cluster_verify#module:findings).
-  returned: when the API server responded
-  type: list
-  elements: dict
-unverified:
-  description: In check mode, the nodes that have not been verified with O(network).
-  returned: success
-  type: list
-  elements: str
-  sample: [win2]
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

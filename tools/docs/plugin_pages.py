@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One page for every module and every other plugin, from what ansible-doc reads."""
+"""One page for every public plugin, from what ansible-doc reads."""
 
 from __future__ import annotations
 
@@ -16,6 +16,8 @@ from tools.docs import markdown, options
 
 # Folder under plugins/ to ansible-doc's name for the type.
 TYPES = {"modules": "module", "callback": "callback", "filter": "filter", "lookup": "lookup", "test": "test"}
+# The end of a plugin's short_description, so that ansible-doc --list shows it.
+INTERNAL = " (internal)"
 
 
 def names(folder: str) -> list[str]:
@@ -44,6 +46,16 @@ def documentation(folder: str) -> dict[str, dict[str, Any]]:
     return {name.removeprefix("kubeops.cluster."): entry for name, entry in sorted(loaded.items())}
 
 
+def source(folder: str, name: str) -> Path:
+    """The file with a plugin's documentation, relative to the root."""
+    return next(path for path in sources(folder) if path.stem == name).relative_to(paths.ROOT)
+
+
+def is_public(folder: str, name: str) -> bool:
+    """Whether users may rely on the plugin."""
+    return not documentation(folder)[name]["doc"]["short_description"].endswith(INTERNAL)
+
+
 def attributes(entry: dict[str, Any]) -> str:
     """Table of what a module supports."""
     rows = []
@@ -70,12 +82,12 @@ def sections(folder: str, entry: dict[str, Any]) -> Iterator[tuple[str, str]]:
     yield "Return values", options.return_table(entry["return"]) if entry.get("return") else ""
 
 
-def page(folder: str, name: str, entry: dict[str, Any]) -> str:
+def page(folder: str, name: str) -> str:
     """The page of one plugin."""
+    entry = documentation(folder)[name]
     doc = entry["doc"]
-    source = next(path for path in sources(folder) if path.stem == name).relative_to(paths.ROOT)
     parts = [
-        markdown.GENERATED.format(source=source),
+        markdown.GENERATED.format(source=source(folder, name)),
         f"# kubeops.cluster.{name}\n",
         markdown.prose(doc["short_description"]) + ".\n",
         markdown.prose(doc["description"]) + "\n",
@@ -85,11 +97,11 @@ def page(folder: str, name: str, entry: dict[str, Any]) -> str:
 
 
 def page_path(folder: str, name: str) -> Path:
-    """Where the page of a plugin is."""
-    return Path("docs") / folder / f"{name}.md"
+    """Where to read about a plugin: its page, or the source of an internal one."""
+    return Path("docs") / folder / f"{name}.md" if is_public(folder, name) else source(folder, name)
 
 
 def pages() -> dict[Path, str]:
-    """Path to content of every plugin's page."""
-    every = [(folder, name, entry) for folder in TYPES for name, entry in documentation(folder).items()]
-    return {page_path(folder, name): page(folder, name, entry) for folder, name, entry in every}
+    """Path to content of every public plugin's page."""
+    public = [(folder, name) for folder in TYPES for name in documentation(folder) if is_public(folder, name)]
+    return {page_path(folder, name): page(folder, name) for folder, name in public}

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -37,8 +38,9 @@ INTERNAL_PAGE = """\
 {generated}
 # Internal plugins
 
-The collection's own roles use these. They [keep working](stability.md), but most are safe only between the checks
-that the playbooks make. For your own playbooks, use the roles and plugins in the [reference](reference.md).
+The collection's own roles use these. They [can change in any release](stability.md), and most are safe only between the
+checks that the playbooks make. For your own playbooks, use the roles and plugins in the [reference](reference.md).
+`ansible-doc kubeops.cluster.NAME` shows their options.
 
 ## Modules
 
@@ -46,8 +48,6 @@ that the playbooks make. For your own playbooks, use the roles and plugins in th
 ## Other plugins
 
 {plugins}"""
-# The end of a plugin's short_description, so that ansible-doc --list shows it.
-PUBLIC, INTERNAL = "", " (internal)"
 PLUGIN_COLUMNS = ["Plugin", "Kind", "What it does"]
 
 
@@ -79,18 +79,19 @@ def role_table() -> str:
     return markdown.table(["Role", "What it does"], rows)
 
 
-def plugin_rows(mark: str) -> Iterator[list[str]]:
-    """Link, kind and purpose of the plugins with this mark."""
+def plugin_rows(*, public: bool) -> Iterator[list[str]]:
+    """Link, kind and purpose of the public plugins, or of the internal ones."""
     for folder, kind in plugin_pages.TYPES.items():
         for name, entry in plugin_pages.documentation(folder).items():
-            text = entry["doc"]["short_description"]
-            if mark == (INTERNAL if text.endswith(INTERNAL) else PUBLIC):
-                yield [f"[`{name}`]({folder}/{name}.md)", kind, markdown.cell(text.removesuffix(mark))]
+            if plugin_pages.is_public(folder, name) == public:
+                link = os.path.relpath(plugin_pages.page_path(folder, name), "docs")
+                text = entry["doc"]["short_description"].removesuffix(plugin_pages.INTERNAL)
+                yield [f"[`{name}`]({link})", kind, markdown.cell(text)]
 
 
-def plugin_tables(mark: str) -> dict[str, str]:
+def plugin_tables(*, public: bool) -> dict[str, str]:
     """One table of modules, and one of the other plugins."""
-    rows = list(plugin_rows(mark))
+    rows = list(plugin_rows(public=public))
     modules = [[link, text] for link, kind, text in rows if kind == "module"]
     return {
         "modules": markdown.table(["Module", "What it does"], modules),
@@ -101,8 +102,8 @@ def plugin_tables(mark: str) -> dict[str, str]:
 def pages() -> dict[Path, str]:
     """Both pages."""
     generated = markdown.GENERATED.format(source="the playbooks, roles and plugins themselves")
-    public = {"playbooks": playbook_table(), "roles": role_table(), **plugin_tables(PUBLIC)}
-    internal = plugin_tables(INTERNAL)
+    public = {"playbooks": playbook_table(), "roles": role_table(), **plugin_tables(public=True)}
+    internal = plugin_tables(public=False)
     return {
         Path("docs/reference.md"): PAGE.format(generated=generated, **public),
         Path("docs/internal.md"): INTERNAL_PAGE.format(generated=generated, **internal),

@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Any
 
 from tools import collection_data, role_tasks, roles
-from tools.docs import markdown
+from tools.docs import markdown, plugin_pages
 from tools.role_tasks import COLLECTION, Task
 
 SECTION = """
@@ -20,7 +20,9 @@ HEADER = ("task", "module", "runs", "function")
 
 def _module(name: str) -> str:
     """Modules of other collections have their full name."""
-    return f"[`{name}`](../../docs/modules/{name}.md)" if name and "." not in name else markdown.code(name)
+    if not name or "." in name:
+        return markdown.code(name)
+    return f"[`{name}`](../../{plugin_pages.page_path('modules', name)})"
 
 
 def _where(step: Any) -> str:

@@ -2,7 +2,7 @@
 """Build the documentation site with MkDocs, in .build/site.
 
 The pages keep the repository's layout, so their links work in both places. The navigation comes from the README's
-table of guides and from the lists in docs/reference.md and docs/internal.md.
+table of guides and from the lists in docs/reference.md.
 """
 
 from __future__ import annotations
@@ -73,7 +73,6 @@ def navigation(pages: set[Path]) -> Navigation:
     for tab, row in GUIDE_ROW.findall(read(README).partition("\n## Documentation")[2]):
         tabs[tab] = entries({Path(link): name for name, link in PAGE_LINK.findall(row)})
     tabs["Look up"] += [{heading: entries(named)} for heading, named in listed(REFERENCE).items()]
-    tabs["Contribute"].append({"Internals": [{heading: entries(named)} for heading, named in listed(INTERNAL).items()]})
     tabs["Look up"].append({"Details": entries({page: title(page) for page in sorted(left) if "docs" in page.parts})})
     tabs["Contribute"] += entries({page: title(page) for page in sorted(left)})
     return [{tab: content} for tab, content in tabs.items()]
@@ -136,7 +135,7 @@ def site_files() -> dict[Path, bytes]:
     files = {Path("site.css"): Path(__file__).with_name("site.css").read_bytes()}
     for page in sorted(path.relative_to(paths.ROOT) for pattern in PAGES for path in paths.ROOT.glob(pattern)):
         add_page(page, read(page), files)
-    for page in (Path("CHANGELOG.md"), *(page for named in listed(INTERNAL).values() for page in named)):
+    for page in (Path("CHANGELOG.md"), INTERNAL):
         files[page] = LOW_SEARCH_RANK.encode() + files[page]
     return files
 

@@ -10,13 +10,13 @@ import pytest
 pytest.importorskip("antsibull_docs_parser", reason="pages are generated in the newest environment alone")
 
 from tools import paths
-from tools.docs.reference_page import INTERNAL
+from tools.docs.plugin_pages import INTERNAL
 
 PUBLIC = {
     "modules": {
         "cert_check", "cert_renew", "cluster_facts", "cluster_verify", "etcd_member", "etcd_ship", "etcd_snapshot",
         "etcd_verify", "kube_apply", "kubeadm_init", "kubeadm_join", "kubeadm_token", "kubeadm_upgrade", "kubeconfig",
-        "node_drain", "node_facts", "user_kubeconfig", "version_skew",
+        "node_drain", "node_facts", "old_copies", "static_pods", "user_kubeconfig", "version_skew",
     },
     "filter": {"certificate_report", "to_toml", "version_skew"},
     "lookup": set(),

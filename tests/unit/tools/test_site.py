@@ -18,7 +18,7 @@ def test_each_page_is_listed_once_and_internals_come_last():
     pages = {path for path in site.site_files() if path.suffix == ".md" and path.name != "index.md"}
     order = list(pages_in(site.navigation(pages)))
     assert sorted(order) == sorted(map(str, pages))
-    some = ["README.md", "docs/upgrades.md", "docs/modules/cert_check.md", "docs/modules/node_step.md"]
+    some = ["README.md", "docs/upgrades.md", "docs/modules/cert_check.md", "docs/internal.md"]
     assert [page for page in order if page in some] == some
 
 
