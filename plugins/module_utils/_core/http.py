@@ -83,7 +83,7 @@ def request(
         sent["Content-Length"], payload = str(body.size), body.file
     elif isinstance(body, bytes):
         payload = body
-    target = parts.path + (f"?{parts.query}" if parts.query else "")
+    target, connected = parts.path + (f"?{parts.query}" if parts.query else ""), False
     try:
         contents = tuple(Path(path).read_bytes() for path in (ca_file, cert_file, key_file) if path)
         without_tls = parts.scheme in ("http", SOCKET_SCHEME)
@@ -91,6 +91,7 @@ def request(
         connection = _connection(parts, context, server_name, timeout, proxy)
         try:
             connection.connect()
+            connected = True
             # A server that rejects an upload early has already sent the reason.
             with suppress(BrokenPipeError, ConnectionResetError, ssl.SSLEOFError):
                 connection.request(method, target or "/", body=payload, headers=sent)
@@ -98,7 +99,7 @@ def request(
         finally:
             connection.close()
     except _FAILURES as error:
-        raise _no_response(url, error) from error
+        raise _no_response(url, error, connected) from error
 
 
 @lru_cache(maxsize=8)
@@ -128,15 +129,17 @@ class KeptConnection:
 
     def request(self, method: str, path: str, headers: Mapping[str, str], body: str | None = None) -> Response:
         """Return the response with any HTTP status; raises KubeopsError if the server does not respond."""
+        connected = False
         try:
             if self._connection.sock is None:
                 self._connection.connect()
+            connected = True
             self._connection.sock.settimeout(self._timeout)
             self._connection.request(method, path, body=body, headers=dict(headers))
             return _response(self._connection)
         except _FAILURES as error:
             self.close()
-            raise _no_response(self._url + path, error) from error
+            raise _no_response(self._url + path, error, connected) from error
 
     def close(self) -> None:
         """Close the connection."""
@@ -152,8 +155,11 @@ def _response(connection: http.client.HTTPConnection, into: IO[bytes] | None = N
     return Response(answer.status, {name.lower(): value for name, value in answer.getheaders()}, answer.read())
 
 
-def _no_response(url: str, error: Exception) -> KubeopsError:
-    return KubeopsError(f"no response from {url}", f"{type(error).__name__}: {error}", details={"no_answer": True})
+def _no_response(url: str, error: Exception, connected: bool) -> KubeopsError:
+    """interrupted: a live server has broken off. One that is down, hangs or rejects the client has not."""
+    broken = isinstance(error, (ConnectionError, ssl.SSLEOFError, http.client.IncompleteRead))
+    details = {"no_answer": True, **({"interrupted": True} if connected and broken else {})}
+    return KubeopsError(f"no response from {url}", f"{type(error).__name__}: {error}", details=details)
 
 
 def peer_certificate(host: str, port: int, timeout: float) -> bytes:

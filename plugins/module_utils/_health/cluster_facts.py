@@ -19,8 +19,8 @@ def probe() -> dict[str, Any]:
     etcd = own_etcd.local_etcd()
     with admin() as api, ThreadPoolExecutor() as pool:
         api.require_healthy()
-        nodes = pool.submit(api.get, object_path("nodes", ""))
-        pods = pool.submit(api.get, STATIC_PODS)
+        nodes = pool.submit(api.items, object_path("nodes", ""))
+        pods = pool.submit(api.items, STATIC_PODS)
         version = pool.submit(api.get, "/version")
         coredns = pool.submit(api.get, object_path("deployments", "coredns", "kube-system", "apps/v1"))
         members = pool.submit(etcd.members_with_health) if etcd else None
@@ -29,8 +29,8 @@ def probe() -> dict[str, Any]:
             "schema": 1,
             "version": (version.result() or {}).get("gitVersion", ""),
             "endpoint": stored_configuration.endpoint(api),
-            "nodes": [node_summary(item) for item in (nodes.result() or {}).get("items", [])],
-            "components": [component_summary(item) for item in (pods.result() or {}).get("items", [])],
+            "nodes": [node_summary(item) for item in nodes.result()],
+            "components": [component_summary(item) for item in pods.result()],
             "etcd_members": [member.as_dict() for member in members.result()] if members else [],
             "kubeadm_config": config,
             "coredns": deployment_summary(coredns.result()),

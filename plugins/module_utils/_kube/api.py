@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import tempfile
 import time
 from collections.abc import Callable, Iterator, Mapping
@@ -17,11 +18,12 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, TypeVar
-from urllib.parse import quote
+from urllib.parse import parse_qsl, quote
 
-from .._core import files, http, paths
+from .._core import clock, files, http, paths
 from .._core.errors import KubeopsError, Refusal
-from . import api_object, kubeconfig, static_pod
+from . import kubeconfig, retry, static_pod
+from .fields import Fields, only_metadata, reduced
 
 TIMEOUT_SECONDS = 10.0
 STRATEGIC_PATCH = "application/strategic-merge-patch+json"
@@ -30,10 +32,17 @@ MERGE_PATCH = "application/merge-patch+json"
 AS_KUBEADM = "?fieldManager=kubeadm"
 NOT_FOUND = 404
 CONFLICT = 409
-TOO_MANY_REQUESTS = 429
+GONE = 410
+TOO_MANY_REQUESTS = retry.TOO_MANY_REQUESTS
+JSON = "application/json"
+# Objects in one response. 250 pods are about 2 MB, and ten times that when decoded.
+PAGE = 250
 # For Accept: the metadata of an object, or of a "List". The response has no data of a Secret.
 METADATA = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
 API_SERVER_MANIFEST = f"{paths.MANIFESTS}/kube-apiserver.yaml"
+# Every cluster serves these groups, so HTTP 404 for one of their lists is an error.
+_ALWAYS_SERVED = ("/api/v1/", "/apis/apps/v1/", "/apis/policy/v1/")
+_POD = re.compile(r"/api/v1/namespaces/[^/]+/pods/[^/]+")
 
 Client = TypeVar("Client", bound="ApiClient")
 
@@ -42,7 +51,7 @@ Client = TypeVar("Client", bound="ApiClient")
 class ApiClient:
     """Sends requests to one API server. identity_file holds the client certificate and key; timeout is in seconds.
 
-    retries: whether a throttled request is repeated, for at most another timeout.
+    retries: whether requests are repeated; see request and send. A probe that measures availability turns it off.
     connection: see kept. Without one, each request has its own.
     """
 
@@ -77,30 +86,86 @@ class ApiClient:
             self.connection.close()
 
     def get(self, path: str) -> dict[str, Any] | None:
-        """Return an object or a list, None where it does not exist."""
-        return self._send("GET", path)
+        """Return an object, None where it does not exist. Lists are read with items or each."""
+        return self.send("GET", path)
 
-    def items(self, path: str) -> list[dict[str, Any]]:
-        """Return the objects of a list; none where the cluster does not know their kind."""
-        return api_object.items(self.get(path))
+    def text(self, path: str, accept: str = "*/*") -> str:
+        """Return a document that is not an object, such as /metrics. Raises KubeopsError for every error."""
+        answer = self._persistently("GET", path, None, {"Accept": accept})
+        _require_success(answer, "GET", path)
+        return answer.text
+
+    def items(self, path: str, fields: Fields = ()) -> list[dict[str, Any]]:
+        """Return the objects of a list; see each."""
+        return list(self.each(path, fields))
+
+    def each(self, path: str, fields: Fields = (), page: int = PAGE) -> Iterator[dict[str, Any]]:
+        """Yield the objects of a list; none where the cluster does not know their kind. Other errors are raised.
+
+        fields: what to keep of each object; see fields.py. A list that grows with the number of pods needs them.
+        """
+        accept = f"{METADATA.format('List')},{JSON}" if only_metadata(fields) else JSON
+        for listing in self.pages(path, accept, page):
+            if "items" not in listing:
+                raise KubeopsError(f"the API server's response to GET {path} is not a list")
+            found = listing.pop("items") or []
+            found = reduced(found, fields) if fields else found
+            yield from found
+
+    def pages(self, path: str, accept: str = JSON, page: int = PAGE) -> Iterator[dict[str, Any]]:
+        """Yield a list or a table in parts. A path with its own limit asks for a sample, which is the first part.
+
+        If the list takes so long that its version is compacted, it continues at the current one:
+        handleCompactedErrorForPaging in k8s.io/apiserver/pkg/storage/etcd3/errors.go.
+        """
+        is_sample = bool(re.search(r"[?&]limit=", path))
+        first = path if is_sample else f"{path}{'&' if '?' in path else '?'}limit={page}"
+        following, expired = first, False
+        while following:
+            answer = self._persistently("GET", following, None, {"Accept": accept})
+            if answer.status == NOT_FOUND and following == first and self._may_lack(path):
+                return
+            expired = answer.status == GONE and not expired and b'"continue"' in answer.body
+            if not expired:
+                _require_success(answer, "GET", path)
+            listing = _parsed(answer, "GET", path)
+            token = "" if is_sample else listing.get("metadata", {}).get("continue")
+            following = f"{first}&continue={quote(token, safe='')}" if token else ""
+            if not expired:
+                yield listing
+
+    def _may_lack(self, path: str) -> bool:
+        """Whether HTTP 404 for this list means that the cluster has no such objects."""
+        return not path.startswith(_ALWAYS_SERVED)
 
     def create(self, path: str, body: Mapping[str, Any]) -> dict[str, Any] | None:
         """Create an object below a collection's path; None where its namespace or its kind does not exist."""
-        return self._send("POST", path, body)
+        return self.send("POST", path, body)
 
     def patch(self, path: str, body: Mapping[str, Any], kind: str = STRATEGIC_PATCH) -> dict[str, Any] | None:
         """Patch an object; None where it does not exist."""
-        return self._send("PATCH", path, body, kind)
+        return self.send("PATCH", path, body, {"Content-Type": kind})
 
     def delete(self, path: str) -> bool:
-        """Delete an object; False where there was none."""
-        return self._send("DELETE", path) is not None
+        """Delete an object; False where there was none.
+
+        A pod's replacement may get its name at once, so a UID keeps a second attempt from deleting that one too.
+        """
+        where, __, query = path.partition("?")
+        if not _POD.fullmatch(where):
+            return self.send("DELETE", path) is not None
+        # A DELETE with a body ignores the options in its URL.
+        options = {name: int(value) if value.isdecimal() else value for name, value in parse_qsl(query)}
+        pod = self.get(where)
+        return pod is not None and self._delete_if(where, {"uid": pod["metadata"]["uid"]}, **options)
 
     def delete_unchanged(self, path: str, seen: Mapping[str, Any]) -> bool:
         """Delete an object unless it has changed since it was read; False if it is gone or has changed."""
-        options = {"preconditions": {"resourceVersion": seen["metadata"]["resourceVersion"]}}
+        return self._delete_if(path, {"resourceVersion": seen["metadata"]["resourceVersion"]})
+
+    def _delete_if(self, path: str, preconditions: Mapping[str, str], **options: object) -> bool:
         try:
-            return self._send("DELETE", path, options) is not None
+            return self.send("DELETE", path, {"preconditions": preconditions, **options}) is not None
         except KubeopsError as error:
             if error.details.get("status") == CONFLICT:
                 return False
@@ -128,13 +193,20 @@ class ApiClient:
 
     def require_healthy(self) -> None:
         """Raise Refusal unless this API server is ready."""
-        if not self.ready():
+        if not self._recovers():
             raise Refusal(
                 "the API server on this control plane node is not ready",
                 seen=f"{self.url}/readyz did not return HTTP 200",
                 fix="use another control plane node",
                 rule="control_plane_not_healthy",
             )
+
+    def _recovers(self) -> bool:
+        """/readyz fails during an etcd election too."""
+        try:
+            return self._persistently("GET", "/readyz", None, {}).status == 200
+        except KubeopsError:
+            return False
 
     def request(
         self,
@@ -143,7 +215,10 @@ class ApiClient:
         body: Mapping[str, Any] | None = None,
         headers: Mapping[str, str] | None = None,
     ) -> http.Response:
-        """Return the response with any HTTP status; raises KubeopsError if the server does not respond."""
+        """Return the response with any HTTP status; raises KubeopsError if the server does not respond.
+
+        It is for probes, which judge the status themselves. Only a throttled request is repeated.
+        """
         text = None if body is None else json.dumps(body)
         sent = {"Accept": "application/json, */*", "Content-Type": "application/json", **(headers or {})}
 
@@ -163,39 +238,79 @@ class ApiClient:
 
         return retried(send, self.timeout if self.retries else 0)
 
-    def _send(
-        self, method: str, path: str, body: Mapping[str, Any] | None = None, content_type: str = "application/json"
+    def send(
+        self, method: str, path: str, body: Mapping[str, Any] | None = None, headers: Mapping[str, str] | None = None
     ) -> dict[str, Any] | None:
-        return decoded(self.request(path, method, body, {"Content-Type": content_type}), method, path)
+        """Return the object in the response; None for HTTP 404. Raises KubeopsError for other errors.
+
+        After a server error or an interrupted response, a request is repeated if that is safe. A server that is down or
+        hangs gets no second attempt.
+        """
+        return decoded(self._persistently(method, path, body, headers or {}), method, path)
+
+    def _persistently(
+        self, method: str, path: str, body: Mapping[str, Any] | None, headers: Mapping[str, str]
+    ) -> http.Response:
+        """No attempt begins later than one timeout after the first."""
+        repeatable = self.retries and retry.is_repeatable(method, body, headers.get("Content-Type", JSON))
+        deadline, repeated = clock.monotonic() + self.timeout, False
+        for pause in (*(retry.PAUSES if repeatable else ()), self.timeout):
+            outcome = self._attempt(method, path, body, headers)
+            if isinstance(outcome, http.Response) and not retry.is_transient(outcome):
+                return self._own_work(outcome, method, path, body) if repeated else outcome
+            seconds = max(pause, retry.retry_after(outcome) if isinstance(outcome, http.Response) else 0)
+            if seconds >= min(self.timeout, deadline - clock.monotonic()):
+                break
+            time.sleep(seconds)
+            repeated = True
+        if isinstance(outcome, KubeopsError):
+            raise outcome
+        return outcome
+
+    def _attempt(
+        self, method: str, path: str, body: Mapping[str, Any] | None, headers: Mapping[str, str]
+    ) -> http.Response | KubeopsError:
+        """The response, or the error if it was interrupted."""
+        try:
+            answer = self.request(path, method, body, headers)
+        except KubeopsError as error:
+            if error.details.get("interrupted"):
+                return error
+            raise
+        # A proxy can end a response early without breaking HTTP. Decoding here too would double the cost of a list.
+        cut = answer.status < 300 and answer.body.startswith(b"{") and not _is_closed(answer.body)
+        return _invalid(answer, method, path) if cut else answer
+
+    def _own_work(self, answer: http.Response, method: str, path: str, body: Mapping[str, Any] | None) -> http.Response:
+        """A repeated write is rejected if the attempt that seemed to fail was applied. That is a success."""
+        if method == "DELETE" and answer.status == NOT_FOUND:
+            return http.Response(200, {}, b"{}")
+        if method == "DELETE" or answer.status != CONFLICT or not body:
+            return answer
+        where = path.partition("?")[0] + (f"/{quote(body['metadata']['name'])}" if method == "POST" else "")
+        live = self.request(where)
+        return live if live.status == 200 and retry.is_applied(body, _parsed(live, "GET", where)) else answer
 
 
 def retried(send: Callable[[], http.Response], seconds: float) -> http.Response:
     """Send a request, and repeat it while the server throttles it and the pauses add up to at most so many seconds."""
     answer = send()
-    while 0 < (pause := retry_after(answer)) <= seconds:
+    while 0 < (pause := retry.throttled(answer)) <= seconds:
         time.sleep(pause)
         seconds -= pause
         answer = send()
     return answer
 
 
-def retry_after(answer: http.Response) -> int:
-    """Seconds after which the server asks for the same request again; 0 if it does not (pure).
-
-    API Priority and Fairness, and a watch cache that is still loading, return HTTP 429 with Retry-After before they
-    process a request. So can an eviction that a PodDisruptionBudget rejects (createTooManyRequestsError in
-    pkg/registry/core/pod/storage/eviction.go), but that is a result, which the caller has to see.
-    """
-    seconds = answer.headers.get("retry-after", "")
-    if answer.status != TOO_MANY_REQUESTS or not seconds.isdecimal() or '"DisruptionBudget"' in answer.text:
-        return 0
-    return max(1, int(seconds))
-
-
 def decoded(answer: http.Response, method: str, path: str) -> dict[str, Any] | None:
     """Return the object in a response; None for HTTP 404. Raises KubeopsError for other errors."""
     if answer.status == NOT_FOUND:
         return None
+    _require_success(answer, method, path)
+    return _parsed(answer, method, path)
+
+
+def _require_success(answer: http.Response, method: str, path: str) -> None:
     if not 200 <= answer.status < 300:
         raise KubeopsError(
             f"the API server refused {method} {path}",
@@ -203,8 +318,36 @@ def decoded(answer: http.Response, method: str, path: str) -> dict[str, Any] | N
             fix="check the log of that kube-apiserver; if it has just started, run again",
             details={"status": answer.status},
         )
-    found: dict[str, Any] = json.loads(answer.body)
+
+
+def _parsed(answer: http.Response, method: str, path: str) -> dict[str, Any]:
+    try:
+        found = json.loads(answer.body)
+    except ValueError as error:
+        raise _invalid(answer, method, path) from error
+    if not isinstance(found, dict):
+        raise _invalid(answer, method, path)
     return found
+
+
+def _is_closed(body: bytes) -> bool:
+    """Whether JSON is complete. If all its braces are paired, it is taken to be."""
+    if body.count(b"{") == body.count(b"}"):
+        return True
+    try:
+        json.loads(body)
+    except ValueError:
+        return False
+    return True
+
+
+def _invalid(answer: http.Response, method: str, path: str) -> KubeopsError:
+    """The body is not shown, because it may be a Secret."""
+    return KubeopsError(
+        f"the API server's response to {method} {path} is incomplete or is not JSON",
+        seen=f"HTTP {answer.status} with {len(answer.body)} bytes",
+        fix="check the log of that kube-apiserver, and of a proxy or load balancer in front of it, then run again",
+    )
 
 
 @contextmanager

@@ -18,9 +18,8 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
-from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import MERGE_PATCH
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import MERGE_PATCH, PAGE
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.fleet.probe import PAGE
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session import IDENTITY
 
 from tests import fleet

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -18,7 +17,7 @@ from ..._core.ip import bracket
 from ..._etcd.gateway import Gateway, loopback_url
 from ..._etcd.model import Member
 from ..._kube.api import ApiClient, object_path
-from ..state import ClusterState, get
+from ..state import TIMEOUT, ClusterState, get
 from . import addresses
 from .model import THREADS, Api, Condition, Expected, Observed, SeenNode, nodes_from_api, static_pods_from_api
 
@@ -26,6 +25,7 @@ DNS_SERVICE = "kube-dns"  # its name for compatibility, whatever serves it
 DNS_DEPLOYMENT = "coredns"
 # https://kubernetes.io/docs/reference/using-api/api-concepts/#receiving-resources-as-tables
 TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
+TABLE_ROWS = 2000
 POD_TABLE = "includeObject=None&fieldSelector=status.phase%3DRunning%2Cspec.hostNetwork%3Dfalse"
 
 
@@ -54,7 +54,7 @@ def observe(client: ApiClient, expected: Expected) -> Observed:
 
 def nodes(client: ApiClient) -> dict[str, SeenNode]:
     """Every Node of the cluster."""
-    return nodes_from_api(client.get(object_path("nodes", "")) or {})
+    return nodes_from_api({"items": client.items(object_path("nodes", ""))})
 
 
 def misplaced(
@@ -66,9 +66,9 @@ def misplaced(
     """
     if Path(paths.MIGRATION).exists():  # some nodes may have another pod network than the inventory
         node_ranges = None
-    answer = get(client, f"{client.url}{object_path('pods', '')}?{POD_TABLE}", {"Accept": TABLE})
+    tables = client.pages(f"{object_path('pods', '')}?{POD_TABLE}", TABLE, TABLE_ROWS)
     found: dict[str, tuple[str, ...]] = {}
-    for name in addresses.suspects(json.loads(answer.body) if answer.status == 200 else {}, listed):
+    for name in sorted({name for table in tables for name in addresses.suspects(table, listed)}):
         pods = pods_of(client, name)
         outside = addresses.misplaced(pods, listed[name])
         if node_ranges is None and addresses.by_other_rules(outside, listed[name]):
@@ -80,7 +80,7 @@ def misplaced(
 def pods_of(client: ApiClient, node: str) -> list[addresses.Pod]:
     """Pods that run on a node."""
     selector = f"fieldSelector=spec.nodeName%3D{quote(node)}"
-    return addresses.pods_from_api(client.get(f"{object_path('pods', '')}?{selector}") or {})
+    return addresses.pods_from_api({"items": client.items(f"{object_path('pods', '')}?{selector}")})
 
 
 def api_server(client: ApiClient, address: str) -> Api:
@@ -89,8 +89,8 @@ def api_server(client: ApiClient, address: str) -> Api:
         if ready.status != 200:
             failed = [line for line in ready.text.splitlines() if line.startswith("[-]")]
             return Api(Condition(False, f"HTTP {ready.status}: {'; '.join(failed) or ready.text[:200]}"))
-        version: Mapping[str, Any] = json.loads(get(client, f"https://{address}/version").body)
-    except (KubeopsError, ValueError) as error:
+        version: Mapping[str, Any] = client.at(f"https://{address}").within(TIMEOUT).get("/version") or {}
+    except KubeopsError as error:
         return Api(Condition(False, str(error)))
     return Api(Condition(True), str(version.get("gitVersion", "")))
 

@@ -8,14 +8,13 @@ from __future__ import annotations
 import os
 import re
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import dataclass, replace
 from functools import partial
 from http import HTTPStatus
 from typing import Any
-from urllib.parse import quote
 
 from ....module_utils._core import clock
 from ....module_utils._core.errors import KubeopsError
@@ -34,8 +33,6 @@ from ..._rules.fleet.model import KUBECONFIG, LOGIN, PLUGIN, UNREACHABLE, UNREAD
 from . import served
 from .kubectl import Kubectl, Proxy
 
-# Objects in a response. Only one page is in memory at a time; a Node has up to 50 kB.
-PAGE = 250
 # A cluster that responds, but slowly, gets this many timeouts in all.
 TIMEOUTS = 12
 REASON_LENGTH = 400
@@ -49,22 +46,10 @@ _NO_PLUGIN = re.compile(r"exec: (?:executable (.+?) not found|fork/exec (.+?): n
 
 @dataclass(frozen=True)
 class Api(ApiClient):
-    """Reads lists in pages. A list that the cluster does not serve is an error, because it would look empty."""
+    """A list that the cluster does not serve is an error, because it would look empty."""
 
-    def items(self, path: str) -> list[dict[str, Any]]:
-        """Return the objects of a list."""
-        return list(self.each(path))
-
-    def each(self, path: str) -> Iterator[dict[str, Any]]:
-        """Yield the objects of a list."""
-        first = following = f"{path}{'&' if '?' in path else '?'}limit={PAGE}"
-        while following:
-            page = self.get(following)
-            if page is None:
-                raise KubeopsError(f"the cluster does not serve {path}")
-            yield from page["items"] or ()
-            token = page["metadata"].get("continue")
-            following = f"{first}&continue={quote(token, safe='')}" if token else ""
+    def _may_lack(self, path: str) -> bool:
+        return False
 
 
 def look(kubectl: Kubectl, seen: Seen, timeout: float) -> Seen:

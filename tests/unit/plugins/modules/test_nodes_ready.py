@@ -43,7 +43,6 @@ class Client:
 
     url = "https://192.0.2.1:6443"
     require_healthy = ApiClient.require_healthy
-    items = ApiClient.items
 
     def __init__(self, *answers: list[dict[str, Any]] | None) -> None:
         self.answers = list(answers)
@@ -54,8 +53,10 @@ class Client:
             return False
         return True
 
-    def get(self, _path: str) -> dict[str, Any]:
-        return {"items": self.answers.pop(0)}
+    _recovers = ready
+
+    def items(self, _path: str, _fields: object = ()) -> list[dict[str, Any]] | None:
+        return self.answers.pop(0)
 
 
 def test_a_node_that_comes_back_is_waited_for(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -34,7 +34,7 @@ def test_each_part_is_read_once_for_each_state(sent: list[str]) -> None:
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda _number: state.nodes(), range(8)))
     probe.nodes(ClusterState.of(state))
-    assert sent == ["https://up/api/v1/nodes"]
+    assert sent == ["https://up/api/v1/nodes?limit=250"]
     ClusterState.of(CLIENT).nodes()
     assert len(sent) == 2
 

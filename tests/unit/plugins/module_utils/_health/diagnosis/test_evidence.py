@@ -19,7 +19,6 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis 
 )
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis.services import without_endpoints
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime import cri
-from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import ApiClient
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import logs
 
 JOURNAL = """\
@@ -100,10 +99,11 @@ class Api:
 
     url = "https://127.0.0.1:6443"
 
-    items = ApiClient.items
-
     def __init__(self, **answers: list[dict[str, Any]]) -> None:
         self.answers = answers
+
+    def items(self, path: str, _fields: object = ()) -> list[dict[str, Any]]:
+        return list(self.get(path).get("items", ()))
 
     def get(self, path: str) -> dict[str, Any]:
         name = path.partition("?")[0].rpartition("/")[2]

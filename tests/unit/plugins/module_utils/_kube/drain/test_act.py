@@ -9,7 +9,6 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.mappings import merge
-from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import ApiClient
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.drain import act, model, predict
 
 START_SECONDS, END_SECONDS = 5.0, 2.0
@@ -31,16 +30,20 @@ class Simulated:
     least: int = 99
     refuses_until: float = 0.0
     pods: dict[str, dict[str, Any]] = field(default_factory=dict)
-    items = ApiClient.items
 
     def __post_init__(self) -> None:
         for number, node in enumerate(self.where):
             self.pods[f"web-{number}"] = {"node": node, "ready_at": 0.0, "gone_at": None}
 
+    def each(self, path: str, _fields: object = (), page: int = 0) -> list[dict[str, Any]]:
+        return list(self.get(path).get("items", ()))
+
+    items = each
+
     def get(self, path: str) -> dict[str, Any]:
         if path == "/api/v1/nodes":
             return {"items": [node(name) for name in self.nodes]}
-        if path == act.BUDGETS:
+        if path.endswith("/poddisruptionbudgets"):
             return {}
         chosen = path.partition("spec.nodeName%3D")[2]
         return {"items": [self._item(name) for name, pod in self.pods.items() if chosen in ("", pod["node"])]}
@@ -134,7 +137,7 @@ class WithDatabase(Simulated):
 
     def get(self, path: str) -> dict[str, Any]:
         metadata = {"namespace": "db", "name": "db", "labels": {"role": "primary"}}
-        if path == act.BUDGETS:
+        if path.endswith("/poddisruptionbudgets"):
             owned = {**metadata, "ownerReferences": [{"kind": self.budget_owner, "name": "db"}]}
             spec = {"selector": {"matchLabels": metadata["labels"]}}
             return {"items": [{"metadata": owned, "spec": spec, "status": {"desiredHealthy": 1}}]}

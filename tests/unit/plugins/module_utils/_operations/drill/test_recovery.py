@@ -9,7 +9,6 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
-from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import ApiClient
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.drill import recovery
 
 START = datetime(2026, 11, 21, 1, tzinfo=timezone.utc)
@@ -27,8 +26,6 @@ def a_pod(name: str, node: str, began: int = 0) -> dict[str, Any]:
 class Cluster:
     """By seconds since the loss: who leads, and where the pods are."""
 
-    items = ApiClient.items
-
     def __init__(self, monkeypatch: pytest.MonkeyPatch, moments: dict[int, tuple[str, list[dict[str, Any]]]]) -> None:
         self.now, self.moments = 0, moments
         monkeypatch.setattr(clock, "now", lambda: START + timedelta(seconds=self.now))
@@ -37,6 +34,9 @@ class Cluster:
 
     def sleep(self, _seconds: float) -> None:
         self.now += 1
+
+    def items(self, path: str, _fields: object = ()) -> list[dict[str, Any]]:
+        return list(self.get(path).get("items", ()))
 
     def get(self, path: str) -> dict[str, Any]:
         leader, pods = self.moments[max(moment for moment in self.moments if moment <= self.now)]
