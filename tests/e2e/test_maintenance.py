@@ -65,7 +65,8 @@ def cluster(make_cluster: Callable[[str, str, str], Cluster]) -> Cluster:
     made = make_cluster(own_lab("maintenance"), first_version(), NODES)
     made.extra_vars["kubeops_cni"] = pod_network()
     if not made.sh("w1", "ls /etc/kubernetes/kubelet.conf", check=False):
-        return made.created()
+        del made.created(kubeops_encryption_at_rest=False).extra_vars["kubeops_encryption_at_rest"]  # a test enables it
+        return made
     made.version = made.nodes()["cp1"]["version"].lstrip("v")  # a lab that was kept
     return made
 

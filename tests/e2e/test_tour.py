@@ -8,6 +8,7 @@ Logs are in .build/reports/tour. With KUBEOPS_E2E_KEEP=1 the lab stays, and `-k`
 from __future__ import annotations
 
 import json
+import re
 import shutil
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -23,10 +24,9 @@ from tests import published_charts, s3_server
 from tests.lab.inventory import SHARED_DISK
 from tests.lab.model import HOST_OCTET
 
-from . import outages, repairs
+from . import outages, protected, repairs
 from .cluster import FULL, Cluster
 from .conftest import KEEP, is_old, own_lab, version_before
-from .disaster import identity, recipient
 from .fault_generator import access
 from .fault_generator.access import API_PORT, ClusterError, retried
 from .fault_generator.user import DEFAULT
@@ -58,7 +58,6 @@ ONLY_IN_THE_LONG_TOUR = {
     "stop_cluster": "rare and planned, and make test has no room for the 110 s of a stop and a start",
 }
 KUBELET_PORT, VIP_OCTET, SPARE_OCTET = 10250, 100, 240
-BACKUP_TIMER = "systemctl is-active kubeops-etcd-backup.timer; true"
 LEFT = "find /etc/kubernetes /var/lib/etcd /var/lib/kubelet -type f 2>/dev/null; pgrep -l 'etcd|kube'; true"
 
 
@@ -92,7 +91,7 @@ def tour(make_cluster: Callable[[str, str, str], Cluster], version: str) -> Iter
         made.configure(
             **lab.variables(made.extra_vars),
             kubeops_endpoint=f"{lab.address('cp1')}:{API_PORT}",
-            kubeops_kubelet_serving_certificates=True,
+            etcd_backup_timer_delay="10000h",  # a backup in between would be newer than the one to restore
         )
         if is_old(lab.version):
             # An old kubelet lacks the lab's failCgroupV1.
@@ -128,7 +127,9 @@ def test_the_next_run_completes_a_killed_creation_and_shows_no_secret(tour: Tour
     assert "Unable to read config path" not in tour.sh("w1", "journalctl --unit kubelet --lines 200")
     assert_no_key_is_exposed(tour, "cp1")
     assert_no_join_credentials(tour, tour.node_names)
+    assert protected.has_timers(tour, "cp1") and tour.sh("cp1", f"ls {protected.SNAPSHOTS}/*.db")
     assert tour.play("create_cluster").changed_tasks == set()
+    protected.store_secret(tour)
 
 
 @step("install_addons")
@@ -236,11 +237,9 @@ def test_a_kubelet_without_its_client_certificate_is_recovered(tour: Tour) -> No
 
 @step("encrypt_secrets")
 def test_secrets_are_encrypted_in_etcd(tour: Tour) -> None:
-    encrypted = "grep -ac k8s:enc: /var/lib/etcd/member/snap/db || true"
-    assert int(tour.sh("cp1", encrypted)) == 0
-    tour.configure(kubeops_encryption_at_rest=True)
-    tour.play("encrypt_secrets")
-    assert int(tour.sh("cp1", encrypted)) > 0
+    """Since the cluster's creation. Only the long tests replace the key, which restarts the API server."""
+    run = tour.play("encrypt_secrets", **({"encrypt_secrets_key_created_before": now()} if FULL else {}))
+    assert "Secrets in etcd are encrypted with secretbox:" in " ".join(run.output.split()), run.tail()
 
 
 @step("approve_kubelet_certificates")
@@ -313,7 +312,13 @@ def test_only_the_node_that_needs_it_is_rebooted(tour: Tour) -> None:
 
 
 def from_backup(tour: Tour) -> dict[str, object]:
-    return {"kubeops_snapshot": tour.state.backups[-1].path, "kubeops_backup_key": str(identity(tour)), **CONFIRMED}
+    return {"kubeops_snapshot": tour.state.backups[-1].path, **CONFIRMED}
+
+
+def record_backup(tour: Tour, snapshot: Path) -> None:
+    now = tour.state.writes
+    content = Writes([*now.present], [*now.absent], now.sent)
+    tour.state.backups.append(Backup(0, str(snapshot), content, tour.node_names, proxy=False))
 
 
 def expect_backup(tour: Tour) -> None:
@@ -324,19 +329,11 @@ def expect_backup(tour: Tour) -> None:
 @step("backup_etcd")
 def test_a_backup_reaches_the_controller(tour: Tour) -> None:
     directory = tour.directory / "backups"
-    tour.configure(
-        etcd_backup_recipients=[recipient(tour)],
-        etcd_backup_encryption="age",
-        etcd_backup_controller_directory=str(directory),
-        etcd_backup_timer="present",
-        etcd_backup_timer_delay="10000h",  # it must not fire during the tour
-    )
-    tour.play("backup_etcd", etcd_backup_schedule="daily")  # with a test restore
+    tour.configure(etcd_backup_controller_directory=str(directory))
+    tour.play("backup_etcd")
     snapshot = max(directory.glob("etcd-*.json")).with_suffix("")
     assert snapshot.read_bytes().startswith(b"age-encryption.org/")
-    now = tour.state.writes
-    content = Writes([*now.present], [*now.absent], now.sent)
-    tour.state.backups.append(Backup(0, str(snapshot), content, tour.node_names, proxy=False))
+    record_backup(tour, snapshot)
 
 
 @step("ship_backup", "list_backups")
@@ -354,7 +351,7 @@ def test_the_weekly_check_passes(tour: Tour) -> None:
     """After an upgrade without etcd, its manifest may differ from the new kubeadm's. Nothing else may."""
     found = result(tour, "check_cluster", check_cluster_fail_on="error", **ANY_HOST)
     passed = {name for name, status in statuses(found).items() if status == "ok"}
-    assert passed >= {"nodes", "etcd", "certificates", "backups", "network"}, json.dumps(found, indent=2)
+    assert passed >= {"nodes", "etcd", "certificates", "backups", "network", "protection"}, json.dumps(found, indent=2)
     (drift,) = (check for check in found["checks"] if check["name"] == "drift")
     etcd_alone = ["/manifests/etcd.yaml" in finding["message"] for finding in drift["findings"]] == [True]
     assert drift["status"] == "ok" or (etcd_alone and not FULL), drift
@@ -366,7 +363,7 @@ def test_the_backup_starts_on_a_spare_host(tour: Tour) -> None:
     tour.up("spare")
     tour.configure()
     try:
-        run = tour.play("drill_restore", node="spare", kubeops_backup_key=str(identity(tour)))
+        run = tour.play("drill_restore", node="spare")
         assert "the API server was ready with the restored data" in run.output, run.tail()
         assert tour.sh("spare", LEFT) == ""
     finally:
@@ -391,15 +388,22 @@ def test_a_restore_brings_back_the_state_of_the_backup(tour: Tour) -> None:
         Client(tour).delete(f"{path}/{writes.name(writes.COLLECTIONS.index(path))}")
     tour.play("restore_etcd", **from_backup(tour))
     expect_backup(tour)
+    assert protected.files_with_secret(tour, tour.directory) == []
 
 
 @step("rebuild_cluster", new_pod=FULL)
-def test_a_lost_control_plane_is_rebuilt_while_the_pods_run(tour: Tour) -> None:
-    """After two outages in a row, w1 needs a minute to see a new pod. Only the long tests wait for that here."""
+def test_a_lost_control_plane_is_rebuilt_while_the_pods_run(tour: Tour, tmp_path: Path) -> None:
+    """From one backup of the timer, without a key.
+
+    After two outages in a row, w1 needs a minute to see a new pod. Only the long tests wait for that here.
+    """
     running = tour.containers("w1", "agent")
+    record_backup(tour, protected.timer_backup(tour, "cp1", tmp_path))
+    shutil.rmtree(tour.home / ".kubeops")
     tour.install({"cp1": "control_plane"})
     tour.play("rebuild_cluster", **from_backup(tour), cluster_verify_depth="auto" if FULL else "quick")
     expect_backup(tour)
+    assert protected.secret_is_readable(tour) and protected.has_timers(tour, "cp1")
     assert running and tour.containers("w1", "agent") == running
 
 
@@ -431,6 +435,7 @@ def test_the_pods_move_to_another_subnet(tour: Tour) -> None:
     tour.play("migrate_cluster")
     pods = Client(tour).api("GET", f"/api/v1/namespaces/{writes.NAMESPACE}/pods")["items"]
     assert {pod["status"]["podIP"][:7] for pod in pods if pod["status"]["phase"] == "Running"} == {"10.248."}
+    assert protected.files_with_secret(tour, tour.directory) == []
 
 
 @step("change_address", new_pod=FULL)
@@ -476,7 +481,7 @@ def test_two_control_plane_nodes_join(tour: Tour) -> None:
     tour.install({"cp2": "control_plane", "cp3": "control_plane"})
     with tour.api_stays_up():
         tour.play("add_nodes")
-    assert [tour.sh(node, BACKUP_TIMER).strip() for node in ("cp1", "cp2", "cp3")] == ["active"] * 3
+    assert all(protected.has_timers(tour, node) for node in ("cp1", "cp2", "cp3"))
 
 
 @step("patch_nodes", new_pod=True, long=True)
@@ -506,7 +511,7 @@ def test_a_dead_control_plane_node_is_replaced_while_the_api_stays_up(tour: Tour
     with tour.api_stays_up():
         tour.play("replace_control_plane", node="cp3", **CONFIRMED)
     assert Client(tour).api("GET", "/api/v1/nodes/cp3")["metadata"]["uid"] != old
-    assert tour.sh("cp3", BACKUP_TIMER).strip() == "active"
+    assert protected.has_timers(tour, "cp3")
 
 
 # The end
@@ -528,8 +533,13 @@ def test_a_worker_that_left_is_reset(tour: Tour) -> None:
     assert tour.sh("w1", LEFT) == ""
 
 
-@step("reset_cluster", cluster=False)
-def test_the_reset_leaves_only_a_snapshot(tour: Tour, tmp_path: Path) -> None:
-    tour.play("reset_cluster", reset_cluster_snapshot_directory=str(tmp_path), **CONFIRMED)
+@step("reset_cluster", "rebuild_cluster", cluster=False)
+def test_the_reset_leaves_only_a_backup_that_rebuilds_the_cluster(tour: Tour) -> None:
+    """On one node, to save time. test_defaults.py rebuilds five."""
+    run = tour.play("reset_cluster", **CONFIRMED)
     assert [tour.sh(node, LEFT) for node in tour.node_names] == [""] * len(tour.node_names)
-    assert list(tmp_path.glob("etcd-*.db*"))
+    snapshot = re.findall(r"kubeops_snapshot=([\w/.-]+)", run.output)[-1]
+    for node in ("cp3", "w1"):
+        tour.discard(node)
+    tour.play("rebuild_cluster", kubeops_snapshot=snapshot, cluster_verify_depth="quick", **CONFIRMED)
+    assert protected.secret_is_readable(tour)

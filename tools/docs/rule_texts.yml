@@ -148,3 +148,4 @@ windows.other_kubelet: the host has another kubelet, and a join would replace it
 windows.pause_image: the pause image is too old for Windows workers
 windows_not_ready: a check of a Windows worker has failed
 workload_held_back: a workload cannot be restarted to trust the new CA
+workload_loses_data: restarting a workload would lose the data in an emptyDir

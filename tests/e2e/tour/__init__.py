@@ -36,6 +36,10 @@ class Tour(Site):
         self._state, self.record = self.directory / "state.json", self.directory / "completed"
         self.state = State.load(self._state) if self._state.exists() else State(hosts=[], versions=[])
         self.extra_environment.update(ANSIBLE_CALLBACK_PLUGINS=str(CALLBACKS), KUBEOPS_TOUR_RECORD=str(self.record))
+        # The controller's own files, such as the key of the backups.
+        self.home = self.directory / "home"
+        self.home.mkdir(exist_ok=True)
+        self.extra_environment["HOME"] = str(self.home)
         # The quick tour leaves it unset. False is not the default: it makes the variables of included roles public.
         if FULL:
             self.extra_environment["ANSIBLE_PRIVATE_ROLE_VARS"] = "true"
