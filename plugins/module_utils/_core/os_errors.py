@@ -7,13 +7,11 @@ from __future__ import annotations
 
 import errno
 import os
-import re
-from collections.abc import Callable, Iterator
-from pathlib import Path
+from collections.abc import Callable, Iterable, Iterator
 
+from . import mount_table
 from .errors import KubeopsError
 
-MOUNTS = Path("/proc/self/mounts")
 FULL = (errno.ENOSPC, errno.EDQUOT)
 REFUSED = (errno.EACCES, errno.EPERM)
 
@@ -37,20 +35,18 @@ def explained(error: OSError) -> KubeopsError:
     return KubeopsError("Input/output error on the node", seen=str(error))
 
 
-def full_places(mounts: str, free: Callable[[str], int | None]) -> Iterator[str]:
+def full_places(mounts: Iterable[mount_table.Mount], free: Callable[[str], int | None]) -> Iterator[str]:
     """Yield the writable mount points without free blocks. free returns their count, or None if not applicable."""
-    for line in mounts.splitlines():
-        __, place, __, options = line.split()[:4]
-        path = re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), place)
-        if "rw" in options.split(",") and free(path) == 0:
-            yield path
+    for mount in mounts:
+        if "ro" not in (*mount.options, *mount.file_system_options) and free(mount.point) == 0:
+            yield mount.point
 
 
-def _mounts() -> str:
+def _mounts() -> list[mount_table.Mount]:
     try:
-        return MOUNTS.read_text(encoding="utf-8", errors="replace")
+        return mount_table.read()
     except OSError:
-        return ""
+        return []
 
 
 def _free(path: str) -> int | None:

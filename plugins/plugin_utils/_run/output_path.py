@@ -7,19 +7,18 @@ from __future__ import annotations
 
 import json
 import os
-import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
 from ansible.utils.display import Display
 
+from ...module_utils._core import mount_table
 from ...module_utils._core.errors import KubeopsError
 from . import controller_file
 from .host import Host
 
 VARIABLE = "kubeops_output_directory"
-MOUNTS = Path("/proc/self/mountinfo")
 # The directory of ansible-runner in a container; see config/_base.py in https://github.com/ansible/ansible-runner
 RUNNER, RUNNER_VARIABLE = "/runner", "AWX_ISOLATED_DATA_DIR"
 # AWX deletes everything below RUNNER after the job; see main/tasks/jobs.py in https://github.com/ansible/awx
@@ -39,7 +38,7 @@ def output_path(variables: Mapping[str, Any], name: str) -> str:
 def warn_if_lost(path: Path | str) -> None:
     """Warn before writing a file that is deleted when the job ends."""
     found = Path(path).expanduser().absolute()
-    if lost(found, os.environ, MOUNTS.read_text(encoding="utf-8") if MOUNTS.exists() else ""):
+    if lost(found, os.environ):
         display.warning(
             f"{found} is inside this job's container and will be lost when the job ends. Fix: mount a directory into "
             f"the job, and set {VARIABLE} to it (docs/awx.md)."
@@ -63,18 +62,11 @@ def write(path: str, text: str) -> None:
         raise KubeopsError(f"{found} cannot be written", str(error), fix) from error
 
 
-def lost(path: Path, environment: Mapping[str, str], mounts: str) -> bool:
+def lost(path: Path, environment: Mapping[str, str]) -> bool:
     """Whether the run is in an ansible-runner container, and the path is not on a persistent mount."""
     if not environment.get(RUNNER_VARIABLE, "").startswith(f"{RUNNER}/"):
         return False
-    points = {Path("/"): "", **dict(_mounted(mounts))}
+    points = {Path("/"): "", **{Path(mount.point): mount.type for mount in mount_table.read()}}
     place = next(point for point in (path, *path.parents) if point in points)
     of_the_job = AWX_VARIABLE in environment and Path(RUNNER) in (place, *place.parents)
     return place == Path("/") or of_the_job or points[place] in IN_MEMORY
-
-
-def _mounted(mounts: str) -> Iterator[tuple[Path, str]]:
-    """Every mount point with its type, as proc_pid_mountinfo(5) describes the lines."""
-    for line in mounts.splitlines():
-        point, kind = line.split()[4], line.partition(" - ")[2].split()[0]
-        yield Path(re.sub(r"\\(\d{3})", lambda octal: chr(int(octal[1], 8)), point)), kind

@@ -14,12 +14,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, files
+from ..._core import clock, files, mount_table
 from ..._core.errors import KubeopsError
 from ..._kube.api import ApiClient, object_path
 from .model import SigningKey
 
-MOUNTS = "/proc/self/mounts"
 PROJECTED = "/volumes/kubernetes.io~projected/"
 LEGACY = "/api/v1/secrets?fieldSelector=type%3Dkubernetes.io%2Fservice-account-token"
 LIVE_PODS = "/api/v1/pods?fieldSelector=status.phase!%3DSucceeded,status.phase!%3DFailed"
@@ -136,8 +135,7 @@ def _secret_names(spec: Mapping[str, Any]) -> Iterator[str]:
 def _projected() -> Iterator[tuple[str, str]]:
     """Each pod of this node with each of its tokens."""
     # Mounts show the kubelet's directory wherever it is, and leave out what deleted pods left on the disk.
-    points = [line.split()[1] for line in (files.read_text(MOUNTS) or "").splitlines()]
-    return (found for point in points if PROJECTED in point for found in _in_volume(point))
+    return (found for mount in mount_table.read() if PROJECTED in mount.point for found in _in_volume(mount.point))
 
 
 def _in_volume(volume: str) -> Iterator[tuple[str, str]]:

@@ -18,7 +18,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, files, http, paths
+from ..._core import clock, files, http, mount_table, paths
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._host.runtime import cri
@@ -126,7 +126,7 @@ def _run_hook(runtime: cri.Client, container: cri.Container, hook: Mapping[str, 
 
 def unused_volumes(runtime: cri.Client) -> list[str]:
     """Mount points of the stopped pods' volumes. The kubelet mounts them again before it starts a pod."""
-    mounted = mounts.parse(files.read_text("/proc/self/mounts") or "")
+    mounted = mounts.points(mount_table.read())
     return order.volumes_to_unmount(mounted, {one.sandbox.uid for one in running(runtime)})
 
 

@@ -1,23 +1,22 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parses mount points from /proc/self/mounts (pure). https://man7.org/linux/man-pages/man5/fstab.5.html"""
+"""Selects the mount points that a reset unmounts (pure)."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Mapping
 from pathlib import PurePosixPath
+
+from ..._core.mount_table import Mount
 
 # The kernel appends this to a mount point that was deleted. No path leads to it any more.
 DELETED = "//deleted"
 
 
-def parse(text: str) -> tuple[str, ...]:
+def points(table: Iterable[Mount]) -> tuple[str, ...]:
     """Mount points in the order in which they were mounted; one may be there more than once."""
-    places = (line.split()[1] for line in text.splitlines() if line.strip())
-    found = (re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), place) for place in places)
-    return tuple(place for place in found if not place.endswith(DELETED))
+    return tuple(mount.point for mount in table if not mount.point.endswith(DELETED))
 
 
 def below(mounts: Iterable[str], directory: str) -> tuple[str, ...]:

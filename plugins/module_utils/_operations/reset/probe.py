@@ -11,9 +11,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..._core import files, paths
+from ..._core import files, mount_table, paths
 from ..._core.errors import KubeopsError
-from ..._core.os_errors import MOUNTS
 from ..._core.runner import Runner
 from ..._etcd import ondisk, service_data
 from ..._host import cloud_init
@@ -78,7 +77,7 @@ def observe(runner: Runner, request: Request) -> Observed:
 
 def mounted() -> tuple[str, ...]:
     """Mount points as this process sees them."""
-    found = mounts.parse(MOUNTS.read_text(encoding="utf-8", errors="replace"))
+    found = mounts.points(mount_table.read())
     real = {str(Path(directory).resolve()): directory for directory in ownership.MAY_BE_LINKS}
     return mounts.renamed(found, {path: link for path, link in real.items() if path != link})
 

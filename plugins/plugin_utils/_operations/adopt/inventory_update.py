@@ -115,12 +115,11 @@ def refusal(where: str, reason: str, edits: str) -> Refusal:
 
 def _require_effect(path: Path, overridden: list[str]) -> None:
     """Later runs depend on these variables."""
-    mounts = files.read_text(str(output_path.MOUNTS)) or ""
     if overridden:
         raise ValueError(f"-e sets {', '.join(overridden)}")
     if not path.is_file() or not os.access(path.parent, os.W_OK):
         raise ValueError("it does not exist, or its directory is read-only")
-    if output_path.lost(path, os.environ, mounts):
+    if output_path.lost(path, os.environ):
         raise ValueError("it is deleted when this job ends")
 
 

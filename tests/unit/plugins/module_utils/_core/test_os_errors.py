@@ -7,18 +7,18 @@ import os
 from pathlib import Path
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._core import os_errors
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import mount_table, os_errors
 
-MOUNTS = r"""/dev/sda1 / ext4 rw,relatime 0 0
-/dev/sdb1 /srv/my\040data ext4 rw,noatime 0 0
-/dev/loop0 /snap squashfs ro,nodev 0 0
-proc /proc proc rw 0 0
+MOUNTS = r"""36 35 8:1 / / rw,relatime - ext4 /dev/sda1 rw
+36 35 8:1 / /srv/my\040data rw,noatime - ext4 /dev/sdb1 rw
+36 35 8:1 / /snap ro,nodev - squashfs /dev/loop0 rw
+36 35 8:1 / /proc rw - proc proc rw
 """
 FREE = {"/": 17, "/srv/my data": 0, "/snap": 0, "/proc": None}
 
 
 def test_a_full_disk_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(os_errors, "_mounts", lambda: MOUNTS)
+    monkeypatch.setattr(os_errors, "_mounts", lambda: mount_table.parse(MOUNTS))
     monkeypatch.setattr(os_errors, "_free", FREE.__getitem__)
     with pytest.raises(OSError) as error, open("/dev/full", "wb", buffering=0) as full:  # noqa: PTH123
         full.write(b"x")

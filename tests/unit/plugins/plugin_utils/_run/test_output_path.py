@@ -10,6 +10,7 @@ import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import lookup_loader
 from ansible.template import Templar
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import mount_table
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import output_path
 
@@ -24,6 +25,11 @@ MOUNTS = r"""
 1204 1200 259:1 /x /srv/my\040files rw,relatime - xfs /dev/vda1 rw
 1205 1203 0:130 / /srv/kubeops/scratch rw - tmpfs tmpfs rw
 """.strip()
+
+
+@pytest.fixture(autouse=True)
+def _mounts_of_the_container(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(mount_table, "read", lambda: mount_table.parse(MOUNTS))
 
 
 @pytest.mark.parametrize(
@@ -41,14 +47,11 @@ MOUNTS = r"""
     ],
 )
 def test_what_ends_with_the_container_of_a_job(path: str, environment: dict[str, str], expected: bool) -> None:
-    assert output_path.lost(Path(path), environment, MOUNTS) is expected
+    assert output_path.lost(Path(path), environment) is expected
 
 
-def test_a_warning_names_the_variable(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    mounts = tmp_path / "mountinfo"
-    mounts.write_text(MOUNTS)
+def test_a_warning_names_the_variable(monkeypatch: pytest.MonkeyPatch) -> None:
     said: list[str] = []
-    monkeypatch.setattr(output_path, "MOUNTS", mounts)
     monkeypatch.setattr(output_path.display, "warning", said.append)
     monkeypatch.setenv("AWX_ISOLATED_DATA_DIR", "/runner/artifacts/7")
     output_path.warn_if_lost("/srv/kubeops/kubeconfig")

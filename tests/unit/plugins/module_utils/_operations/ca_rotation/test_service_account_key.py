@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock, files
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock, files, mount_table
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Step
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.ca_rotation import (
@@ -135,9 +135,9 @@ def test_only_the_kubelets_own_tokens_count(tmp_path: Path, monkeypatch: pytest.
         (volume / "..2026/deep").mkdir(parents=True)
         (volume / "..2026/deep/token").write_text(text)
         (volume / "..data").symlink_to("..2026")
-    mounts = (f"tmpfs {tmp_path}/{uid}{tokens.PROJECTED}access tmpfs rw 0 0\n" for uid in (*volumes, "gone"))
+    mounts = (f"9 1 0:9 / {tmp_path}/{uid}{tokens.PROJECTED}access rw - tmpfs none rw\n" for uid in (*volumes, "gone"))
     (tmp_path / "mounts").write_text("".join(mounts))
-    monkeypatch.setattr(tokens, "MOUNTS", str(tmp_path / "mounts"))
+    monkeypatch.setattr(mount_table, "MOUNTINFO", tmp_path / "mounts")
     monkeypatch.setattr(tokens, "REFRESH_TIMEOUT", 0)
     assert tokens.old_in_pods("new") == ("shop/pod-1",)
     with pytest.raises(KubeopsError, match="kubectl -n shop delete pod pod-1"):

@@ -6,14 +6,14 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.reset import kubelet_root, mounts, plan
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.reset import kubelet_root, plan
 
-MOUNTS = mounts.parse("""\
-/dev/sdb1 /data ext4 rw 0 0
-/dev/rbd0 /data/kubelet/plugins/kubernetes.io/csi/rbd.csi.ceph.com/ab/globalmount ext4 rw 0 0
-/dev/rbd0 /data/kubelet/pods/u1/volumes/kubernetes.io~csi/pv1/mount ext4 rw 0 0
-tmpfs /data/kubelet/pods/u1/volumes/kubernetes.io~secret/login tmpfs rw 0 0
-""")
+MOUNTS = (
+    "/data",
+    "/data/kubelet/plugins/kubernetes.io/csi/rbd.csi.ceph.com/ab/globalmount",
+    "/data/kubelet/pods/u1/volumes/kubernetes.io~csi/pv1/mount",
+    "/data/kubelet/pods/u1/volumes/kubernetes.io~secret/login",
+)
 
 
 @pytest.mark.parametrize(
