@@ -22,7 +22,7 @@ from ..diagnosis.node import memory
 from ..node_facts import DISKS, disk_space, probe_node
 from ..upgrade import node as upgrades
 from ..verify import paths as pod_paths
-from . import etcd_metrics, offsite
+from . import etcd_metrics, offsite, protection
 
 SECTIONS = ("binaries", "runtime", "cgroup")
 METRICS_SECONDS = 5.0
@@ -40,6 +40,7 @@ def look(runner: Runner, options: Mapping[str, Any]) -> dict[str, Any]:
         "kubernetes_cas": lambda: list(identity.fingerprints(files.read_bytes(paths.CA_CERT) or b"")),
         "traits": backup_traits.observe,
         "running": lambda: upgrades.running(runner, options["facts"] or probe_node(runner, SECTIONS)),
+        "protection": protection.look,
         "paths": lambda: pod_paths.look(options["paths"]) if options["paths"] else [],
     }
     found, notes = side_by_side.read(parts)

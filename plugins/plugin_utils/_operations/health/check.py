@@ -19,7 +19,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.kubespray import names as kubespray
 from ..._inventory.schema import BY_NAME
 from ..._plan.decide import Change
-from ..._rules.check import document, judge
+from ..._rules.check import document, judge, protection
 from ..._rules.check.model import Limits, Seen
 from ..._rules.migration import Migration
 from ..._run import commands, migration, observed
@@ -157,6 +157,13 @@ def _backup_name(host: Host) -> str:
     return "" if "kubeops_cluster_name" in kept else str(host.setting("kubeops_cluster_name"))
 
 
+def _declined(host: Host, name: str) -> list[str]:
+    """Values that the run has taken from the cluster are no decision of the user."""
+    kept, variables = host.live.get("kept", {}).get(name, {}), host.hostvars[name]
+    given = [variable for variable in protection.VARIABLES if variable in variables and variable not in kept]
+    return list(protection.declined({variable: variables[variable] for variable in given}))
+
+
 def report(
     host: Host,
     *,
@@ -188,6 +195,7 @@ def report(
         migration=_migration(host),
         half_changed=[name for name in took_part if (host.node_of(name).get("migration") or {}).get("pending")],
         commands=commands.of_run(),
+        declined={name: _declined(host, name) for name in took_part},
     )
     made = document.Document(
         cluster=str(host.setting("kubeops_cluster_name")),
