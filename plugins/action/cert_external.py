@@ -9,6 +9,7 @@ import ssl
 from pathlib import Path
 from typing import Any
 
+from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._core import saved_text
@@ -39,14 +40,18 @@ class ActionModule(ActionBase):
 
 
 def _signed(directory: Path) -> dict[str, str]:
-    return {path.stem: _as_pem(path.read_bytes()) for path in sorted(directory.glob("*.crt"))}
+    return {path.stem: _as_pem(path) for path in sorted(directory.glob("*.crt"))}
 
 
-def _as_pem(data: bytes) -> str:
+def _as_pem(path: Path) -> str:
     """Some CAs return DER, which starts with a SEQUENCE tag. Components read only PEM."""
+    data = path.read_bytes()
     if data[:1] == SEQUENCE and BEGIN not in data:
         return ssl.DER_cert_to_PEM_cert(data)
-    return data.decode(saved_text.encoding(data), "replace")
+    try:
+        return saved_text.of_file(str(path), data)
+    except ValueError as error:
+        raise AnsibleActionFail(str(error)) from None
 
 
 def _write(directory: Path, requests: dict[str, str], *, dry: bool) -> tuple[list[str], bool]:

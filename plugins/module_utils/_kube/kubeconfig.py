@@ -115,7 +115,9 @@ def parse(data: bytes) -> Kubeconfig:
         document, typed = simple_yaml.parse(text), simple_yaml.parse(text, simple_yaml.as_typed)
     except simple_yaml.NotRead as error:
         raise Unreadable("not_read", "it is not readable by this check", str(error)) from None
-    except ValueError:
+    except ValueError as error:
+        if saved_text.other_encoding(data):  # it may be valid: YAML allows UTF-16
+            raise Unreadable("not_read", "it is not readable by this check", str(error)) from None
         raise Unreadable("malformed", "it is not a kubeconfig", "it is not UTF-8 text") from None
     if not isinstance(document, dict) or not isinstance(document.get("users") or document.get("clusters"), list):
         raise Unreadable("malformed", "it is not a kubeconfig", "it lists neither users nor clusters")

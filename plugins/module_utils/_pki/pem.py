@@ -30,7 +30,8 @@ _LINE = 64
 
 def blocks(data: bytes) -> Iterator[Block]:
     """Yield every block, however it is laid out; DER is empty for one that is encrypted (RFC 1421)."""
-    data = _bytes_of_text(data)
+    if encoding := saved_text.other_encoding(data):
+        raise Unreadable("malformed", f"the file is encoded in {encoding}, and must be saved as UTF-8")
     position = data.find(_BEGIN)
     while position != -1:
         label_end = data.find(_DASHES, position + len(_BEGIN))
@@ -69,8 +70,6 @@ def why_not_for_go(data: bytes) -> str:
         return ""
     if data.startswith(codecs.BOM_UTF8):
         return "the file starts with an invisible byte order mark"
-    if _bytes_of_text(data) is not data:
-        return "the file is encoded in UTF-16"
     for line in data.split(b"\n"):
         if _BEGIN in line and not line.startswith(_BEGIN):
             joined = line.lstrip().startswith(_DASHES) and line.count(_DASHES) > 2
@@ -97,12 +96,6 @@ def _written(label: str, der: bytes) -> bytes:
     lines = [text[start : start + _LINE] for start in range(0, len(text), _LINE)]
     name = label.encode()
     return b"\n".join([_BEGIN + name + _DASHES, *lines, _END + name + _DASHES, b""])
-
-
-def _bytes_of_text(data: bytes) -> bytes:
-    """Windows' editors can save text as UTF-16."""
-    encoding = saved_text.encoding(data)
-    return data if encoding == saved_text.UTF8 else data.decode(encoding, "replace").encode("utf-8")
 
 
 def _body(body: bytes, label: bytes) -> bytes:

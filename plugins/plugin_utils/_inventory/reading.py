@@ -13,7 +13,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ...module_utils._core import simple_yaml
+import yaml
 
 BOOLEANS = {"yes": True, "true": True, "on": True, "1": True, "no": False, "false": False, "off": False, "0": False}
 # Choices that YAML reads as booleans.
@@ -24,6 +24,19 @@ _PAIR = re.compile(r"\s*([^\s=,]+)=([^,\n]*)")
 
 class NotRead(ValueError):  # noqa: N818 - describes the value, not a program error
     """The value cannot be converted to the type."""
+
+
+class _TextLoader(yaml.BaseLoader):
+    """Every scalar is a string, so 1.40 and 0644 keep their digits. null is the empty one."""
+
+    def construct_scalar(self, node: Any) -> str:
+        return "" if not node.style and node.value in ("~", "null", "Null", "NULL") else str(node.value)
+
+    def construct_mapping(self, node: Any, deep: bool = False) -> dict[Any, Any]:
+        mapping = super().construct_mapping(node, deep)
+        if len(mapping) < len(node.value):  # PyYAML would drop all but the last value of a key
+            raise NotRead
+        return mapping
 
 
 def read(value: Any, kind: str, choices: Sequence[Any] = (), words: bool = False) -> Any:
@@ -63,14 +76,14 @@ def _document(text: str, words: bool) -> Any:
     except ValueError:
         pass
     try:
-        found = simple_yaml.parse(text)
-    except simple_yaml.NotRead:
+        found = _TextLoader(text).get_single_data()
+    except yaml.YAMLError:
         return None
-    return found if words else _typed(found)
+    return found if words or found is None else _typed(found)
 
 
 def _typed(value: Any) -> Any:
-    """Convert booleans and integers, which simple_yaml returns as strings."""
+    """Convert booleans and integers, which were parsed as strings."""
     if isinstance(value, dict):
         return {key: _typed(inner) for key, inner in value.items()}
     if isinstance(value, list):

@@ -40,17 +40,21 @@ PLAN = Purpose(NAMESPACE, "plan", "approve", "approver", "kubeops_approvers", "a
 def signers(runner: Runner, content: bytes, signature: Path, approvers: Path, of: Purpose = PLAN) -> list[str]:
     """Every name that the allowed signers file has for the signing key. Refuses an unknown key and modified content."""
     text, listed = _approvers(approvers, of)
+    try:
+        signed = content.decode("utf-8")  # ssh-keygen gets it as UTF-8 again, so it verifies exactly these bytes
+    except UnicodeDecodeError:
+        raise _mismatch(of) from None
     with tempfile.TemporaryDirectory(prefix="kubeops-approval-") as directory:
         # ssh-keygen reads neither byte order marks nor carriage returns.
         copies = Path(directory, "signature"), Path(directory, "approvers")
         for copy, written in zip(copies, (_signature(signature, of), text)):
             copy.write_text(written, encoding="utf-8")
         files = ["-s", str(copies[0]), "-f", str(copies[1])]
-        key = _signing_key(runner, content, files[:2], of)
+        key = _signing_key(runner, signed, files[:2], of)
         # find-principals stops at the first line with the key. It is needed for the principals of a certificate.
         found = runner.run(["ssh-keygen", "-Y", "find-principals", *files], check=False, timeout=TIMEOUT)
         names = [*found.stdout.splitlines(), *(name for one in listed if one.fingerprint == key for name in one.names)]
-        if not any(_verified(runner, content, ["verify", "-I", name, *files], of) for name in names):
+        if not any(_verified(runner, signed, ["verify", "-I", name, *files], of) for name in names):
             raise _unknown(key, approvers, of, listed=bool(names))
     return list(dict.fromkeys(names))
 
@@ -75,39 +79,39 @@ def _approvers(path: Path, of: Purpose) -> tuple[str, list[allowed_signers.Signe
 def _signature(path: Path, of: Purpose) -> str:
     try:
         text = allowed_signers.clean(saved_text.read(path.read_bytes())).strip()
-    except ValueError:
-        text = "binary data"
-    if not (text.startswith("-----BEGIN SSH SIGNATURE-----") and text.endswith("-----END SSH SIGNATURE-----")):
+    except ValueError as error:
+        problem = f"cannot be read: {error}"
+    else:
+        if text.startswith("-----BEGIN SSH SIGNATURE-----") and text.endswith("-----END SSH SIGNATURE-----"):
+            return text + "\n"
         problem = "is not a complete SSH signature" if text else "is empty"
-        raise Refusal(
-            f"the {of.noun}'s signature is unreadable", f"{path} {problem}", of.sign, rule=f"{of.rules}.signature"
-        )
-    return text + "\n"
+    raise Refusal(
+        f"the {of.noun}'s signature is unreadable", f"{path} {problem}", of.sign, rule=f"{of.rules}.signature"
+    )
 
 
-def _signing_key(runner: Runner, content: bytes, signature: Sequence[str], of: Purpose) -> str:
+def _signing_key(runner: Runner, signed: str, signature: Sequence[str], of: Purpose) -> str:
     """The key's fingerprint; for a certificate, that of the key in it."""
-    found = re.search(r"SHA256:\S+", _verified(runner, content, ["check-novalidate", *signature], of))
+    found = re.search(r"SHA256:\S+", _verified(runner, signed, ["check-novalidate", *signature], of))
     if not found:
-        raise Refusal(
-            f"the signature does not match the {of.noun}",
-            seen=f"the {of.noun} was modified or written again after it was signed, or was not signed with "
-            f"-n {of.namespace}",
-            fix=of.sign,
-            rule=f"{of.rules}.signature",
-        )
+        raise _mismatch(of)
     return found[0]
 
 
-def _verified(runner: Runner, content: bytes, arguments: Sequence[str], of: Purpose) -> str:
-    """What ssh-keygen prints for a good signature, else nothing. A transfer may have changed line ends."""
-    for text in dict.fromkeys((content.decode("utf-8", "replace"), saved_text.read(content))):
-        done = runner.run(
-            ["ssh-keygen", "-Y", *arguments, "-n", of.namespace], stdin=text, check=False, timeout=TIMEOUT
-        )
-        if done.rc == 0:
-            return done.stdout
-    return ""
+def _mismatch(of: Purpose) -> Refusal:
+    return Refusal(
+        f"the signature does not match the {of.noun}",
+        seen=f"the {of.noun} was modified or written again after it was signed, if only in its line endings, or was "
+        f"not signed with -n {of.namespace}",
+        fix=of.sign,
+        rule=f"{of.rules}.signature",
+    )
+
+
+def _verified(runner: Runner, signed: str, arguments: Sequence[str], of: Purpose) -> str:
+    """What ssh-keygen prints for a good signature, else nothing."""
+    done = runner.run(["ssh-keygen", "-Y", *arguments, "-n", of.namespace], stdin=signed, check=False, timeout=TIMEOUT)
+    return "" if done.rc else done.stdout
 
 
 def _unknown(key: str, approvers: Path, of: Purpose, *, listed: bool) -> Refusal:

@@ -35,7 +35,7 @@ def _as_it_is(path: str) -> str:
 
 
 def _text(path: str) -> str:
-    return saved_text.read(Path(path).expanduser().read_bytes())
+    return saved_text.of_file(path, Path(path).expanduser().read_bytes())
 
 
 @dataclass(frozen=True)
@@ -176,7 +176,7 @@ def of_plugin(action: ActionBase, variables: Mapping[str, Any], search: Callable
         loader = actions.data_loader(action)
         plain = loader.get_real_file(find(path))
         try:
-            return _text(plain)
+            return saved_text.of_file(path, Path(plain).read_bytes())
         finally:
             loader.cleanup_tmp_file(plain)
 

@@ -65,6 +65,9 @@ def read(data: bytes) -> Document:
     """Parse a kubeconfig; empty content is an empty one. Errors never quote the content."""
     try:
         text = saved_text.read(data)
+    except ValueError as error:
+        raise Unreadable("not_read", str(error)) from None
+    try:
         document = json.loads(text) if _is_json(text) else yaml.safe_load(text)
     except (ValueError, yaml.YAMLError) as error:
         mark = getattr(error, "problem_mark", None)

@@ -53,9 +53,9 @@ def read(data: bytes) -> tuple[PublicKey, ...]:
 
 
 def clean(data: bytes) -> bytes:
-    """Normalize the encoding of an armored key. A binary key is returned unchanged."""
-    text = data.decode(saved_text.encoding(data), "replace")
-    return text.replace("\r\n", "\n").encode() if "-----BEGIN PGP " in text else data
+    """An armored key as plain UTF-8, or a binary key unchanged. Raises ValueError for text in another encoding."""
+    is_text = b"-----BEGIN PGP " in data or saved_text.has_mark(data)
+    return saved_text.read(data).encode() if is_text else data
 
 
 def as_named(path: str, data: bytes) -> bytes:

@@ -29,5 +29,5 @@ def _content(find: Callable[[str], str], file: str) -> str:
     """Find the file as the module copy does, and return its content in base64."""
     try:
         return base64.b64encode(openpgp.clean(Path(find(file)).read_bytes())).decode()
-    except OSError as error:
+    except (OSError, ValueError) as error:
         raise AnsibleActionFail(f"The signing key {file} cannot be read on the controller: {error}") from error

@@ -12,7 +12,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from ....module_utils._core import simple_yaml
+import yaml
+
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._health.verify.model import VERIFIED_NETWORK
@@ -108,8 +109,10 @@ def _agreed(machines: Sequence[Mapping[str, Any]], name: str) -> str:
 
 
 def _stored_subnet(values: Values) -> str:
-    networking = simple_yaml.top_level(stored.text(values.get, stored.CLUSTER), "networking")
-    return str(networking.get("podSubnet") or "") if isinstance(networking, dict) else ""
+    try:
+        return str(yaml.safe_load(stored.text(values.get, stored.CLUSTER))["networking"]["podSubnet"] or "")
+    except (yaml.YAMLError, LookupError, TypeError):  # a backup must be restorable without a valid ConfigMap
+        return ""
 
 
 def _is_outside(cidr: str, subnets: str) -> bool:

@@ -8,6 +8,7 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 import pytest
+from ansible.errors import AnsibleActionFail
 from ansible_collections.kubeops.cluster.plugins.action import cert_external
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import duration
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue
@@ -41,9 +42,11 @@ def test_a_certificate_may_come_as_der(tmp_path: Path) -> None:
     pem = issue.make_ca(issue.make_key("ecdsa-p256"), "example", now, duration.parse("9d", "")).decode()
     (tmp_path / "a.crt").write_bytes(ssl.PEM_cert_to_DER_cert(pem))
     (tmp_path / "b.crt").write_text(f"0 s:CN=example\n{pem}")
-    (tmp_path / "c.crt").write_bytes(b"\xff")
-    (tmp_path / "d.crt").write_bytes(pem.encode("utf-16"))
+    (tmp_path / "d.crt").write_bytes(pem.encode("utf-8-sig"))
     signed = cert_external._signed(tmp_path)
     assert signed["a"].split() == pem.split()
     assert signed["d"] == pem
-    assert (signed["b"], signed["c"]) == (f"0 s:CN=example\n{pem}", "\N{REPLACEMENT CHARACTER}")
+    assert signed["b"] == f"0 s:CN=example\n{pem}"
+    (tmp_path / "e.crt").write_bytes(pem.encode("utf-16"))
+    with pytest.raises(AnsibleActionFail, match=r"e\.crt cannot be read: it is encoded in UTF-16; save"):
+        cert_external._signed(tmp_path)

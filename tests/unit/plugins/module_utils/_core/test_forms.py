@@ -84,6 +84,7 @@ def test_hosts_in_urls(text: str, endpoint: str, host: str) -> None:
         ("dict", "A=true,B=false", {"A": True, "B": False}),
         ("dict", "maxPods: 77\nfailSwapOn: false", {"maxPods": 77, "failSwapOn": False}),
         ("dict", '{"a": "1"}', {"a": "1"}),
+        ("dict", "{a: 1.40, b: 0644, c: no, d: null}", {"a": "1.40", "b": "0644", "c": "no", "d": ""}),
         ("dict", "", {}),
         ("int", " 6443 ", 6443),
         ("bool", "False", False),
@@ -101,6 +102,7 @@ def test_text_as_types(kind: str, given: Any, expected: Any) -> None:
     [
         *(("list", {"a": 1}), ("list", "[a"), ("dict", "a"), ("dict", ["a"]), ("int", "64x"), ("int", True)),
         *(("bool", "maybe"), ("str", 1.4), ("str", ["a"]), ("str", False), ("float", "much")),
+        ("dict", "a: 1\na: 2"),
     ],
 )
 def test_what_cannot_be_told(kind: str, given: Any) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Text in the encodings and with the line ends that editors save."""
+"""UTF-8 as editors save it is read, and other encodings are refused."""
 
 from __future__ import annotations
 
@@ -16,9 +16,6 @@ TEXT = "a: für\nb: 2\n"
     [
         TEXT.encode(),
         TEXT.encode("utf-8-sig"),
-        TEXT.encode("utf-16"),
-        codecs.BOM_UTF16_BE + TEXT.encode("utf-16-be"),
-        TEXT.encode("utf-32"),
         TEXT.replace("\n", "\r\n").encode(),
         TEXT.replace("\n", "\r").encode(),
     ],
@@ -27,6 +24,16 @@ def test_one_text(data: bytes) -> None:
     assert saved_text.read(data) == TEXT
 
 
-def test_an_old_encoding_of_windows_is_named_with_its_line() -> None:
-    with pytest.raises(ValueError, match="line 2 is not valid UTF-8; save the file as UTF-8"):
-        saved_text.read(b"a: 1\nb: f\xfcr\n")
+@pytest.mark.parametrize(
+    ("data", "problem"),
+    [
+        (TEXT.encode("utf-16"), "it is encoded in UTF-16"),
+        (codecs.BOM_UTF16_BE + TEXT.encode("utf-16-be"), "it is encoded in UTF-16"),
+        (TEXT.encode("utf-32"), "it is encoded in UTF-32"),
+        (b"a: 1\nb: f\xfcr\n", "line 2 is not valid UTF-8"),
+        (codecs.BOM_UTF8 + b"a\n\xfc\n", "line 2 is not valid UTF-8"),
+    ],
+)
+def test_another_encoding_is_refused_with_the_file_and_the_fix(data: bytes, problem: str) -> None:
+    with pytest.raises(ValueError, match=f"^a.yml cannot be read: {problem}; save the file as UTF-8"):
+        saved_text.of_file("a.yml", data)

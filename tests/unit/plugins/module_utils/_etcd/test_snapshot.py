@@ -66,7 +66,7 @@ MANIFEST = {
 def test_a_manifest_reads_back(without: list[str]) -> None:
     told = {name: value for name, value in MANIFEST.items() if name not in without}
     assert snapshot.parse_manifest("s.db", json.dumps(told).encode()) == told
-    assert snapshot.parse_manifest("s.db", json.dumps(told, indent=1).encode("utf-16")) == told
+    assert snapshot.parse_manifest("s.db", json.dumps(told, indent=1).encode("utf-8-sig")) == told
 
 
 @pytest.mark.parametrize(

@@ -26,7 +26,6 @@ FIRST, SECOND = (pem.written([block]) for block in BOTH)
         (b"  " + CLEAN.replace(b"\n", b"\n  "), [], "a BEGIN line is indented"),
         (FIRST.replace(b"-----END", b" -----END"), [], "an END line is indented"),
         (FIRST.replace(b"\n-----END CERTIFICATE-----", b"\n-----END CERTIFICATE----- # mine"), [], "trailing text"),
-        (CLEAN.decode().encode("utf-16"), [], "UTF-16"),
         (CLEAN.replace(b"\n", b"\r\n")[:-1], BOTH[:1], "trailing text"),
     ],
     ids=[
@@ -41,7 +40,6 @@ FIRST, SECOND = (pem.written([block]) for block in BOTH)
         "indented",
         "indented END",
         "comment",
-        "UTF-16",
         "half of a line's end",
     ],
 )
@@ -51,6 +49,11 @@ def test_what_kubernetes_reads(text: bytes, for_go: list[pem.Block], why: str) -
     assert list(pem.blocks_for_go(text)) == for_go
     assert (why in pem.why_not_for_go(text)) if why else pem.why_not_for_go(text) == ""
     assert list(pem.blocks_for_go(pem.clean(text))) == found
+
+
+def test_another_encoding_is_refused() -> None:
+    with pytest.raises(Unreadable, match="encoded in UTF-16, and must be saved as UTF-8"):
+        pem.clean(CLEAN.decode().encode("utf-16"))
 
 
 def test_an_encrypted_block_is_not_written() -> None:

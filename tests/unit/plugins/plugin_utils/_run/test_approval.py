@@ -101,7 +101,6 @@ SAVED = {
     "byte order mark": lambda text: b"\xef\xbb\xbf" + text.encode(),
     "Windows": lambda text: b"\xef\xbb\xbf" + text.replace("\n", "\r\n").encode(),
     "carriage returns": lambda text: text.replace("\n", "\r").encode(),
-    "UTF-16": lambda text: text.encode("utf-16"),
     "concatenated": lambda text: "".join(f"\ufeff{line}" for line in text.splitlines(keepends=True)).encode(),
     "pasted": lambda text: ("\n  " + text.replace(" ", "\u00a0").rstrip()).encode(),
 }
@@ -118,15 +117,21 @@ def test_files_as_editors_save_them_give_the_same_result(people: Path, save: Cal
     assert require(people) == "alice@example.com"
 
 
-@pytest.mark.parametrize("before_signing", [True, False])
-def test_a_plan_with_windows_line_ends(people: Path, before_signing: bool) -> None:
+@pytest.mark.parametrize("name", ["approvers", "plan.json", "plan.json.sig"])
+def test_a_file_in_another_encoding_is_refused_by_name(people: Path, name: str) -> None:
+    signed(people, "alice", plan())
+    (people / name).write_bytes((people / name).read_text().encode("utf-16"))
+    with pytest.raises(KubeopsError, match=f"/{name}[: ].*encoded in UTF-16; save the file as UTF-8"):
+        require(people)
+
+
+@pytest.mark.parametrize("saved_as", ["byte order mark", "Windows"])
+def test_a_signature_is_for_the_exact_bytes_of_the_plan(people: Path, saved_as: str) -> None:
     path = signed(people, "alice", plan())
-    path.write_bytes(path.read_bytes().replace(b"\n", b"\r\n"))
-    if before_signing:
-        path.with_name("plan.json.sig").unlink()
-        subprocess.run(
-            ["ssh-keygen", "-q", "-Y", "sign", "-n", "kubeops-plan", "-f", people / "alice", path], check=True
-        )
+    path.write_bytes(SAVED[saved_as](path.read_text()))
+    assert refused(people)[0] == "approval.signature"
+    path.with_name("plan.json.sig").unlink()
+    subprocess.run(["ssh-keygen", "-q", "-Y", "sign", "-n", "kubeops-plan", "-f", people / "alice", path], check=True)
     assert require(people) == "alice@example.com"
 
 

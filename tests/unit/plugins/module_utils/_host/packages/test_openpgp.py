@@ -32,10 +32,15 @@ def test_a_key() -> None:
     assert openpgp.read(KEY.replace(b"\n", b"\r\n").replace(b"BLOCK-----\r\n", b"BLOCK-----\r\nVersion: rpm\r\n", 1))
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_key_as_editors_save_it(encoding: str) -> None:
     assert openpgp.clean(KEY.replace(b"\n", b"\r\n").decode().encode(encoding)) == KEY
     assert openpgp.clean(openpgp._binary(KEY)) == openpgp._binary(KEY)
+
+
+def test_a_key_in_another_encoding_is_refused() -> None:
+    with pytest.raises(ValueError, match="encoded in UTF-16"):
+        openpgp.clean(KEY.decode().encode("utf-16"))
 
 
 @pytest.mark.parametrize("data", [b"", b"expired\n", KEY.replace(b"mDME", b"kDME"), openpgp._binary(KEY)[:60]])

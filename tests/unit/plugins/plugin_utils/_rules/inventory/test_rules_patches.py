@@ -17,7 +17,7 @@ PATCH = "spec:\n  priority: 1\n"
 def test_a_directory_as_people_leave_it(tmp_path: Path) -> None:
     (tmp_path / "README.md").write_text("Ours.")
     (tmp_path / ".DS_Store").write_bytes(b"\0\0\0\1Bud1\xff")
-    (tmp_path / "etcd.yaml").write_bytes(PATCH.replace("\n", "\r\n").encode("utf-16"))
+    (tmp_path / "etcd.yaml").write_bytes(PATCH.replace("\n", "\r\n").encode("utf-8-sig"))
     (tmp_path / "etcd1.yaml").write_text(f"{PATCH}---\n{PATCH}")
     (tmp_path / "kube-scheduler.yml").write_text(PATCH)
     (tmp_path / "kube-scheduler+strategc.yaml").write_text(PATCH)
