@@ -31,7 +31,7 @@ REGISTRY = "registry.k8s.io"
 
 
 def addon_images(addons: Sequence[Any]) -> list[str]:
-    """See RETURN."""
+    """The images that the add-ons need."""
     listed = [addons] if isinstance(addons, str) else addons
     names = [str(addon) for addon in listed if not isinstance(addon, Mapping)]
     mappings = [addon for addon in listed if isinstance(addon, Mapping) and set(addon) <= {"name", "state"}]

@@ -34,7 +34,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.schema 
 
 
 def group_pattern(names: Sequence[str], groups: Mapping[str, Sequence[str]]) -> str:
-    """Apply the rule; see RETURN."""
+    """Apply the rule; see DOCUMENTATION."""
     left = [f"!{LEFT_ALONE}"] if "windows_workers" in names and groups.get(LEFT_ALONE) else []
     return ":".join([*([name for name in names if groups.get(name)] or names), *left])
 

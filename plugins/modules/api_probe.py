@@ -18,8 +18,7 @@ description:
     stops after O(hours).
   - It also reads through the Service C(kubernetes) five times a second, if the node can reach it. Failures there are
     only reported.
-  - It uses the Lease C(kubeops-api-probe) in kube-system, which is removed at the end. With O(holder), the Lease also
-    acts as a lock against other runs.
+  - It uses the Lease C(kubeops-api-probe) in kube-system, which is removed at the end.
 extends_documentation_fragment:
   - kubeops.cluster.attributes.reads
 options:
@@ -29,11 +28,9 @@ options:
         certificate from C(admin.conf). Both fail if no request succeeds within a minute.
       - V(asked) returns the statistics, and fails if the failures exceed O(budget) or if the client has stopped.
         V(stopped) does the same, and stops the client.
-      - V(held) takes the lock for O(holder), and counts nothing. It fails if a run other than O(former) has the lock.
-        Only V(stopped) with the same O(holder) releases it.
       - V(responding) fails unless all O(urls) respond within a minute, or at once in check mode.
     type: str
-    choices: [held, started, running, asked, stopped, responding]
+    choices: [started, running, asked, stopped, responding]
     required: true
   server:
     description: Endpoint to test, C(host:port). If empty, this node's own API server is used.
@@ -60,16 +57,6 @@ options:
     description: Hours after which the client stops.
     type: int
     default: 12
-  holder:
-    description:
-      - Name of the run, as RV(kubeops.cluster.upgrade_plan#module:run). The Lease has this name and the time of the
-        run's last call. A call fails if another run has taken the lock.
-    type: str
-    default: ''
-  former:
-    description: With O(state=held), name of an earlier run that has ended, and whose lock may be taken.
-    type: str
-    default: ''
 """
 
 EXAMPLES = r"""
@@ -93,7 +80,7 @@ def main() -> None:
         argument_spec={
             "state": {
                 "type": "str",
-                "choices": ["held", "started", "running", "asked", "stopped", "responding"],
+                "choices": ["started", "running", "asked", "stopped", "responding"],
                 "required": True,
             },
             "server": {"type": "str", "default": ""},
@@ -101,8 +88,6 @@ def main() -> None:
             "urls": {"type": "list", "elements": "str", "default": []},
             "url_budget": {"type": "int", "default": -1},
             "hours": {"type": "int", "default": 12},
-            "holder": {"type": "str", "default": ""},
-            "former": {"type": "str", "default": ""},
         },
         supports_check_mode=True,
     )
@@ -118,9 +103,6 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         return {"changed": False}
     if module.check_mode:
         return {"changed": False, "account": {}, "blind": ""}
-    if state == "held":
-        unit.hold(params["holder"], params["former"])
-        return {"changed": False}
     if state in ("started", "running"):
         if state == "started":
             unit.forget(runner)
@@ -129,16 +111,13 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         else:
             source = inspect.getsource(program)
             unit.start(runner, source, sys.executable, params["server"], params["hours"], params["urls"])
-        unit.renew(params["holder"])
         return {"changed": False}
     if state == "asked":
         unit.await_urls(params["url_budget"])
     blind, account = unit.why_blind(runner), unit.account()
     if state == "stopped":
-        unit.stop(runner, params["holder"])
+        unit.stop(runner)
         account = unit.account()
-    else:
-        unit.renew(params["holder"])
     judge.require_budget(account, params["budget"], blind)
     judge.require_url_budget(account, params["url_budget"], blind)
     return {"changed": False, "account": account, "blind": blind}

@@ -79,10 +79,6 @@ options:
     type: list
     elements: path
     default: []
-  lock_timeout:
-    description: Seconds to wait for another run that still works on this node.
-    type: int
-    default: 300
   pairs:
     description: Internal. The action plugin fetches these CAs from O(holder).
     type: dict
@@ -174,6 +170,8 @@ from ..module_utils._kubeadm import probe as kubernetes
 from ..module_utils._operations.ca_rotation import act, key_files, key_plan, model, plan, probe, tokens
 from ..module_utils._pki import backup, issue
 
+LOCK_SECONDS = 300
+
 
 def main() -> None:
     """Parse options and run."""
@@ -197,7 +195,6 @@ def main() -> None:
             "ca_valid_for": {"type": "str", "default": "3650d"},
             "kubeconfigs": {"type": "list", "elements": "path", "default": []},
             "key_type": {"type": "str", "choices": ["", *issue.KEY_TYPES], "default": "", "no_log": False},
-            "lock_timeout": journal.LOCK_TIMEOUT,
             "pairs": {"type": "dict", "default": {}, "no_log": True},
         },
         supports_check_mode=True,
@@ -211,7 +208,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     durations = {name: duration.parse(params[name], name) for name in ("ends_within", "valid_for", "ca_valid_for")}
     due_before = _moment(params["made_before"])
     model.require_an_end(due_before, durations["ca_valid_for"], durations["ends_within"], clock.now())
-    with journal.exclusive(params["lock_timeout"]):
+    with journal.exclusive(LOCK_SECONDS):
         if params["stage"] == model.MADE:
             planned, saved = _make(module, durations["ca_valid_for"])
         else:

@@ -63,10 +63,6 @@ options:
         the cluster is down because they expired, set it to false and install on all control planes at once.
     type: bool
     default: true
-  lock_timeout:
-    description: Seconds to wait for another run that still works on this node.
-    type: int
-    default: 300
   signed:
     description: Internal. The action plugin passes the signed certificates in it.
     type: dict
@@ -136,6 +132,7 @@ from ..module_utils._pki import backup
 EVERYTHING_OVER = (
     "run again with external_ca_api_required=false; if the whole cluster is down, include all control plane nodes"
 )
+LOCK_SECONDS = 300
 
 
 def main() -> None:
@@ -149,7 +146,6 @@ def main() -> None:
             "renew_before": {"type": "str", "default": "60d"},
             "valid_for_at_least": {"type": "str", "default": "30d"},
             "api_required": {"type": "bool", "default": True},
-            "lock_timeout": journal.LOCK_TIMEOUT,
             "signed": {"type": "dict", "default": {}},
         },
         supports_check_mode=True,
@@ -159,7 +155,7 @@ def main() -> None:
 
 def ensure(module: AnsibleModule) -> dict[str, Any]:
     """Request or install."""
-    with journal.exclusive(module.params["lock_timeout"]):
+    with journal.exclusive(LOCK_SECONDS):
         runner = Runner(module)
         return _request(module, runner) if module.params["state"] == "requested" else _install(module, runner)
 

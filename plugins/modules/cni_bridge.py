@@ -58,11 +58,6 @@ options:
     type: bool
     default: false
     version_added: 1.3.0
-  plugin_directories:
-    description: Where the container runtime looks for plugins.
-    type: list
-    elements: path
-    default: [/opt/cni/bin, /usr/lib/cni, /usr/libexec/cni]
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
 """

@@ -22,7 +22,7 @@ description:
   - Run it on one host at a time, and stop after a failure. Only hosts whose RV(condition) is V(down) start together.
   - Refuses unsafe version changes. These are skipping a minor version, a minor version older than the cluster version,
     3.6 before every member has 3.5.32, 3.7 before every member has 3.6.11, 3.5.0 to 3.5.2, and 3.7 with experimental
-    settings. For a member that has data but does not respond, the version of the binary in its O(unit) counts.
+    settings. For a member that has data but does not respond, the version of the binary in its unit counts.
   - See U(https://etcd.io/docs/v3.6/op-guide/runtime-configuration/).
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
@@ -136,14 +136,6 @@ options:
     description: Private key of the client certificate.
     type: path
     default: /etc/kubernetes/pki/apiserver-etcd-client.key
-  unit:
-    description: Name of the systemd unit.
-    type: str
-    default: etcd.service
-  birth_file:
-    description: Environment file that the unit reads only at its first start, and then removes.
-    type: path
-    default: /run/kubeops/etcd-birth.env
   timeout:
     description: Seconds that each step may take.
     type: int

@@ -67,10 +67,6 @@ options:
         the same revision both times.
     type: int
     default: 0
-  mark_compacted:
-    description: Whether to mark all revisions up to the bumped one as compacted. Used only with O(bump_revision).
-    type: bool
-    default: true
   expect_sha256:
     description:
       - Expected SHA-256 of the snapshot, as in RV(kubeops.cluster.etcd_snapshot#module:verification). It ensures that
@@ -160,7 +156,6 @@ def run(module: AnsibleModule) -> dict[str, Any]:
         token=params["cluster_token"],
         bump_revision=params["bump_revision"],
         above_revision=params["above_revision"],
-        mark_compacted=params["mark_compacted"],
         expect_sha256=params["expect_sha256"],
         without_hash=params["without_hash"],
         timeout=float(params["timeout"]),
@@ -186,7 +181,6 @@ def main() -> None:
             "data_dir": {"type": "path", "default": paths.ETCD_DATA},
             "bump_revision": {"type": "int", "default": 1_000_000_000},
             "above_revision": {"type": "int", "default": 0},
-            "mark_compacted": {"type": "bool", "default": True},
             "expect_sha256": {"type": "str", "default": ""},
             "timeout": {"type": "int", "default": 1800},
         },

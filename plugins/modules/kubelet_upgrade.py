@@ -31,11 +31,10 @@ options:
   state:
     description:
       - V(running) does everything.
-      - If you reboot the node, use V(prepared) before and V(rebooted) afterwards. V(prepared) only does what must come
-        first on a control plane. V(rebooted) restarts nothing, but waits and checks like V(running).
+      - V(rebooted) is for after a reboot. It restarts nothing, but waits and checks like V(running).
       - V(pulled) only pulls those of O(images) that the node does not have. Added in 1.1.0.
     type: str
-    choices: [prepared, pulled, rebooted, running]
+    choices: [pulled, rebooted, running]
     default: running
   images:
     description: Images that the node needs with this version, for O(state=pulled).
@@ -89,13 +88,6 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
     """Observe, plan, refuse or act, verify."""
     target = f"v{module.params['version'].lstrip('v')}"
     return STATES[module.params["state"]](module, Runner(module), target)
-
-
-def prepared(module: AnsibleModule, _runner: Runner, _target: str) -> dict[str, Any]:
-    """Prepare for a reboot; restart nothing."""
-    if not module.check_mode:
-        upgrade_act.prepare()
-    return {"changed": False}
 
 
 def pulled(module: AnsibleModule, _runner: Runner, target: str) -> dict[str, Any]:
@@ -168,7 +160,7 @@ def _verify(runner: Runner, target: str, timeout: float, before: Mapping[str, cr
             component.Kubelet(runner).restart()
 
 
-STATES = {"prepared": prepared, "pulled": pulled, "rebooted": rebooted, "running": running}
+STATES = {"pulled": pulled, "rebooted": rebooted, "running": running}
 
 if __name__ == "__main__":
     main()

@@ -28,7 +28,7 @@ options:
     required: true
     suboptions:
       path:
-        description: Absolute path. Missing parent directories are created with O(directory_mode).
+        description: Absolute path. Missing parent directories are created with mode C(0755).
         type: path
         required: true
       content:
@@ -132,10 +132,6 @@ options:
         description: Whether to skip a unit that is not installed.
         type: bool
         default: false
-  directory_mode:
-    description: Permissions of parent directories that are created.
-    type: str
-    default: '0755'
   runtime:
     description:
       - A container runtime whose configuration file is in O(files). If that file changes, the runtime tests it first,

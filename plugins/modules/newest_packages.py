@@ -54,7 +54,7 @@ OPTIONS: dict[str, Any] = {
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
-    """Renew keys, read lists, upgrade; the result in the shape of RETURN."""
+    """Renew keys, read lists, upgrade."""
     runner, params = Runner(module), module.params
     with through(params["proxies"]):
         lists = refresh.Refresh.from_params(runner, params, module.check_mode).run([], read=True)

@@ -37,25 +37,15 @@ options:
     elements: str
     default: []
   autoloaded_modules:
-    description: Kernel modules that are loaded and added to O(modules_file) only if they are not loaded yet.
+    description: Kernel modules that are loaded, now and at boot, only if they are not loaded yet.
     type: list
     elements: str
     default: []
     version_added: 1.1.0
-  modules_file:
-    description: File for modules-load.d(5). Its content is replaced.
-    type: path
-    default: /etc/modules-load.d/kubeops.conf
   sysctls:
     description: Keys and values, as sysctl(8) writes them.
     type: dict
     default: {}
-  sysctl_file:
-    description:
-      - File for sysctl.d(5). Its content is replaced.
-      - Its default name sorts after C(99-sysctl.conf), through which distributions read C(/etc/sysctl.conf).
-    type: path
-    default: /etc/sysctl.d/99-zz-kubeops.conf
   optional_sysctls:
     description: Keys of O(sysctls) that are skipped, with a warning, if this kernel cannot set them.
     type: list

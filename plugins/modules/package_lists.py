@@ -65,7 +65,7 @@ OPTIONS: dict[str, Any] = {
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
-    """Observe, plan, replace keys, read lists; the result in the shape of RETURN."""
+    """Observe, plan, replace keys, read lists."""
     params = module.params
     with through(params["proxies"]):
         lists = refresh.Refresh.from_params(Runner(module), params, module.check_mode)

@@ -60,7 +60,7 @@ OPTIONS: dict[str, Any] = {
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
-    """Unpack it unless it is there; the result in the shape of RETURN."""
+    """Unpack it unless it is there."""
     name, version, path = module.params["name"], module.params["version"], module.params["path"]
     steps = () if Path(path).exists() else (Step("unpack", path, f"{name} {version} has not been extracted yet"),)
     if steps and not module.check_mode:

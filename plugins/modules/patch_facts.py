@@ -60,7 +60,7 @@ KUBELET_ENVIRONMENT = ("/etc/default/kubelet", "/etc/sysconfig/kubelet")
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
-    """The result in the shape of RETURN."""
+    """Observe what patching would change on this node."""
     runner, params = Runner(module), module.params
     found: dict[str, Any] = {"packages": [], "warnings": []}
     if params["packages"]:

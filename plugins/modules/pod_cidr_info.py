@@ -27,10 +27,6 @@ options:
     description: Seconds to wait for them.
     type: int
     default: 60
-  kubeconfig:
-    description: Kubeconfig on the node. In check mode, the result is empty if it does not exist.
-    type: path
-    default: /etc/kubernetes/admin.conf
 extends_documentation_fragment:
   - kubeops.cluster.attributes.reads
 """
@@ -39,7 +35,6 @@ EXAMPLES = r"""
 # Internal: see the roles and playbooks of this collection.
 """
 
-import json
 from pathlib import Path
 from typing import Any
 
@@ -47,27 +42,25 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock, paths
 from ..module_utils._core.module_call import run_module
-from ..module_utils._core.runner import Runner
+from ..module_utils._kube.api import admin, object_path
 from ..module_utils._network.cni.bridge import find, from_api
 
 POLL_SECONDS = 0.5
 OPTIONS: dict[str, Any] = {
     "wait_for": {"type": "list", "elements": "str", "default": []},
     "timeout": {"type": "int", "default": 60},
-    "kubeconfig": {"type": "path", "default": paths.ADMIN_CONF},
 }
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
     """Read until the nodes that are waited for have their subnets."""
-    params, runner = module.params, Runner(module)
-    if module.check_mode and not Path(params["kubeconfig"]).exists():
+    params = module.params
+    if module.check_mode and not Path(paths.ADMIN_CONF).exists():
         return {"changed": False, "nodes": []}
-    # Not the API client: the option accepts any kubeconfig, and the client supports only this cluster's certificates.
-    argv = ["kubectl", f"--kubeconfig={params['kubeconfig']}", "--request-timeout=15s", "get", "nodes", "-o", "json"]
 
     def look() -> list[dict[str, Any]]:
-        nodes = from_api(json.loads(runner.run(argv).stdout))
+        with admin() as api:
+            nodes = from_api({"items": api.items(object_path("nodes"))})
         for name in params["wait_for"] if not module.check_mode else ():
             find(name, nodes)  # raises where it has no subnet yet
         return [node.as_dict() for node in nodes]

@@ -80,7 +80,7 @@ def transaction_of(module: AnsibleModule) -> Transaction:
 
 
 def run(module: AnsibleModule) -> dict[str, Any]:
-    """Restart and wait; the result in the shape of RETURN."""
+    """Restart and wait."""
     params = module.params
     target = Target(tuple(params["units"]), tuple(params["sockets"]), params["url"], float(params["timeout"]))
     plan = Plan(

@@ -54,10 +54,6 @@ options:
     description: Seconds to retry while the node's kubelet or API server is not healthy.
     type: int
     default: 0
-  lock_timeout:
-    description: Seconds to wait for another run that is still changing this node.
-    type: int
-    default: 1200
 """
 
 EXAMPLES = r"""
@@ -103,11 +99,15 @@ def package_sources(runner: Runner, given: dict[str, Any], kubelet: str) -> surv
     return found
 
 
+# How long to wait for another run that is still changing this node.
+LOCK_SECONDS = 1200
+
+
 def observe(module: AnsibleModule) -> dict[str, Any]:
     """The facts, for exit_json."""
     runner, target = Runner(module), module.params["target"]
     disks = required_absolute(module.params["disk_paths"])
-    busy = not journal.settle(module.params["lock_timeout"])
+    busy = not journal.settle(LOCK_SECONDS)
     with staged_patches.directory(module.params["patches"], module.params["patch_files"]) as patches:
         facts = settled(lambda: node.probe(runner, patches, disks), node_is_healthy, module.params["settle_timeout"])
     facts = {**facts, "busy": busy, "target": target}
@@ -126,7 +126,6 @@ def main() -> None:
         "target": {"type": "dict", "default": {}},
         "repository": {"type": "dict", "default": {}},
         "settle_timeout": {"type": "int", "default": 0},
-        "lock_timeout": {"type": "int", "default": 1200},
     }
     run_module(PrivateModule(argument_spec=spec, supports_check_mode=True), observe)
 

@@ -36,10 +36,6 @@ options:
     description: Additional kubeadm settings, by document kind. Only C(JoinConfiguration) is used.
     type: dict
     default: {}
-  token_minutes:
-    description: Minutes after which the bootstrap token expires if it could not be revoked.
-    type: int
-    default: 15
 """
 
 EXAMPLES = r"""

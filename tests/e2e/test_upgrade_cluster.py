@@ -20,7 +20,7 @@ import pytest
 
 from . import repairs
 from .background import in_background
-from .cluster import BUNDLE, FIVE_NODES, FULL_ONLY, REPO, Cluster, PlaybookRun, Probe
+from .cluster import BUNDLE, FIVE_NODES, FULL_ONLY, Cluster, PlaybookRun, Probe
 from .conftest import bundle_versions, own_lab
 from .pods_view import import_image
 from .replicas import Replicas, deployment
@@ -66,26 +66,6 @@ def test_nothing_to_do(old: Cluster) -> None:
     assert run.rc == 0, run.tail()
     assert run.changed_hosts == {}, run.changed_tasks
     assert "Nothing to do." in run.output
-
-
-def holders(cluster: Cluster, state: str) -> list[str]:
-    """The control planes that acquire the Lease if all request it at once, each for a different run."""
-    ansible = str(Path(sys.executable).with_name("ansible"))
-    asked = f"state={state} holder={{{{ inventory_hostname }}}}"
-    argv = [ansible, "control_plane", "-i", str(cluster.inventory), "-m", "kubeops.cluster.api_probe", "-a", asked]
-    done = subprocess.run(argv, cwd=REPO, env=cluster.environment, capture_output=True, text=True, check=False)
-    return re.findall(r"^(\w+) \| SUCCESS", done.stdout, re.MULTILINE)
-
-
-@FULL_ONLY
-def test_of_runs_that_come_at_the_same_time_one_gets_the_cluster(old: Cluster) -> None:
-    lease = "-n kube-system get lease kubeops-api-probe --ignore-not-found -o jsonpath={.spec.holderIdentity}"
-    for __ in range(3):
-        first = holders(old, "held")
-        assert len(first) == 1 and old.kubectl("cp1", lease) == first[0], first
-        assert holders(old, "held") == first, "it is taken"
-        holders(old, "stopped")
-        assert old.kubectl("cp1", lease) == ""
 
 
 def start_version() -> str:

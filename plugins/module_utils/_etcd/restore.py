@@ -54,7 +54,6 @@ class Request:
     token: str = "etcd-cluster"
     bump_revision: int = 0
     above_revision: int = 0
-    mark_compacted: bool = True
     expect_sha256: str = ""
     without_hash: bool = False
     timeout: float = 1800.0
@@ -65,7 +64,8 @@ class Request:
 
     def identity(self, sha256: str, bump: int) -> str:
         """Return a hash that identifies a restore: the same identity produces the same data."""
-        inputs = [sha256, self.name, sorted(self.initial_cluster.items()), self.token, bump, self.mark_compacted]
+        # An interrupted restore has stored this hash, so the list keeps its shape. True stands for --mark-compacted.
+        inputs = [sha256, self.name, sorted(self.initial_cluster.items()), self.token, bump, True]
         return hashlib.sha256(json.dumps(inputs).encode()).hexdigest()
 
 
@@ -265,9 +265,7 @@ def command(restorer: str, request: Request, plain: str, data_dir: str, facts: s
         f"--initial-advertise-peer-urls={request.initial_cluster[request.name]}",
     ]  # fmt: skip
     if bump:
-        words.append(f"--bump-revision={bump}")
-        if request.mark_compacted:
-            words.append("--mark-compacted")
+        words += [f"--bump-revision={bump}", "--mark-compacted"]
     if facts.proven_by != "trailer":
         words.append("--skip-hash-check")  # there is none, or it was compared with the manifest's
     return words

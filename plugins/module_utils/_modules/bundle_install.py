@@ -41,7 +41,7 @@ OPTIONS: dict[str, Any] = {
 
 
 def run(module: Call) -> dict[str, Any]:
-    """Observe and plan; act and verify once the sources are known; the result in the shape of RETURN."""
+    """Observe and plan; act and verify once the sources are known."""
     params, runner = module.params, Runner(module)
     files = _for_node([bundle_file(entry) for entry in params["files"]], node_arch())
     layout = Layout(params["bin_dir"], params["cni_bin_dir"])

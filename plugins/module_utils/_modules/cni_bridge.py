@@ -14,6 +14,7 @@ from .._core.plan import Plan
 from .._core.runner import Runner
 from .._network.cni import bridge, node, plan
 
+PLUGIN_DIRECTORIES = ["/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni"]
 NODE_OPTIONS = {
     "name": {"type": "str", "required": True},
     "addresses": {"type": "list", "elements": "str", "required": True},
@@ -24,11 +25,6 @@ OPTIONS: dict[str, Any] = {
     "nodes": {"type": "list", "elements": "dict", "required": True, "options": NODE_OPTIONS},
     "mtu": {"type": "int", "default": 0},
     "only_routes": {"type": "bool", "default": False},
-    "plugin_directories": {
-        "type": "list",
-        "elements": "path",
-        "default": ["/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni"],
-    },
 }
 
 
@@ -39,7 +35,7 @@ def require_plugins(directories: list[str]) -> None:
         raise KubeopsError(
             f"CNI plugins are missing on this node: {', '.join(missing)}",
             seen=f"searched in {', '.join(directories)}",
-            fix="run the kubernetes_packages role, which installs them, or correct plugin_directories",
+            fix="run the kubernetes_packages role, which installs them",
         )
 
 
@@ -67,7 +63,7 @@ def run(module: Call) -> dict[str, Any]:
 
     decided = observed_plan()
     if decided.changed and not module.check_mode:
-        require_plugins(params["plugin_directories"])
+        require_plugins(PLUGIN_DIRECTORIES)
         node.carry_out(runner, decided, contents)
         left = observed_plan()
         if left.changed:

@@ -30,6 +30,7 @@ FILE_OPTIONS: dict[str, Any] = {
     "mode": {"type": "str", "default": "0644"},
 }
 
+UNIT = "etcd.service"
 OPTIONS: dict[str, Any] = {
     "state": {"type": "str", "choices": ["present", "observed"], "default": "present"},
     "deployment": {"type": "str", "choices": ["systemd", "static_pod"], "default": "systemd"},
@@ -47,8 +48,6 @@ OPTIONS: dict[str, Any] = {
     "client_port": {"type": "int", "default": CLIENT_PORT},
     "peer_port": {"type": "int", "default": PEER_PORT},
     **{name: CONNECTION[name] for name in ("ca_file", "cert_file", "key_file")},
-    "unit": {"type": "str", "default": "etcd.service"},
-    "birth_file": {"type": "path", "default": paths.ETCD_BIRTH},
     "timeout": {"type": "int", "default": 180},
 }
 
@@ -137,7 +136,7 @@ def _versions(runner: Runner, params: dict[str, Any], cluster: probe.Cluster) ->
     running = cluster.versions()
     own = url(params["address"], params["client_port"])
     if own not in running:
-        stopped = probe.stopped_version(runner, params["unit"], params["data_dir"])
+        stopped = probe.stopped_version(runner, UNIT, params["data_dir"])
         running |= {f"{params['name']} (not responding)": stopped} if stopped else {}
     for refused in [
         *versions.refusals(running, cluster.version(), wanted, params["settings"]),
@@ -165,12 +164,12 @@ def _daemon(runner: Runner, params: dict[str, Any]) -> Daemon:
     peer_url = url(params["address"], params["peer_port"])
     if params["deployment"] == "static_pod":
         return StaticPod(params["name"], peer_url, params["in_use"])
-    return Unit(runner, params["unit"], params["name"], peer_url, params["birth_file"], float(params["timeout"]))
+    return Unit(runner, UNIT, params["name"], peer_url, paths.ETCD_BIRTH, float(params["timeout"]))
 
 
 def _files(runner: Runner, params: dict[str, Any]) -> Transaction:
     files = [FileRequest(entry["path"], entry["content"], int(entry["mode"], 8)) for entry in params["files"]]
-    unit = ServiceRequest(params["unit"], "reported", enabled=True, start=False)
+    unit = ServiceRequest(UNIT, "reported", enabled=True, start=False)
     return Transaction(runner, files, [unit] if files else [])
 
 

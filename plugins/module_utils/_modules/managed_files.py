@@ -46,7 +46,6 @@ OPTIONS: dict[str, Any] = {
     "files": {"type": "list", "elements": "dict", "required": True, "options": FILE_OPTIONS},
     "prune": {"type": "list", "elements": "str", "default": []},
     "services": {"type": "list", "elements": "dict", "default": [], "options": SERVICE_OPTIONS},
-    "directory_mode": {"type": "str", "default": "0755"},
     "runtime": {"type": "dict", "options": RUNTIME_OPTIONS},
 }
 

@@ -16,30 +16,31 @@ from .._host.kernel.model import Wanted
 from .._host.kernel.plan import plan_settings
 from .._host.kernel.probe import observe
 
+MODULES_FILE = "/etc/modules-load.d/kubeops.conf"
+# It sorts after 99-sysctl.conf, through which distributions read /etc/sysctl.conf.
+SYSCTL_FILE = "/etc/sysctl.d/99-zz-kubeops.conf"
 OPTIONS: dict[str, Any] = {
     "swap": {"type": "str", "choices": ["off", "tolerate"], "default": "off"},
     "modules": {"type": "list", "elements": "str", "default": []},
     "autoloaded_modules": {"type": "list", "elements": "str", "default": []},
-    "modules_file": {"type": "path", "default": "/etc/modules-load.d/kubeops.conf"},
     "sysctls": {"type": "dict", "default": {}},
-    "sysctl_file": {"type": "path", "default": "/etc/sysctl.d/99-zz-kubeops.conf"},
     "optional_sysctls": {"type": "list", "elements": "str", "default": []},
 }
 
 
 def run(module: Call) -> dict[str, Any]:
-    """Observe, plan, act, verify; the result in the shape of RETURN."""
+    """Observe, plan, act, verify."""
     params = module.params
     wanted = Wanted(
         swap_off=params["swap"] == "off",
         modules=tuple(one_word("a name in modules", name) for name in params["modules"]),
         autoloaded_modules=tuple(one_word("a name in autoloaded_modules", n) for n in params["autoloaded_modules"]),
-        modules_file=params["modules_file"],
+        modules_file=MODULES_FILE,
         sysctls={
             one_word("a name in sysctls", name): one_line(f"the value of {name}", _text(value))
             for name, value in params["sysctls"].items()
         },
-        sysctl_file=params["sysctl_file"],
+        sysctl_file=SYSCTL_FILE,
         optional_sysctls=frozenset(params["optional_sysctls"]),
     )
     plan = plan_settings(wanted, observe(wanted))

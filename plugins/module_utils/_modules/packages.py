@@ -68,7 +68,7 @@ OPTIONS: dict[str, Any] = {
 
 
 def run(module: Call) -> dict[str, Any]:
-    """Observe, plan, refuse or act, verify; the result in the shape of RETURN."""
+    """Observe, plan, refuse or act, verify."""
     runner, params = Runner(module), module.params
     with through(params["proxies"]):
         manager = of_node(runner)

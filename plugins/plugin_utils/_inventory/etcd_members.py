@@ -13,7 +13,7 @@ from .cluster_nodes import cluster_nodes
 
 
 def etcd_members(hosts: Iterable[str], hostvars: Mapping[str, Mapping[str, Any]]) -> list[dict[str, Any]]:
-    """One dictionary for each host; see the filter etcd_members."""
+    """Name and URLs of each host's member. It needs no facts, so it also works for hosts outside --limit."""
     return [_member(node, hostvars[node["host"]]) for node in cluster_nodes(hosts, hostvars)]
 
 

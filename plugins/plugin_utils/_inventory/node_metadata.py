@@ -10,7 +10,7 @@ from typing import Any
 
 
 def node_metadata(hosts: Sequence[str], hostvars: Mapping[str, Mapping[str, Any]]) -> dict[str, dict[str, Any]]:
-    """Return the module's option nodes; see the filter node_metadata."""
+    """Labels and taints by Node name, for the option nodes of the module node_metadata."""
     wanted = {}
     for host in hosts:
         variables = hostvars[host]

@@ -22,10 +22,8 @@ PLUGINS = ROOT / "plugins"
             {"module_utils/_kubeadm/kubelet_unit.py"},
             id="kubelet unit",
         ),
-        # Both say why they cannot use module_utils/_kube/api.py.
-        pytest.param(
-            r'\[\s*"kubectl",', {"module_utils/_kube/apply/kubectl.py", "modules/pod_cidr_info.py"}, id="API client"
-        ),
+        # It says why it cannot use module_utils/_kube/api.py.
+        pytest.param(r'\[\s*"kubectl",', {"module_utils/_kube/apply/kubectl.py"}, id="API client"),
         pytest.param(r'\[\s*"crictl",', set(), id="CRI client"),
         # One client each for the API server and for etcd.
         pytest.param(

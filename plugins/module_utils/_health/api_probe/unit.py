@@ -18,7 +18,7 @@ from ..._core import clock, files, paths
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.runner import Runner
 from ..._kube import kubeconfig
-from ..._kube.api import MERGE_PATCH, ApiClient, admin, object_path
+from ..._kube.api import ApiClient, admin, object_path
 from . import judge, program
 
 UNIT = "kubeops-api-probe.service"
@@ -28,8 +28,6 @@ IDENTITY = f"{paths.RUN}/api-probe.pem"
 ACCOUNT = f"{paths.STATE}/api-probe.json"
 LEASE = object_path("leases", program.NAME, "kube-system", "coordination.k8s.io/v1")
 SERVICE = object_path("services", "kubernetes", "default")
-# Running probes update the Lease constantly, so conflicts are common.
-HOLD_ATTEMPTS = 20
 START_SECONDS = 60.0
 POLL_SECONDS = 0.5
 
@@ -132,53 +130,6 @@ def _last_output(runner: Runner) -> str:
     return output or "the probe has not sent a request yet"
 
 
-def hold(holder: str, former: str = "") -> None:
-    """Acquire or renew the Lease for this run; raises Refusal if a run other than former holds it.
-
-    Only one of several concurrent runs succeeds, because updates carry the resourceVersion.
-    """
-    with admin() as api:
-        if not any(_taken(api, holder, former) for _attempt in range(HOLD_ATTEMPTS)):
-            raise KubeopsError(
-                f"cannot update the Lease kube-system/{program.NAME}",
-                seen="every attempt conflicted with another update",
-            )
-
-
-def _taken(api: ApiClient, holder: str, former: str) -> bool:
-    """Return False after an update conflict."""
-    lease = api.get(LEASE) or {}
-    other = lease.get("spec", {}).get("holderIdentity", "")
-    if other not in ("", holder, former):
-        raise Refusal(
-            "another run is changing the cluster",
-            seen=f"{other} acquired the Lease {program.NAME} after this run checked it",
-            fix="wait for that run to finish, then run the playbook again",
-            rule="gate.alone",
-        )
-    spec = {"holderIdentity": holder, "acquireTime": program.timestamp()}
-    try:
-        if lease:
-            version = {"resourceVersion": lease["metadata"]["resourceVersion"]}
-            return api.patch(LEASE, {"metadata": version, "spec": spec}, MERGE_PATCH) is not None
-        return api.create(program.LEASES, {**program.BODY, "spec": spec}) is not None
-    except KubeopsError as error:
-        if error.details.get("status") == program.CONFLICT:
-            return False
-        raise
-
-
-def renew(holder: str) -> None:
-    """Renew the Lease, unless holder is empty. Raises Refusal if another run took it over."""
-    try:
-        if holder:
-            hold(holder)
-    except Refusal:
-        raise
-    except KubeopsError:
-        pass  # the next renewal retries
-
-
 def held(api: ApiClient) -> dict[str, Any]:
     """The holder of the Lease and the seconds since its last renewal; empty if nobody holds it."""
     spec = (api.get(LEASE) or {}).get("spec", {})
@@ -202,14 +153,13 @@ def account() -> dict[str, Any]:
     return found if found.get("requests") else {}
 
 
-def stop(runner: Runner, holder: str) -> None:
-    """Stop the probe and remove its files and its Lease. The statistics, and a Lease of another run, are kept."""
+def stop(runner: Runner) -> None:
+    """Stop the probe and remove its files and its Lease. The statistics are kept."""
     runner.run(["systemctl", "stop", UNIT], check=False, timeout=60)  # the unit may not exist
     for path in (IDENTITY, PROGRAM):
         Path(path).unlink(missing_ok=True)
     try:
         with admin() as api:
-            if held(api).get("holder", holder) == holder:
-                api.delete(LEASE)
+            api.delete(LEASE)
     except KubeopsError:
         pass  # a leftover Lease is harmless, and the statistics already show API failures

@@ -61,7 +61,7 @@ ETCD = "etcd"
 
 
 def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[str, Any]:
-    """Return the fact kubeops_upgrade; see the module's RETURN.
+    """Return the fact kubeops_upgrade.
 
     patches: directory of kubeadm patches, or empty. disk_paths: additional paths whose free space is measured.
     """

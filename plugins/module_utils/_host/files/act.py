@@ -38,16 +38,16 @@ def validate(runner: Runner, request: FileRequest, directory: str) -> None:
         )
 
 
-def write_files(steps: Sequence[Step], requests: Mapping[str, FileRequest], directory_mode: int) -> list[str]:
+def write_files(steps: Sequence[Step], requests: Mapping[str, FileRequest]) -> list[str]:
     """Apply the file steps, and return the paths of the backups."""
-    kept = (_write_file(step, requests[step.target], directory_mode) for step in steps)
+    kept = (_write_file(step, requests[step.target]) for step in steps)
     return [path for path in kept if path]
 
 
-def _write_file(step: Step, request: FileRequest, directory_mode: int) -> str | None:
+def _write_file(step: Step, request: FileRequest) -> str | None:
     if step.action == REMOVE:
         return remove(request.path, backup=request.backup)
-    Path(request.path).parent.mkdir(mode=directory_mode, parents=True, exist_ok=True)
+    Path(request.path).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
     return write_atomic(
         request.path, request.content, request.mode, owner=request.owner, group=request.group, backup=request.backup
     )

@@ -34,7 +34,6 @@ class Transaction:
     runner: Runner
     files: Sequence[FileRequest]
     services: Sequence[ServiceRequest] = ()
-    directory_mode: int = 0o755
     observed: dict[str, FileState] = field(default_factory=dict)
     backups: list[str] = field(default_factory=list)
     restarts_due: list[str] = field(default_factory=list)
@@ -43,7 +42,6 @@ class Transaction:
     def from_params(cls, runner: Runner, params: Mapping[str, Any]) -> Transaction:
         try:
             files = [file_request(_in_present_order(_whole(entry))) for entry in params["files"]]
-            directory_mode = int(params["directory_mode"], 8)
         except ValueError as error:
             raise KubeopsError(what=str(error), fix="correct this option of managed_files") from None
         _require_plain_paths(files)
@@ -52,7 +50,7 @@ class Transaction:
         services = [
             ServiceRequest(**{**entry, "when_changed": tuple(entry["when_changed"])}) for entry in params["services"]
         ]
-        return cls(runner, files, services, directory_mode)
+        return cls(runner, files, services)
 
     def plan(self) -> Plan:
         """Observe and plan."""
@@ -91,7 +89,7 @@ class Transaction:
         unit_steps = [step for step in plan.steps if step.action in UNIT_ACTIONS]
         try:
             requests = {request.path: request for request in self.files}
-            self.backups = act.write_files(file_steps, requests, self.directory_mode)
+            self.backups = act.write_files(file_steps, requests)
             act.reload_logind(self.runner, file_steps)
             act.apply_units(self.runner, unit_steps)
         except (KubeopsError, OSError) as error:

@@ -19,7 +19,7 @@ def ca_rotation_report(
     took_part: Sequence[str],
     nodes: Sequence[Mapping[str, Any]],
 ) -> dict[str, Any]:
-    """Apply the pure report to hostvars; see the filter ca_rotation_report."""
+    """The stage of each host in a CA rotation, and what prevents the next one."""
     control_planes = groups.get("control_plane", [])
     hosts = [*control_planes, *groups.get("workers", [])]
     results = {host: hostvars[host].get(variable) or {} for host in hosts if host in took_part}

@@ -14,5 +14,8 @@ from ....module_utils._operations.ca_rotation import report
 def ca_rotation_start(
     control_planes: Sequence[str], hostvars: Mapping[str, Mapping[str, Any]], variable: str
 ) -> dict[str, Any]:
-    """Apply the pure choice to hostvars; see the filter ca_rotation_start."""
+    """The CAs to rotate, and the control plane node that holds the new ones.
+
+    A rotation that has begun is finished first. Until a node trusts the new CAs, further CAs that are due are added.
+    """
     return report.start(control_planes, {host: hostvars[host].get(variable) or {} for host in control_planes})

@@ -18,7 +18,10 @@ WATCH_GRACE_SECONDS = "5s"
 
 
 def api_server_defaults(hosts: Sequence[str], hostvars: Mapping[str, Mapping[str, Any]]) -> dict[str, str]:
-    """Choose the flags from the state of the control plane nodes; see the filter api_server_defaults."""
+    """Flags with which an API server ends its watches and stops within seconds, instead of being killed after 30.
+
+    An existing cluster keeps its flags, because a change would restart its API servers.
+    """
     nodes = [observed.node(hostvars[host].get("ansible_facts")).get("kubernetes") or {} for host in hosts]
     live = [node.get("made_with", {}).get("shutdown", "") for node in nodes if node and node["state"] != ABSENT]
     # A node that was not checked may belong to a cluster.

@@ -17,7 +17,10 @@ HASH_LENGTH = 8
 def audit_policies(
     texts: Sequence[str], directory: str, hosts: Sequence[str], hostvars: Mapping[str, Mapping[str, Any]]
 ) -> dict[str, Any]:
-    """Choose among the policies; see the filter audit_policies."""
+    """A new cluster gets the last policy. One that uses another keeps it, because a change restarts API servers.
+
+    All files go to the nodes, so that a joining control plane node has the one that the cluster uses.
+    """
     hashes = [hashlib.sha256(text.encode()).hexdigest()[:HASH_LENGTH] for text in texts]
     paths = [f"{directory}/audit-policy-{digest}.yaml" for digest in hashes]
     live = {_live(hostvars[host]) for host in hosts}

@@ -14,7 +14,7 @@ from . import init_host
 
 
 def choose_init_host(hosts: Sequence[str], hostvars: Mapping[str, Mapping[str, Any]]) -> dict[str, str]:
-    """Apply the pure choice to hostvars; see the filter choose_init_host."""
+    """The host for kubeadm init, if it was interrupted, or if all hosts were checked and none is in a cluster."""
     facts = {host: observed.node(hostvars[host].get("ansible_facts")) for host in hosts}
     seen = {host: node["kubernetes"] for host, node in facts.items() if node}
     return asdict(init_host.choose(list(hosts), seen))

@@ -164,7 +164,7 @@ def extra_handlers(host: Host) -> tuple[handlers.Handler, ...]:
 
 
 def configuration(host: Host) -> dict[str, Any]:
-    """Files, units and the socket, as the filter container_runtime_files returns them."""
+    """Files, units and the socket."""
     same = ("cgroup_driver", "cni_bin_dir", "cni_conf_dir", "http_proxy", "https_proxy", "no_proxy", "sandbox_image")
     return container_runtime_files(
         {

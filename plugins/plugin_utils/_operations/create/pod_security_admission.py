@@ -13,7 +13,7 @@ ALWAYS_EXEMPT = "kube-system"
 
 
 def pod_security_admission(settings: Mapping[str, Any]) -> str:
-    """Return the file's text; see the filter pod_security_admission."""
+    """The AdmissionConfiguration. kube-system is always exempt: the pod network and kube-proxy are privileged."""
     exemptions = dict(settings.get("exemptions", {}))
     namespaces = sorted({ALWAYS_EXEMPT, *exemptions.get("namespaces", [])})
     defaults = {key: value for key, value in settings.items() if key != "exemptions"}

@@ -11,7 +11,10 @@ from collections.abc import Collection, Sequence
 def runtime_restart_batches(
     due: Sequence[str], members: Collection[str], control_planes: Collection[str], at_once: int = 10
 ) -> list[list[str]]:
-    """See the filter runtime_restart_batches. Raises ValueError if at_once is less than 1."""
+    """Hosts that have not joined, then each control plane node, then the first worker, then at_once workers at a time.
+
+    So a broken configuration affects only one node of the cluster. Raises ValueError if at_once is less than 1.
+    """
     if at_once < 1:
         raise ValueError(f"at_once is {at_once}, but must be at least 1")
     workers = [host for host in due if host in members and host not in control_planes]

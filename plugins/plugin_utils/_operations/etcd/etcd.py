@@ -39,7 +39,7 @@ def hosts(host: Host) -> list[str]:
 
 
 def members(host: Host) -> list[dict[str, Any]]:
-    """Names and URLs, as the filter etcd_members returns them."""
+    """Names and URLs."""
     return etcd_members(hosts(host), host.hostvars)
 
 

@@ -12,7 +12,7 @@ from typing import Any
 def etcd_newer_snapshots(
     known: Sequence[Mapping[str, Any]], taken_at: str, revision: int, postdated: bool = False
 ) -> list[Mapping[str, Any]]:
-    """Return the newer snapshots; see the filter etcd_newer_snapshots."""
+    """The snapshots that were taken later. If a time is in the future, revisions count, which need no clock."""
 
     def is_newer(one: Mapping[str, Any]) -> bool:
         if taken_at and (postdated or one["postdated"]):

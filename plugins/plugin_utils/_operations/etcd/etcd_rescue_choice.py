@@ -15,7 +15,16 @@ SHOWN = 300  # characters of a reason; an etcd panic prints thousands
 
 
 def etcd_rescue_choice(hosts: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
-    """Return the newest data and the hosts that could not be read; see the filter etcd_rescue_choice."""
+    """Return the newest data and the hosts that could not be read.
+
+    All members share one raft log, so the highest revision contains every write of the others. A restore raises the
+    revision, so restored data that etcd has not started on counts with its snapshot's revision.
+
+    A member that was started on an empty disk may have bootstrapped a new cluster. So data that lists fewer members
+    than a quorum of the largest known cluster is ignored.
+
+    Salvaging a disk adds entries to the raft log. So at the same revision, a running member is preferred.
+    """
     # Data restored for fewer hosts than before is not a newly bootstrapped cluster.
     anew = _begun_anew([host for host in hosts if not _disk(host).get("restored_revision")])
     looked_at = [host for host in hosts if host["host"] not in anew]

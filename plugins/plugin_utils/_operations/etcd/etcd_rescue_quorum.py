@@ -12,7 +12,14 @@ from ....module_utils._etcd.quorum import likely_voters, quorum
 
 
 def etcd_rescue_quorum(hosts: Iterable[Mapping[str, Any]]) -> dict[str, Any]:
-    """Return the members that respond, and those with quorum; see the filter etcd_rescue_quorum."""
+    """Return the members that respond, and those with quorum.
+
+    A member that was started on an empty disk may have bootstrapped a cluster with its own quorum. So only a quorum of
+    the largest cluster known to any member or disk counts.
+
+    A running member that could not be queried may be part of a quorum, unless its metrics show that it has no leader.
+    So may members whose hosts are not in the inventory.
+    """
     looked_at = list(hosts)
     views = {host["host"]: host["asked"] for host in looked_at if "quorum_lost" in (host.get("asked") or {})}
     disks = [host.get("disk") or {} for host in looked_at]

@@ -38,7 +38,7 @@ def hops(host: Host) -> list[dict[str, Any]]:
 
 
 def order(host: Host) -> dict[str, Any]:
-    """The order of the hosts in this step, as the filter upgrade_order returns it."""
+    """The order of the hosts in this step."""
     return dict(host["plan_upgrade_result"]["order"])
 
 

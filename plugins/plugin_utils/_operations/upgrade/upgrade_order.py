@@ -27,7 +27,10 @@ def upgrade_order(
     groups: Iterable[Mapping[str, Any]] = (),
     capacity: Mapping[str, Any] | None = None,
 ) -> dict[str, Any]:
-    """See the filter upgrade_order. Raises ValueError for an invalid size or group."""
+    """The hosts of one step of the upgrade path: control plane nodes one at a time, and workers in batches.
+
+    A batch never mixes groups, or canaries with other workers. Raises ValueError for an invalid size or group.
+    """
     hosts = {str(node["name"]): str(node["host"]) for node in nodes}
     kubelets = [hosts[name] for name in hop["kubelets"] if name in hosts]
     workers = [host for host in kubelets if host not in control_planes]

@@ -22,7 +22,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._operations.etcd_i
 
 PARAMS = {
     "deployment": "systemd", "name": "e1", "address": "192.0.2.41", "client_port": 2379, "binary": "/etcd",
-    "unit": "etcd.service", "data_dir": "/var/lib/etcd", "settings": {}, "version": "",
+    "data_dir": "/var/lib/etcd", "settings": {}, "version": "",
 }  # fmt: skip
 OWN, OTHER = "https://192.0.2.41:2379", "https://192.0.2.42:2379"
 
@@ -93,7 +93,6 @@ def test_a_member_that_works_is_compared_where_it_may_be_replaced(
     params |= {
         "endpoints": [],
         "peer_port": 2380,
-        "birth_file": "/none",
         "ca_file": "",
         "cert_file": "",
         "key_file": "",

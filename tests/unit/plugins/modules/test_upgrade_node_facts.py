@@ -26,8 +26,8 @@ def test_waits_before_it_looks(monkeypatch: pytest.MonkeyPatch, ended: bool) -> 
 
     monkeypatch.setattr(upgrade_node_facts.journal, "settle", settle)
     monkeypatch.setattr(upgrade_node_facts.node, "probe", probe)
-    params = {"patches": "", "patch_files": [], "disk_paths": [], "target": {}, "settle_timeout": 0, "lock_timeout": 9}
+    params = {"patches": "", "patch_files": [], "disk_paths": [], "target": {}, "settle_timeout": 0}
     module: Any = SimpleNamespace(params=params)
     facts = upgrade_node_facts.observe(module)["ansible_facts"]["kubeops_upgrade"]
     assert facts == {**WELL, "busy": not ended, "target": {}}
-    assert done == [9, "looked"]
+    assert done == [upgrade_node_facts.LOCK_SECONDS, "looked"]

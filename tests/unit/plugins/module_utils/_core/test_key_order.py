@@ -80,7 +80,7 @@ def test_a_container_runtime_keeps_its_files(tmp_path: Path, runtime: str) -> No
         settings = Settings(name=runtime, version="", sandbox_image="pause", cgroup_driver="systemd", **values)
         wanted = [one["file"] for one in config_files(settings) if not one["file"]["path"].startswith(paths.KUBELET)]
         files = [{**defaults, **one, "path": f"{tmp_path}{one['path']}", "backup": False} for one in wanted]
-        params = {"files": files, "directory_mode": "0755", "prune": [], "services": []}
+        params = {"files": files, "prune": [], "services": []}
         transaction = Transaction.from_params(Runner(Programs()), params)
         plan = transaction.plan()
         transaction.apply(plan)

@@ -42,7 +42,6 @@ def test_steps(seen: Observed, steps: list[str]) -> None:
     ("request_", "facts", "bump", "there", "absent"),
     [
         (REQUEST, FACTS, 5, ["--bump-revision=5", "--mark-compacted"], ["--skip-hash-check"]),
-        (replace(REQUEST, mark_compacted=False), FACTS, 5, ["--bump-revision=5"], ["--mark-compacted"]),
         (REQUEST, FACTS, 0, [], ["--mark-compacted"]),
         (REQUEST, replace(FACTS, proven_by="manifest"), 0, ["--skip-hash-check"], []),
     ],
