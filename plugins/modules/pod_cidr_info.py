@@ -15,8 +15,6 @@ description:
     given nodes, which happens shortly after they join.
 author:
   - kubeops.cluster contributors (@kubeops)
-requirements:
-  - kubectl on the node
 options:
   wait_for:
     description: Names of nodes that must have a pod subnet.
@@ -42,7 +40,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._core import clock, paths
 from ..module_utils._core.module_call import run_module
-from ..module_utils._kube.api import admin, object_path
+from ..module_utils._kube.api import admin
 from ..module_utils._network.cni.bridge import find, from_api
 
 POLL_SECONDS = 0.5
@@ -60,7 +58,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
 
     def look() -> list[dict[str, Any]]:
         with admin() as api:
-            nodes = from_api({"items": api.items(object_path("nodes"))})
+            nodes = from_api({"items": api.items("/api/v1/nodes")})
         for name in params["wait_for"] if not module.check_mode else ():
             find(name, nodes)  # raises where it has no subnet yet
         return [node.as_dict() for node in nodes]
