@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Approves the kubelet serving certificate signing requests (CSRs) that match the inventory, one node at a time.
-# For clusters with kubeops_kubelet_serving_certificates. Run it before the certificates expire, for example from cron.
+# Approves the kubelet serving certificate signing requests (CSRs) that match the inventory, and updates the list of
+# names with which the control plane nodes approve them by themselves.
 #
 #   ansible-playbook -i inventory/ha kubeops.cluster.approve_kubelet_certificates
 ---

@@ -6,7 +6,7 @@
 #   ansible-playbook -i inventory/ha kubeops.cluster.renew_certificates
 #   ansible-playbook -i inventory/ha kubeops.cluster.renew_certificates -e renew_certificates_select=all
 #
-# To let the control planes renew their certificates themselves: -e renew_certificates_timer=present
+# The timer that create_cluster installs changes only if renew_certificates_timer is set.
 ---
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml

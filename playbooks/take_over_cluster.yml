@@ -366,7 +366,7 @@
         function: adopt/take_over.py:api_server
         inputs: {old_endpoints: "{{ __take_over.old_endpoints }}"}
 
-- name: Control planes - CoreDNS, kubeadm's configuration and the renewal timer
+- name: Control planes - CoreDNS and kubeadm's configuration
   hosts: *control_planes
   gather_facts: false
   serial: 1
@@ -389,10 +389,6 @@
     # The manual edits that the start of the run saw were only the previous etcd flags.
     - name: Store the cluster's new configuration
       kubeops.cluster.node_step: {function: "create/control_plane.py:settings", options: {manual: {}}}
-
-    - name: Install the renewal timer
-      ansible.builtin.include_role: {name: kubeops.cluster.renew_certificates, tasks_from: timer}
-      when: renew_certificates_timer | default('unchanged') == 'present'
 
 - name: Workers - remove nginx-proxy
   hosts: *nodes

@@ -16,7 +16,8 @@ description:
   - With C(serverTLSBootstrap), a kubelet requests its serving certificate from the cluster, and Kubernetes does not
     approve such CSRs automatically. This module approves a node's newest CSR if its user, groups, subject, usages,
     names and addresses match the inventory and the Node object.
-  - It approves one node at a time, and waits until each kubelet serves its new certificate. If a kubelet has no CSR,
+  - It lists the nodes in the ConfigMap C(kubeops-kubelet-names), with which the control plane approves later CSRs.
+  - It waits until each kubelet serves its new certificate. If a kubelet has no CSR,
     has one that does not match, or does not serve its certificate, the other nodes are still handled. The module then
     fails at the end and names the node.
   - This is an action plugin. It runs on any healthy control plane node.
@@ -58,6 +59,11 @@ options:
     description: Seconds to wait for a request, for the certificate, and for the kubelet to serve it.
     type: float
     default: 60.0
+  announce:
+    description:
+      - Only list the nodes, and record that the API servers are to verify kubelets once all of them have certificates.
+    type: bool
+    default: false
 """
 
 EXAMPLES = r"""
@@ -80,6 +86,16 @@ nodes:
       reasons: []
       failure: ''
       served: {endpoint: "192.0.2.21:10250", serial: 4f1a, not_after: "2027-11-21T10:00:00Z"}
+plan:
+  description: The changes to the ConfigMap, each with C(action), C(target) and C(reason).
+  returned: always
+  type: list
+  elements: dict
+restarts_due:
+  description: Not empty if the API servers can now begin to verify kubelets, as O(announce) has recorded.
+  returned: always
+  type: list
+  elements: str
 control_plane:
   description: Inventory name of the control plane that was used.
   returned: success

@@ -1,13 +1,14 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Approves kubelet serving CSRs, one node at a time, and verifies that each certificate is served."""
+"""Approves kubelet serving CSRs, and verifies that each certificate is served."""
 
 from __future__ import annotations
 
 import base64
 import operator
 from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
@@ -21,6 +22,10 @@ from .._pki.model import Certificate
 from . import kubelet_serving
 
 GROUP = "certificates.k8s.io/v1"
+REQUESTS = (
+    f"{object_path('certificatesigningrequests', '', group=GROUP)}"
+    f"?fieldSelector=spec.signerName={kubelet_serving.SIGNER}"
+)
 KUBELET_PORT = 10250
 POLL_SECONDS = 0.5
 # In check mode, if the kubelet has not sent a CSR yet.
@@ -61,12 +66,29 @@ class Outcome:
 
 
 def run(api: ApiClient, nodes: Sequence[kubelet_serving.Wanted], timeout: float, *, act: bool) -> list[Outcome]:
-    """Go through the nodes one after the other; act: False only says what would be approved.
+    """Handle the nodes side by side; act: False only says what would be approved.
 
-    A kubelet's failure is recorded in its outcome (see fault), so that later nodes still get their certificates. An
+    A kubelet's failure is recorded in its outcome (see fault), so that other nodes still get their certificates. An
     unreachable API or a missing signer ends the run, because it would affect every node.
     """
-    return [_node(api, node, timeout, act) for node in nodes]
+    sent = pending(api)
+    with ThreadPoolExecutor(served.THREADS) as pool:
+        return list(pool.map(lambda node: _node(api, node, sent.get(node.name), timeout, act), nodes))
+
+
+def pending(api: ApiClient) -> dict[str, Mapping[str, Any]]:
+    """Each kubelet's pending serving CSR, by Node name."""
+    return kubelet_serving.all_pending(api.items(REQUESTS))
+
+
+def unsigned(api: ApiClient) -> list[str]:
+    """The Nodes of the cluster, also outside of the inventory, that serve no certificate of the cluster CA."""
+    endpoints = {}
+    for node in api.items(object_path("nodes", "")):
+        name = node["metadata"]["name"]
+        endpoints[name] = _endpoint(kubelet_serving.Wanted(name, (*api_object.internal_ips(node), name)), node)
+    seen = served.all_served(endpoints.values())
+    return [name for name, endpoint in endpoints.items() if not _is_of_cluster(seen[endpoint].certificate)]
 
 
 def fault(outcomes: Sequence[Outcome]) -> KubeopsError | None:
@@ -92,14 +114,17 @@ def fault(outcomes: Sequence[Outcome]) -> KubeopsError | None:
     return None
 
 
-def _node(api: ApiClient, wanted: kubelet_serving.Wanted, timeout: float, act: bool) -> Outcome:
+def _node(
+    api: ApiClient, wanted: kubelet_serving.Wanted, request: Mapping[str, Any] | None, timeout: float, act: bool
+) -> Outcome:
     node = api.get(object_path("nodes", wanted.name))
     endpoint = _endpoint(wanted, node or {})
     patience = 0.0 if api_object.is_lost(node) or not act else timeout
-    settled, request = _wait_for_request(api, wanted, endpoint, patience)
+    settled = request is not None or _is_of_cluster(served.served(endpoint).certificate)
+    if patience and not settled:
+        settled, request = _wait_for_request(api, wanted, endpoint, patience)
+        node = api.get(object_path("nodes", wanted.name))  # it may have reported its addresses, or stopped reporting
     if request is None:
-        if patience and not settled:  # it may have stopped reporting meanwhile
-            node = api.get(object_path("nodes", wanted.name))
         return _without_request(wanted, endpoint, settled, _silent(wanted, node, patience) if act else "")
     # A kubelet that has just restarted no longer has the key of its pending CSR, and sends another one.
     for _attempt in range(2):
@@ -107,7 +132,7 @@ def _node(api: ApiClient, wanted: kubelet_serving.Wanted, timeout: float, act: b
         if reasons := kubelet_serving.why_not(request, wanted, node):
             return Outcome(wanted.name, request=name, reasons=tuple(reasons))
         if act:
-            _approve(api, name)
+            approve(api, name)
             failure = _wait_until_served(endpoint, _issued(api, name, timeout), timeout)
         if not failure or (request := _pending(api, wanted)) is None:
             break
@@ -115,7 +140,7 @@ def _node(api: ApiClient, wanted: kubelet_serving.Wanted, timeout: float, act: b
 
 
 def _pending(api: ApiClient, wanted: kubelet_serving.Wanted) -> Mapping[str, Any] | None:
-    return kubelet_serving.pending(api.items(object_path("certificatesigningrequests", "", group=GROUP)), wanted.user)
+    return pending(api).get(wanted.name)
 
 
 def _without_request(wanted: kubelet_serving.Wanted, endpoint: Endpoint, settled: bool, silent: str) -> Outcome:
@@ -141,12 +166,13 @@ def _silent(wanted: kubelet_serving.Wanted, node: Mapping[str, Any] | None, pati
     if api_object.is_lost(node):
         return f"{text}; it has stopped posting status (Ready is Unknown): bring the node back online"
     return (
-        f"{text} within {patience:g} s: set kubeops_kubelet_serving_certificates and run create_cluster to enable "
-        "serverTLSBootstrap; if an earlier CSR was never approved, restart the kubelet so that it sends a new one"
+        f"{text} within {patience:g} s: check that the control plane reaches its TCP port {KUBELET_PORT}, and run "
+        "create_cluster to enable serverTLSBootstrap; if an earlier CSR was never approved, restart the kubelet"
     )
 
 
-def _approve(api: ApiClient, name: str) -> None:
+def approve(api: ApiClient, name: str) -> None:
+    """Approve a CSR to which kubelet_serving.why_not has no objection."""
     message = "User, groups, subject, names and addresses match the inventory and the Node."
     approve_csr(api, object_path("certificatesigningrequests", name, group=GROUP), "MatchesInventory", message)
 
@@ -178,7 +204,7 @@ def _wait_until_served(endpoint: Endpoint, issued: Certificate, timeout: float) 
         return ""
     return (
         f"{endpoint} serves serial {serial or 'none'} after {timeout:g} s instead of the issued {issued.serial}: "
-        "check the kubelet log on that node"
+        "check the kubelet log on that node, and that no firewall blocks this port"
     )
 
 

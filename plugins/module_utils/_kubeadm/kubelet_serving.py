@@ -61,6 +61,15 @@ def pending(requests: Iterable[Mapping[str, Any]], user: str) -> Mapping[str, An
     return None if last is None or (last.get("status") or {}).get("conditions") else last
 
 
+def all_pending(requests: Iterable[Mapping[str, Any]]) -> dict[str, Mapping[str, Any]]:
+    """The same for all kubelets, by Node name."""
+    by_user: dict[str, list[Mapping[str, Any]]] = {}
+    for request in requests:
+        by_user.setdefault(str(request["spec"].get("username")), []).append(request)
+    found = {user: pending(sent, user) for user, sent in by_user.items() if user.startswith(USER_PREFIX)}
+    return {user.removeprefix(USER_PREFIX): request for user, request in found.items() if request}
+
+
 def why_not(request: Mapping[str, Any], wanted: Wanted, node: Mapping[str, Any] | None) -> list[str]:
     """All reasons to refuse this CSR; empty if it may be approved. node is the Node object."""
     spec = request["spec"]

@@ -34,6 +34,7 @@ class MadeWith:
     endpoint: the control plane endpoint, host:port.
     address: the address of this node's API server and etcd.
     etcd_servers: the API server's etcd URLs. They may change.
+    kubelet_ca: the file with which the API server verifies kubelets. It may change.
     """
 
     etcd: str = ""
@@ -47,6 +48,7 @@ class MadeWith:
     endpoint: str = ""
     address: str = ""
     etcd_servers: str = ""
+    kubelet_ca: str = ""
 
     def as_dict(self) -> dict[str, str]:
         """Return plain data for facts."""
@@ -96,6 +98,7 @@ def observe(manifests: Mapping[str, StaticPod], kubelet_config: str, configurati
         endpoint=_endpoint(configuration, apiserver),
         address=apiserver.argument("advertise-address"),
         etcd_servers=apiserver.argument("etcd-servers"),
+        kubelet_ca=apiserver.argument("kubelet-certificate-authority"),
     )
 
 

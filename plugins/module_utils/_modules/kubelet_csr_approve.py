@@ -7,9 +7,11 @@ from __future__ import annotations
 
 from typing import Any
 
+from .._core.finding import some
 from .._core.module_call import Call
-from .._kube.api import admin
-from .._kubeadm import kubelet_approve, kubelet_serving
+from .._core.plan import Plan
+from .._kube.api import ApiClient, admin
+from .._kubeadm import kubelet_approve, kubelet_names, kubelet_serving
 
 NODE: dict[str, Any] = {
     "name": {"type": "str", "required": True},
@@ -21,6 +23,7 @@ OPTIONS: dict[str, Any] = {
     "nodes": {"type": "list", "elements": "dict", "required": True, "options": NODE},
     "extra_names": {"type": "dict", "default": {}},
     "timeout": {"type": "float", "default": 60.0},
+    "announce": {"type": "bool", "default": False},
 }
 
 
@@ -33,15 +36,34 @@ def run(module: Call) -> dict[str, Any]:
         )
         for entry in params["nodes"]
     ]
+    act, announce = not module.check_mode, params["announce"]
     with admin() as api:
         api.require_healthy()
-        outcomes = kubelet_approve.run(api, nodes, params["timeout"], act=not module.check_mode)
+        steps = kubelet_names.publish(api, nodes, verify=announce, act=act)
+        outcomes = [] if announce else kubelet_approve.run(api, nodes, params["timeout"], act=act)
+        verification = {} if announce else _verification(api)
     result = {
-        "changed": any(outcome.approved for outcome in outcomes),
+        "changed": bool(steps) or any(outcome.approved for outcome in outcomes),
+        "plan": Plan(tuple(steps)).as_result()["plan"],
         "nodes": [outcome.as_dict() for outcome in outcomes],
+        "restarts_due": [],
+        **verification,
     }
     fault = kubelet_approve.fault(outcomes)
     if fault:
         fault.details.update(result)
         raise fault
     return result
+
+
+def _verification(api: ApiClient) -> dict[str, list[str]]:
+    """Whether the API servers can begin to verify kubelets."""
+    if not kubelet_names.awaits_verification(api):
+        return {}
+    if unsigned := kubelet_approve.unsigned(api):
+        warning = (
+            f"The API servers do not verify kubelets yet, because these serve no certificate of the cluster CA: "
+            f"{some(unsigned)}. Fix: run create_cluster with these nodes, or remove them."
+        )
+        return {"warnings": [warning]}
+    return {"restarts_due": ["kube-apiserver restarts to verify kubelets"]}

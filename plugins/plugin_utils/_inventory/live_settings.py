@@ -123,7 +123,7 @@ def _without_hardening(live: LiveCluster) -> LiveCluster:
     profile = profiles.beside(
         profiles.named(live.hardening),
         arguments(cluster.get("apiServer")),
-        signed=signed,
+        verified=signed,
         certificates_dir=cluster.get("certificatesDir"),
     )
     parts = {
@@ -313,6 +313,7 @@ def as_stored(live: LiveCluster) -> dict[str, Any]:
         "graceful_shutdown": graceful_shutdown.in_document(live.kubelet),
         "pod_limits": pod_limits.in_document(live.kubelet),
         "serving_certificates": bool(live.kubelet.get("serverTLSBootstrap")),
+        "verifies_kubelets": bool(flags.get(profiles.KUBELET_CA)),
         "encryption": _encrypts(live) == paths.ENCRYPTION,
     }
     return {

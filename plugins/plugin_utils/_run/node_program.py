@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import io
 import zipfile
 from pathlib import Path
@@ -34,6 +35,11 @@ def build(module_utils: Path, module: str) -> bytes:
         for path in sorted(module_utils.rglob("*.py")):
             _add(archive, f"{PACKAGE}/{path.relative_to(module_utils).as_posix()}", path.read_text(encoding="utf-8"))
     return buffer.getvalue()
+
+
+def digest(module_utils: Path) -> str:
+    """The SHA-256 of the code in such a program, without the time that packing it takes."""
+    return hashlib.sha256(b"".join(path.read_bytes() for path in sorted(module_utils.rglob("*.py")))).hexdigest()
 
 
 def _add(archive: zipfile.ZipFile, name: str, text: str) -> None:

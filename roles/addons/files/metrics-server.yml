@@ -76,6 +76,8 @@ items:
       template:
         metadata:
           labels: {app.kubernetes.io/name: metrics-server}
+          # Its emptyDir holds only a certificate that it generates when it starts.
+          annotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: "true"}
         spec:
           serviceAccountName: metrics-server
           priorityClassName: system-cluster-critical

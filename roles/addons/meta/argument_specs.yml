@@ -6,8 +6,8 @@ argument_specs:
     description:
       - Installs the add-ons in O(addons_wanted) in their order, and waits until their pods are ready. Charts need
         C(helm) on the controller.
-      - C(metrics-server) serves C(kubectl top) and the HorizontalPodAutoscaler. Without
-        C(kubeops_kubelet_serving_certificates), it does not verify kubelet certificates.
+      - C(metrics-server) serves C(kubectl top) and the HorizontalPodAutoscaler. It verifies kubelets if the
+        cluster CA signs their certificates, as in new clusters.
       - C(kube-state-metrics) exports the state of objects to Prometheus. It reads no Secrets or ConfigMaps.
       - C(node-problem-detector) reports problems that the kernel logs, as conditions and events of the node.
       - C(dns-autoscaler) runs one CoreDNS replica for every 16 nodes or 256 cores, and at least two. Its parameters are

@@ -3,6 +3,11 @@
 - name: Contact the control planes
   ansible.builtin.ping:
 
+- name: Read whether metrics-server can verify kubelets
+  ansible.builtin.include_role: {name: kubeops.cluster.preflight, tasks_from: read_live}
+  vars: {__preflight_live_quiet: true}
+  when: "'metrics-server' in addons_wanted | string"
+
 - name: Load and verify the add-ons
   kubeops.cluster.role_plan: {function: "create/addons.py:plan"}
   register: __addons

@@ -113,3 +113,8 @@
 
 - name: Save the admin kubeconfig
   ansible.builtin.import_tasks: kubeconfig.yml
+
+# create_cluster approves them for all nodes at once.
+- name: Approve the kubelet's serving certificate
+  ansible.builtin.include_role: {name: kubeops.cluster.kubelet_serving}
+  when: not __cluster_verify_follows | default(false)

@@ -4,16 +4,17 @@ argument_specs:
   main:
     short_description: Approve kubelet serving certificate signing requests (CSRs)
     description:
-      - Approves CSRs that match the inventory and the Node object, one node at a time, and verifies that each kubelet
-        serves its new certificate.
+      - Approves CSRs that match the inventory and the Node object, and verifies that each kubelet serves its new
+        certificate. The control plane nodes get the list of names, and approve later CSRs by themselves.
       - Does nothing if kubelets use self-signed serving certificates.
     author: kubeops.cluster contributors
     options:
       kubelet_serving_enabled:
         type: bool
-        default: false
+        default: true
         description: >-
-          Whether kubelets request their serving certificates from the cluster (C(serverTLSBootstrap)).
+          Whether kubelets request their serving certificates from the cluster (C(serverTLSBootstrap)). If neither this
+          variable nor C(kubeops_kubelet_serving_certificates) is set, the cluster's own setting decides.
       kubelet_serving_extra_names:
         type: dict
         default: {}

@@ -8,6 +8,6 @@ renew_certificates_max_outage: 5.0
 renew_certificates_api_required: true
 renew_certificates_restore: ""
 renew_certificates_kubeconfigs: []
-renew_certificates_timer: unchanged
+renew_certificates_timer: present
 renew_certificates_timer_interval: 12h
 renew_certificates_kubeconfig_dest: "{{ control_plane_kubeconfig_dest | default(lookup('kubeops.cluster.output_path', 'kubeconfig')) }}"

@@ -57,11 +57,12 @@ argument_specs:
       renew_certificates_timer:
         type: str
         choices: [unchanged, present, absent]
-        default: unchanged
+        default: present
         version_added: 1.1.0
         description:
-          - Whether the control planes renew their certificates without a controller, with the systemd timer
-            C(kubeops-renew-certificates). The playbook C(renew_certificates) installs or removes it.
+          - Whether the control plane nodes renew their certificates with the systemd timer
+            C(kubeops-renew-certificates), and approve kubelet CSRs with the service C(kubeops-approve-kubelets).
+            C(create_cluster) installs or removes both. So does C(renew_certificates) if this variable is set.
           - The timer ignores O(renew_certificates_names), and needs the CA keys and C(admin.conf). It waits up to 15
             minutes for the cluster lock, and then tries again in its next run. It restarts your own static pods only
             together with a renewal.
@@ -70,7 +71,9 @@ argument_specs:
         default: 12h
         version_added: 1.1.0
         description: >-
-          Time between two runs of the timer. At most a third of O(renew_certificates_before).
+          Time between two runs of the timer. At most a third of O(renew_certificates_before). For the timer, the
+          defaults of this variable, O(renew_certificates_before) and O(renew_certificates_valid_for) shrink to fit
+          kubeadm's C(certificateValidityPeriod).
       renew_certificates_kubeconfig_dest:
         type: str
         default: "{{ control_plane_kubeconfig_dest | default('') }}"

@@ -6,7 +6,7 @@
 
 - name: Variables of check_certificates, for the metrics
   ansible.builtin.include_role: {name: kubeops.cluster.check_certificates, tasks_from: variables, public: true}
-  run_once: true
+  when: check_certificates_metric_directory | default('', true) | length > 0
 
 - name: Install the program
   when: renew_certificates_timer == 'present'
@@ -23,20 +23,9 @@
         dest: "{{ __renew_certificates_timer.program }}"
         mode: "0755"
 
-- name: Disable the timer
+- name: Stop the timer and the approval of CSRs
+  ansible.builtin.include_tasks: timer_stop.yml
   when: renew_certificates_timer == 'absent'
-  block:
-    - name: Check whether the timer is installed
-      ansible.builtin.stat:
-        path: "{{ __renew_certificates_timer.unit }}"
-      register: __renew_certificates_unit
-
-    - name: Stop the timer
-      ansible.builtin.systemd_service:
-        name: "{{ __renew_certificates_timer.unit | basename }}"
-        state: stopped
-        enabled: false
-      when: __renew_certificates_unit.stat.exists
 
 - name: Write or remove the timer's units and settings
   kubeops.cluster.managed_files:
@@ -46,4 +35,4 @@
     __renew_certificates_options: >-
       {{ lookup('kubeops.cluster.module_options', 'certificates/renewal_timer.py:timer') }}
   register: __renew_certificates_timer_files
-  when: renew_certificates_timer != 'unchanged'
+  when: __renew_certificates_options | length > 0

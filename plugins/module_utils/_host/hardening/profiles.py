@@ -58,7 +58,7 @@ PROFILES = {
     NONE: Profile(),
     BASELINE: Profile(_SERVER, _CONTROLLERS, _SERVER, kubelet=_KUBELET),
     CIS: Profile(
-        {**_SERVER, KUBELET_CA: paths.CA_CERT, "service-account-extend-token-expiration": "false"},  # 1.2.5, 1.2.30
+        {**_SERVER, "service-account-extend-token-expiration": "false"},  # 1.2.30
         _CONTROLLERS,
         _SERVER,
         plugins=("DenyServiceExternalIPs", EVENT_LIMIT),  # 1.2.3, 1.2.9
@@ -82,20 +82,18 @@ def strongest(names: Iterable[Any]) -> str:
     return max((str(name) for name in names if name in PROFILES), key=list(PROFILES).index, default=NONE)
 
 
-def beside(profile: Profile, flags: Mapping[str, Any], *, signed: bool, certificates_dir: str | None) -> Profile:
+def beside(profile: Profile, flags: Mapping[str, Any], *, verified: bool, certificates_dir: str | None) -> Profile:
     """The part of a profile that is compatible with these API server flags.
 
-    signed: whether the cluster CA signs kubelet serving certificates.
+    verified: whether the API server verifies kubelets with the cluster CA, which it can with any profile.
     certificates_dir: the cluster's certificatesDir, if set. kubeadm mounts it instead of the default directory.
     """
-    own = dict(profile.api_server)
-    if certificates_dir and KUBELET_CA in own:
-        own[KUBELET_CA] = f"{certificates_dir.rstrip('/')}/ca.crt"
+    kubelet_ca = {KUBELET_CA: f"{(certificates_dir or paths.PKI).rstrip('/')}/ca.crt"} if verified else {}
     limited = str(flags.get("admission-control-config-file", LIMITED_ADMISSION)).startswith(LIMITED_ADMISSION)
     off = [*_names(flags.get(DISABLED)), *([] if limited else [EVENT_LIMIT])]
     return replace(
         profile,
-        api_server={name: value for name, value in own.items() if signed or name != KUBELET_CA},
+        api_server={**profile.api_server, **kubelet_ca},
         plugins=tuple(name for name in profile.plugins if name not in off),
     )
 

@@ -13,6 +13,7 @@ from ..._core import clock
 from ..._core.plan import Plan, Step
 from ..._kube import api_object
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
+from ..._kubeadm import kubelet_names
 from . import stored_names
 
 DELETE, CORRECT = "delete", "correct"
@@ -99,6 +100,7 @@ def carry_out(api: ApiClient, name: str, planned: Plan) -> None:
     """Do what was planned."""
     for step in planned.steps:
         if step.action == DELETE:
+            kubelet_names.forget(api, name)
             api.delete(object_path("nodes", name))
         else:
             api.patch(CONFIG, {"data": {CONFIG_KEY: step.data["text"]}}, MERGE_PATCH)

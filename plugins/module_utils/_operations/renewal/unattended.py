@@ -8,7 +8,7 @@ The API server and etcd reload their certificates, so this node need not leave t
 Settings are a JSON object:
 
     renew: dict             options of cert_renew.
-    check: dict             options of cert_check.
+    check: dict             options of cert_check, for the metrics.
     metric_directory: str   of the textfile collector; empty for no metrics.
     labels: dict            of the metrics.
 """
@@ -23,17 +23,21 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, files
+from ..._core import clock, duration, files, paths
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.runner import Programs, Runner
 from ..._kube import api
 from ..._kubeadm import journal, node_lock
 from ..._kubeadm.local_health import API_SERVER, ETCD
-from ..._pki import check, metrics
-from . import procedure, renewal
+from ..._pki import check, issue, metrics
+from . import approver, procedure, renewal
 
 JOB = "the certificate renewal timer"
 LOCK_SECONDS = 900.0
+APPROVE = "--approve-kubelets"
+ETCD_CLIENT = f"{paths.KUBEOPS}/external-etcd/client.crt"
+# A node that is stopped, being restored or being removed. Whatever finishes that checks the certificates.
+NOT_NOW = ("not_a_control_plane", "manifest_missing")
 
 
 def renew(options: dict[str, Any]) -> list[str]:
@@ -45,7 +49,12 @@ def renew(options: dict[str, Any]) -> list[str]:
     def planned() -> dict[str, Any]:
         return procedure.ensure(runner, {**options, "api_required": False}, check_mode=True)
 
-    result = planned()
+    try:
+        result = planned()
+    except Refusal as refusal:
+        if refusal.rule not in NOT_NOW:
+            raise
+        return [f"skipped: {refusal.what}"]
     stale = [] if result["changed"] else [f"run renew_certificates to {line}" for line in result["static_pods"]]
     if result["changed"]:
         with api.admin() as client, node_lock.held(client, JOB, LOCK_SECONDS):
@@ -65,6 +74,21 @@ def refuse_disruption(steps: Sequence[Mapping[str, str]], unfinished: Mapping[st
             raise Refusal(f"the timer does not restart {step['target']}", step["reason"], fix)
 
 
+def refuse_expiring_etcd_client(renew_before: str) -> None:
+    """Fail while the client certificate for an external etcd is due. Its CA's key is not on this node."""
+    certificate = files.read_bytes(ETCD_CLIENT)
+    if not certificate or ETCD_CLIENT not in (files.read_text(api.API_SERVER_MANIFEST) or ""):
+        return
+    begin, end = issue.validity(certificate)
+    if end - clock.now() <= min(duration.parse(renew_before, "renew_before"), (end - begin) / 3):
+        raise Refusal(
+            "the timer cannot renew the certificates of an external etcd",
+            f"{ETCD_CLIENT} expires on {end:%Y-%m-%d}",
+            "run the playbook renew_certificates; if that etcd is externally managed, replace the files in "
+            "kubeops_external_etcd and run create_cluster",
+        )
+
+
 def report(settings: Mapping[str, Any]) -> None:
     """Write the same metrics as check_certificates."""
     if settings["metric_directory"]:
@@ -80,13 +104,16 @@ def _terminate(number: int, _frame: object) -> None:
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Entry point: the settings' path as only argument. Metrics are also written after a failure, for the alerts."""
+    """Entry point: the settings' path, or APPROVE. Metrics are also written after a failure, for the alerts."""
     signal.signal(signal.SIGTERM, _terminate)
+    if arguments[0] == APPROVE:
+        approver.serve()
     try:
         settings = json.loads(Path(arguments[0]).read_text(encoding="utf-8"))
         try:
             sys.stdout.write("".join(f"{line}\n" for line in renew(settings["renew"])))
             sys.stdout.flush()  # the journal must have these lines even if the report fails or hangs
+            refuse_expiring_etcd_client(settings["renew"]["renew_before"])
         finally:
             report(settings)
     except (KubeopsError, OSError) as error:

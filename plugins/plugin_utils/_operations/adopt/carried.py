@@ -35,10 +35,9 @@ Leaves = dict[tuple[str, ...], Any]
 
 OVERRIDES, MIRRORS = "container_runtime_config_overrides", "kubeops_registry_mirrors"
 SYSCTLS, DRIVER = "node_prep_sysctls_extra", "kubeops_cgroup_driver"
+SERVING = "kubeops_kubelet_serving_certificates"
 # The defaults of the role variables that are read or set here.
-ROLE_DEFAULTS: Values = {
-    OVERRIDES: {}, SYSCTLS: {}, "container_runtime_sandbox_image": "", "renew_certificates_timer": "unchanged",
-}  # fmt: skip
+ROLE_DEFAULTS: Values = {OVERRIDES: {}, SYSCTLS: {}, "container_runtime_sandbox_image": ""}
 
 # pkg/kubelet/apis/config/v1beta1/defaults.go and cmd/kubeadm/app/componentconfigs/kubelet.go. Leaving these out lets a
 # hardening profile change them.
@@ -124,9 +123,9 @@ def variables(seen: Seen) -> dict[str, Any]:
     if wanted.get(CACHE):
         wanted[KUBELET] = {**wanted.get(KUBELET, seen.value(KUBELET))}
         wanted[KUBELET].pop("clusterDNS", None)
-    if seen.part("timer") and seen.value("renew_certificates_timer") == "unchanged":
-        wanted["renew_certificates_timer"] = "present"
-    return {name: value for name, value in wanted.items() if value != seen.value(name)}
+    # Its default does not apply to an existing cluster.
+    unset = {SERVING} - set(seen.given)
+    return {name: value for name, value in wanted.items() if value != seen.value(name) or name in unset}
 
 
 def notes(seen: Seen) -> Iterator[str]:
@@ -203,7 +202,7 @@ def _kubelet(seen: Seen) -> dict[str, Any]:
     own = {
         DRIVER: config.pop("cgroupDriver", seen.value(DRIVER)),
         "kubeops_swap": seen.value("kubeops_swap") if config.pop("failSwapOn", True) else "tolerate",
-        **({"kubeops_kubelet_serving_certificates": True} if config.pop("serverTLSBootstrap", False) else {}),
+        **({SERVING: True} if config.pop("serverTLSBootstrap", False) else {}),
     }
     config = merge(config, seen.value(KUBELET))
     sysctls = {SYSCTLS: {**KERNEL_DEFAULTS, **seen.value(SYSCTLS)}} if config.get("protectKernelDefaults") else {}

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from ....module_utils._core import paths
@@ -13,10 +14,22 @@ from ....module_utils._host.hardening import profiles
 from ....module_utils._kubeadm.state import ABSENT, COMPLETE
 from ....module_utils._network.cni import bridge
 from ..._inventory.live_settings import FLAG_OWNERS, arguments
-from ..._run.host import Host
+from ..._run import observed
+from ..._run.host import WINDOWS, Host, unique
 from ..._run.step import RoleStep, Steps
+from . import protection
 
-SERVING = "kubeops_kubelet_serving_certificates"
+SERVING, ROLE_SERVING = "kubeops_kubelet_serving_certificates", "control_plane_kubelet_serving_certificates"
+# Passed by the role kubelet_serving when every kubelet serves a certificate of the cluster CA.
+ALL_SIGNED = "__kubelet_serving_all_signed"
+NODE_SETTINGS = (
+    "kubeops_node_kubelet_config",
+    *(f"{prefix}_kubelet_extra_args" for prefix in ("kubeops", "control_plane", "worker")),
+)
+OWN_SERVING = re.compile(
+    r"tlsCertFile|tls-cert-file|cloud-provider|node-ip|hostname-override"
+    r"|(serverTLSBootstrap|rotate-server-certificates|RotateKubeletServerCertificate)\W+[Ff]alse"
+)
 # Names of the pod networks that use the host-local IPAM plugin, by kubeops_cni.
 HOST_LOCAL = {"flannel": "cbr0", "bridge": bridge.NETWORK}
 
@@ -63,14 +76,43 @@ def implied(host: Host, variable: str) -> Any:
 
 def serving_certificates(host: Host, variable: str = SERVING) -> bool:
     """Whether the cluster CA signs kubelet serving certificates. variable: the role's variable for this setting."""
-    return (variable in host.variables and host.yes(variable)) or bool(implied(host, SERVING))
+    if implied(host, SERVING):
+        return True
+    of_cluster = ROLE_SERVING if ROLE_SERVING in host.variables else SERVING
+    names = [name for name in (of_cluster, variable) if host.get(name) is not None]
+    if not all(map(host.yes, names)):
+        return False
+    if names and protection.is_given(host, SERVING):
+        return True
+    return protection.signs_kubelets(host) and not (protection.is_new_cluster(host) and _has_own_serving(host))
+
+
+def _has_own_serving(host: Host) -> bool:
+    """Whether a kubelet would send no CSR, or one with names that the inventory lacks, such as a cloud's."""
+    if host.get("kubeops_cloud_provider") == "external":
+        return True
+    nodes = unique(host.group("control_plane"), host.group("workers"), host.group(WINDOWS))
+    variables = (observed.raw(host.hostvars, node) for node in nodes)
+    settings = [protection.setting(host, name) for name in ("kubelet_config", "kubeadm_extra", "feature_gates")]
+    settings += [of_node.get(name) for of_node in variables for name in NODE_SETTINGS]
+    return bool(OWN_SERVING.search(str(settings)))
+
+
+def verifies_kubelets(host: Host) -> bool:
+    """Whether the API servers verify kubelets. An existing cluster begins to once all of them have certificates."""
+    if host.get(ALL_SIGNED) or protection.is_new_cluster(host):
+        return True
+    if "as_stored" in host.live:
+        return bool(host.live["as_stored"].get("verifies_kubelets"))
+    nodes = (host.node_of(name).get("kubernetes") or {} for name in host.group("control_plane"))
+    return any(node.get("made_with", {}).get("kubelet_ca") for node in nodes)
 
 
 def api_server_flags(host: Host) -> dict[str, Any]:
     """The inventory's API server flags, plus the profile's flags that do not conflict with them."""
-    signed = serving_certificates(host, "control_plane_kubelet_serving_certificates")
+    verified = serving_certificates(host, ROLE_SERVING) and verifies_kubelets(host)
     directory = _overlay(host).get("certificatesDir")
-    chosen = profiles.beside(profile(host), _own_flags(host), signed=signed, certificates_dir=directory)
+    chosen = profiles.beside(profile(host), _own_flags(host), verified=verified, certificates_dir=directory)
     return profiles.with_plugins({**chosen.api_server, **host["control_plane_api_server_extra_args"]}, chosen.plugins)
 
 

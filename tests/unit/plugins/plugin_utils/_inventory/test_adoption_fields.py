@@ -112,8 +112,10 @@ def test_every_field_survives(version: str, part: str) -> None:
     seen, live = cluster(version).seen, cluster(version).live
     for path, value in changes(kind, defaults(version)[kind], old=version < "1.31" and part == "cluster"):
         change = reduce(lambda inner, name: {name: inner}, reversed(path), value)
-        settings = list(adoption.settings(seen, replace(live, **{part: merge(getattr(live, part), change)})))
+        changed = replace(live, **{part: merge(getattr(live, part), change)})
+        settings = list(adoption.settings(seen, changed))
         variables = {one.name: one.value for one in settings if one.value is not None}
+        variables["__preflight_live"] = {"as_stored": live_settings.as_stored(changed)}
         if at(given_to_kubeadm(variables)[kind], path) != value:
             said = " ".join(one.comment for one in settings)
             named.append(path[-1])

@@ -70,7 +70,6 @@ def test_the_proxy_mode_that_kubeadm_fills_in_is_not_a_setting() -> None:
         ),
         ("kubelet", {"cgroupDriver": "cgroupfs"}, "cgroup_driver", "cgroupfs"),
         ("kubelet", {"failSwapOn": False}, "swap", "tolerate"),
-        ("kubelet", {"serverTLSBootstrap": True}, "kubelet_serving_certificates", True),
         ("kubelet", {"maxPods": 250}, "kubelet_config", {"maxPods": 250}),
         ("kubelet", {"clusterDNS": ["169.254.20.10"]}, "kubelet_config", {"clusterDNS": ["169.254.20.10"]}),
         ("kubelet", {"featureGates": {"A": True}}, "kubelet_config", {"featureGates": {"A": True}}),
@@ -196,7 +195,7 @@ def test_variables_taken_out_of_an_inventory_change_nothing() -> None:
         kubelet=found["kubeops_kubelet_config"],
         kube_proxy=found["kubeops_kube_proxy_config"],
     )
-    assert found["kubeops_encryption_at_rest"] is True
+    assert live_settings.as_stored(ours())["encryption"] is True
     assert config.cluster_documents(again) == config.cluster_documents(SETTINGS)
 
 

@@ -74,7 +74,6 @@ def test_a_repeated_run_changes_no_variable(done: tuple[str, ...], hosts: tuple[
     [
         (kubelet(failSwapOn=False), "kubeops_swap", "tolerate"),
         (kubelet(serverTLSBootstrap=True), "kubeops_kubelet_serving_certificates", True),
-        (lambda found: found.update(timer=True), "renew_certificates_timer", "present"),
         (
             plugin(theirs.IMAGES, pinned_images={"sandbox": "a.example/pause:3"}),
             "container_runtime_sandbox_image",

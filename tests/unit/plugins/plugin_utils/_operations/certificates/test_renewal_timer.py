@@ -6,12 +6,17 @@ from __future__ import annotations
 import subprocess
 import sys
 from contextlib import redirect_stdout
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.renewal import procedure, unattended
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates import renewal_timer
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan.decide import Change
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.check import renewal
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.check.model import Seen
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import node_program
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
@@ -20,12 +25,51 @@ from tools import paths
 
 def host(**given: object) -> Host:
     values = {"timer": "present", "timer_interval": "12h", "before": "30d", "valid_for": "365d", **given}
-    return Host({f"renew_certificates_{name}": value for name, value in values.items()})
+    extra = {"ClusterConfiguration": {"certificateValidityPeriod": values.pop("period", "")}}
+    variables = {f"renew_certificates_{name}": value for name, value in values.items()}
+    return Host({**variables, "kubeops_kubeadm_extra": extra})
+
+
+@pytest.mark.parametrize(
+    ("given", "minutes"),
+    [
+        ({}, (365 * 1440, 30 * 1440, 720)),
+        ({"period": "87600h0m0s"}, (365 * 1440, 30 * 1440, 720)),
+        ({"period": "2160h0m0s"}, (90 * 1440, 30 * 1440, 720)),
+        ({"period": "1h30m0s"}, (90, 60, 6)),
+        ({"period": "1h30m", "valid_for": "100d"}, (100 * 1440, 30 * 1440, 9)),
+        ({"before": "1d"}, (365 * 1440, 1440, 144)),
+    ],
+)
+def test_the_defaults_fit_short_lived_certificates(given: dict[str, object], minutes: tuple[int, ...]) -> None:
+    assert renewal_timer.schedule(host(**given)) == renewal_timer.Schedule(*(timedelta(minutes=n) for n in minutes))
+
+
+@pytest.mark.parametrize(
+    ("timer", "service", "stage", "rules"),
+    [
+        ("active", "inactive", "renew_certificates", []),
+        ("active", "failed", "worker", ["certificates.timer_failed"]),
+        ("inactive", "inactive", "renew_certificates", ["certificates.no_timer"]),
+        ("inactive", "inactive", "worker", []),
+    ],
+)
+def test_a_missing_or_failing_timer_is_a_finding(timer: str, service: str, stage: str, rules: list[str]) -> None:
+    states = {renewal.TIMER: timer, renewal.APPROVER: "active", renewal.SERVICE: service}
+    nodes = {"cp1": {"renewal": states}, "w1": {"renewal": {}}}
+    seen = Seen(clock.now(), nodes=nodes, changes=[Change(stage, "cp1", "write", "missing")])
+    assert [finding.rule for finding in renewal.findings(seen)] == rules
 
 
 @pytest.mark.parametrize(
     "given",
-    [{"timer": True}, {"timer_interval": "11d"}, {"timer_interval": 12}, {"before": "1d"}, {"valid_for": "30d"}],
+    [
+        {"timer": True},
+        {"timer_interval": "11d"},
+        {"timer_interval": 12},
+        {"before": "20s"},
+        {"before": "1d", "valid_for": "1d"},
+    ],
 )
 def test_bad_settings_are_refused(given: dict[str, object]) -> None:
     renewal_timer.request(host())
@@ -66,7 +110,7 @@ def test_kubeconfigs_may_be_in_a_home_directory(monkeypatch: pytest.MonkeyPatch)
 
 def test_renewals_are_logged_before_the_metrics_are_written(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     settings, journal, logged = tmp_path / "settings", tmp_path / "journal", []
-    settings.write_text('{"renew": {}}')
+    settings.write_text('{"renew": {"renew_before": "30d"}}')
     monkeypatch.setattr(unattended.signal, "signal", lambda *_arguments: None)
     monkeypatch.setattr(unattended, "renew", lambda _options: ["renew apiserver: expires in 9 days"])
     monkeypatch.setattr(unattended, "report", lambda _settings: logged.append(journal.read_text()))

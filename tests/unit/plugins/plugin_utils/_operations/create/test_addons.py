@@ -26,6 +26,9 @@ def host(*wanted: Any, **given: Any) -> Host:
         "addons_image_repository": "registry.k8s.io",
         "addons_image_digests": True,
         "addons_force_conflicts": False,
+        "groups": {},
+        "inventory_hostname": "cp1",
+        "hostvars": {"cp1": {}},
     }
     return Host({**variables, **given})
 
@@ -75,7 +78,7 @@ def test_images_of_a_mirror_or_a_bundle() -> None:
 
 @pytest.mark.parametrize("signed", [True, False])
 def test_certificates_that_nobody_signed_are_not_verified(signed: bool) -> None:
-    found = objects(host("metrics-server", kubeops_kubelet_serving_certificates=signed))
+    found = objects(host("metrics-server", __preflight_live={"as_stored": {"serving_certificates": signed}}))
     assert (addons.UNVERIFIED in containers(found)[0]["args"]) is not signed
 
 

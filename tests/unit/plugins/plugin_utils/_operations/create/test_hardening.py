@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import config
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import live_settings
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates import kubelet_verification
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import (
     cluster,
     control_plane,
@@ -22,9 +23,16 @@ from tests.role_variables import host
 CIS = {"kubeops_hardening": "cis"}
 FLAGS, PLUGINS = "kubeops_api_server_extra_args", "enable-admission-plugins"
 ABSENT = {"state": "absent", "hardening": "none"}
+KUBELET_CA = "kubelet-certificate-authority"
+
+
+def on_nodes(seen: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
+    facts = {"ansible_facts": {"kubeops_node": {**observed.stamped({}), "kubernetes": seen}}}
+    return {**given, "hostvars": {name: {"ansible_host": name, **facts, **given} for name in ("cp1", "cp2", "w1")}}
 
 
 def documents(**given: Any) -> list[dict[str, Any]]:
+    given = given if "__preflight_live" in given else on_nodes(ABSENT, given)
     wanted = control_plane.cluster(host("control_plane", **given))
     parts = {
         name: config.Component(**wanted[name]) for name in ("api_server", "controller_manager", "scheduler", "etcd")
@@ -33,15 +41,21 @@ def documents(**given: Any) -> list[dict[str, Any]]:
 
 
 def live(made_with: dict[str, Any]) -> live_settings.LiveCluster:
-    defaults = {document["kind"]: document for document in documents()}
+    plain = documents(kubeops_hardening="none", __preflight_live={"as_stored": {}})
+    defaults = {document["kind"]: document for document in plain}
     return live_settings.LiveCluster(*documents(**made_with), defaults, hardening=made_with["kubeops_hardening"])
 
 
 def next_run(
     made_with: dict[str, Any], given: dict[str, Any], running: live_settings.LiveCluster | None = None
 ) -> list[dict[str, Any]]:
-    told = {"__preflight_live": {"hardening": made_with["kubeops_hardening"]}}
-    return documents(**{**given, **live_settings.kept(running or live(made_with), given), **told})
+    return documents(**existing(running or live(made_with), given))
+
+
+def existing(running: live_settings.LiveCluster, given: dict[str, Any]) -> dict[str, Any]:
+    told = {"hardening": running.hardening, "as_stored": live_settings.as_stored(running)}
+    seen = {"state": "complete", "made_with": {"shutdown": "5s"}}
+    return on_nodes(seen, {**given, **live_settings.kept(running, given), "__preflight_live": told})
 
 
 def api_flags(found: list[dict[str, Any]]) -> dict[str, Any]:
@@ -137,8 +151,8 @@ def test_a_cluster_stays_as_it_is_whatever_the_inventory_leaves_out(profile: str
 
 def test_a_weaker_profile_takes_flags_back_and_keeps_secrets_readable() -> None:
     found = next_run(CIS, {"kubeops_hardening": "none"})
-    assert not {"profiling", PLUGINS, "kubelet-certificate-authority"} & set(api_flags(found))
-    assert {"encryption-provider-config", "audit-policy-file"} <= set(api_flags(found))
+    assert not {"profiling", PLUGINS} & set(api_flags(found))
+    assert {"encryption-provider-config", "audit-policy-file", KUBELET_CA} <= set(api_flags(found))
     assert "seccompDefault" not in found[1]
 
 
@@ -163,9 +177,52 @@ def test_the_pod_network_is_the_one_that_the_role_cni_installs(variable: str) ->
 
 
 def test_kubelets_are_verified_with_the_ca_in_the_directory_that_kubeadm_mounts() -> None:
-    flag = "kubelet-certificate-authority"
-    kubespray = {"kubeops_kubeadm_extra": {"ClusterConfiguration": {"certificatesDir": "/etc/kubernetes/ssl"}}}
-    hardened = next_run({"kubeops_hardening": "none", **kubespray}, CIS)
-    assert api_flags(hardened)[flag] == "/etc/kubernetes/ssl/ca.crt"
-    assert next_run({**CIS, **kubespray}, {}) == documents(**CIS, **kubespray)
-    assert flag not in api_flags(next_run({**CIS, **kubespray}, {"kubeops_hardening": "none"}))
+    made_with = {**CIS, "kubeops_kubeadm_extra": {"ClusterConfiguration": {"certificatesDir": "/etc/kubernetes/ssl"}}}
+    assert api_flags(documents(**made_with))[KUBELET_CA] == "/etc/kubernetes/ssl/ca.crt"
+    assert next_run(made_with, {}) == documents(**made_with)
+
+
+def protection(found: list[dict[str, Any]]) -> tuple[bool, bool]:
+    """Whether kubelets request certificates, and whether the API server verifies them."""
+    return found[1]["serverTLSBootstrap"], KUBELET_CA in api_flags(found)
+
+
+@pytest.mark.parametrize(
+    ("given", "protected"),
+    [
+        ({}, True),
+        ({hardening.SERVING: False}, False),
+        ({"kubeops_cloud_provider": "external"}, False),
+        ({"kubeops_cloud_provider": "external", hardening.SERVING: True}, True),
+        ({"kubeops_kubelet_config": {"serverTLSBootstrap": False}}, False),
+        ({"kubeops_node_kubelet_config": {"tlsCertFile": "/own.crt"}}, False),
+        ({"kubeops_kubelet_extra_args": {"node-ip": "10.0.0.1"}}, False),
+    ],
+)
+def test_a_new_cluster_verifies_kubelets_unless_their_requests_would_fail(given: Any, protected: bool) -> None:
+    assert protection(documents(**given)) == (protected, protected)
+    assert (cluster.kubelet_requests(host("kubelet_serving", **on_nodes(ABSENT, given))) is not None) == protected
+
+
+@pytest.mark.parametrize(
+    ("has", "given", "at_first", "announced"),
+    [
+        ((False, False), {}, (False, False), False),
+        ((False, False), {hardening.SERVING: True}, (True, False), True),
+        ((False, False), CIS, (True, False), True),
+        ((True, False), {}, (True, False), False),
+        ((True, False), {hardening.SERVING: True}, (True, False), False),
+        ((True, False), CIS, (True, False), True),
+        ((True, True), {FLAGS: {"v": "2"}}, (True, True), False),
+        ((True, True), {hardening.SERVING: False}, (False, False), False),
+    ],
+)
+def test_an_existing_cluster_verifies_kubelets_last(has: Any, given: Any, at_first: Any, announced: bool) -> None:
+    running = live({"kubeops_hardening": "baseline", hardening.SERVING: has[0]})
+    flags = running.cluster["apiServer"]["extraArgs"]
+    flags[:] = [flag for flag in flags if has[1] or flag["name"] != KUBELET_CA]
+    variables = existing(running, given)
+    assert protection(documents(**variables)) == at_first
+    assert (kubelet_verification.announce(host("kubelet_serving", **variables)) is not None) == announced
+    if announced:
+        assert protection(documents(**variables, **{hardening.ALL_SIGNED: True})) == (True, True)
