@@ -22,7 +22,7 @@ from ..diagnosis.node import memory
 from ..node_facts import DISKS, disk_space, probe_node
 from ..upgrade import node as upgrades
 from ..verify import paths as pod_paths
-from . import etcd_metrics, offsite, protection
+from . import etcd_metrics, offsite, protection, renewal
 
 SECTIONS = ("binaries", "runtime", "cgroup")
 METRICS_SECONDS = 5.0
@@ -41,6 +41,7 @@ def look(runner: Runner, options: Mapping[str, Any]) -> dict[str, Any]:
         "traits": backup_traits.observe,
         "running": lambda: upgrades.running(runner, options["facts"] or probe_node(runner, SECTIONS)),
         "protection": protection.look,
+        "renewal": lambda: renewal.look(runner),
         "paths": lambda: pod_paths.look(options["paths"]) if options["paths"] else [],
     }
     found, notes = side_by_side.read(parts)

@@ -20,7 +20,7 @@ from ....module_utils._version.judge import judge as judge_versions
 from ..._plan.decide import NOT_CHECKED
 from ..._plan.wording import readable
 from .. import migration
-from . import extensions, job, protection, rebuild
+from . import extensions, job, protection, rebuild, renewal
 from .model import Check, Limits, Measure, Seen
 
 DAY, HOUR = 86400, 3600
@@ -114,7 +114,7 @@ def _above(rule: str, title: str, value: float, unit: str, limit: float, fix: st
 
 def certificates(seen: Seen, limits: Limits) -> Check:
     """Certificates, by the rules of check_certificates."""
-    findings, measures, count = [], [], 0
+    findings, measures, count = [*renewal.findings(seen)], [], 0
     for host, node in seen.nodes.items():
         rows = node["certificates"] or ()
         count += len(rows)
@@ -132,7 +132,12 @@ def certificates(seen: Seen, limits: Limits) -> Check:
     soonest = min((measure.value for measure in measures), default=0.0)
     summary = f"{count} certificates, the first expires in {soonest:g} days" if measures else "none was read"
     return Check(
-        "certificates", "Certificates", summary, tuple(merge(findings)), tuple(measures), _unread(seen, "certificates")
+        "certificates",
+        "Certificates",
+        summary,
+        tuple(merge(findings)),
+        tuple(measures),
+        _unread(seen, "certificates") or _unread(seen, "renewal"),
     )
 
 
