@@ -162,6 +162,9 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
+    - name: Prepare for signed kubelet certificates
+      ansible.builtin.import_role: {name: kubeops.cluster.kubelet_serving, tasks_from: announce, rolespec_validate: false}
+
     - name: Switch and test each node
       ansible.builtin.import_role: {name: kubeops.cluster.cni, tasks_from: kube_proxy}
 
@@ -222,6 +225,12 @@
     - name: Serving certificates
       ansible.builtin.import_role: {name: kubeops.cluster.kubelet_serving, rolespec_validate: false}
 
+    - name: Make the API servers verify kubelets, once all have certificates
+      ansible.builtin.include_role: {name: kubeops.cluster.kubelet_serving, tasks_from: verify}
+      when:
+        - __kubelet_serving_approved.restarts_due | default([]) | length > 0
+        - "'control_plane' in group_names and kubeops_joining is not defined"
+
 - name: Pod network
   hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
   gather_facts: false
@@ -247,7 +256,14 @@
       register: __cni_routes
       ignore_unreachable: true
 
-# Before the verification, because add_nodes resumes only nodes that have not passed it.
+# Timers come before the verification, because add_nodes resumes only nodes that have not passed it.
+- name: Certificates - renew them on a timer
+  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('if_host_changes') }}"
+  gather_facts: false
+  tasks:
+    - name: Renewal timer
+      ansible.builtin.import_role: {name: kubeops.cluster.renew_certificates, tasks_from: timer, rolespec_validate: false}
+
 - name: Backups - schedule them on joining control plane nodes
   hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
   gather_facts: false

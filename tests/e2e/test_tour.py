@@ -30,7 +30,6 @@ from .conftest import KEEP, is_old, own_lab, version_before
 from .fault_generator import access
 from .fault_generator.access import API_PORT, ClusterError, retried
 from .fault_generator.user import DEFAULT
-from .faults import KUBECTL
 from .life import credentials, recovery, writes
 from .life.credentials import PKI
 from .life.site import Client
@@ -246,8 +245,8 @@ def test_secrets_are_encrypted_in_etcd(tour: Tour) -> None:
 def test_a_kubelet_gets_a_serving_certificate(tour: Tour) -> None:
     old = tour.served("w1", KUBELET_PORT)
     tour.sh("w1", "rm -f /var/lib/kubelet/pki/kubelet-server-*; systemctl restart kubelet")
-    outages.until(tour, "cp1", f"{KUBECTL} get csr | grep Pending")
-    tour.play("approve_kubelet_certificates")
+    outages.until(tour, "w1", "test -s /var/lib/kubelet/pki/kubelet-server-current.pem")  # without a person
+    assert tour.play("approve_kubelet_certificates").changed_tasks == set()
     retried(lambda: Client(tour).api("GET", "/api/v1/nodes/w1/proxy/healthz"))
     new = tour.served("w1", KUBELET_PORT)
     assert new != old and new.issuer == tour.served("cp1").issuer

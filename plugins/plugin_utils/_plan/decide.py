@@ -29,8 +29,9 @@ REFUSED_SETTINGS = (
     "runtime.in_use",
     "runtime.class",
 )
-# Old copies expire without any change, so their removal is not drift.
-HOUSEKEEPING = ("old_copies",)
+# Old copies expire, and each release has a new program for the timer, without a change of the inventory. So this is not
+# drift. check_cluster reports a missing timer.
+HOUSEKEEPING = ("old_copies", "renew_certificates")
 # Files that hosts of an earlier release lack, with their reason in the plan. The inventory has not changed, so adding
 # one is not drift. A file with other content is.
 ADDITIONS = {
@@ -47,7 +48,7 @@ MEMBERSHIP_RULES = ("node_unknown", "node_missing")
 # that an interrupted run did not restart.
 FINDINGS = ("findings", "pods", "unverified", "restarts_due")
 # Stages that configure a node of the cluster. No role before them depends on what they change.
-AFTER_SETUP = ("control_plane", "worker", "cni", VERIFY, "etcd_backup", "renew_certificates", *HOUSEKEEPING)
+AFTER_SETUP = ("control_plane", "worker", "cni", VERIFY, "etcd_backup", *HOUSEKEEPING)
 
 
 @dataclass(frozen=True)

@@ -12,4 +12,6 @@ __cluster_plan_roles:
   - cni
   - kubelet_serving
   - cluster_verify
+  - renew_certificates
+  - check_certificates
   - old_copies

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import TypedDict
 
-from ..._core import files, paths
+from ..._core import files, paths, simple_yaml
 from ..._etcd.envelope import IDENTITY
 from ..._host.hardening.profiles import KUBELET_CA
 from ..._kube import static_pod
@@ -20,6 +20,7 @@ class Protection(TypedDict, total=False):
 
     encryption: bool
     kubelet_verification: bool
+    signed_kubelet: bool
     process_limit: bool
     memory_reservation: bool
 
@@ -43,6 +44,7 @@ def of_kubelet(settings: kubelet_settings.Settings) -> Protection:
     limit = kubelet_managers.field_value(settings, pod_limits.PIDS)
     amounts = (kubelet_managers.entry(settings, field, "memory") for field in ("kubeReserved", pod_limits.RESERVED))
     return {
+        "signed_kubelet": simple_yaml.top_level(settings.config, "serverTLSBootstrap") == "true",
         "process_limit": bool(re.match("[1-9]", str(limit))),
         "memory_reservation": any(re.search("[1-9]", amount) for amount in amounts),
     }

@@ -10,7 +10,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ....module_utils._core import paths
 from ....module_utils._core.finding import WARNING, Finding
+from ....module_utils._host.hardening.profiles import KUBELET_CA
 from ....module_utils._kubeadm.pod_limits import DEFAULTS, PIDS, RESERVED
 from ..._inventory import reading
 from ..._inventory.live_settings import KUBELET
@@ -34,8 +36,17 @@ class Rule:
     fix: str
 
 
-def _rules(commands: Commands) -> tuple[Rule, ...]:
+def _rules(commands: Commands, *, signed: bool) -> tuple[Rule, ...]:
+    """signed: all kubelets have certificates of the cluster CA already, so only the API server's flag is missing."""
     create = commands.playbook("create_cluster")
+    sign = (
+        f"set {SERVING}: true in the inventory, and run {create}. Kubelets and API servers restart one at a time. With "
+        "metrics-server, then run install_addons"
+    )
+    verify = (
+        f"add {KUBELET_CA}: {paths.CA_CERT} (ca.crt in your certificatesDir) to kubeops_api_server_extra_args in the "
+        f"inventory, and run {create}. API servers restart one at a time"
+    )
     kubelets = f"to {KUBELET} in the inventory, and run {create}. Kubelets restart, and pods keep running"
     return (
         Rule(
@@ -48,7 +59,7 @@ def _rules(commands: Commands) -> tuple[Rule, ...]:
             "kubelet_verification",
             "verification of kubelets",
             "the API server does not verify kubelets: an attacker on the node network can take over exec sessions",
-            f"set {SERVING}: true in the inventory, and run {create}. Kubelets and API servers restart one at a time",
+            verify if signed else sign,
         ),
         Rule(
             "process_limit",
@@ -84,7 +95,8 @@ def check(seen: Seen, __: Limits) -> Check:
     findings = []
     states: dict[str, list[str]] = {"missing": [], DECLINED: [], "on": []}
     unread = [f"{host}: {node['notes'][NAME]}" for host, node in seen.nodes.items() if NAME in node["notes"]][:1]
-    for rule in _rules(seen.commands):
+    signed = all(found.get("signed_kubelet", True) for found in reported.values())
+    for rule in _rules(seen.commands, signed=signed):
         values = {host: found[rule.name] for host, found in reported.items() if rule.name in found}
         off = [host for host, is_on in values.items() if not is_on]
         missing = tuple(host for host in off if rule.name not in seen.declined.get(host, ()))

@@ -34,7 +34,17 @@ def row(variables=None, **nodes):
     ],
 )
 def test_the_kubelet_is_read_with_its_flags(config, flags, limited, reserved):
-    assert of_kubelet(Settings(config, flags)) == {"process_limit": limited, "memory_reservation": reserved}
+    found = of_kubelet(Settings(config, flags))
+    assert found == {"signed_kubelet": False, "process_limit": limited, "memory_reservation": reserved}
+
+
+@pytest.mark.parametrize(
+    ("config", "variable"),
+    [("serverTLSBootstrap: true\n", "kubeops_api_server_extra_args"), ("a: b\n", protection.SERVING)],
+)
+def test_the_fix_depends_on_the_certificates_that_kubelets_have(config, variable):
+    node = {**of_kubelet(Settings(config)), **dict.fromkeys(ALL, True), "kubelet_verification": False}
+    assert variable in row(cp1=node).findings[0].fix
 
 
 @pytest.mark.parametrize("name", ALL)
