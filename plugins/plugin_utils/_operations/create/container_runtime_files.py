@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The container runtimes' configuration files, for use in Jinja."""
+"""The container runtimes' configuration files."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def container_runtime_files(variables: Mapping[str, Any]) -> dict[str, Any]:
         )
     values["sandbox_image"] = values["sandbox_image"] or sandbox_image(repository, kubernetes)
     values["version"] = parse_version(values["version"])
-    given = _subjects(values.pop("given", None))
+    given = _subjects(values.pop("given"))
     try:
         settings = Settings(**values)
         entries = config_files(settings, given)
@@ -45,9 +45,7 @@ def container_runtime_files(variables: Mapping[str, Any]) -> dict[str, Any]:
     }
 
 
-def _subjects(variables: Iterable[str] | None) -> tuple[str, ...]:
+def _subjects(variables: Iterable[str]) -> tuple[str, ...]:
     """Keyed by the last word of kubeops_registry_mirrors, container_runtime_http_proxy or kubeops_registry_auth."""
-    if variables is None:
-        return SUBJECTS
     ends = [name.rsplit("_", 1)[-1] for name in variables if name.startswith(("kubeops_", "container_runtime_"))]
     return tuple(subject for subject in SUBJECTS if subject in ends)
