@@ -222,6 +222,7 @@ from ..module_utils._core.plan import Plan, Step
 from ..module_utils._kube import api, conditions
 from ..module_utils._kube.drain import act, extended, extended_guard, plan, predict, storage
 
+BLOCKERS_SHOWN = 10
 CONDITION: dict[str, Any] = {
     "api_version": {"type": "str", "required": True},
     "resource": {"type": "str", "required": True},
@@ -276,13 +277,20 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
             return _cordoned(module, client, names)
         if module.params["state"] == "recorded":
             return Plan(_record(module, client, names)).as_result()
-        warnings = _require_drainable(client, module.params, batches, transient=False)
         if module.params["state"] == "drained":
+            # Removals need every volume. Otherwise the whole cluster is read only if there is a doubt.
+            if module.params["removing"] or not act.surely_drainable(client, names, _accepted(module.params)):
+                _require_drainable(client, module.params, batches, transient=False)
             return _drained(module, client, names)
+        warnings = _require_drainable(client, module.params, batches, transient=False)
         # Budgets of degraded storage recover with it, so they are judged after the wait.
         waits = _await_conditions(module, client, names, fresh=False) if names else []
         _require_drainable(client, module.params, batches, transient=True)
         return Plan(warnings=(*warnings, *waits)).as_result()
+
+
+def _accepted(params: dict[str, Any]) -> predict.Accepted:
+    return predict.Accepted(params["delete_empty_dir"], params["evict_unmanaged"])
 
 
 def _require_drainable(
@@ -293,7 +301,7 @@ def _require_drainable(
     transient: whether blockers that may clear count too, after settle_timeout. During a drain they do not: the
     eviction waits for them, and another node of the same batch may be what uses up a budget.
     """
-    accepted = predict.Accepted(params["delete_empty_dir"], params["evict_unmanaged"])
+    accepted = _accepted(params)
     protected = () if params["abandon_local_volumes"] else params["removing"]
 
     def predicted() -> tuple[predict.Seen, list[predict.Blocker]]:
@@ -312,12 +320,14 @@ def _require_drainable(
 
 def _refusal(found: list[predict.Blocker]) -> Refusal:
     lasting = next((blocker for blocker in found if not blocker.passing), found[0])
+    shown = predict.by_variety(found)[:BLOCKERS_SHOWN]
+    more = f"; and {len(found) - len(shown)} more" if len(found) > len(shown) else ""
     only_volumes = all(blocker.rule == predict.LOCAL_VOLUME for blocker in found)
     what = "removing the node would strand local volumes" if only_volumes else "draining would be blocked"
     return Refusal(
         f"{what}, so nothing was cordoned",
-        seen="; ".join(blocker.message for blocker in found),
-        fix="; ".join(dict.fromkeys(blocker.fix for blocker in found)),
+        seen="; ".join(blocker.message for blocker in shown) + more,
+        fix="; ".join(dict.fromkeys(blocker.fix for blocker in shown)),
         details={"blockers": [blocker.as_dict() for blocker in found]},
         rule=lasting.rule,
     )

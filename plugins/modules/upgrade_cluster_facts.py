@@ -81,11 +81,10 @@ def main() -> None:
 def observe(module: AnsibleModule) -> dict[str, Any]:
     """The cluster, for exit_json."""
     timeout = module.params["settle_timeout"]
+    if timeout and absent_components(settle.settled(cluster.health, settle.cluster_is_healthy, timeout)):
+        settle.settled(cluster.health, settle.cluster_is_healthy, settle.MIRROR_PODS_SECONDS)
     probe = partial(cluster.probe, with_capacity=module.params["capacity"])
-    seen = settle.settled(probe, settle.cluster_is_healthy, timeout)
-    if timeout and absent_components(seen):
-        seen = settle.settled(probe, settle.cluster_is_healthy, settle.MIRROR_PODS_SECONDS)
-    return {"changed": False, "cluster": seen}
+    return {"changed": False, "cluster": settle.settled(probe, bool, timeout)}
 
 
 if __name__ == "__main__":

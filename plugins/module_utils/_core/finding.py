@@ -18,6 +18,7 @@ ERROR = "error"
 WARNING = "warning"
 VALUE_WIDTH = 80
 HOSTS_SHOWN = 4
+DRAIN_GATE, PODS_SHOWN = "gate.drain", 3
 # Of the columns for the level and the rule.
 WIDTHS = (8, 28)
 URL_LOGIN = re.compile(r"//[^/@\s]+@")
@@ -79,6 +80,19 @@ def without_ignored(findings: Iterable[Finding], ignore: Mapping[str, str]) -> t
 def table(findings: Sequence[Finding], width: int = 120) -> str:
     """The findings as text: a line with level, rule and hosts, below it what is wrong and the fix."""
     return "\n".join(line for finding in findings for line in _rows(finding, width))
+
+
+def abridged(findings: Sequence[Finding]) -> list[Finding]:
+    """For a plan's text. A drain has a finding for each pod, so one finding counts all but the first few."""
+    of_pods = [finding for finding in findings if finding.rule == DRAIN_GATE]
+    if len(of_pods) <= PODS_SHOWN + 1:
+        return list(findings)
+    rest = of_pods[PODS_SHOWN:]
+    message = f"{len(rest)} more findings about pods are not shown"
+    fix = "run plan_upgrade with -e kubeops_json=plan.json, which saves each finding with its fix"
+    hosts = tuple(dict.fromkeys(host for finding in rest for host in finding.hosts))
+    others = [finding for finding in findings if finding.rule != DRAIN_GATE]
+    return [*others, *of_pods[:PODS_SHOWN], Finding(DRAIN_GATE, rest[0].level, message, fix, hosts)]
 
 
 def summary(findings: Sequence[Finding]) -> str:

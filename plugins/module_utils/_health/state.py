@@ -64,10 +64,6 @@ class ClusterState(ApiClient):
         """Return all Nodes."""
         return self.items(NODES)
 
-    def pods(self) -> list[dict[str, Any]]:
-        """Return the Pods of all namespaces."""
-        return self.items(object_path("pods", ""))
-
     def static_pods(self) -> list[dict[str, Any]]:
         """Return the mirror Pods of the control plane."""
         return self.items(STATIC_PODS)

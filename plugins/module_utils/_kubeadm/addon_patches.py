@@ -20,7 +20,7 @@ from .._core.errors import KubeopsError
 from .._core.plan import Plan, Step, named_diff
 from .._core.runner import Runner
 from .._kube import api_object, workload
-from .._kube.api import AS_KUBEADM, ApiClient, decoded
+from .._kube.api import AS_KUBEADM, ApiClient
 from . import addons, config
 
 TARGETS = {addons.COREDNS: "corednsdeployment", addons.KUBE_PROXY: "kubeproxydaemonset"}
@@ -123,7 +123,7 @@ def apply(api: ApiClient, step: Step) -> None:
 
 def _put(api: ApiClient, path: str, item: Item, query: str = "") -> Item:
     try:
-        return decoded(api.request(path + AS_KUBEADM + query, "PUT", item), "PUT", path) or item
+        return api.send("PUT", path + AS_KUBEADM + query, item) or item
     except KubeopsError as error:
         if error.details.get("status") in (400, 422):
             error.fix = "correct the patch in kubeops_patches"

@@ -53,7 +53,7 @@ def _by_name(client: api.ApiClient, path: str) -> dict[str, dict[str, Any]]:
 
 def _require_unused(client: api.ApiClient, changes: classes.Changes) -> None:
     """This includes pods that wait for a node, which no node's runtime knows."""
-    pods = client.items(UNFINISHED_PODS) if changes.unused or changes.dropped else []
+    pods = client.each(UNFINISHED_PODS) if changes.unused or changes.dropped else []
     if users := [pod for pod in pods if classes.stranded(pod, changes) and not _is_ours(pod["metadata"])]:
         used = ", ".join(sorted({pod["spec"]["runtimeClassName"] for pod in users}))
         raise Refusal(

@@ -11,7 +11,7 @@ from datetime import date
 from typing import Any
 
 from .._core import columns
-from .._core.finding import ERROR, WARNING, WIDTHS, Finding, counted, some, table
+from .._core.finding import ERROR, WARNING, WIDTHS, Finding, abridged, counted, some, table
 from . import floors, given, skew, upgrade_path
 from .model import APISERVER, COREDNS, ETCD, Observation, observation_from_mapping
 from .releases import KNOWN, Catalogue
@@ -128,7 +128,7 @@ def rule_lines(entry: Verdict) -> Iterable[str]:
     if entry.reason:
         yield f"         Reason: {entry.reason}"
     if entry.findings:
-        yield table(entry.findings)
+        yield table(abridged(entry.findings))
         yield f"         Source: {entry.source}"
 
 

@@ -5,13 +5,16 @@
 
 from __future__ import annotations
 
-from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from functools import partial
 from typing import Any
 
+from ..._core import side_by_side
 from ..._kube.api import ApiClient
 from .. import extensions, state
 from ..diagnosis.cluster import targets
 from ..job import probe as job
+from ..job.sample import short
 from ..upgrade import cluster as upgrades
 from ..verify import judge, probe
 from ..verify.model import Expected
@@ -21,21 +24,32 @@ KUBE_SYSTEM = "/api/v1/namespaces/kube-system"
 
 
 def look(expected: Expected) -> dict[str, Any]:
-    """Return the verification findings, the versions, the aggregated APIs, and the network tests' targets."""
-    with state.observe() as api, ThreadPoolExecutor() as pool:
+    """Return the verification findings, the versions, the aggregated APIs, and the network tests' targets.
+
+    A part that cannot be read is left out, with the reason in notes.
+    """
+    with state.observe() as api:
         api.require_healthy()
-        versions = pool.submit(upgrades.summary, api)
-        tried = pool.submit(targets, api)
-        functions = pool.submit(job.observe, api)
-        findings = judge.judge(expected, probe.observe(api, expected))
-        return {
-            "findings": [finding.as_dict() for finding in findings],
-            "versions": versions.result(),
-            "targets": tried.result(),
-            "aggregated_apis": extensions.aggregated(api.items(extensions.API_SERVICES)),
-            "job": functions.result(),
-            "uid": uid(api),
-        }
+        found, notes = side_by_side.read(
+            {
+                "observed": partial(probe.observe, api, replace(expected, node_ranges=False)),
+                "addresses": partial(probe.misplaced_on, api, expected),
+                "versions": partial(upgrades.versions, api),
+                "webhooks": partial(extensions.webhooks, api),
+                "aggregated_apis": lambda: extensions.aggregated(api.items(extensions.API_SERVICES)),
+                "targets": partial(targets, api),
+                "job": partial(job.observe, api),
+                "uid": partial(uid, api),
+            }
+        )
+    observed, misplaced, webhooks = (found.pop(name) for name in ("observed", "addresses", "webhooks"))
+    if observed:
+        findings = judge.judge(expected, replace(observed, misplaced=misplaced or {}))
+        found["findings"] = [finding.as_dict() for finding in findings]
+    if found["versions"] and webhooks is not None:
+        found["versions"]["webhooks"] = webhooks
+    read = {name: part for name, part in found.items() if name not in notes}
+    return {**read, "notes": {name: short(text) for name, text in notes.items()}}
 
 
 def uid(api: ApiClient) -> str:

@@ -21,7 +21,7 @@ from ..._kubeadm.probe import READY_SECONDS, own_node_name
 from ..._network import service_ranges
 from .. import state
 from ..job import probe as job
-from ..job.sample import RUNNING
+from ..job import sample
 from ..system_objects.addon_probe import ACTIVE
 from ..system_objects.probe import stored_configuration
 from ..verify import probe
@@ -179,7 +179,7 @@ def _kubeadm(api: ApiClient) -> Kubeadm:
 
 def targets(api: ApiClient) -> Targets:
     """The targets for node_paths, and for each node a pod to probe from."""
-    running = api.items(RUNNING)
+    running = sample.running(api)
     # A terminating pod stays Ready for a while after it has stopped responding.
     pods = [pod for pod in running if "deletionTimestamp" not in pod["metadata"]]
     policies = _items(api, "/apis/networking.k8s.io/v1/networkpolicies")

@@ -25,8 +25,8 @@ SERVICE_OF = "kubernetes.io/service-name"
 
 def idle(api: ApiClient) -> list[Backend]:
     """Services whose pods are not ready, or are missing although no workload was scaled to zero."""
-    slices = api.items(f"/apis/{DISCOVERY}/endpointslices")
-    found = without_endpoints(api.items(object_path("services", "")), slices)
+    slices = api.items(f"/apis/{DISCOVERY}/endpointslices", ("metadata.labels", "endpoints.conditions.ready"))
+    found = without_endpoints(api.items(object_path("services", ""), ("spec.selector", "spec.type")), slices)
     with ThreadPoolExecutor(MAX_IDLE) as pool:
         return [one for one in pool.map(partial(_behind, api), found[:MAX_IDLE]) if not one["stopped"]]
 

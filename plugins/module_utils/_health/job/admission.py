@@ -58,7 +58,7 @@ class Write:
 def check(api: ApiClient) -> dict[str, Any]:
     """accepted: the writes that passed. rejections: by culprit, each with whether it is an outage."""
     events = sample.warnings(api, "FailedCreate")
-    writes = _writes(api.items(sample.RUNNING), {event["metadata"]["namespace"] for event in events})
+    writes = _writes(api, sample.running(api), {event["metadata"]["namespace"] for event in events})
     results = sample.attempt(partial(_send, uncached(api, sample.REQUEST_SECONDS)), writes)
     groups: dict[tuple[str, str, str], list[Write]] = {}
     for write in filter(results.get, results):
@@ -108,13 +108,14 @@ def culprit(message: str, namespace: str) -> tuple[str, str, str]:
     return "", "", ""
 
 
-def _writes(running: Sequence[Item], troubled: set[str]) -> list[Write]:
+def _writes(api: ApiClient, running: Sequence[Item], troubled: set[str]) -> list[Write]:
     owned = [pod for pod in running if pod["metadata"].get("ownerReferences")]
     # The newest pod of each namespace is the most likely to meet today's policies.
     newest = {p["metadata"]["namespace"]: p for p in sorted(owned, key=lambda p: p["metadata"]["creationTimestamp"])}
     names = sorted(newest.keys() - {NAMESPACE}, key=lambda name: (name not in troubled, name))[:MAX_APPLICATIONS]
     dns = [pod for pod in owned if (pod["metadata"].get("labels") or {}).get("k8s-app") == "kube-dns"][:1]
-    pods = [*((pod, SYSTEM) for pod in dns), *((newest[name], APPLICATION) for name in names)]
+    chosen = [*((pod, SYSTEM) for pod in dns), *((newest[name], APPLICATION) for name in names)]
+    pods = [(whole, purpose) for pod, purpose in chosen if (whole := _whole(api, pod["metadata"]))]
     lease = object_path("leases", "kube-controller-manager", NAMESPACE, COORDINATION)
     labels = {"app": "kubeops-dry-run"}
     spec = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": POD["spec"]}}
@@ -127,6 +128,10 @@ def _writes(running: Sequence[Item], troubled: set[str]) -> list[Write]:
         _creation("deployments", TEST_OBJECT, "default", {"metadata": POD["metadata"], "spec": spec}, APPS),
         Write("the controller manager's Lease", SYSTEM, NAMESPACE, "PATCH", lease, {}),
     ]
+
+
+def _whole(api: ApiClient, pod: Item) -> Item | None:
+    return api.get(object_path("pods", pod["name"], pod["namespace"]))
 
 
 def _creation(resource: str, purpose: str, namespace: str, body: Item, group: str = "") -> Write:

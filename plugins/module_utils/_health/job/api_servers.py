@@ -14,7 +14,7 @@ from typing import Any
 
 from ..._core.errors import KubeopsError
 from ..._kube import api_object
-from ..._kube.api import METADATA, ApiClient, decoded, object_path
+from ..._kube.api import METADATA, ApiClient, object_path
 from ..._kubeadm.cluster_probe import STATIC_PODS
 from ..._kubeadm.guard import ENDPOINT
 from ..diagnosis import services
@@ -94,7 +94,7 @@ def tokens(api: ApiClient) -> dict[str, Any]:
 
 def groups(api: ApiClient) -> dict[str, Any]:
     """Lists a few objects of each API group. That fails if they cannot be decrypted, decoded or converted."""
-    discovered = api_object.items(decoded(api.request("/apis", headers={"Accept": DISCOVERY}), "GET", "/apis"))
+    discovered = api_object.items(api.send("GET", "/apis", headers={"Accept": DISCOVERY}))
     registered = {one["metadata"]["name"]: one for one in api.items(API_SERVICES)}
     paths = {name: object_path(name, "") for name in ("secrets", "configmaps")}
     paths.update(one for group in discovered for one in _lists(group, registered))

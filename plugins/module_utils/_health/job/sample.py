@@ -13,6 +13,7 @@ from typing import Any, TypeVar
 
 from ..._core import clock, http
 from ..._kube.api import ApiClient, object_path
+from ..._kube.fields import below
 from ..._kubeadm import logs
 
 Item = Mapping[str, Any]
@@ -24,13 +25,32 @@ BUDGET_SECONDS = 10.0
 THREADS = 32
 # The targets of the network probes come from the same list, so an observation reads it once.
 RUNNING = f"{object_path('pods', '')}?fieldSelector=status.phase%3DRunning%2Cspec.hostNetwork%3Dfalse"
+# What the checks read of a pod, and in addition of one that is not running.
+POD_FIELDS = (
+    *below("metadata", "uid", "generateName", "labels", "finalizers", "creationTimestamp", "deletionTimestamp"),
+    "metadata.ownerReferences.kind",
+    *below("spec", "nodeName", "schedulerName", "resourceClaims", "tolerations.key"),
+    *below("status", "phase", "podIP", "startTime"),
+    *below("status.conditions", "type", "status", "reason", "message", "lastTransitionTime"),
+    *below("status.containerStatuses", "name", "state.waiting", "state.terminated"),
+)
+WAITING_FIELDS = (
+    *POD_FIELDS,
+    "metadata.annotations",
+    *below("spec", "runtimeClassName", "hostUsers", "securityContext", "containers.resources.limits"),
+)
+
+
+def running(api: ApiClient) -> list[dict[str, Any]]:
+    """The running pods of the pod network."""
+    return api.items(RUNNING, POD_FIELDS)
 
 
 def pods(api: ApiClient) -> list[dict[str, Any]]:
     """The running pods of the pod network, and a sample of the pending and the finished ones."""
     others = ("status.phase%3DPending", "status.phase%21%3DPending%2Cstatus.phase%21%3DRunning")
-    paths = (RUNNING, *(f"{object_path('pods', '')}?limit={LIMIT}&fieldSelector={one}" for one in others))
-    return [pod for path in paths for pod in api.items(path)]
+    paths = (f"{object_path('pods', '')}?limit={LIMIT}&fieldSelector={one}" for one in others)
+    return [*running(api), *(pod for path in paths for pod in api.items(path, WAITING_FIELDS))]
 
 
 def warnings(api: ApiClient, reason: str) -> list[dict[str, Any]]:

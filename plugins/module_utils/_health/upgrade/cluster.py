@@ -10,22 +10,25 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
 from typing import Any
 
+from ..._core import clock, timestamps
 from ..._core.errors import KubeopsError
 from ..._etcd.choice import Status, with_health
-from ..._kube import kubeconfig, upgrade_trial
+from ..._kube import api_object, kubeconfig, upgrade_trial
 from ..._kube.api import ApiClient, config_map_data, object_path
 from ..._kube.drain import capacity
 from ..._kube.drain import facts as drain_facts
+from ..._kube.drain import model as drain_model
 from ..._kube.drain.act import BUDGETS
+from ..._kube.fields import below
 from ..._kubeadm import by_hand, cluster_configuration, lock_record, output, own_etcd, stored_configuration
 from ..._kubeadm.cluster_probe import component_summary, node_summary
 from ..._network import proxy_mode
 from ..._network.cni import compatibility
 from ..._version.model import component_version
 from .. import extensions, state
-from ..api_probe import unit
 from . import breaking, settings
 
 ENDPOINT = "kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint"
@@ -39,6 +42,17 @@ ADDONS = (
 OWN_MANAGERS = ("kubeadm", "kube-controller-manager", "kubelet")
 # Playbooks such as rotate_ca restart the add-ons with these.
 OWN_ANNOTATIONS = "metadata.annotations.kubeops.io/"
+# A node that reboots is back within this time.
+RETURN_SECONDS = 300
+PROXIES = f"{object_path('pods', '')}?labelSelector=k8s-app%3Dkube-proxy"
+_CONTAINER = ("name", "image", "securityContext.seLinuxOptions", "securityContext.privileged", "volumeMounts.name")
+POD_FIELDS = (
+    *capacity.POD_FIELDS,
+    *below("spec.containers", *_CONTAINER),
+    *below("spec.initContainers", *_CONTAINER),
+    *below("spec.securityContext", "seLinuxOptions", "seLinuxChangePolicy"),
+    *below("spec.volumes", *breaking.REMOVED_VOLUME_TYPES),
+)
 
 _DEPRECATED = re.compile(r"^apiserver_requested_deprecated_apis\{(?P<labels>[^}]*)\} (?P<value>\S+)", re.MULTILINE)
 _LABEL = re.compile(r'(\w+)="([^"]*)"')
@@ -48,26 +62,34 @@ def probe(*, with_capacity: bool = False) -> dict[str, Any]:
     """Return the module's result; see its RETURN."""
     with state.observe() as api:
         api.require_healthy()
-        found = summary(api)
-        if with_capacity:
-            volumes = api.items(object_path("persistentvolumes", ""))
-            found["capacity"] = capacity.summary(api.nodes(), api.pods(), api.items(BUDGETS), volumes)
-        return found
+        return summary(api, with_capacity=with_capacity)
 
 
-def summary(api: state.ClusterState) -> dict[str, Any]:
+def health() -> dict[str, Any]:
+    """Return the part of probe() that a wait for a healthy cluster needs. It reads no pods of applications."""
+    with state.observe() as api:
+        api.require_healthy()
+        components = [component_summary(pod) for pod in api.static_pods()]
+        return {"nodes": _nodes(api), "components": components, "etcd": _etcd()}
+
+
+def summary(api: state.ClusterState, *, with_capacity: bool = False) -> dict[str, Any]:
     """Return the facts that the upgrade gates need."""
     with ThreadPoolExecutor() as pool:
-        nodes = pool.submit(api.nodes)
-        pods = pool.submit(api.pods)
-        volumes = pool.submit(api.items, object_path("persistentvolumes", ""))
+        applications = pool.submit(_applications, api, with_capacity=with_capacity)
+        return {**versions(api), "webhooks": extensions.webhooks(api), **applications.result()}
+
+
+def versions(api: state.ClusterState) -> dict[str, Any]:
+    """Return the facts about the nodes, the control plane and kubeadm's add-ons."""
+    with ThreadPoolExecutor() as pool:
+        nodes = pool.submit(_nodes, api)
         static = api.static_pods()
         servers = list(pool.map(lambda pod: _api_server(api, pod), [pod for pod in static if _is_server(pod)]))
-        budgets = api.items(BUDGETS)
         config = stored_configuration.read(api)
         addons = [addon for addon in ADDONS if addon[1] not in cluster_configuration.disabled_addons(config)]
         return {
-            "nodes": [node_summary(node) for node in nodes.result()],
+            "nodes": nodes.result(),
             "components": [
                 {
                     **component_summary(pod),
@@ -78,28 +100,49 @@ def summary(api: state.ClusterState) -> dict[str, Any]:
             ],
             "configured": cluster_configuration.version(config),
             "configured_settings": settings.configured(config),
-            "removed_volumes": breaking.removed_volumes(pods.result(), volumes.result()),
             "endpoint": cluster_configuration.endpoint(config),
             "api_servers": {server["node"]: server["version"] for server in servers if server["version"]},
             "deprecated_apis": _merged([api for server in servers for api in server["deprecated"] or ()]),
             "deprecated_apis_unread": [server["node"] for server in servers if server["deprecated"] is None],
-            "kube_proxies": _proxies(pods.result()),
-            "cloud_controllers": cloud_controllers(pods.result()),
-            "ingress_nginx": breaking.ingress_nginx(pods.result()),
-            "selinux_conflicts": _selinux_conflicts(api, pods.result(), volumes.result()),
+            "kube_proxies": _proxies(api.items(PROXIES, ("metadata.labels", "spec.nodeName", "spec.containers.image"))),
             "proxy_gates": _proxy_gates(api),
             **_proxy_mode(api),
-            "pod_networks": compatibility.installed(pods.result()),
             "coredns": _coredns(api),
             "customisations": [entry for addon in addons for entry in _customised(api, *addon)],
-            "webhooks": extensions.webhooks(api),
             "etcd": _etcd(),
             "etcd_pinned": output.pinned(config, "etcd"),
             "coredns_pinned": output.pinned(config, "dns"),
-            "run": lock_record.held() or unit.held(api),
-            "evicted_pods": dict(Counter(_drained(pod) for pod in pods.result() if _drained(pod))),
-            "drain": drain_facts.summary(nodes.result(), pods.result(), budgets),
+            "run": lock_record.held(),
         }
+
+
+def _nodes(api: state.ClusterState) -> list[dict[str, Any]]:
+    return [{**node_summary(node), "long_down": is_long_down(node, clock.now())} for node in api.nodes()]
+
+
+def is_long_down(node: Mapping[str, Any], now: datetime) -> bool:
+    """Whether a Node has not been Ready for so long that it is not about to return, and no run has left it (pure)."""
+    since = api_object.ready_condition(node).get("lastTransitionTime")
+    if api_object.is_ready(node) or not since or drain_model.node(node).cordoned_by:
+        return False
+    return (now - timestamps.moment(since)).total_seconds() > RETURN_SECONDS
+
+
+def _applications(api: state.ClusterState, *, with_capacity: bool) -> dict[str, Any]:
+    """The facts that need all pods."""
+    pods = api.items(object_path("pods", ""), POD_FIELDS)
+    volumes = api.items(object_path("persistentvolumes", ""), ("spec", "status.phase"))
+    budgets = api.items(BUDGETS, ("metadata.ownerReferences", "spec", "status"))
+    return {
+        "removed_volumes": breaking.removed_volumes(pods, volumes),
+        "cloud_controllers": cloud_controllers(pods),
+        "ingress_nginx": breaking.ingress_nginx(pods),
+        "selinux_conflicts": _selinux_conflicts(api, pods, volumes),
+        "pod_networks": compatibility.installed(pods),
+        "evicted_pods": dict(Counter(filter(None, map(_drained, pods)))),
+        "drain": drain_facts.summary(api.nodes(), pods, budgets),
+        **({"capacity": capacity.summary(api.nodes(), pods, budgets, volumes)} if with_capacity else {}),
+    }
 
 
 def _is_server(pod: Mapping[str, Any]) -> bool:
@@ -111,18 +154,11 @@ def _api_server(api: ApiClient, pod: Mapping[str, Any]) -> dict[str, Any]:
     server = api.at(f"https://{pod['metadata'].get('annotations', {}).get(ENDPOINT, '')}")
     seen: dict[str, Any] = {"node": pod["spec"].get("nodeName", ""), "version": "", "deprecated": None}
     try:
-        version = json.loads(_get(server, "/version"))
-        seen.update(version=version.get("gitVersion", ""))
-        metrics = _get(server, "/metrics")
-        seen.update(deprecated=deprecated(metrics) if metrics else None)
-    except (KubeopsError, ValueError):
+        seen.update(version=(server.get("/version") or {}).get("gitVersion", ""))
+        seen.update(deprecated=deprecated(server.text("/metrics")))
+    except KubeopsError:
         pass  # separate gates report this
     return seen
-
-
-def _get(api: ApiClient, path: str) -> str:
-    answer = api.request(path)
-    return answer.text if answer.status == 200 else ""
 
 
 def deprecated(metrics: str) -> list[dict[str, str]]:

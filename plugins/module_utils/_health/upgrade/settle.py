@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..._core import clock
-from .assemble import absent_components
+from .assemble import CONTROL_PLANE, absent_components
 
 POLL_SECONDS = 2.0
 # After a minor upgrade, the kubelet deletes its mirror pods and recreates them up to 90 s later.
@@ -30,9 +30,11 @@ def node_is_healthy(facts: Mapping[str, Any]) -> bool:
 
 
 def cluster_is_healthy(cluster: Mapping[str, Any]) -> bool:
-    """Whether every node is Ready, every control plane pod exists and is ready, and every etcd member is healthy."""
+    """Whether all nodes, control plane pods and etcd members are ready, except workers that are long down."""
     return (
-        all(node["ready"] for node in cluster["nodes"])
+        all(
+            node["ready"] or (node.get("long_down") and CONTROL_PLANE not in node["roles"]) for node in cluster["nodes"]
+        )
         and all(pod["ready"] for pod in cluster["components"])
         and not absent_components(cluster)
         and all(member["healthy"] for member in cluster["etcd"]["members"])

@@ -37,24 +37,28 @@ def observe(client: ApiClient, expected: Expected) -> Observed:
     with ThreadPoolExecutor(THREADS) as pool:
         apis = pool.map(lambda place: api_server(client, place), places)
         members, etcd_error = _members() if expected.stacked_etcd else (None, "")
-        listed = nodes(client)
-        wanted = {node.name for node in expected.nodes}
-        looked_at = {name: node for name, node in listed.items() if expected.whole or name in wanted}
         return Observed(
-            nodes=listed,
+            nodes=nodes(client),
             pods=static_pods_from_api({"items": client.static_pods()}),
             apis=dict(zip(places, apis)),
             members=members,
             etcd_error=etcd_error,
             dns=_dns(client) if expected.dns else Condition(True),
             dns_address=dns_address(client) if expected.dns else "",
-            misplaced={} if expected.node_ranges is False else misplaced(client, looked_at, expected.node_ranges),
+            misplaced=misplaced_on(client, expected),
         )
 
 
 def nodes(client: ApiClient) -> dict[str, SeenNode]:
     """Every Node of the cluster."""
     return nodes_from_api({"items": client.items(object_path("nodes", ""))})
+
+
+def misplaced_on(client: ApiClient, expected: Expected) -> dict[str, tuple[str, ...]]:
+    """The result of misplaced for the nodes that are verified."""
+    wanted = {node.name for node in expected.nodes}
+    looked_at = {name: node for name, node in nodes(client).items() if expected.whole or name in wanted}
+    return {} if expected.node_ranges is False else misplaced(client, looked_at, expected.node_ranges)
 
 
 def misplaced(

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
+from ..._core.errors import KubeopsError
 from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
 from ..._version.version import numbers
@@ -99,6 +100,8 @@ def upgrade(runner: Runner, keep: Sequence[str], check_mode: bool, keep_minor: I
         argv = ["dnf", "--assumeyes", *excluded, "upgrade"]
         # Exit code 100 means that updates are available.
         result = runner.run(["dnf", "--quiet", *excluded, "check-update"], check=False)
+        if result.rc not in (0, 100):
+            raise KubeopsError("dnf cannot list the updates", result.stderr.strip(), "repair the package repositories")
         steps = listed(result.stdout) if result.rc == 100 else []
     if steps and not check_mode:
         automatic = _automatically_installed(runner, lines)

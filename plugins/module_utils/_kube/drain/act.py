@@ -6,13 +6,15 @@
 from __future__ import annotations
 
 import operator
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import cache, partial
+from itertools import islice
 from urllib.parse import quote
 
 from ..._core import clock
 from ..._core.errors import KubeopsError
-from ..api import MERGE_PATCH, ApiClient, object_path
+from ..api import MERGE_PATCH, PAGE, ApiClient, object_path
 from . import extended, extended_guard, model, plan, predict, storage
 from .predict import Seen
 
@@ -21,6 +23,11 @@ POLL_SECONDS = 1.0
 RETURN_SECONDS = 2.0
 PODS = "/api/v1/pods"
 BUDGETS = "/apis/policy/v1/poddisruptionbudgets"
+NODES = object_path("nodes", "")
+# The page size of a search that usually ends with one of the first objects.
+FEW = 4
+# Controllers with a selector for their pods, in apps/v1.
+SELECTING = ("ReplicaSet", "StatefulSet")
 
 
 class DrainTimeoutError(KubeopsError):
@@ -50,16 +57,22 @@ class Drained:
 
 def observe(api: ApiClient) -> Seen:
     """Read all nodes, budgets, pods and PersistentVolumes."""
-    nodes = api.items(object_path("nodes", ""))
-    budgets = api.items(BUDGETS)
-    pods = tuple(model.pod(item) for item in api.items(PODS))
-    volumes = api.items(object_path("persistentvolumes", ""))
+    nodes = api.items(NODES, ("metadata", "spec", "status.conditions", "status.allocatable"))
+    pods = tuple(map(model.pod, api.each(PODS)))
     return Seen(
-        nodes=tuple(model.node(item) for item in nodes),
+        nodes=tuple(map(model.node, nodes)),
         pods=pods,
-        budgets=tuple(model.budget(item) for item in budgets),
-        volumes=tuple(storage.local_volumes(volumes, nodes, pods)),
+        budgets=tuple(map(model.budget, api.each(BUDGETS))),
+        volumes=tuple(storage.local_volumes(api.each(object_path("persistentvolumes", "")), nodes, pods)),
     )
+
+
+def surely_drainable(api: ApiClient, names: Collection[str], accepted: predict.Accepted) -> bool:
+    """Tell from the pods of these nodes alone that nothing blocks their drain for good. If not, observe() decides."""
+    pods = [pod for name in names for pod in leaving(api, name)]
+    seen = Seen(tuple(_takers(api, names)), tuple(pods), tuple(_budgets_in(api, {pod.namespace for pod in pods})))
+    found = predict.blockers(seen, [list(names)], accepted)
+    return all(blocker.passing for blocker in found) and not predict.depends_on_other_pods(seen)
 
 
 def node(api: ApiClient, name: str) -> model.Node:
@@ -72,8 +85,8 @@ def node(api: ApiClient, name: str) -> model.Node:
 
 def leaving(api: ApiClient, name: str) -> list[model.Pod]:
     """Read the pods of one node that a drain has to move."""
-    found = api.get(f"{PODS}?fieldSelector={quote(f'spec.nodeName={name}')}") or {}
-    return model.leaving([model.pod(item) for item in found.get("items", [])])
+    found = api.each(f"{PODS}?fieldSelector={quote(f'spec.nodeName={name}')}")
+    return model.leaving([model.pod(item) for item in found])
 
 
 def remaining(api: ApiClient, found: model.Node) -> list[model.Pod]:
@@ -98,8 +111,8 @@ def uncordon(api: ApiClient, name: str) -> None:
 
 def in_progress(api: ApiClient, names: Collection[str], beside: Collection[str] = ()) -> bool:
     """Tell whether one of these nodes is being drained, or one of names is already cordoned and empty."""
-    nodes = [model.node(item) for item in api.items(object_path("nodes", ""))]
-    if any(one.draining for one in nodes if one.name in names or one.name in beside):
+    nodes = [model.node(item) for name in {*names, *beside} if (item := api.get(object_path("nodes", name)))]
+    if any(one.draining for one in nodes):
         return True
     return any(
         one.unschedulable and not one.cordoned_by and not remaining(api, one) for one in nodes if one.name in names
@@ -136,11 +149,12 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
     due = {pod.uid for pod in first}
     served: set[str] = set()
     draining, began = {name, *beside}, clock.monotonic()
-    patience = began + limits.timeout / 2 if _elsewhere(api, draining) else began
+    patience = began + limits.timeout / 2 if _takers(api, draining) else began
     gone: dict[str, None] = {}
     several: set[str] = set()
     refused: dict[str, str] = {}
-    switching = _switchovers(api, draining)
+    switching = _switchovers(api, draining, first)
+    selector = cache(partial(_selector, api))
 
     def evict_round() -> list[model.Pod]:
         present = leaving(api, name)
@@ -149,7 +163,7 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
         served.update(map(plan.controller, late))
         left = [pod for pod in present if pod.uid in due]
         here = [pod for pod in left if not pod.deleting]
-        pods = _neighbours(api, here) if clock.monotonic() < patience else []
+        pods = _replicas(api, here, draining, selector) if clock.monotonic() < patience else []
         several.update(plan.replicated(pods))
         # A replacement that came back stays, so it serves as well as one on another node.
         serving = {pod.workload for pod in present if pod.uid not in due and pod.ready and not pod.deleting}
@@ -163,7 +177,7 @@ def evict_all(api: ApiClient, found: model.Node, limits: Limits, beside: Iterabl
 
     left = clock.watch(evict_round, operator.not_, limits.timeout, POLL_SECONDS)
     if left:
-        raise _timed_out(name, left, refused, [model.budget(item) for item in api.items(BUDGETS)], limits)
+        raise _timed_out(name, left, refused, _budgets_in(api, {pod.namespace for pod in left}), limits)
     return Drained(list(gone), _returned(api, name, first))
 
 
@@ -177,33 +191,64 @@ def _returned(api: ApiClient, name: str, evicted: Iterable[model.Pod]) -> list[s
     return clock.watch(present, expected.issubset, RETURN_SECONDS, POLL_SECONDS)
 
 
-def _elsewhere(api: ApiClient, draining: Collection[str]) -> bool:
-    """Whether any other node can run the evicted pods."""
-    nodes = [model.node(item) for item in api.items(object_path("nodes", ""))]
-    return any(node.takes_pods for node in nodes if node.name not in draining)
+def _takers(api: ApiClient, draining: Collection[str]) -> list[model.Node]:
+    """Read one other node that can run the evicted pods; none if there is none."""
+    nodes = map(model.node, api.each(NODES, page=FEW + len(draining)))
+    return list(islice((node for node in nodes if node.takes_pods and node.name not in draining), 1))
 
 
-def _switchovers(api: ApiClient, draining: Collection[str]) -> set[str]:
-    """Read the keys of the budgets for which operators have to move a role off these nodes."""
-    owned = [one for one in map(model.budget, api.items(BUDGETS)) if one.operated]
-    pods = [pod for name in draining for pod in leaving(api, name)] if owned else []
-    return {one.key for one in plan.switchovers(owned, pods)}
+def _budgets_in(api: ApiClient, namespaces: Iterable[str]) -> list[model.Budget]:
+    paths = (object_path("poddisruptionbudgets", "", namespace, "policy/v1") for namespace in sorted(namespaces))
+    return [model.budget(item) for path in paths for item in api.each(path)]
 
 
-def _unfinished(api: ApiClient, keys: Collection[str], draining: Collection[str]) -> list[model.Budget]:
+def _switchovers(api: ApiClient, draining: Collection[str], own: Iterable[model.Pod]) -> list[model.Budget]:
+    """Read the budgets for which operators have to move a role off these nodes. own: the pods of one of them."""
+    alone = len(draining) == 1
+    budgets = _budgets_in(api, {pod.namespace for pod in own}) if alone else map(model.budget, api.each(BUDGETS))
+    blocking = [one for one in budgets if one.operated and not one.allowed]
+    pods = [pod for name in draining for pod in leaving(api, name)] if blocking else []
+    return plan.switchovers(blocking, pods)
+
+
+def _unfinished(api: ApiClient, switching: Iterable[model.Budget], draining: Collection[str]) -> list[model.Budget]:
     """An operator may also change or delete its budget."""
-    budgets = [one for one in map(model.budget, api.items(BUDGETS)) if one.key in keys]
-    return plan.unfinished(budgets, _pods_in(api, {one.namespace for one in budgets}), draining)
+    keys = {one.key: one.namespace for one in switching}
+    budgets = [one for one in _budgets_in(api, set(keys.values())) if one.key in keys]
+    return plan.unfinished(budgets, list(_pods_in(api, {one.namespace for one in budgets})), draining)
 
 
-def _neighbours(api: ApiClient, pods: Iterable[model.Pod]) -> list[model.Pod]:
-    """Read all pods of the namespaces in which these have a workload."""
-    return _pods_in(api, {pod.namespace for pod in pods if pod.workload})
+def _replicas(
+    api: ApiClient, pods: Sequence[model.Pod], draining: Collection[str], selector: Callable[[str, str], str]
+) -> list[model.Pod]:
+    """Read the pods of these pods' workloads. A ready one on another node ends the search: no pod has to wait then."""
+    searches: dict[tuple[str, str], set[str]] = {}
+    for pod in pods:
+        if pod.workload:
+            searches.setdefault((pod.namespace, selector(pod.namespace, pod.owner)), set()).add(pod.workload)
+    found = {pod.uid: pod for pod in pods}
+    for (namespace, labels), workloads in searches.items():
+        path = object_path("pods", "", namespace) + (f"?labelSelector={quote(labels, safe='')}" if labels else "")
+        for pod in map(model.pod, api.each(path, page=FEW if labels else PAGE)):
+            found[pod.uid] = pod
+            if pod.ready and not (pod.deleting or pod.finished or pod.node in draining):
+                workloads.discard(pod.workload)
+            if not workloads:
+                break
+    return list(found.values())
 
 
-def _pods_in(api: ApiClient, namespaces: Iterable[str]) -> list[model.Pod]:
-    lists = (api.items(object_path("pods", "", namespace)) for namespace in sorted(namespaces))
-    return [model.pod(item) for items in lists for item in items]
+def _selector(api: ApiClient, namespace: str, owner: str) -> str:
+    """Read labels that all pods of this controller have; empty if they are unknown."""
+    kind, __, name = owner.partition("/")
+    found = api.get(object_path(f"{kind.lower()}s", name, namespace, "apps/v1")) if kind in SELECTING else None
+    labels = (found or {}).get("spec", {}).get("selector", {}).get("matchLabels", {})
+    return ",".join(f"{key}={value}" for key, value in labels.items())
+
+
+def _pods_in(api: ApiClient, namespaces: Iterable[str]) -> Iterator[model.Pod]:
+    for namespace in sorted(namespaces):
+        yield from map(model.pod, api.each(object_path("pods", "", namespace)))
 
 
 def evict(api: ApiClient, pod: model.Pod, grace: int = -1) -> str:

@@ -16,6 +16,7 @@ from .storage import Item
 ZONE = "topology.kubernetes.io/zone"
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 CORDON_TAINT = model.CORDON_TAINT["key"]
+POD_FIELDS = (*model.POD_FIELDS, "spec.nodeSelector", "spec.topologySpreadConstraints")
 
 
 def summary(nodes: Sequence[Item], pods: Iterable[Item], budgets: Iterable[Item], volumes: Iterable[Item]) -> Item:
@@ -27,6 +28,7 @@ def summary(nodes: Sequence[Item], pods: Iterable[Item], budgets: Iterable[Item]
     free = {_name(node): amounts(node.get("status", {}).get("allocatable")) for node in nodes}
     found = [(pod, item["spec"]) for item in pods if (pod := model.pod(item)).node in free and not pod.finished]
     known = [model.budget(item) for item in budgets]
+    index = model.Budgets(known)
     places = _Places(nodes, storage.local_volumes(volumes, nodes, [pod for pod, __ in found]))
     for pod, spec in found:
         free[pod.node].subtract(requests(spec))
@@ -35,7 +37,7 @@ def summary(nodes: Sequence[Item], pods: Iterable[Item], budgets: Iterable[Item]
             "key": pod.key,
             "node": pod.node,
             "requests": dict(requests(spec)),
-            "budgets": [budget.key for budget in known if budget.guards(pod)],
+            "budgets": [budget.key for budget in index.covering(pod) if budget.guards(pod)],
             "apart": pod.workload if pod.apart else "",
             "place": places.index(pod, spec),
         }

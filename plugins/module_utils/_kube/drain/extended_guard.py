@@ -22,11 +22,18 @@ KUBELET_SECONDS = 5.0
 
 def begin(api: ApiClient, names: Collection[str], beside: Collection[str]) -> dict[str, str]:
     """Return the records to write, by node. Raises KubeopsError if a node outside this batch has lost resources."""
-    nodes = {_name(node): node for node in api.items(object_path("nodes", ""))}
+    due = dict.fromkeys((*in_maintenance(api), *names))
+    nodes = {name: node for name in due if (node := api.get(object_path("nodes", name)))}
     if error := extended.stop(node for name, node in nodes.items() if name not in names and name not in beside):
         raise error
     records = {name: extended.record(nodes[name]) for name in names if name in nodes}
     return {name: text for name, text in records.items() if text != api_object.annotation(nodes[name], extended.RECORD)}
+
+
+def in_maintenance(api: ApiClient) -> list[str]:
+    """Read the names of the nodes that have a record."""
+    nodes = api.each(object_path("nodes", ""), (f"metadata.annotations[{extended.RECORD}]",))
+    return [_name(node) for node in nodes if api_object.annotation(node, extended.RECORD)]
 
 
 def write(api: ApiClient, name: str, record: str) -> None:
@@ -74,7 +81,7 @@ def warnings(api: ApiClient, seconds: float) -> list[str]:
     """Name the nodes that seem to lack devices, after a wait for their plugins."""
 
     def look() -> list[str]:
-        found = ((node, one) for node in api.items(object_path("nodes", "")) for one in extended.missing(node))
+        found = ((node, one) for node in api.each(object_path("nodes", "")) for one in extended.missing(node))
         return [f"{_name(node)} offers {extended.describe(one)}" for node, one in found]
 
     return clock.watch(look, lambda found: not found, seconds, POLL_SECONDS)

@@ -5,30 +5,37 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Iterable, Mapping
-from dataclasses import asdict
 from typing import Any
 
 from . import model, predict
 from .predict import Seen
 
 Items = Iterable[Mapping[str, Any]]
+_DEFAULTS = {field.name: field.default for field in dataclasses.fields(model.Pod)}
 
 
 def summary(nodes: Items, pods: Items, budgets: Items) -> dict[str, Any]:
     """Summarize nodes, budgets, pods that could block a drain, and pods that are their workload's only replica."""
     known = [model.budget(item) for item in budgets]
+    index = model.Budgets(known)
     found = [pod for pod in model.leaving([model.pod(item) for item in pods]) if not pod.finished]
     return {
-        "nodes": [asdict(model.node(item)) for item in nodes],
-        "pods": [asdict(pod) for pod in found if _matters(pod, known)],
-        "budgets": [asdict(budget) for budget in known],
+        "nodes": [dataclasses.asdict(model.node(item)) for item in nodes],
+        "pods": [_brief(pod) for pod in found if _matters(pod, index)],
+        "budgets": [dataclasses.asdict(budget) for budget in known],
         "sole": [{"pod": pod.key, "node": pod.node, "owner": pod.owner} for pod in predict.sole(found)],
     }
 
 
-def _matters(pod: model.Pod, budgets: Iterable[model.Budget]) -> bool:
-    return not pod.owner or bool(pod.empty_dirs or pod.extended) or any(budget.covers(pod) for budget in budgets)
+def _matters(pod: model.Pod, budgets: model.Budgets) -> bool:
+    return not pod.owner or bool(pod.empty_dirs or pod.extended or budgets.covering(pod))
+
+
+def _brief(pod: model.Pod) -> dict[str, Any]:
+    """Without the values that are the default. Ansible copies a result several times."""
+    return {name: value for name, value in vars(pod).items() if value != _DEFAULTS[name]}
 
 
 def seen(data: Mapping[str, Any]) -> Seen:

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .. import api_object
+from ..fields import below
 from . import quantities, scratch
 
 MIRROR = "kubernetes.io/config.mirror"
@@ -23,6 +24,17 @@ HOSTNAME = "kubernetes.io/hostname"
 REPELLING_EFFECTS = ("NoSchedule", "NoExecute")
 # A cordon does not apply to pods that tolerate this: pkg/scheduler/framework/plugins/nodeunschedulable.
 CORDON_TAINT = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
+_CONTAINER = ("restartPolicy", "resources.requests")
+# What pod() reads.
+POD_FIELDS = (
+    *below("metadata", "uid", "labels", "annotations", "ownerReferences", "creationTimestamp", "deletionTimestamp"),
+    "metadata.managedFields.fieldsV1.f:spec.f:nodeName",
+    *below("spec", "nodeName", "serviceAccountName", "tolerations", "affinity", "overhead", "resources"),
+    *below("spec.volumes", "name", "emptyDir", "persistentVolumeClaim", "ephemeral"),
+    *below("spec.containers", *_CONTAINER),
+    *below("spec.initContainers", *_CONTAINER),
+    *below("status", "phase", "conditions.type", "conditions.status"),
+)
 
 
 @dataclass(frozen=True)
@@ -173,6 +185,37 @@ class Budget:
         have no owner, but its pods do (syncInstanceManagerPDB in controller/instance_manager_controller.go).
         """
         return next(filter(_is_custom, (self.owner, pod.owner)), "")
+
+
+class Budgets:
+    """Finds the budgets of a pod without trying all of them, which takes minutes in a large cluster."""
+
+    def __init__(self, budgets: Iterable[Budget]) -> None:
+        self._by_label: dict[tuple[str, tuple[str, str] | None], list[tuple[int, Budget]]] = {}
+        for number, budget in enumerate(budgets):
+            required = ((budget.selector or {}).get("matchLabels") or {}).items()
+            # Budgets of one chart share labels, so take the label that has the fewest budgets so far.
+            keys = [(budget.namespace, label) for label in required or [None]]
+            rarest = min(keys, key=lambda key: len(self._by_label.get(key, ())))
+            self._by_label.setdefault(rarest, []).append((number, budget))
+
+    def covering(self, pod: Pod) -> list[Budget]:
+        """The budgets whose selector matches the pod, in their order."""
+        return [budget for __, budget in self._numbered(pod)]
+
+    def guarded(self, pods: Iterable[Pod]) -> list[tuple[Budget, list[Pod]]]:
+        """Each budget against which evictions of these pods count, with those pods; both in their order."""
+        found: dict[int, tuple[Budget, list[Pod]]] = {}
+        for pod in pods:
+            for number, budget in self._numbered(pod):
+                if budget.guards(pod):
+                    found.setdefault(number, (budget, []))[1].append(pod)
+        return [found[number] for number in sorted(found)]
+
+    def _numbered(self, pod: Pod) -> list[tuple[int, Budget]]:
+        labels = (None, *pod.labels.items())
+        candidates = (entry for label in labels for entry in self._by_label.get((pod.namespace, label), ()))
+        return sorted((number, budget) for number, budget in candidates if budget.covers(pod))
 
 
 def _is_custom(owner: str) -> bool:

@@ -46,7 +46,7 @@ def kept_back(
 ) -> dict[str, str]:
     """Return the last ready replica of each workload, by key with the reason why its eviction is delayed.
 
-    Without a budget, the Eviction API would evict all replicas at once. pods: all pods in the namespaces of leaving.
+    Without a budget, the Eviction API would evict all replicas at once. pods: those of the workloads of leaving.
     draining: nodes that are drained at the same time; their drains have to agree on the pod that stays.
     several: workloads that have, or had, more than one pod. A single replica has nothing to wait for.
     """

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..._core.finding import ERROR, WARNING, Finding
-from .model import Budget, Node, Pod, leaving
+from .model import Budget, Budgets, Node, Pod, leaving
 from .scratch import SAFE_TO_EVICT
 from .storage import Volume
 
@@ -32,6 +32,7 @@ NO_SWITCHOVER = (
     "it has no other pod to switch over to, so the drain will probably time out. Add an instance, or accept the "
     "downtime and turn the budget off (for CloudNativePG, set enablePDB to false)"
 )
+Guarded = Iterable[tuple[Budget, Sequence[Pod]]]
 
 
 @dataclass(frozen=True)
@@ -72,15 +73,39 @@ class Seen:
 def blockers(seen: Seen, batches: Sequence[Sequence[str]], accepted: Accepted) -> list[Blocker]:
     """Return everything that would block draining these batches of nodes, one after the other."""
     found: list[Blocker] = []
-    free = _free(seen)
+    free, budgets = _free(seen), Budgets(seen.budgets)
+    on_node: dict[str, list[tuple[int, Pod]]] = {}
+    for number, pod in enumerate(leaving(seen.pods)):
+        if not pod.finished:
+            on_node.setdefault(pod.node, []).append((number, pod))
+    taken = _taken(seen.pods, budgets)
     for batch in batches:
-        pods = [pod for pod in leaving(seen.pods) if pod.node in batch and not pod.finished]
+        pods = [pod for __, pod in sorted(entry for name in set(batch) for entry in on_node.get(name, ()))]
         for pod in pods:
             found += _losses(pod, accepted)
-            found += _budgets(pod, seen.budgets)
-        found += _together(seen, batch, pods)
-        found += _without_devices(seen.budgets, batch, pods, free)
+            found += _budgets(pod, budgets.covering(pod))
+        found += _together(seen.nodes, batch, budgets.guarded(pods), taken)
+        found += _without_devices(batch, budgets.guarded(pod for pod in pods if pod.extended), free)
     return found
+
+
+def by_variety(found: Iterable[Blocker]) -> list[Blocker]:
+    """Order blockers so that the first few say the most: errors first, and each rule and fix before any repeats."""
+    fixes: Counter[str] = Counter()
+    rules: Counter[tuple[str, int]] = Counter()
+
+    def rank(blocker: Blocker) -> tuple[bool, int, int]:
+        fixes[blocker.fix] += 1
+        rules[blocker.rule, fixes[blocker.fix]] += 1
+        return blocker.passing, fixes[blocker.fix], rules[blocker.rule, fixes[blocker.fix]]
+
+    return sorted(found, key=rank)
+
+
+def depends_on_other_pods(seen: Seen) -> bool:
+    """Whether the pods of other nodes decide if all these pods can leave together; see _together."""
+    guarded = Budgets(seen.budgets).guarded(pod for pod in seen.pods if pod.apart)
+    return any(0 < budget.allowed < len(pods) for budget, pods in guarded)
 
 
 def stranded(seen: Seen, removed: Collection[str]) -> list[Blocker]:
@@ -137,12 +162,12 @@ def warnings(seen: Seen, names: Iterable[str], removed: Collection[str] = ()) ->
     drained = set(names)
     single = {pod.key for pod in sole(seen.pods)}
     pinned = {volume.claim: volume for volume in seen.volumes if len(volume.nodes) == 1}
-    found, free = [], _free(seen)
+    found, free, budgets = [], _free(seen), Budgets(seen.budgets)
     for pod in (pod for pod in leaving(seen.pods) if pod.node in drained and not pod.finished):
         about = f"pod {pod.key} on {pod.node}"
         local = [str(pinned[key]) for key in (f"{pod.namespace}/{claim}" for claim in pod.claims) if key in pinned]
-        if budget := managed(pod, seen.budgets):
-            alone = pod.key in single and any(one.owner == pod.owner and one.covers(pod) for one in seen.budgets)
+        if budget := managed(pod, covering := budgets.covering(pod)):
+            alone = pod.key in single and any(one.owner == pod.owner for one in covering)
             found.append(f"{about} is protected by {budget}: {NO_SWITCHOVER if alone else RELEASE}")
         elif local:
             found.append(f"{about} uses the local {', '.join(local)}: that data is not available on any other node")
@@ -187,7 +212,7 @@ def _losses(pod: Pod, accepted: Accepted) -> Iterator[Blocker]:
 
 
 def _budgets(pod: Pod, budgets: Sequence[Budget]) -> Iterator[Blocker]:
-    covering = [budget for budget in budgets if budget.covers(pod) and not pod.ignores_budgets]
+    covering = () if pod.ignores_budgets else budgets
     if len(covering) > 1:
         yield _blocker(
             SEVERAL_BUDGETS,
@@ -213,13 +238,22 @@ def _no_disruption(pod: Pod, budget: Budget) -> Iterator[Blocker]:
         yield _blocker(DEADLOCK, pod, message, "add a replica, or relax the PodDisruptionBudget during the maintenance")
 
 
-def _together(seen: Seen, batch: Sequence[str], pods: Sequence[Pod]) -> Iterator[Blocker]:
+def _taken(pods: Iterable[Pod], budgets: Budgets) -> dict[str, set[str]]:
+    """By budget, the nodes that have one of its pods and so cannot take another."""
+    found: dict[str, set[str]] = {}
+    for pod in pods:
+        for budget in budgets.covering(pod) if pod.apart and not pod.finished else ():
+            found.setdefault(budget.key, set()).add(pod.node)
+    return found
+
+
+def _together(
+    nodes: Iterable[Node], batch: Sequence[str], guarded: Guarded, taken: Mapping[str, set[str]]
+) -> Iterator[Blocker]:
     """If no other node can run the evicted pods, a batch must not evict more of them than their budget allows."""
-    others = [node.name for node in seen.nodes if node.takes_pods and node.name not in batch]
-    for budget in seen.budgets:
-        covered = [pod for pod in pods if budget.guards(pod)]
-        taken = {pod.node for pod in seen.pods if pod.apart and budget.covers(pod) and not pod.finished}
-        full = all(pod.apart for pod in covered) and taken.issuperset(others)
+    others = {node.name for node in nodes if node.takes_pods}.difference(batch)
+    for budget, covered in guarded:
+        full = all(pod.apart for pod in covered) and others <= taken.get(budget.key, set())
         if 0 < budget.allowed < len(covered) and (full or not others) and not budget.manager(covered[0]):
             yield _blocker(
                 BATCH,
@@ -250,15 +284,11 @@ def _listed(needs: Mapping[str, int]) -> str:
     return " and ".join(f"{count} {name}" for name, count in sorted(needs.items()))
 
 
-def _without_devices(
-    budgets: Iterable[Budget], batch: Sequence[str], pods: Sequence[Pod], free: Mapping[str, Counter[str]]
-) -> Iterator[Blocker]:
+def _without_devices(batch: Sequence[str], guarded: Guarded, free: Mapping[str, Counter[str]]) -> Iterator[Blocker]:
     """Replacements that find no device stay Pending, and use up their budget. Other pods may release devices."""
-    holders = [pod for pod in pods if pod.extended]
-    for budget in budgets:
-        covered = [pod for pod in holders if budget.guards(pod)]
+    for budget, covered in guarded:
         alike = [pod for pod in covered if pod.extended == covered[0].extended]
-        if not alike or budget.manager(alike[0]):
+        if budget.manager(alike[0]):
             continue
         room = _room(alike[0].extended, free, batch)
         if 0 < budget.allowed < len(alike) - room:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import base64
 import json
 import operator
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -83,9 +83,7 @@ def require_loaded(client: ApiClient, key: SigningKey) -> None:
     spec = {"audiences": ["kubeops.io/key-check"], "expirationSeconds": 600}
     issued = client.create(f"{object_path('serviceaccounts', 'default', 'kube-system')}/token", {"spec": spec})
     signing = key_id(str((issued or {}).get("status", {}).get("token", "")))
-    # It publishes no keys if its issuer is not an https URL.
-    published = client.request("/openid/v1/jwks", headers={"Accept": "application/jwk-set+json"})
-    accepted = {one["kid"] for one in json.loads(published.body)["keys"]} if published.status == 200 else {*key.trusted}
+    accepted = published_keys(client) or {*key.trusted}
     if (signing, accepted) != (key.signing, {*key.trusted}):
         raise KubeopsError(
             "the API server does not use the service account keys in this node's files",
@@ -95,14 +93,20 @@ def require_loaded(client: ApiClient, key: SigningKey) -> None:
         )
 
 
+def published_keys(client: ApiClient) -> set[str]:
+    """Return the IDs of the keys that the API server accepts. It publishes none if its issuer is not an https URL."""
+    published = client.send("GET", "/openid/v1/jwks", headers={"Accept": "application/jwk-set+json"})
+    return {key["kid"] for key in published["keys"]} if published else set()
+
+
 def old_in_secrets(client: ApiClient, key: SigningKey) -> list[LegacySecret]:
     """Return the legacy token Secrets that work now, and stop working with the old key."""
     secrets = client.items(LEGACY)
-    return legacy(secrets, client.items(LIVE_PODS) if secrets else [], key)
+    return legacy(secrets, client.each(LIVE_PODS) if secrets else [], key)
 
 
 def legacy(
-    secrets: Sequence[Mapping[str, Any]], pods: Sequence[Mapping[str, Any]], key: SigningKey
+    secrets: Sequence[Mapping[str, Any]], pods: Iterable[Mapping[str, Any]], key: SigningKey
 ) -> list[LegacySecret]:
     """Return those of the Secrets whose token an old key signed, with the pods that use them (pure)."""
     old = {*key.trusted} - {key.incoming}

@@ -46,7 +46,7 @@ def observe(wanted: plan.Wanted) -> Plan:
 def cilium_endpoints() -> list[str]:
     """The API endpoints that Cilium's agents have from the chart's k8sServiceHost and k8sServicePort."""
     with admin() as api:
-        return plan.direct_endpoints((api.get(CILIUM_PODS) or {}).get("items") or ())
+        return plan.direct_endpoints(api.items(CILIUM_PODS))
 
 
 def act(runner: Runner, planned: Plan, wanted: plan.Wanted) -> list[str]:

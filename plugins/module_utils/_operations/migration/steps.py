@@ -9,8 +9,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, TypedDict
 
 from ..._core.runner import Runner
-from ..._kube import api_object
-from ..._kube.api import METADATA, ApiClient, decoded, object_path
+from ..._kube.api import ApiClient, object_path
 from . import record
 from .record import Record
 
@@ -118,9 +117,8 @@ def cluster_state(runner: Runner, api: ApiClient, settings: Settings) -> Cluster
         "cgroup_driver": runtime_probe.observe_cluster,
         "services": services.observe,
     }
-    listed = api.request(object_path("nodes", ""), headers={"Accept": METADATA.format("List")})
     return {
-        "nodes": [item["metadata"]["name"] for item in api_object.items(decoded(listed, "GET", "nodes"))],
+        "nodes": [item["metadata"]["name"] for item in api.each(object_path("nodes", ""), ("metadata.name",))],
         "record": record.read(),
         "kinds": {kind: observe(runner, api, settings.get(kind, {})) for kind, observe in observers.items()},
     }

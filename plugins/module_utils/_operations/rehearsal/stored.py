@@ -94,14 +94,7 @@ def count(api: ApiClient, resource: Resource) -> int:
 
 def listed(api: ApiClient, path: str) -> Iterator[dict[str, Any]]:
     """Yield the objects of a collection, with one page in memory at a time; none if it is not served."""
-    more = ""
-    while True:
-        page = api.get(f"{path}?limit={PAGE}{more}") or {}
-        yield from page.get("items") or []
-        token = (page.get("metadata") or {}).get("continue")
-        if not token:
-            return
-        more = f"&continue={token}"
+    return api.each(path, page=PAGE)
 
 
 def kinds(etcd: Gateway, prefix: str = PREFIX) -> Iterator[Stored]:

@@ -14,7 +14,7 @@ from ..._core.runner import Runner
 from ..._health.system_objects import addon_probe, default_roles, model, probe
 from ..._health.system_objects.model import Fault
 from ..._kube import api_object, static_pod, workload
-from ..._kube.api import API_SERVER_MANIFEST, AS_KUBEADM, MERGE_PATCH, ApiClient, decoded, object_path
+from ..._kube.api import API_SERVER_MANIFEST, AS_KUBEADM, MERGE_PATCH, ApiClient, object_path
 from ..._kubeadm import component, config
 from ..._kubeadm.addons import NAMESPACE
 from ..._kubeadm.local_health import API_SERVER
@@ -132,7 +132,7 @@ def _write(api: ApiClient, fault: Fault) -> None:
         # A controller's update of the status is no conflict. Any other change since the plan is one.
         now = (api.get(path) or live)["metadata"]
         same = "generation" in now and now["generation"] == live["metadata"]["generation"]
-        decoded(api.request(path + AS_KUBEADM, "PUT", {**new, "metadata": now} if same else new), "PUT", path)
+        api.send("PUT", path + AS_KUBEADM, {**new, "metadata": now} if same else new)
 
 
 def _restart_pods(api: ApiClient, addon: str, kinds: set[str]) -> None:

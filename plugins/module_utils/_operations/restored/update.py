@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import base64
-import json
 from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 from typing import Any
@@ -17,7 +16,7 @@ from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
 from ..._health.system_objects import addon_probe, from_kubeadm, workloads
 from ..._health.system_objects.model import KUBEADM_CONFIG, Item, Key
-from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, decoded, object_path
+from ..._kube.api import AS_KUBEADM, MERGE_PATCH, ApiClient, object_path
 from ..._kubeadm import api_service, cluster_configuration, credentials
 from ..._kubeadm.addons import KUBE_PROXY, NAMESPACE
 from ..._network.dns.coredns import RESTARTED
@@ -91,8 +90,7 @@ def _leftovers(api: ApiClient) -> Iterator[Step]:
 
 def _legacy_tokens(api: ApiClient) -> Iterator[Step]:
     """The controller manager fills in an empty token (pkg/controller/serviceaccount/tokens_controller.go)."""
-    published = api.request("/openid/v1/jwks", headers={"Accept": "application/jwk-set+json"})
-    accepted = {one["kid"] for one in json.loads(published.body)["keys"]} if published.status == 200 else set()
+    accepted = tokens.published_keys(api)
     for secret in api.items(tokens.LEGACY) if accepted else ():
         if tokens.key_id(_value(secret, "token")) not in {*accepted, ""} and not secret.get("immutable"):
             key = Key("Secret", secret["metadata"]["name"], secret["metadata"]["namespace"])
@@ -154,7 +152,7 @@ def _restart(api: ApiClient, key: Key, live: dict[str, Any], wanted: Item) -> No
     live["metadata"]["annotations"] = {**others, **wanted["annotations"]}
     live["spec"].update(wanted["spec"])
     live["spec"]["template"]["metadata"].setdefault("annotations", {})[RESTARTED] = clock.now().isoformat()
-    decoded(api.request(key.path + AS_KUBEADM, "PUT", live), "PUT", key.path)
+    api.send("PUT", key.path + AS_KUBEADM, live)
     # A rollout would stop at the first node that is gone. Services keep their rules without kube-proxy.
     if key.name == KUBE_PROXY:
         for pod in addon_probe.pods_of(api, key.name):

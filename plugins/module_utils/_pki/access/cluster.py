@@ -68,8 +68,8 @@ def unwanted(client: ApiClient, person: model.Person, wanted: Sequence[Mapping[s
 def _bindings(client: ApiClient) -> Iterator[dict[str, Any]]:
     """Every binding of the cluster; in a list the API leaves out each one's kind."""
     for kind in ("ClusterRoleBinding", "RoleBinding"):
-        listed = client.get(object_path(f"{kind.lower()}s", "", group=RBAC)) or {}
-        yield from ({**item, "kind": kind} for item in listed.get("items", []))
+        listed = client.each(object_path(f"{kind.lower()}s", "", group=RBAC))
+        yield from ({**item, "kind": kind} for item in listed)
 
 
 def bind(client: ApiClient, steps: Sequence[Step]) -> None:

@@ -132,7 +132,7 @@ def no_cluster(why: str) -> Verdict:
 
 def drain_gate(seen: Seen, batches: Sequence[Sequence[str]], accepted: predict.Accepted) -> Verdict:
     """Predict whether these batches of nodes can be drained."""
-    found = predict.blockers(drain_facts.seen(seen.cluster["drain"]), batches, accepted)
+    found = predict.by_variety(predict.blockers(drain_facts.seen(seen.cluster["drain"]), batches, accepted))
     return verdict("gate.drain", "every node can be drained in the planned batches", DRAIN, map(_blocker, found))
 
 

@@ -46,8 +46,8 @@ def lines(found: Sequence[Due], hops: Sequence[Hop]) -> Iterator[str]:
     """A section for each step that has findings."""
     for step in dict.fromkeys(due.step for due in found):
         yield from ("", _heading(step, hops))
-        for due in (one for one in found if one.step == step):
-            yield from _finding(due.finding)
+        for finding in findings.abridged([due.finding for due in found if due.step == step]):
+            yield from _finding(finding)
 
 
 def _heading(step: int, hops: Sequence[Hop]) -> str:

@@ -61,13 +61,12 @@ def test_only_what_was_served_before_counts_as_dropped() -> None:
 
 
 class Api:
-    """Lists in two pages; one resource cannot be read."""
+    """One resource cannot be read."""
 
-    def get(self, path: str) -> dict[str, Any]:
-        if "/broken?" in path:
+    def each(self, path: str, page: int) -> list[dict[str, Any]]:
+        if path.endswith("/broken"):
             raise KubeopsError("refused", seen="no kind Old is registered")
-        more = {} if "continue=" in path else {"continue": "abc"}
-        return {"items": [{}, {}], "metadata": more}
+        return [{}] * 4
 
 
 def test_objects_are_counted_and_errors_kept() -> None:
