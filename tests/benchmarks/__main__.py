@@ -13,6 +13,8 @@ fleet         check_fleet with 50 contexts against one, and its memory for a clu
 growth        create_cluster, fresh and with nothing to do, by the number of workers
 idle          create_cluster with nothing to do against `ansible all -m ping`; also with Ansible's default settings
               and 100 ms of round-trip time
+large         the modules that read pods, against a real API server with 50 and 500 busy nodes: memory, processor time
+              and bytes read. It needs 4 GiB of memory
 migrate       migrate_cluster to another pod subnet and to Calico against patch_nodes with reboots, and failed requests
 node_facts    one node_facts call per node against `command: true` and `setup`
 preflight     the inventory phase of preflight for 1,000 hosts against 100: processor time
@@ -35,6 +37,8 @@ KUBEOPS_BENCH_LAB        changes, diagnosis, idle, migrate, rotate_ca: use and c
 KUBEOPS_BENCH_VARIABLES  changes, diagnosis, idle, migrate, rotate_ca: extra variables of that cluster, as JSON
 KUBEOPS_BENCH_ROUNDS     create, idle, plan_upgrade: rounds, of which the median counts (3)
 KUBEOPS_BENCH_WORKERS    growth: numbers of workers (2,8,25)
+KUBEOPS_BENCH_NODES      large: numbers of nodes, multiples of 50 (50,500)
+KUBEOPS_BENCH_COMMIT     large: also measure this commit
 KUBEOPS_BENCH_HOSTS      scale: numbers of hosts (10,100,1000)
 """
 
@@ -57,6 +61,7 @@ from . import (
     fleet,
     growth,
     idle,
+    large,
     migrate,
     node_facts,
     preflight,
@@ -84,6 +89,7 @@ OTHERS = {
     "certificates": certificates.main,
     "etcd": etcd.main,
     "fleet": fleet.main,
+    "large": large.main,
     "node_facts": node_facts.main,
     "preflight": preflight.main,
     "scale": scale.main,
