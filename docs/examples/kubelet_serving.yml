@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# For clusters with kubeops_kubelet_serving_certificates: true.
+# Does nothing if the kubelets have self-signed certificates.
 ---
 - name: Approve kubelet serving certificate requests
   hosts: control_plane:workers

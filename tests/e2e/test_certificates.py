@@ -33,7 +33,7 @@ def valid_for(minutes: int) -> dict[str, Any]:
     return {
         "kubeops_kubeadm_extra": {"ClusterConfiguration": {"certificateValidityPeriod": f"{minutes}m0s"}},
         "kubeops_cluster_signing_duration": f"{minutes}m",
-        "kubeops_kubelet_serving_certificates": True,
+        "renew_certificates_timer": "absent",
     }
 
 

@@ -67,7 +67,7 @@ def cluster(
     if bundle := bundle_with_etcd(tmp_path_factory.mktemp("bundle")):
         made.extra_vars["kubeops_bundle"] = str(bundle)
     if not made.sh("cp3", "ls /etc/kubernetes/kubelet.conf", check=False):
-        run(made, playbook="create_cluster", **(pinned(OLD_ETCD) if bundle else {}))
+        run(made, playbook="create_cluster", kubeops_encryption_at_rest=False, **(pinned(OLD_ETCD) if bundle else {}))
     return made
 
 

@@ -4,13 +4,16 @@
 from __future__ import annotations
 
 import base64
+from contextlib import nullcontext
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import MERGE_PATCH, ApiClient, object_path
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import kubelet_approve, kubelet_names
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.kubelet_serving import GROUP, SIGNER, Wanted
+from ansible_collections.kubeops.cluster.plugins.module_utils._modules import kubelet_csr_approve
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.renewal import approver
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import issue
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session import CA, IDENTITY
@@ -71,12 +74,22 @@ def test_only_what_the_inventory_lists_is_approved(api, tmp_path):
     assert set(kubelet_approve.unsigned(api)) == {"good", "greedy", "late", "removed"}
 
 
-def test_verification_is_awaited_until_the_cluster_has_the_flag(api):
+def test_verification_is_awaited_until_the_cluster_has_the_flag(api, monkeypatch):
     api.create(object_path("configmaps", "", "kube-system"), {"metadata": {"name": "kubeadm-config"}})
-    assert kubelet_names.publish(api, [], verify=True, act=False) and not kubelet_names.awaits_verification(api)
-    kubelet_names.publish(api, [], verify=True, act=True)
+    monkeypatch.setattr(kubelet_csr_approve, "admin", lambda: nullcontext(api))
+
+    def run(*, announce=False, check_mode=False):
+        params = {"nodes": [], "extra_names": {}, "timeout": 0, "announce": announce}
+        return kubelet_csr_approve.run(SimpleNamespace(params=params, check_mode=check_mode))
+
+    assert run(announce=True, check_mode=True)["plan"][0]["target"] == "kube-apiserver"
+    assert not kubelet_names.awaits_verification(api)
+    assert [run(announce=True)["changed"] for _again in range(2)] == [True, False]
     kubelet_names.publish(api, [Wanted("late", ("127.0.0.2",))], verify=False, act=True)
-    assert kubelet_names.awaits_verification(api)
+    api.create(object_path("nodes", ""), {"metadata": {"name": "localhost"}})
+    assert not run()["restarts_due"] and "localhost" in kubelet_approve.unsigned(api)
+    api.delete(object_path("nodes", ""))
+    assert run()["restarts_due"]
     flag = {"data": {"ClusterConfiguration": "- name: kubelet-certificate-authority"}}
     api.patch(object_path("configmaps", "kubeadm-config", "kube-system"), flag, MERGE_PATCH)
-    assert not kubelet_names.awaits_verification(api)
+    assert not run()["restarts_due"]

@@ -93,7 +93,9 @@ def _has_own_serving(host: Host) -> bool:
         return True
     nodes = unique(host.group("control_plane"), host.group("workers"), host.group(WINDOWS))
     variables = (observed.raw(host.hostvars, node) for node in nodes)
-    settings = [protection.setting(host, name) for name in ("kubelet_config", "kubeadm_extra", "feature_gates")]
+    settings: list[Any] = [
+        protection.setting(host, name) for name in ("kubelet_config", "kubeadm_extra", "feature_gates")
+    ]
     settings += [of_node.get(name) for of_node in variables for name in NODE_SETTINGS]
     return bool(OWN_SERVING.search(str(settings)))
 
