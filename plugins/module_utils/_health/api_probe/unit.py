@@ -10,7 +10,6 @@ import operator
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
-from datetime import datetime
 from pathlib import Path
 from typing import Any
 
@@ -128,15 +127,6 @@ def _last_output(runner: Runner) -> str:
     journal = ["journalctl", f"--unit={UNIT}", "--lines=3", "--output=cat", "--no-pager"]
     output = runner.run(journal, check=False, timeout=30).stdout.strip()  # empty on a node without a journal
     return output or "the probe has not sent a request yet"
-
-
-def held(api: ApiClient) -> dict[str, Any]:
-    """The holder of the Lease and the seconds since its last renewal; empty if nobody holds it."""
-    spec = (api.get(LEASE) or {}).get("spec", {})
-    if not spec.get("holderIdentity"):
-        return {}
-    last = datetime.strptime(spec["acquireTime"], "%Y-%m-%dT%H:%M:%S.%f%z")
-    return {"holder": spec["holderIdentity"], "silent": round((clock.now() - last).total_seconds())}
 
 
 def why_blind(runner: Runner) -> str:
