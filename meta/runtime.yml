@@ -57,6 +57,7 @@ action_groups:
     - load_balancer_server
     - managed_files
     - migration
+    - network_policies
     - network_rollout
     - newest_packages
     - node_address

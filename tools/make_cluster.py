@@ -103,8 +103,11 @@ def wanted_minor() -> str:
 
 
 def from_bundle(bundle: Path, description: str) -> Source:
-    """A bundle as the source."""
+    """A bundle as the source. If it has the images of the default pod network, the cluster gets that."""
     variables = {"kubeops_package_source": "bundle", "kubeops_bundle": str(bundle)}
+    names = [entry.get("name", "") for entry in json.loads((bundle / "manifest.json").read_text())["files"]]
+    if all(any(image in name for name in names) for image in ("/flannel:", "/kube-router:")):
+        variables["kubeops_cni"] = "flannel"
     return Source(choose(bundle_versions(bundle), f"the bundle {bundle}"), description, variables)
 
 
@@ -150,7 +153,7 @@ def lab(*arguments: str, **variables: str) -> str:
 
 def group_variables(source: Source) -> dict[str, str]:
     """What every playbook needs besides the lab's own variables."""
-    return {**source.variables, "kubeops_version": source.version, "kubeops_cni": "bridge"}
+    return {"kubeops_cni": "bridge", **source.variables, "kubeops_version": source.version}
 
 
 def start_nodes(source: Source) -> str:

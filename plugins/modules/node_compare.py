@@ -48,6 +48,7 @@ options:
           - kubelet_csr_approve
           - load_balancer
           - managed_files
+          - network_policies
           - node_firewall
           - node_hardening
           - node_metadata

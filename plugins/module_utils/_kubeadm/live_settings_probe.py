@@ -19,7 +19,7 @@ from .._host.packages.repositories import of_apt
 from .._kube import api_object, kubeconfig, nvidia_plugin, static_pod
 from .._kube.api import admin, config_map_data, object_path
 from .._network import service_ranges
-from .._network.cni import bridge, calico, installed, vxlan, windows_manifest
+from .._network.cni import bridge, calico, installed, policies, vxlan, windows_manifest
 from .._version.version import minor_of
 from . import by_hand, cluster_configuration, generate, journal
 from .cluster_probe import STATIC_PODS, node_summary
@@ -53,6 +53,7 @@ def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
         pods = api.items(STATIC_PODS)
         windows = windows_manifest.windows_nodes(items, api.items(windows_manifest.FLANNEL_PODS))
         ranges = service_ranges.read(api)
+        enforced = policies.is_installed(api)
         flannel = config_map_data(api, "kube-flannel-cfg", "kube-flannel")
         coredns = api.get(object_path("deployments", "coredns", NAMESPACE, "apps/v1"))
     if not texts["kubeadm-config"]:
@@ -80,6 +81,7 @@ def probe(runner: Runner, *, manual: bool = True) -> dict[str, Any]:
         "runtime": RUNTIMES.get(node["runtime_version"].partition(":")[0], ""),
         "network": network(daemon_sets, node["ready"]),
         "networks": installed.networks(daemon_sets),
+        "network_policies": enforced,
         "service_subnets": service_ranges.extra(ranges),
         "in_service": node["ready"] and (coredns is None or bool(coredns.get("status", {}).get("availableReplicas"))),
         "vxlan": vxlan.of_network(flannel.get("net-conf.json", "")),

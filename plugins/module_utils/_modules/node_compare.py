@@ -31,6 +31,7 @@ MODULES = (
     "kubelet_csr_approve",
     "load_balancer",
     "managed_files",
+    "network_policies",
     "node_firewall",
     "node_hardening",
     "node_metadata",
@@ -115,6 +116,7 @@ def sent_along() -> tuple[object, ...]:
         kubelet_csr_approve,
         load_balancer,
         managed_files,
+        network_policies,
         node_firewall,
         node_hardening,
         node_metadata,
@@ -132,5 +134,5 @@ def sent_along() -> tuple[object, ...]:
         bundle_install, cert_issue, cluster_verify, cni_bridge, coredns_spread, etcd_instance, etcd_verify, kube_apply,
         kubeadm_reconfigure, kubelet_csr_approve, load_balancer, managed_files, node_hardening, node_metadata,
         node_firewall, node_settings, node_verify, old_copies, packages, pod_addresses_info, windows_verify,
-        kube_proxy_mode, pod_network, cluster_dns, runtime_classes,
+        kube_proxy_mode, pod_network, cluster_dns, runtime_classes, network_policies,
     )  # fmt: skip

@@ -21,6 +21,7 @@
     inputs:
       verified: "{{ __cluster_verify_cluster }}"
       chart: "{{ __cni_chart | default({}) }}"
+      policies: "{{ __cni_policies | default({}) }}"
     per_host: {networks: __cni_result}
   run_once: true
   register: __cluster_verify
@@ -30,6 +31,16 @@
   when:
     - __cluster_verify.pods
     - not ansible_check_mode
+
+- name: Wait for the NetworkPolicy controller
+  kubeops.cluster.node_step:
+    function: create/network_policies.py:verification
+    inputs: {started: {}}
+  run_once: true
+  when:
+    - __cni_policies.changed | default(false)
+    - not __cluster_verify.pods
+    - not __cluster_verify_cluster.awaits_network | default(false)
 
 - name: Check the components of this control plane
   kubeops.cluster.node_verify:

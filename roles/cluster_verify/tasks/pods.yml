@@ -24,6 +24,12 @@
           {{ lookup('kubeops.cluster.module_options', 'create/cluster.py:view_from_node',
                     per_host={'verified': '__cluster_verify_cluster', 'started': '__cluster_verify_pods'}) }}
       when: inventory_hostname not in groups['windows_workers'] | default([])
+
+    - name: Check that a NetworkPolicy blocks traffic
+      kubeops.cluster.node_step:
+        function: create/network_policies.py:verification
+        inputs: {started: "{{ __cluster_verify_pods }}"}
+      run_once: true
   always:
     - name: Remove the test pods
       kubeops.cluster.verify_pods:

@@ -7,6 +7,7 @@ cni_flannel_vxlan: "{{ kubeops_flannel_vxlan | default('') }}"
 cni_bundle: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
 cni_manifest: ""
 cni_manifest_sha256: ""
+cni_policy_image: docker.io/cloudnativelabs/kube-router:v2.12.1
 cni_force_conflicts: false
 cni_bridge_mtu: 0
 cni_service_timeout: 60

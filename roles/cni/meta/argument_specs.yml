@@ -9,6 +9,8 @@ argument_specs:
       - Both send traffic between nodes from the node IP (C(kubeops_node_ip)), unless the manifest chooses an interface
         with flannel's C(--iface) flags or Calico's C(IP_AUTODETECTION_METHOD). A method that was set on the live
         DaemonSet of Calico is kept, too.
+      - With C(flannel), a new cluster also gets a controller that enforces NetworkPolicies. See
+        C(kubeops_network_policies).
       - Calico also follows C(kubeops_calico_encapsulation), C(kubeops_calico_mtu), C(kubeops_calico_as_number) and
         C(kubeops_calico_bgp_peers). Its pods are replaced one node at a time, each with a test of the pod traffic.
       - C(cilium) comes from its Helm chart at a pinned version, and needs C(helm) on the controller. See
@@ -61,6 +63,11 @@ argument_specs:
         type: str
         default: ""
         description: Checksum of the manifest as published. Required where O(cni_manifest) is a URL.
+      cni_policy_image:
+        type: str
+        default: docker.io/cloudnativelabs/kube-router:v2.12.1
+        version_added: 1.1.0
+        description: Image of the controller that enforces NetworkPolicies, for example in your own registry.
       cni_force_conflicts:
         type: bool
         default: false

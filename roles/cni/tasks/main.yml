@@ -16,6 +16,22 @@
     function: create/service_subnets.py:missing
   run_once: true
 
+# Before the pod network, without which a cluster counts as new.
+- name: Install or remove the NetworkPolicy controller
+  kubeops.cluster.node_step:
+    function: create/network_policies.py:controller
+  register: __cni_policies
+  run_once: true
+
+- name: Remove the rules of a former NetworkPolicy controller
+  kubeops.cluster.network_policies:
+    state: "{{ __cni_options.state }}"
+  vars:
+    __cni_options: "{{ lookup('kubeops.cluster.module_options', 'create/network_policies.py:unused_rules') }}"
+  when:
+    - inventory_hostname not in groups['windows_workers'] | default([])
+    - __cni_options | length > 0
+
 - name: Apply the pod network manifest
   kubeops.cluster.node_step:
     function: create/network_rollout.py:apply_pod_network

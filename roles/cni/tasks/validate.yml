@@ -6,6 +6,11 @@
     function: create/cluster.py:check_manifest
   run_once: true
 
+- name: Check that a bundle has the image of the NetworkPolicy controller
+  kubeops.cluster.role_plan:
+    function: create/network_policies.py:check_bundle
+  run_once: true
+
 - name: Load and render Cilium's chart
   kubeops.cluster.role_plan:
     function: charts/cilium.py:validate

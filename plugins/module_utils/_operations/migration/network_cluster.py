@@ -21,7 +21,7 @@ from ..._kube.apply.kubectl import Kubectl
 from ..._kube.apply.objects import key
 from ..._kube.drain.model import selected
 from ..._kubeadm import stored_configuration
-from ..._network.cni import bridge, calico, calico_probe, installed
+from ..._network.cni import bridge, calico, calico_probe, installed, policies
 from . import calico_pools, flannel, network_settings, node_object
 from .network_model import CALICO, FLANNEL, LABEL, Move
 
@@ -66,7 +66,7 @@ class Policy(TypedDict):
 class State(TypedDict):
     """networks: those that run. subnet, flags: as kubeadm has stored them for the controller manager.
 
-    flannel: its API objects.
+    flannel: its API objects. enforced: whether the collection's NetworkPolicy controller is installed.
     absent: those of the new network's objects that do not exist.
     """
 
@@ -77,6 +77,7 @@ class State(TypedDict):
     nodes: dict[str, Node]
     pools: list[Pool]
     policies: list[Policy]
+    enforced: bool
     flannel: list[dict[str, Any]]
     flannel_backend: dict[str, Any]
     absent: list[dict[str, Any]]
@@ -89,7 +90,6 @@ def observe(runner: Runner, api: ApiClient, settings: Settings) -> State:
     networks = installed.networks(daemon_sets)
     wanted = settings.get("objects", ()) if settings.get("plugin") not in networks else ()
     existing = _kubectl(runner).live(wanted)
-    policies = api.items(object_path("networkpolicies", "", group="networking.k8s.io/v1"))
     return {
         "networks": networks,
         "subnet": (stored.get("networking") or {}).get("podSubnet", ""),
@@ -99,7 +99,8 @@ def observe(runner: Runner, api: ApiClient, settings: Settings) -> State:
         ),
         "nodes": {item["metadata"]["name"]: _node(item) for item in api.items(object_path("nodes", ""))},
         "pools": [_pool(item["spec"]) for item in calico_probe.custom(api, "ippools")],
-        "policies": list(map(policy, policies)),
+        "policies": list(map(policy, api.items(object_path("networkpolicies", "", group="networking.k8s.io/v1")))),
+        "enforced": policies.is_installed(api),
         "flannel": flannel.objects(api, agents) if agents else [],
         "flannel_backend": flannel.backend(api, agents) if agents else {},
         "absent": [item for item in wanted if key(item) not in existing],
@@ -242,6 +243,8 @@ def remove_network(runner: Runner, api: ApiClient, settings: Settings) -> bool:
     """Delete the old network's objects. Its agents need their permissions until they have ended."""
     move = Move.of(settings)
     kubectl, objects = _kubectl(runner), move.entry["objects"].get(move.unwanted["plugin"], [])
+    if move.plugin == CALICO and policies.is_installed(api):  # every node has Calico by now
+        policies.remove(api, kubectl)
     workloads = [item for item in objects if item["kind"] in ("DaemonSet", "Deployment")]
     for item in workloads:
         resource, metadata = f"{item['kind'].lower()}s", item["metadata"]

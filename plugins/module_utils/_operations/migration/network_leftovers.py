@@ -17,7 +17,7 @@ from ..._core import files
 from ..._core.plan import Step
 from ..._core.runner import Runner
 from ..._host.firewall import netlink
-from ..._network.cni import bridge
+from ..._network.cni import bridge, policy_manifest
 from ..reset import act, firewall, mounts, ownership, plan, probe
 from .network_model import BRIDGE, CALICO, FLANNEL, INTERFACES, NETWORK_NAMES
 
@@ -69,6 +69,7 @@ TRACES = {
         protocol=ownership.CALICO_PROTOCOL,
     ),
 }
+POLICIES = Traces((policy_manifest.MARKER,), rules=policy_manifest.CHAINS, sets=policy_manifest.SETS)
 
 
 def remove_pod_state(runner: Runner, plugin: str) -> None:
@@ -114,12 +115,22 @@ def remove_all(runner: Runner, plugin: str, keep: str) -> None:
     _carry_out(runner, steps)
 
 
+def remove_policy_rules(runner: Runner) -> None:
+    """The rules of the collection's NetworkPolicy controller, after its pod has ended."""
+    if Path(policy_manifest.MARKER).exists():
+        _carry_out(runner, list(_traced_rules(runner, POLICIES, [])))
+        _carry_out(runner, _steps(plan.DELETE, POLICIES.paths))
+
+
 def _tunnels(runner: Runner, traces: Traces) -> list[Step]:
     return _steps(plan.INTERFACE, filter(re.compile(traces.tunnels).match, probe.interfaces(runner)))
 
 
 def _rules(runner: Runner, plugin: str) -> Iterator[Step]:
-    traces, names = TRACES[plugin], [name for name, owner in NETWORK_NAMES.items() if owner == plugin]
+    return _traced_rules(runner, TRACES[plugin], [name for name, owner in NETWORK_NAMES.items() if owner == plugin])
+
+
+def _traced_rules(runner: Runner, traces: Traces, names: list[str]) -> Iterator[Step]:
     for program, saved in probe.saved_rules(runner).items():
         for removal in firewall.of_network(saved, re.compile(traces.rules), names):
             yield Step(plan.RULES, program, "", {"program": program, "removal": removal})

@@ -253,6 +253,8 @@ def clean(runner: Runner, settings: Settings) -> bool:
     move, changed = Move.of(settings), Path(UNIT).exists()
     if move.replaces_plugin:
         network_leftovers.remove_all(runner, move.unwanted["plugin"], keep=CHOICE)
+        if move.plugin == CALICO:
+            network_leftovers.remove_policy_rules(runner)
         files.remove(CHOICE)
     if changed:
         runner.run(["systemctl", "disable", "--now", SERVICE])

@@ -20,7 +20,7 @@ from ..._etcd.ship import unit as backup_unit
 from ..._host import nvidia
 from ..._host.bundle import index
 from ..._host.runtime import files as runtime_files
-from ..._network.cni import bridge
+from ..._network.cni import bridge, policy_manifest
 from ..._network.load_balancer.model import CHECK_SCRIPT, FIRST_STATES, HAPROXY_CONFIG, KEEPALIVED_CONFIG
 from ..etcd_instance import unit as etcd_unit
 
@@ -77,6 +77,7 @@ PLACES = (
     Place("/run/kubernetes"),
     Place(f"{CNI_STATE}/flannel"),
     Place("/run/flannel"),
+    Place(policy_manifest.MARKER),
     Place("/run/calico"),
     Place(CALICO_STATE),
     Place("/var/log/calico"),
@@ -134,7 +135,7 @@ TABLES = frozenset(
     for names in (("kube-proxy", "kube-proxy"), ("flannel-ipv4", "flannel-ipv6"), ("calico", "calico"))
     for family, name in zip(("ip", "ip6"), names)
 ) | {"arp calico-arp"}
-_SET = re.compile(r"KUBE-|cali[46]0|cilium_")
+_SET = re.compile(r"(inet6:)?KUBE-|cali[46]0|cilium_")
 # Those of pods end with them.
 _INTERFACE = re.compile(
     rf"{bridge.INTERFACE}|kube-ipvs0|nodelocaldns|flannel[.-].+|cilium_.+"

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The charts that build_bundle adds to a bundle, and their images."""
+"""The charts that build_bundle adds to a bundle, their images, and that of the NetworkPolicy controller."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ..._run.host import Host, named
-from ..create import addons
+from ..create import addons, network_policies
 from . import cilium, helm, source
 from .chart import BUNDLE, Chart
 
@@ -18,7 +18,7 @@ from .chart import BUNDLE, Chart
 def plan(host: Host) -> dict[str, Any]:
     """Download the inventory's charts, and render them for each Kubernetes version. Returns archives and images."""
     archives = []
-    images: list[str] = []
+    images = network_policies.bundled_images(host)
     directory = host.get("kubeops_bundle") or os.environ.get("KUBEOPS_BUNDLE") or host.setting("kubeops_bundle")
     for chart in _charts(host):
         package = source.package(chart, directory, host.find)

@@ -363,10 +363,13 @@ def view_from_node(host: Host, *, verified: PerHost, started: PerHost) -> dict[s
     }
 
 
-def verification_plan(host: Host, *, verified: Result, networks: PerHost, chart: Result) -> dict[str, Any]:
+def verification_plan(
+    host: Host, *, verified: Result, networks: PerHost, chart: Result, policies: Result
+) -> dict[str, Any]:
     """Whether pods are tested: if requested, the network changed, or a node never passed."""
     depth = host["cluster_verify_depth"]
-    changed = bool(chart.get("changed")) or any(networks[name].get("changed") for name in host["ansible_play_hosts"])
+    results = [chart, policies, *(networks[name] for name in host["ansible_play_hosts"])]
+    changed = any(result.get("changed") for result in results)
     due = depth == "full" or (depth == "auto" and (changed or bool(verified["unverified"])))
     return {"pods": due and not verified["awaits_network"]}
 

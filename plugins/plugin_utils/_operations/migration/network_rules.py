@@ -193,17 +193,24 @@ def _pools(state: State, entry: Entry) -> Iterator[Finding]:
 
 
 def policies(state: State, move: Move) -> Iterator[Finding]:
-    """Neither flannel nor bridge enforces NetworkPolicies."""
-    if not (move.replaces_plugin and state["policies"] and CALICO in (move.plugin, move.unwanted["plugin"])):
+    """Without the collection's controller, neither flannel nor bridge enforces NetworkPolicies.
+
+    The controller stays until every node has Calico, and so does enforcement.
+    """
+    if not (move.replaces_plugin and state["policies"]):
         return
     found = f"NetworkPolicies: {some([one['name'] for one in state['policies']], 10)}"
-    if move.plugin == CALICO:
+    if not state["enforced"] and move.plugin == CALICO:
         message = (
             f"{move.unwanted['plugin']} ignores the cluster's {found}. They begin to apply to a pod when it starts on "
             "a changed node, so from the first node on"
         )
         fix = "check that they allow what the applications need, DNS included: kubectl get networkpolicies -A -o yaml"
-    else:
-        message = f"{move.plugin} will ignore the cluster's {found}, and Calico's own policies are deleted at the end"
-        fix = "save Calico's own policies, if you have written any"
-    yield Finding("migration.network_policies", WARNING, message, fix, CLUSTER)
+        yield Finding("migration.network_policies", WARNING, message, fix, CLUSTER)
+    elif not state["enforced"]:
+        message = f"{move.plugin} will ignore the cluster's {found}"
+        fix = "afterwards, set kubeops_network_policies to true, and run create_cluster"
+        yield Finding("migration.network_policies", WARNING, message, fix, CLUSTER)
+    if move.unwanted["plugin"] == CALICO:
+        message, fix = "Calico's own policies are deleted at the end", "save them, if you have written any"
+        yield Finding("migration.network_policies", WARNING, message, fix, CLUSTER)

@@ -18,12 +18,13 @@ from ..._inventory import reading
 from ..._inventory.live_settings import KUBELET
 from ..._inventory.schema import NODE_KUBELET
 from ..commands import Commands
+from . import network_policies
 from .model import Check, Limits, Seen
 
 NAME, TITLE = "protection", "Protection"
 DECLINED = "turned off in the inventory"
 ENCRYPTED, SERVING = "kubeops_encryption_at_rest", "kubeops_kubelet_serving_certificates"
-VARIABLES = (ENCRYPTED, SERVING, KUBELET, NODE_KUBELET)
+VARIABLES = (ENCRYPTED, SERVING, network_policies.VARIABLE, KUBELET, NODE_KUBELET)
 
 
 @dataclass(frozen=True)
@@ -79,7 +80,8 @@ def _rules(commands: Commands, *, signed: bool) -> tuple[Rule, ...]:
 
 def declined(variables: Mapping[str, Any]) -> Iterator[str]:
     """The protections that a host's variables turn off."""
-    for name, variable in (("encryption", ENCRYPTED), ("kubelet_verification", SERVING)):
+    switches = {"encryption": ENCRYPTED, "kubelet_verification": SERVING, "network_policies": network_policies.VARIABLE}
+    for name, variable in switches.items():
         if str(variables.get(variable)).lower() in reading.SWITCHES[False]:
             yield name
     kubelet = {**(variables.get(KUBELET) or {}), **(variables.get(NODE_KUBELET) or {})}

@@ -11,6 +11,7 @@ from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._core.ip import as_address
 from ....module_utils._kubeadm.made_with import MIGRATE
 from ....module_utils._kubeadm.state import ABSENT
+from ....module_utils._network.cni import policy_manifest
 from ....module_utils._operations.migration.network_model import SUPPORTED
 from ....module_utils._version.version import numbers
 from ..._inventory.model import networks_or_none
@@ -33,6 +34,8 @@ HOST_PORTS = {
 def host_ports(observed: Observed, __: Thresholds) -> Iterator[Finding]:
     """The ports are free on new nodes. A custom manifest may use other ports, so it gets only a warning."""
     needed = HOST_PORTS.get(str(observed.inventory.value("kubeops_cni")), {})
+    if observed.inventory.value("kubeops_cni") == "flannel" and observed.inventory.value("kubeops_network_policies"):
+        needed = {**needed, policy_manifest.HEALTH_PORT: "the NetworkPolicy controller's health endpoint"}
     if not calico_uses_bgp(observed.inventory):
         needed = {port: purpose for port, purpose in needed.items() if port != BGP_PORT}
     level = WARNING if observed.inventory.is_given("cni_manifest") else ERROR

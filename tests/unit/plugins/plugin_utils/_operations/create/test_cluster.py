@@ -56,9 +56,9 @@ def test_when_pods_are_tested(
     seen = {"unverified": unverified, "awaits_network": awaits_network}
     given = host("cluster_verify", cluster_verify_depth=depth)
     networks = {name: {"changed": changed and name == "w1"} for name in given["ansible_play_hosts"]}
-    assert cluster.verification_plan(given, verified=seen, networks=networks, chart={}) == {"pods": expected}
-    chart = {"changed": changed}
-    assert cluster.verification_plan(given, verified=seen, networks=NO_RESULTS, chart=chart) == {"pods": expected}
+    unchanged = {"networks": NO_RESULTS, "chart": {}, "policies": {}}
+    for name, result in {"networks": networks, "chart": {"changed": changed}, "policies": {"changed": changed}}.items():
+        assert cluster.verification_plan(given, verified=seen, **{**unchanged, name: result}) == {"pods": expected}
 
 
 def test_nodes_outside_the_run_may_be_down() -> None:

@@ -29,6 +29,7 @@ def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=H
     node = {"addresses": [], "labelled": False, "finalizers": []}
     state = {
         "networks": [running], "subnet": SUBNET, "flags": {}, "detect_local": "", "policies": [], "absent": [],
+        "enforced": False,
         "nodes": {name: {**node, "pod_cidrs": [f"10.244.{at}.0/24"], **own[name]} for at, name in enumerate(HOSTS)},
         "pools": [POOL] if running == "calico" else [], "flannel": FLANNEL, "flannel_backend": {}, **(cluster or {}),
     }  # fmt: skip
@@ -178,6 +179,17 @@ def test_network_policies_that_would_cut_pods_off(running, inventory, policies, 
 def test_the_plan_says_when_network_policies_begin_to_apply():
     (finding,) = planned(cluster={"policies": [policy("db", "deny"), policy("shop", "web")]}, **CALICO)["findings"]
     assert finding["level"] == "warning" and "NetworkPolicies: db/deny, shop/web. They begin" in finding["message"]
+
+
+@pytest.mark.parametrize(
+    ("running", "wanted", "enforced", "said"),
+    [("flannel", "calico", True, ""), ("bridge", "flannel", True, ""), ("bridge", "flannel", False, "will ignore")],
+)
+def test_the_plan_names_network_policies_that_stay_ignored(running, wanted, enforced, said):
+    cluster = {"policies": [policy("db", "deny")], "enforced": enforced}
+    found = planned(running, cluster=cluster, kubeops_cni=wanted)["findings"]
+    messages = [one["message"] for one in found if one["rule"] == "migration.network_policies"]
+    assert [said in message for message in messages] == ([True] if said else [])
 
 
 HALF = {"cluster": {"networks": ["calico", "flannel"]}, "nodes": {"cp1": {"active": "calico"}}}
