@@ -39,6 +39,7 @@ UNITS = {
     "kubeops-etcd-keys": "",
     "kubeops-renew-certificates.timer": "",
     "kubeops-renew-certificates": "",
+    "kubeops-approve-kubelets": "",
     "kubeops-api-probe": "",
     nvidia.CDI_WATCH: "",
     nvidia.CDI_SERVICE: "",
@@ -115,6 +116,8 @@ PLACES = (
     Place("/etc/systemd/system/*.service.d/*-kubeops*.conf"),
     Place("/etc/systemd/system/kubeops-*"),
     Place(str(PurePosixPath(backup_unit.PROGRAM).parent)),
+    # What a killed copy of a backup to the controller has left.
+    Place("/var/tmp/kubeops-etcd-copy.*"),
     Place("/etc/kubeops"),
     Place(paths.ETCD_ROLE_PKI, beside=etcd_unit.SETTINGS),
     Place(etcd_unit.STARTED),
