@@ -118,8 +118,8 @@ options:
         required: true
   signatures:
     description:
-      - Whether Kubernetes' binaries and kubeadm's images are verified with C(cosign). If one cannot be verified,
-        V(require) fails, and V(warn) records that in the manifest.
+      - Whether Kubernetes' binaries and kubeadm's images are verified with C(cosign). A wrong signature fails. If
+        one cannot be checked, V(require) fails, and V(warn) records that in the manifest.
     type: str
     choices: [require, warn, "off"]
     default: warn
@@ -177,7 +177,7 @@ from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._host.bundle import signing
 from ..module_utils._host.bundle.build import Builder, wanted_images
-from ..module_utils._host.bundle.cosign import MODES, OFF, WARN
+from ..module_utils._host.bundle.cosign import MODES, OFF, WARN, WrongSignature
 from ..module_utils._host.bundle.manifest import NAME, SIGNATURE, WINDOWS, BundleFile, Verification
 from ..module_utils._host.bundle.probe import node_arch
 from ..module_utils._host.bundle.upstream import Download, Releases, Upstreams, downloads, image_path, manifest
@@ -214,19 +214,31 @@ def run(module: AnsibleModule) -> dict[str, Any]:
     wanted = [*downloads(upstreams, releases, params["archs"]), *manifests]
     plan = builder.plan(wanted, files)
     result = {**plan.as_result(), "manifest": str(builder.directory / NAME)}
-    # Before kubeadm is run to list the images.
-    for each in (each for each in wanted if each.kind == "binary" and each.path in files):
-        if not builder.is_verified(each.path, each.kind) and builder.verify_binary(each, builder.directory / each.path):
-            result["plan"].append({"action": "verify", "target": each.path, "reason": "its signature is not recorded"})
-    if not module.check_mode:
-        if result["plan"] and files:
+    try:
+        # Before kubeadm is run to list the images.
+        for each in (each for each in wanted if each.kind == "binary" and each.path in files):
+            if not builder.is_verified(each.path, each.kind) and builder.verify_binary(
+                each, builder.directory / each.path
+            ):
+                result["plan"].append(
+                    {"action": "verify", "target": each.path, "reason": "its signature is not recorded"}
+                )
+        if not module.check_mode:
+            if result["plan"] and files:
+                builder.write_manifest(files)
+            for step in plan.steps:
+                files[step.target] = builder.download(step.data["download"])
+                builder.write_manifest(files)
+            extra = {**dict.fromkeys(params["test_images"], "test"), **dict.fromkeys(params["node_images"], "node")}
+            extra.update({nvidia_plugin.IMAGE: "node"} if releases.nvidia else {})
+            result["plan"] += (
+                _pull(builder, files, manifests, extra, params["image_digests"]) if params["images"] else []
+            )
+    except WrongSignature:
+        # Installs must refuse a file that an earlier run stored unchecked.
+        if files and not module.check_mode:
             builder.write_manifest(files)
-        for step in plan.steps:
-            files[step.target] = builder.download(step.data["download"])
-            builder.write_manifest(files)
-        extra = {**dict.fromkeys(params["test_images"], "test"), **dict.fromkeys(params["node_images"], "node")}
-        extra.update({nvidia_plugin.IMAGE: "node"} if releases.nvidia else {})
-        result["plan"] += _pull(builder, files, manifests, extra, params["image_digests"]) if params["images"] else []
+        raise
     result["plan"] += _sign(builder, params["signing_key"], stale=bool(result["plan"]), dry=module.check_mode)
     return {**result, "changed": bool(result["plan"]), "warnings": list(dict.fromkeys(builder.warnings))}
 
@@ -265,9 +277,13 @@ def _pull(
         found = Verification(digest=pin, pinned=bool(pin))
         settled = {path for path in archs if _is_settled(builder, files.get(path), versions, pin)}
         if of_kubeadm and not all(path in settled and builder.is_verified(path, "image") for path in archs):
-            found = builder.verify_image(reference, pin)
+            found = builder.verify_image(reference, pin, archs)
             # An archive does not show which digest it came from, so a verified image is pulled again.
             settled = {path for path in settled if not found.signer or builder.verified.get(path) == found}
+            for path in (path for path in sorted(settled) if found.failure and builder.verified.get(path) != found):
+                builder.verified[path] = found
+                builder.write_manifest(files)
+                pulled.append({"action": "verify", "target": path, "reason": "its signature is not recorded"})
         for path in sorted({*archs} - settled):
             known = files[path].kubernetes if path in files else ()
             files[path] = builder.pull(reference, archs[path], role, sorted({*versions, *known}), found.digest)

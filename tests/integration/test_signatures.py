@@ -24,7 +24,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._host.bundle import cosign
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.bundle import cosign, manifest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import signatures
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 from cryptography import x509
@@ -208,11 +208,46 @@ def test_a_changed_binary_is_refused_although_its_checksum_matches(site: Site) -
     signed = signatures.verified_checksum(site.host(), f"http://{site.address}/{KUBELET.replace('kubelet', 'kubectl')}")
     assert signed == hashlib.sha256(b"kubectl").hexdigest()
 
-    assert site.build("warn")["changed"] and site.signers()["kubelet"] == ""
-    assert not site.build("warn")["changed"]
-    signatures.of_inventory(site.host(kubeops_signatures="warn"))
+    assert site.build("warn")["rule"] == "signature"
+    with pytest.raises(Refusal, match="invalid signature"):
+        signatures.verified_checksum(site.host(kubeops_signatures="warn"), f"http://{site.address}/{KUBELET}")
+
+
+@FULL_ONLY
+def test_a_wrong_signature_of_a_stored_file_stops_installs(site: Site) -> None:
+    by_default, signature = site.host(kubeops_signatures=None), site.directory / f"{KUBELET}.sig"
+    publish(site.directory, KUBELET, b"changed")
+    hidden = signature.rename(signature.with_suffix(".hidden"))
+    assert site.build("warn")["warnings"] and not site.build("warn")["changed"]
+    signatures.of_inventory(by_default)
     with pytest.raises(Refusal, match=r"kubelet \(not verified\)"):
         signatures.of_inventory(site.host())
+
+    hidden.rename(signature)
+    assert "invalid signature" in site.build("warn")["seen"]
+    signature.unlink()
+    assert "an earlier run" in site.build("warn")["what"]
+    with pytest.raises(Refusal, match=r"failed their signature check.*kubelet"):
+        signatures.of_inventory(by_default)
+
+
+@FULL_ONLY
+def test_what_cosign_cannot_check_is_a_warning(site: Site) -> None:
+    site.push(IMAGE, "unsigned")
+    assert "no signatures found" in str(site.build("warn")["warnings"])
+    shutil.rmtree(site.bundle)
+    site.key, ca = "", Signer()
+    site.release(*(Signer(identity, ca) for identity in cosign.IDENTITIES.values()))
+    offline = site.build("warn")
+    assert not offline.get("failed"), offline
+    assert len(offline["warnings"]) == 4
+
+
+@pytest.mark.parametrize(("signer", "failed"), [("", []), ("krel", ["kubelet"])], ids=["no cosign", "cosign worked"])
+def test_a_manifest_that_does_not_say_why(signer: str, failed: list[str]) -> None:
+    record = {"signer": "", "digest": "", "pinned": False}
+    verified = {"kubelet": record, "kubeadm": {**record, "signer": signer}, "pause": {**record, "pinned": True}}
+    assert manifest.failed(manifest.verifications(json.dumps({"verified": verified}))) == failed
 
 
 @FULL_ONLY
@@ -222,7 +257,7 @@ def test_a_changed_image_is_refused(site: Site) -> None:
     before, after = site.images.tags[IMAGE], site.push(IMAGE, "changed")
     copied = {digest: f"kube-apiserver:{digest.replace(':', '-')}.sig" for digest in (before, after)}
     site.images.tags[copied[after]] = site.images.tags[copied[before]]
-    refused = site.build()
+    refused = site.build("warn")
     assert refused["rule"] == "signature" and IMAGE in refused["what"] and not (site.bundle / "images").exists()
     with pytest.raises(Refusal, match=IMAGE):
         signatures.of_inventory(from_registry)
@@ -291,11 +326,11 @@ def test_a_signed_bundle(site: Site) -> None:
     (site.bundle / f"kubernetes/{VERSION}/amd64/kubelet").write_bytes(b"changed")
     with pytest.raises(Refusal, match=r"was modified.*kubelet"):
         signatures.of_inventory(host)
-    manifest, checksums = (
+    listing, checksums = (
         site.bundle / "manifest.json",
         (hashlib.sha256(one).hexdigest() for one in (b"kubelet", b"changed")),
     )
-    manifest.write_text(manifest.read_text().replace(*checksums))
+    listing.write_text(listing.read_text().replace(*checksums))
     with pytest.raises(Refusal, match="the signature does not match the bundle"):
         signatures.of_inventory(host)
 

@@ -60,7 +60,6 @@
 - name: Verify the signatures of what will be installed
   kubeops.cluster.role_plan: {function: "create/signatures.py:of_upgrade"}
   run_once: true
-  when: kubeops_signatures is defined or kubeops_bundle_signers is defined
 
 - name: Write the plan as JSON
   kubeops.cluster.role_plan: {function: "upgrade/upgrade_steps.py:plan_file"}

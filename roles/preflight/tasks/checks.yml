@@ -11,7 +11,6 @@
 - name: Verify the signatures of what will be installed
   kubeops.cluster.role_plan: {function: "create/signatures.py:of_inventory"}
   run_once: true
-  when: kubeops_signatures is defined or kubeops_bundle_signers is defined
 
 - name: Observe the node
   kubeops.cluster.node_facts:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import hashlib
 import tarfile
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -19,9 +19,9 @@ from ..._core.plan import Plan, Step
 from ..._core.runner import Runner
 from ..._version import etcd
 from . import cosign, oci
-from .cosign import OFF, REQUIRE, Cosign
+from .cosign import OFF, Cosign, WrongSignature
 from .fetch import fetch
-from .manifest import NAME, BundleFile, Verification, by_digest, dump, parse, verifications
+from .manifest import NAME, UNCHECKED, WRONG, BundleFile, Verification, by_digest, dump, failed, parse, verifications
 from .upstream import Download, image_id, image_path, image_role, images_in, member, package_files, published_digest
 
 PULL_TIMEOUT = 1800.0
@@ -32,6 +32,7 @@ class Builder:
     """`directory` is the bundle. Files that already match the manifest are not downloaded again.
 
     mode: whether signatures are required. key: see Cosign. verified: by path.
+    rejected: the files whose signature an earlier run rejected.
     """
 
     runner: Runner
@@ -42,6 +43,7 @@ class Builder:
     key: str = ""
     verified: dict[str, Verification] = field(default_factory=dict)
     warnings: list[str] = field(default_factory=list)
+    rejected: list[str] = field(default_factory=list)
 
     @property
     def cosign(self) -> Cosign:
@@ -53,6 +55,7 @@ class Builder:
         files = parse(text) if text else ()
         whole = {file.path: file for file in files if sha256(str(self.directory / file.path)) == file.sha256}
         self.verified = {path: one for path, one in verifications(text or "{}").items() if path in whole}
+        self.rejected = [path for path in failed(verifications(text or "{}")) if path in whole]
         return whole
 
     def is_verified(self, path: str, kind: str) -> bool:
@@ -65,15 +68,22 @@ class Builder:
             self.cosign.verify_binary(str(file), wanted.url)
             found = Verification(self.cosign.signer("binary"))
         except KubeopsError as error:
-            self._unverified(error)
-            found = Verification()
+            found = self._unverified(error, [wanted.path])
         before, self.verified[wanted.path] = self.verified.get(wanted.path), found
         return before != found
 
-    def _unverified(self, error: KubeopsError) -> None:
-        if self.mode == REQUIRE:
-            raise cosign.refusal(error) from error
-        self.warnings.append(cosign.warning(error))
+    def _unverified(self, error: KubeopsError, paths: Iterable[str]) -> Verification:
+        """Raise Refusal, or warn. A run that cannot check a signature does not overrule one that rejected it."""
+        is_wrong = isinstance(error, WrongSignature)
+        suspects = [path for path in paths if is_wrong or path in self.rejected]
+        for path in suspects:
+            if not self.verified.get(path, Verification()).signer:
+                self.verified[path] = Verification(failure=WRONG)
+        if suspects and not is_wrong:
+            what = f"an earlier run could not verify {', '.join(suspects)}, and {error.what}"
+            raise WrongSignature(what, error.seen, f"{error.fix}; or delete that file", rule=cosign.RULE) from error
+        self.warnings.append(cosign.judge(error, self.mode))
+        return Verification(failure=UNCHECKED)
 
     def plan(self, wanted: Sequence[Download], whole: dict[str, BundleFile]) -> Plan:
         steps = tuple(
@@ -113,7 +123,7 @@ class Builder:
         argv = [kubeadm, "config", "images", "list", "--kubernetes-version", version]
         return self.runner.run(argv, timeout=60).stdout.split()
 
-    def verify_image(self, reference: str, pin: str) -> Verification:
+    def verify_image(self, reference: str, pin: str, paths: Iterable[str]) -> Verification:
         """Verify one of kubeadm's images in its registry. A pinned one is accepted without a signature."""
         unsigned = Verification(digest=pin, pinned=bool(pin))
         if self.mode == OFF:
@@ -121,10 +131,9 @@ class Builder:
         try:
             digest = self.cosign.verify_image(f"{reference}@{pin}" if pin else reference)
         except KubeopsError as error:
-            if pin:
-                self.warnings.append(f"{reference} is accepted because its digest is pinned. {error}")
-            else:
-                self._unverified(error)
+            if not pin:
+                return self._unverified(error, paths)
+            self.warnings.append(f"{reference} is accepted because its digest is pinned. {error}")
             return unsigned
         return Verification(self.cosign.signer("image"), digest, bool(pin))
 

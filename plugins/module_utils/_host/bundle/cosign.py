@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
@@ -29,6 +30,13 @@ IDENTITIES = {
 }
 RULE = "signature"
 TIMEOUT = 200.0
+# cosign has no exit code for these: there is no signature, or a registry or Sigstore is unreachable. Any other error
+# counts as a wrong signature.
+_UNCHECKED = re.compile(r'no signatures found|(Get|Head|Post) "https?://|(GET|HEAD|POST) https?://|\b(TUF|tuf)\b')
+
+
+class WrongSignature(Refusal):
+    """cosign has checked a signature, and rejected it. No setting turns that into a warning."""
 
 
 @dataclass(frozen=True)
@@ -79,20 +87,20 @@ class Cosign:
         done = self.runner.run(["cosign", *words, *trust], env=offline, timeout=TIMEOUT, check=False)
         if done.rc:
             lines = done.stderr.strip().splitlines() or [f"exit code {done.rc}"]
-            raise KubeopsError(
-                f"{name} could not be verified as signed by {self.signer(kind)}",
-                seen=next((line for line in lines if line.startswith("Error: ")), lines[-1])[:500],
-                fix="if cosign cannot connect, check the proxy and its access to sigstore.dev. Otherwise do not use "
-                "this file: check the mirror, and kubeops_signature_key",
-            )
+            error = next((line for line in lines if line.startswith("Error: ")), lines[-1])
+            what = f"{name} could not be verified as signed by {self.signer(kind)}"
+            if _UNCHECKED.search(error):
+                fix = "check that the mirror has the signatures, and that the proxy lets cosign reach sigstore.dev"
+                raise KubeopsError(what, error[:500], fix)
+            fix = "do not use this file: check the mirror, and kubeops_signature_key"
+            raise WrongSignature(what, error[:500], fix, rule=RULE)
         return done.stdout
 
 
-def refusal(error: KubeopsError) -> Refusal:
-    """The error of a verification that was required."""
-    return Refusal(f"kubeops_signatures is require, but {error.what}", error.seen, error.fix, rule=RULE)
-
-
-def warning(error: KubeopsError) -> str:
-    """The error of a verification that was not required."""
+def judge(error: KubeopsError, mode: str) -> str:
+    """Return the warning for a signature that could not be checked. Raises Refusal if it is wrong, or required."""
+    if isinstance(error, WrongSignature):
+        raise error
+    if mode == REQUIRE:
+        raise Refusal(f"kubeops_signatures is require, but {error.what}", error.seen, error.fix, rule=RULE) from error
     return f"Continuing without a verified signature, because kubeops_signatures is not require: {error}"

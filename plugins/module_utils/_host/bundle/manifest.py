@@ -51,17 +51,34 @@ class BundleFile:
         return {name: value for name, value in values.items() if value or name not in ("role", "image_id")}
 
 
+WRONG, UNCHECKED = "wrong", "unchecked"
+
+
 @dataclass(frozen=True)
 class Verification:
     """What was verified of a Kubernetes binary or image when the bundle was built.
 
     signer: who signed it; empty if that could not be verified. digest: of an image in its registry, if known.
-    pinned: whether the user chose that digest.
+    pinned: whether the user chose that digest. failure: WRONG or UNCHECKED, if there is no signer.
     """
 
     signer: str = ""
     digest: str = ""
     pinned: bool = False
+    failure: str = ""
+
+
+def failed(verified: Mapping[str, Verification]) -> list[str]:
+    """Return the paths whose signature was rejected.
+
+    Older manifests do not say why a file has no signer. If another file has one, cosign worked, so the file failed.
+    """
+    cosign_worked = any(record.signer for record in verified.values())
+    return [
+        path
+        for path, record in verified.items()
+        if record.failure == WRONG or (cosign_worked and not (record.signer or record.pinned or record.failure))
+    ]
 
 
 def verifications(text: str) -> dict[str, Verification]:

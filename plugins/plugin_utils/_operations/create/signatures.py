@@ -19,7 +19,7 @@ from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._core.runner import Programs, Runner
 from ....module_utils._host.bundle import cosign, manifest
-from ....module_utils._host.bundle.cosign import MODES, OFF, REQUIRE, Cosign
+from ....module_utils._host.bundle.cosign import MODES, OFF, Cosign
 from ....module_utils._host.bundle.fetch import fetch
 from ....module_utils._host.bundle.manifest import BundleFile, Verification
 from ....module_utils._kube.static_pod import KUBERNETES
@@ -56,9 +56,7 @@ def _judged(host: Host) -> Iterator[None]:
     try:
         yield
     except KubeopsError as error:
-        if mode(host) == REQUIRE:
-            raise cosign.refusal(error) from error
-        display.warning(cosign.warning(error))
+        display.warning(cosign.judge(error, mode(host)))
 
 
 def require_signed(host: Host, bundle: Path) -> None:
@@ -73,6 +71,20 @@ def require_signed(host: Host, bundle: Path) -> None:
         seen = f"{SIGNERS} is set, and {bundle / manifest.SIGNATURE} is missing"
         raise Refusal("the bundle is not signed", seen, SIGN, rule=f"{BUNDLE.rules}.signature")
     signature.signers(Runner(Programs()), content, bundle / manifest.SIGNATURE, allowed, BUNDLE)
+
+
+def refuse_failed(bundle: Path, versions: Sequence[str]) -> None:
+    """Raise Refusal if a signature was rejected when the bundle was built. Other steps report an unusable bundle."""
+    try:
+        text = files.read_text(str(bundle / manifest.NAME)) or ""
+        listed, failed = manifest.parse(text), manifest.failed(manifest.verifications(text))
+    except ValueError:
+        return
+    if used := [file.path for file in listed if file.path in failed and {*file.kubernetes} & {*versions}]:
+        fix = "check the mirror, delete these files, and run build_bundle again with cosign installed"
+        raise Refusal(
+            f"the bundle {bundle} has files that failed their signature check", some(used), fix, rule=cosign.RULE
+        )
 
 
 def verify_bundle(host: Host, bundle: Path, versions: Sequence[str]) -> None:
@@ -129,7 +141,9 @@ def verify(host: Host, versions: Sequence[str]) -> None:
         else:
             registries.append(registry or host.setting("kubeops_image_repository"))
     for bundle in unique(bundles):
-        verify_bundle(host, Path(bundle), tags)
+        refuse_failed(Path(bundle), tags)
+        if host.get("kubeops_signatures") is not None or host.get(SIGNERS) is not None:
+            verify_bundle(host, Path(bundle), tags)
     for registry in unique(registries) if mode(host) != OFF else ():
         for reference in (f"{registry}/{name}:{tag}" for tag in tags for name in IMAGES):
             with _judged(host):
@@ -157,12 +171,12 @@ def verified_checksum(host: Host, url: str) -> str:
 
 def of_inventory(host: Host) -> None:
     """Verify the version in the inventory."""
-    verify(host, [str(host["kubeops_version"])])
+    verify(host, [str(host["kubeops_version"])] if host.get("kubeops_version") else [])
 
 
 def of_upgrade(host: Host) -> None:
     """Verify every version on the upgrade path."""
-    verify(host, [hop["to"] for hop in host["plan_upgrade_result"]["road"]["hops"]])
+    verify(host, [hop["to"] for hop in (host["plan_upgrade_result"].get("road") or {}).get("hops", ())])
 
 
 def of_addons(host: Host) -> None:
