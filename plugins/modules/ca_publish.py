@@ -201,7 +201,7 @@ def _check_restarts(params: dict[str, Any]) -> dict[str, Any]:
 
 def _refusals(client: api.ApiClient, scope: str, operated: list[operator_pods.Member]) -> list[Refused]:
     due, mark = publish.due_workloads(client, scope)
-    pods = client.items(api.object_path("pods", ""))
+    pods = client.each(api.object_path("pods", ""))
     replica_sets = client.items(api.object_path("replicasets", "", group=APPS))
     replaced = [*losses.restarted(due, mark, pods, replica_sets), *(member.pod for member in operated if member.old)]
     return [*publish.refusals([publish.restart_step(workload, mark) for workload in due]), *losses.refusals(replaced)]

@@ -15,10 +15,11 @@ author: kubeops.cluster contributors (@kubeops)
 description:
   - This collection keeps backup copies of what it replaces on a node. They contain old CA keys, old passwords, and old
     etcd data with every Secret.
-  - This module removes expired copies in C(/var/lib/kubeops/backups), old etcd data directories, and kubeadm's backups
-    in C(/etc/kubernetes/tmp).
-  - It removes nothing while a kubeadm operation or a CA rotation is unfinished on the node. It removes no etcd data if
-    the member has no current data, or was restored and has not started yet.
+  - This module removes expired copies in C(/var/lib/kubeops/backups) and C(/var/lib/kubeops/replaced-objects), old
+    etcd data directories, and kubeadm's backups in C(/etc/kubernetes/tmp).
+  - It removes nothing while a kubeadm operation, a CA rotation, a restore, a rescue, a rebuild or a migration is
+    unfinished on the node. It removes no etcd data if the member has
+    no current data, or was restored and has not started yet.
   - etcd snapshots have their own retention. C(/etc/kubernetes/kubeops/api-server/encryption.json), with the encryption
     at rest keys for current data and old snapshots, is always kept.
 extends_documentation_fragment:
@@ -31,7 +32,7 @@ options:
   keep_newest:
     description: Whether to keep the newest copy of every file, and of etcd's data, whatever its age.
     type: bool
-    default: true
+    default: false
   data_dirs:
     description: Data directories of etcd.
     type: list

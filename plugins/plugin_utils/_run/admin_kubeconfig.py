@@ -51,6 +51,8 @@ def _save(dest: Path, admin_conf: str, *, dry: bool) -> dict[str, Any]:
     if f"add context {merged.context}" in changes and merged.context != merged.current_context:
         command = f"kubectl --kubeconfig {shlex.quote(str(dest))} config use-context {shlex.quote(merged.context)}"
         result["warnings"] = [f"{dest} keeps its current context, {merged.current_context}. To switch: {command}"]
+    if not dry:
+        controller_file.expire(dest)
     if dry or not changes:
         return result
     if merged.text is None:

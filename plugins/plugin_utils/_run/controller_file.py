@@ -15,6 +15,7 @@ from pathlib import Path
 from ansible.utils.display import Display
 
 from ...module_utils._core import clock, files, locks
+from ...module_utils._operations.old_copies import plan
 
 PRIVATE, PUBLIC = 0o600, 0o644
 # Next to the replaced file. Ansible ignores hidden directories in an inventory, and Git follows the .gitignore in it.
@@ -37,7 +38,15 @@ def back_up(path: Path) -> Path:
     files.write_atomic(str(directory / ".gitignore"), "*\n")
     copy = directory / f"{path.name}.{clock.now():%Y%m%dT%H%M%S.%fZ}"
     files.write_atomic(str(copy), path.read_bytes(), PRIVATE)
+    expire(path)
     return copy
+
+
+def expire(path: Path) -> None:
+    """Remove the expired copies beside this file. They contain credentials and Secrets."""
+    found = (plan.named(str(copy)) for copy in (path.parent / BACKUPS).glob("*") if copy.is_file())
+    for step in plan.make(filter(None, found), clock.now(), plan.DAYS, keep_newest=False).steps:
+        Path(step.target).unlink(missing_ok=True)
 
 
 def write_output(path: Path, text: str, mode: int | None = None) -> None:

@@ -16,7 +16,7 @@ argument_specs:
           Copies that are older than this many days are removed.
       old_copies_keep_newest:
         type: bool
-        default: true
+        default: false
         description: >-
           Whether to keep the newest copy of every file, and of etcd's data, whatever its age.
       old_copies_etcd_data_dirs:

@@ -13,17 +13,22 @@ from datetime import datetime, timedelta, timezone
 from ..._core.plan import Plan, Step
 
 REMOVE = "remove"
+DAYS = 90
 # ca.key.20261121T120000.000000Z, member.20261121T120000Z, 20261121T120000.000000Z.tar.gz
 _STAMP = re.compile(r"\.?(\d{8}T\d{6})(?:\.\d{6})?Z")
 
 
 @dataclass(frozen=True)
 class Copy:
-    """A backup copy of a file or directory, with the original's path and the time of the copy."""
+    """A backup copy of a file or directory, with the original's path and the time of the copy.
+
+    is_leftover: a killed run left it, and no later run uses it. It expires after a day.
+    """
 
     path: str
     original: str
     taken_at: datetime
+    is_leftover: bool = False
 
 
 def named(path: str) -> Copy | None:
@@ -44,7 +49,8 @@ def make(copies: Iterable[Copy], now: datetime, days: int, keep_newest: bool) ->
     groups: dict[str, list[Copy]] = {}
     for copy in copies:
         groups.setdefault(copy.original, []).append(copy)
-    old = (copy for group in groups.values() for copy in _surplus(group, keep_newest) if _age(copy, now).days >= days)
+    surplus = (copy for group in groups.values() for copy in _surplus(group, keep_newest and not group[0].is_leftover))
+    old = (copy for copy in surplus if _age(copy, now).days >= (1 if copy.is_leftover else days))
     steps = (Step(REMOVE, copy.path, f"{_age(copy, now).days} days old") for copy in old)
     return Plan(tuple(sorted(steps, key=lambda step: step.target)))
 

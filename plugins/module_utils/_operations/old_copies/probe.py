@@ -11,12 +11,22 @@ from pathlib import Path
 
 from ..._core import files, paths
 from ..._etcd import restore_mark
+from ..._host import static_pods
 from ..._kubeadm import journal
 from .plan import Copy, named
 
 # kubeadm creates these in every upgrade: the manifests, and all etcd data.
 KUBEADM = f"{paths.KUBERNETES}/tmp"
 KUBEADM_COPIES = ("kubeadm-backup-manifests", "kubeadm-backup-etcd")
+REPLACED_OBJECTS = f"{paths.STATE}/replaced-objects"
+# Working copies of a snapshot, by directory and pattern.
+LEFTOVERS = {paths.STATE: "snapshot-objects*", "/var/tmp": "kubeops-etcd-copy.*"}
+# These exist until their operation has finished.
+MARKERS = {
+    paths.MIGRATION: "a migration",
+    f"{paths.STATE}/etcd-restore": "a restore of etcd",
+    "/etc/kubeops/rebuild": "a rebuild",
+}
 
 
 def unfinished() -> str:
@@ -26,17 +36,22 @@ def unfinished() -> str:
         return f"kubeadm {began['operation']} did not finish on this node"
     if journal.running():
         return "another process is changing this node"
+    if operation := next((name for marker, name in MARKERS.items() if Path(marker).exists()), ""):
+        return f"{operation} is unfinished"
+    if any(Path(static_pods.STOPPED).glob("*.yaml")):
+        return "a restore, a rescue or stop_cluster has stopped static pods"
     incoming = sorted(Path(paths.PKI).rglob("*-next.key"))
     return f"a CA rotation is in progress ({incoming[0]})" if incoming else ""
 
 
 def find(data_dirs: Sequence[str]) -> list[Copy]:
     """Every copy on this node."""
-    return [*_replaced(), *_kubeadm(), *(copy for data_dir in data_dirs for copy in _etcd(data_dir))]
+    return [*_replaced(), *_kubeadm(), *_leftovers(), *(copy for data_dir in data_dirs for copy in _etcd(data_dir))]
 
 
 def _replaced() -> Iterator[Copy]:
-    found = (named(str(path)) for path in Path(files.BACKUP_ROOT).rglob("*") if path.is_file())
+    listed = (path for directory in (files.BACKUP_ROOT, REPLACED_OBJECTS) for path in Path(directory).rglob("*"))
+    found = (named(str(path)) for path in listed if path.is_file())
     return (copy for copy in found if copy)
 
 
@@ -45,6 +60,11 @@ def _kubeadm() -> Iterator[Copy]:
         for path in Path(KUBEADM).glob(f"{original}-*"):
             taken_at = datetime.fromtimestamp(path.stat().st_mtime, timezone.utc)
             yield Copy(str(path), f"{KUBEADM}/{original}", taken_at)
+
+
+def _leftovers() -> Iterator[Copy]:
+    for path in (path for directory, pattern in LEFTOVERS.items() for path in Path(directory).glob(pattern)):
+        yield Copy(str(path), str(path), datetime.fromtimestamp(path.lstat().st_mtime, timezone.utc), is_leftover=True)
 
 
 def _etcd(data_dir: str) -> Iterator[Copy]:

@@ -7,8 +7,12 @@ from __future__ import annotations
 
 from typing import Any
 
+from ....module_utils._core import paths
 from ....module_utils._kubeadm.state import ABSENT
-from ..._run.host import Host
+from ....module_utils._operations.old_copies import plan
+from ....module_utils._operations.old_copies.act import Retention
+from ..._inventory import reading
+from ..._run.host import Host, named
 from ..._run.step import RoleStep, Steps
 
 
@@ -23,6 +27,16 @@ def copies(host: Host) -> dict[str, Any] | None:
         "keep_newest": host["old_copies_keep_newest"],
         "data_dirs": host["old_copies_etcd_data_dirs"],
     }
+
+
+def retention(host: Host) -> Retention:
+    """The same options for a timer's program, in a play that has not loaded the role's defaults."""
+    days, directories = host.get("old_copies_days"), host.get("old_copies_etcd_data_dirs")
+    return Retention(
+        days=plan.DAYS if days is None else int(days),
+        keep_newest=bool(reading.read(host.get("old_copies_keep_newest") or False, "bool")),
+        data_dirs=named(directories) if directories is not None else [host.get("etcd_data_dir") or paths.ETCD_DATA],
+    )
 
 
 STEPS: Steps = {
