@@ -179,12 +179,20 @@ def default_sources(inventory: Inventory, host: str) -> dict[str, str]:
         _runtime_source(inventory, host): RUNTIME_PACKAGES,
         registry and _registry(inventory, host, registry): POD_NETWORK_IMAGES,
     }
+    if _pulls_policy_image(inventory):
+        hub = _registry(inventory, host, "docker.io")
+        found["registry-1.docker.io" if hub == "docker.io" else hub] = POD_NETWORK_IMAGES
     if gpu_nodes.has_nvidia(inventory.value("kubeops_node_runtimes", host)):
         url, _key = gpu_nodes.repository(inventory.variables.get(host, {}).get(gpu_nodes.REPOSITORY))
         found[_place(url)] = NVIDIA_TOOLKIT
         found[_registry(inventory, host, nvidia_plugin.IMAGE.partition("/")[0])] = NVIDIA_PLUGIN
     required = {"", *_sources(inventory, host)}
     return {source: purpose for source, purpose in found.items() if source not in required}
+
+
+def _pulls_policy_image(inventory: Inventory) -> bool:
+    enforced = inventory.value("kubeops_cni") == "flannel" and inventory.value("kubeops_network_policies")
+    return bool(enforced) and not inventory.is_given("cni_policy_image")
 
 
 def _runtime_source(inventory: Inventory, host: str) -> str:
