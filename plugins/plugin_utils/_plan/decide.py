@@ -28,6 +28,7 @@ REFUSED_SETTINGS = (
     "rotation.unfinished",
     "runtime.in_use",
     "runtime.class",
+    "network_policies.left_out",
 )
 # Old copies expire, and each release has a new program for the timer, without a change of the inventory. So this is not
 # drift. check_cluster reports a missing timer.

@@ -26,7 +26,7 @@ NODE_PATCH = "kubeletconfigurationzz-node+merge.json"
 def patch_files(
     sources: Sequence[str], directory: str, kubelet: Mapping[str, Any] | None = None
 ) -> list[dict[str, str]]:
-    """Return one entry for each patch; see the filter patch_files. kubelet: the node's own settings."""
+    """One entry of managed_files for each patch. kubelet: the node's own settings."""
     # A newer kubeadm may have more targets, and skips the files of others.
     wanted = (patch_names.is_read, patch_names.has_other_target)
     contents = {path.name: _text(path) for path in map(Path, sorted(sources)) if any(one(path.name) for one in wanted)}
