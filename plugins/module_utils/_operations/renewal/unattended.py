@@ -56,10 +56,17 @@ def renew(options: dict[str, Any]) -> list[str]:
             raise
         return [f"skipped: {refusal.what}"]
     stale = [] if result["changed"] else [f"run renew_certificates to {line}" for line in result["static_pods"]]
+    due = any(step["action"] == renewal.RENEW for step in result["plan"])
     if result["changed"]:
-        with api.admin() as client, node_lock.held(client, JOB, LOCK_SECONDS):
-            refuse_disruption(planned()["plan"], journal.unfinished())
-            result = procedure.ensure(runner, options)
+        try:
+            # Restarts alone may be those of a running playbook. Waiting for its lock could get the next one refused.
+            with api.admin() as client, node_lock.held(client, JOB, LOCK_SECONDS if due else 0):
+                refuse_disruption(planned()["plan"], journal.unfinished())
+                result = procedure.ensure(runner, options)
+        except Refusal as refusal:
+            if due or refusal.rule != node_lock.RULE:
+                raise
+            return [f"skipped: {refusal.what}"]
     steps = [f"{step['action']} {step['target']}: {step['reason']}" for step in result["plan"]]
     return [*(steps or ["no certificate is due"]), *result["warnings"], *stale]
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 
 import subprocess
 import sys
-from contextlib import redirect_stdout
+from contextlib import nullcontext, redirect_stdout
 from datetime import timedelta
 from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
-from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.renewal import procedure, unattended
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.certificates import renewal_timer
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan.decide import Change
@@ -117,3 +117,22 @@ def test_renewals_are_logged_before_the_metrics_are_written(tmp_path: Path, monk
     with journal.open("w") as buffered, redirect_stdout(buffered):
         assert unattended.main([str(settings)]) == 0
     assert logged == ["renew apiserver: expires in 9 days\n"]
+
+
+@pytest.mark.parametrize(("action", "waits"), [("renew", True), ("restart", False)])
+def test_the_timer_waits_for_a_playbook_only_to_renew(
+    monkeypatch: pytest.MonkeyPatch, action: str, waits: bool
+) -> None:
+    planned = {"changed": True, "plan": [{"action": action}]}
+    patience = []
+
+    def held(_client: object, _job: str, seconds: float) -> None:
+        patience.append(seconds)
+        raise Refusal("another run is changing this cluster", rule=unattended.node_lock.RULE)
+
+    monkeypatch.setattr(procedure, "ensure", lambda *_arguments, **_flags: planned)
+    monkeypatch.setattr(unattended.api, "admin", nullcontext)
+    monkeypatch.setattr(unattended.node_lock, "held", held)
+    with pytest.raises(Refusal) if waits else nullcontext():
+        unattended.renew({"kubeconfigs": []})
+    assert patience == [unattended.LOCK_SECONDS if waits else 0]
