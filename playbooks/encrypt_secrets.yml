@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Enables encryption at rest for Secrets on a live cluster, or rotates its key, and verifies the result in etcd. An
-# interrupted run can be repeated.
+# Enables encryption at rest for Secrets on a live cluster, or rotates its key, and verifies the result in etcd. It
+# removes the unencrypted revisions from etcd's files. An interrupted run can be repeated.
 #
 #   ansible-playbook -i inventory/ha kubeops.cluster.encrypt_secrets
 #   ansible-playbook -i inventory/ha kubeops.cluster.encrypt_secrets -e encrypt_secrets_key_created_before=2026-11-21
@@ -16,7 +16,7 @@
   ansible.builtin.import_playbook: common/lock.yml
 
 - name: Plan - compare the keys of the API servers with those in etcd
-  hosts: control_plane
+  hosts: "{{ ['control_plane', 'etcd'] | kubeops.cluster.group_pattern(groups) }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
@@ -71,6 +71,18 @@
       run_once: true
       when: "'rewrite' in __encrypt_secrets.stages and not ansible_check_mode"
 
+- name: Secrets - remove the unencrypted revisions from etcd's files
+  hosts: "{{ groups | kubeops.cluster.etcd_group }}"
+  gather_facts: false
+  serial: 1
+  any_errors_fatal: true
+  tasks:
+    - name: Compact, defragment, and rotate the write-ahead log
+      kubeops.cluster.node_step:
+        function: encryption/clear_text.py:scrub
+        options: {rotate: "{{ __encrypt_secrets.rotate }}"}
+      when: "'scrub' in __encrypt_secrets.stages and not ansible_check_mode"
+
 - name: Keys - remove old ones that nothing needs
   hosts: control_plane
   gather_facts: false
@@ -103,3 +115,12 @@
 
 - name: Backup
   ansible.builtin.import_playbook: common/backup.yml
+
+- name: Report - say where unencrypted Secrets remain
+  hosts: control_plane
+  gather_facts: false
+  tasks:
+    - name: Name the older backups and copies
+      ansible.builtin.debug:
+        msg: "{{ __encrypt_secrets_result.clear_text }}"
+      run_once: true

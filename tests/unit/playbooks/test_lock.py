@@ -24,7 +24,9 @@ INDIRECT = {"add_nodes", "maintain_etcd", "migrate_cluster", "patch_nodes", "upg
 @pytest.mark.parametrize("name", sorted(path.stem for path in (paths.ROOT / "playbooks").glob("*.yml")))
 def test_lock_and_unlock(name: str) -> None:
     plays = yaml.safe_load((paths.ROOT / "playbooks" / f"{name}.yml").read_text())
-    imports = [play.get("ansible.builtin.import_playbook") for play in plays]
+    imports = [
+        play.get("ansible.builtin.import_playbook") for play in plays if not play["name"].startswith("Report - ")
+    ]
     locks = name not in UNLOCKED | INDIRECT
     imports = [one for one in imports if one != "common/backup.yml"]  # a backup needs no lock
     assert ("common/lock.yml" in imports, imports[-1] == "common/unlock.yml") == (locks, locks)

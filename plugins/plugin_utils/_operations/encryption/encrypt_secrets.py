@@ -27,8 +27,9 @@ from ..._run.host import Host, unique
 from ..._run.maintenance import API_SERVER, Disruption, Maintenance, error_of, lock_of, succeeded
 from ..._run.output_path import output_path
 from ..._run.step import COLLECTION, Steps, procedure
+from ..create import old_copies
 from ..etcd import etcd
-from . import keys
+from . import clear_text, keys
 from .keys import Cluster, KeyChange, Node, Snapshot
 
 PLAYBOOK = "encrypt_secrets"
@@ -162,7 +163,7 @@ def refuse_request(run: Run) -> None:
         raise Refusal(
             "removing old encryption keys needs a confirmation",
             "snapshots on backup targets or elsewhere are not checked, and may need these keys",
-            f"keep a copy of {paths.ENCRYPTION} with such snapshots, then run with -e kubeops_confirm={name}",
+            f"keep {paths.ENCRYPTION} for snapshots without keys, then run with -e kubeops_confirm={name}",
             rule="confirm",
         )
 
@@ -171,11 +172,15 @@ def plan(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[
     """The changes for submit_plan, and the stages that have any."""
     run = Run(nodes, host)
     refuse_request(run)
-    changes = [
+    changes: list[dict[str, Any]] = [
         {"stage": PLAYBOOK, "host": step.host, "change": step.change, "reason": step.reason} for step in run.steps
     ]
     stages = unique([step.stage for step in run.steps])
-    return {"changed": bool(changes) and host["ansible_check_mode"], "changes": changes, "stages": stages}
+    members = clear_text.observe(nodes, host)
+    if scrubs := list(clear_text.changes(members, host["ansible_play_hosts"])):
+        changes, stages = [*changes, *scrubs], [*stages, clear_text.STAGE]
+    changed = bool(changes) and host["ansible_check_mode"]
+    return {"changed": changed, "changes": changes, "stages": stages, "rotate": clear_text.can_rotate(members)}
 
 
 def carry_out(nodes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> dict[str, Any]:
@@ -199,9 +204,13 @@ def verify(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, sta
         raise _unfinished(run.steps[0])
     old = {key: run.needing(key) for key in run.cluster.keys if key not in (IDENTITY, *run.cluster.writers)}
     lines = summary(run.cluster, old)
-    if stages and not host["ansible_check_mode"]:
-        lines.append(f"Save {paths.ENCRYPTION} outside the cluster now, then run backup_etcd (docs/encryption.md).")
-    return {"lines": lines, "secrets": dict(run.cluster.secrets), "old_keys": old}
+    members = clear_text.observe(nodes, host)
+    if (left := clear_text.due(members)) and not host["ansible_check_mode"]:
+        raise KubeopsError("etcd's files still contain unencrypted Secrets", some(left), "run the playbook again")
+    # A manifest lists the keys of live Secrets, and not those of old revisions.
+    backups = [snapshot.place for snapshot in run.snapshots] if clear_text.STAGE in stages else run.needing(IDENTITY)
+    remains = clear_text.remains(members, backups, old_copies.retention(host)["days"])
+    return {"lines": lines, "secrets": dict(run.cluster.secrets), "old_keys": old, "clear_text": remains}
 
 
 def summary(cluster: Cluster, old: Mapping[str, Sequence[str]]) -> list[str]:
