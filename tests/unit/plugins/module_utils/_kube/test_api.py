@@ -4,6 +4,9 @@
 from __future__ import annotations
 
 import base64
+import json
+import socket
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -130,3 +133,81 @@ def test_when_an_eviction_fails(
     with pytest.raises(KubeopsError) as raised:
         api.ApiClient("", "", "", retries=retries).evict("db-0", "default", "uid")
     assert (raised.value.details["status"], pauses) == (answer.status, expected)
+
+
+BROKEN = http.Response(500, {}, b'{"message": "etcdserver: leader changed"}')
+NAMED = {"metadata": {"name": "a"}, "data": {"key": "1"}}
+CLIENT = api.ApiClient("", "", "")
+
+
+def answer(body: object, status: int = 200) -> http.Response:
+    return http.Response(status, {}, json.dumps(body).encode())
+
+
+@pytest.mark.parametrize(
+    ("call", "attempts"),
+    [
+        pytest.param(lambda: CLIENT.get("/x"), 5, id="a read"),
+        pytest.param(lambda: CLIENT.patch("/x", {}), 5, id="a merge patch"),
+        pytest.param(lambda: CLIENT.create("/x", NAMED), 5, id="an object with a name"),
+        pytest.param(lambda: CLIENT.create("/x", {"metadata": {"generateName": "a-"}}), 1, id="a generated name"),
+        pytest.param(lambda: CLIENT.patch("/x", {}, "application/json-patch+json"), 1, id="a JSON patch"),
+        pytest.param(lambda: api.ApiClient("", "", "", retries=False).get("/x"), 1, id="a probe"),
+    ],
+)
+def test_only_safe_requests_are_repeated(
+    monkeypatch: pytest.MonkeyPatch, call: Callable[[], object], attempts: int
+) -> None:
+    pauses = serve(monkeypatch, *[BROKEN] * attempts)
+    with pytest.raises(KubeopsError, match="leader changed"):
+        call()
+    assert len(pauses) == attempts - 1
+
+
+def test_a_server_error_can_ask_for_a_longer_pause(monkeypatch: pytest.MonkeyPatch) -> None:
+    pauses = serve(monkeypatch, *(http.Response(503, {"retry-after": seconds}, b"") for seconds in ("5", "60")))
+    with pytest.raises(KubeopsError, match="HTTP 503"):
+        CLIENT.get("/x")
+    assert pauses == [5]
+
+
+def test_a_server_that_is_down_gets_one_attempt(monkeypatch: pytest.MonkeyPatch) -> None:
+    pauses = list[float]()
+    monkeypatch.setattr(api.time, "sleep", pauses.append)
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        with pytest.raises(KubeopsError, match="ConnectionRefusedError"):
+            api.ApiClient(f"http://127.0.0.1:{closed.getsockname()[1]}", "", "").items("/x")
+    assert not pauses
+
+
+def test_a_conflict_after_a_failed_write_is_a_success_only_for_the_same_object(monkeypatch: pytest.MonkeyPatch) -> None:
+    serve(monkeypatch, BROKEN, answer({}, 409), answer({**NAMED, "kind": "ConfigMap"}))
+    assert CLIENT.create("/x", NAMED) == {**NAMED, "kind": "ConfigMap"}
+    serve(monkeypatch, BROKEN, answer({}, 409), answer({**NAMED, "data": {"key": "2"}}))
+    with pytest.raises(KubeopsError, match="HTTP 409"):
+        CLIENT.create("/x", NAMED)
+
+
+@pytest.mark.parametrize(
+    ("answers", "error"),
+    [
+        ([http.Response(200, {}, b'{"items": [{}')] * 5, "is incomplete or is not JSON"),
+        ([http.Response(200, {}, b"<html>")], "is incomplete or is not JSON"),
+        ([FOUND], "is not a list"),
+        ([answer({}, 404)], "HTTP 404"),
+        ([answer({}, 403)], "HTTP 403"),
+        ([answer({"items": [NAMED], "metadata": {"continue": "a"}}), answer({"metadata": {}}, 410)], "HTTP 410"),
+    ],
+)
+def test_an_error_is_not_an_empty_list(
+    monkeypatch: pytest.MonkeyPatch, answers: list[http.Response], error: str
+) -> None:
+    serve(monkeypatch, *answers)
+    with pytest.raises(KubeopsError, match=error):
+        CLIENT.items("/api/v1/pods")
+
+
+def test_a_kind_that_is_not_installed_has_no_objects(monkeypatch: pytest.MonkeyPatch) -> None:
+    serve(monkeypatch, answer({}, 404))
+    assert CLIENT.items("/apis/example.com/v1/things") == []
