@@ -15,7 +15,7 @@
 
 - name: Require approval
   ansible.builtin.include_tasks: plan.yml
-  when: kubeops_approval_scope | default('standard', true) != 'standard'
+  when: kubeops_approvers | default('') is truthy or kubeops_approval_scope | default('standard', true) != 'standard'
 
 - name: Process the add-ons in order
   ansible.builtin.include_tasks: batch.yml

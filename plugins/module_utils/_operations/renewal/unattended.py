@@ -9,6 +9,7 @@ Settings are a JSON object:
 
     renew: dict             options of cert_renew.
     check: dict             options of cert_check, for the metrics.
+    old_copies: dict        retention of old keys and data, which it removes when they expire.
     metric_directory: str   of the textfile collector; empty for no metrics.
     labels: dict            of the metrics.
 """
@@ -30,6 +31,7 @@ from ..._kube import api
 from ..._kubeadm import journal, node_lock
 from ..._kubeadm.local_health import API_SERVER, ETCD
 from ..._pki import check, issue, metrics
+from ..old_copies import act as old_copies
 from . import approver, procedure, renewal
 
 JOB = "the certificate renewal timer"
@@ -123,6 +125,8 @@ def main(arguments: Sequence[str]) -> int:
             refuse_expiring_etcd_client(settings["renew"]["renew_before"])
         finally:
             report(settings)
+        if "old_copies" in settings:
+            sys.stdout.write(old_copies.on_timer(settings["old_copies"]))
     except (KubeopsError, OSError) as error:
         sys.stderr.write(f"certificate renewal failed: {error}\n")
         return 1

@@ -17,7 +17,7 @@ from ....module_utils._core.errors import Refusal
 from ..._run import node_program
 from ..._run.host import Host, named
 from ..._run.step import RoleStep, Steps
-from ..create import protection
+from ..create import old_copies, protection
 
 ROLE = "renew_certificates"
 NAME = "kubeops-renew-certificates"
@@ -147,6 +147,7 @@ def settings(host: Host) -> dict[str, Any]:
             "restore": "",
             "lock_timeout": 600,
         },
+        "old_copies": old_copies.retention(host),
         "metric_directory": directory,
         **(_for_metrics(host) if directory else {}),
     }
