@@ -29,6 +29,8 @@ action_groups:
     - control_plane_copy
     - control_plane_version
     - coredns_spread
+    - etcd_backup
+    - etcd_clear_text
     - etcd_data_facts
     - etcd_instance
     - etcd_member

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Takes an etcd snapshot, verifies it, copies it to the backup targets, and prunes old snapshots.
+# Takes a complete backup, tests it, sends encrypted copies to the backup targets, and prunes old backups.
 #
 #   ansible-playbook -i inventory/ha kubeops.cluster.backup_etcd -e etcd_backup_controller_directory=~/backups/production
 #
@@ -14,26 +14,28 @@
     playbook_id: backup_etcd
     playbook_needs: ["{{ groups | kubeops.cluster.etcd_group }}"]
 
-- name: Backup - store the keys in an external etcd
-  hosts: "{{ ['control_plane', 'etcd'] | kubeops.cluster.group_pattern(groups) if groups['etcd'] | default([]) else [] }}"
+- name: Backup - update the service that stores the keys in an external etcd
+  hosts: "{{ ['control_plane'] | kubeops.cluster.group_pattern(groups) if groups['etcd'] | default([]) else [] }}"
   gather_facts: false
+  vars: {__etcd_backup_timer_on_request: true}
   tasks:
-    - name: Skip hosts without recipients
+    - name: Skip hosts of etcd, and runs that leave the timer alone
       ansible.builtin.meta: end_host
-      when: etcd_backup_recipients | default([], true) | length == 0
+      when: "'etcd' in group_names or etcd_backup_timer | default('unchanged') == 'unchanged'"
 
     - name: Check which hosts are reachable
       ansible.builtin.ping:
       register: __backup_etcd_answer
       ignore_unreachable: "{{ backup_etcd_accept_unreachable | default(false) | bool }}"
 
-    - name: Store the keys
-      ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: keys}
+    - name: Update the service
+      ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: timer}
       when: not __backup_etcd_answer.unreachable | default(false)
 
 - name: Backup - take and verify an etcd snapshot
   hosts: "{{ groups | kubeops.cluster.etcd_group }}"
   gather_facts: false
+  vars: {__etcd_backup_timer_on_request: true}
   pre_tasks:
     - name: Check which hosts are reachable
       ansible.builtin.ping:

@@ -117,7 +117,7 @@ options:
   recipients_file:
     description:
       - For O(state=taken), a file on the node with age recipients. The manifest then also holds the CAs, the service
-        account key and the files that the control plane reads, encrypted for them. The node needs C(age).
+        account key and the files that the control plane reads, encrypted for them.
       - If these cannot be added, the snapshot is kept, with a warning.
     type: path
     version_added: 1.2.0
@@ -458,7 +458,7 @@ from ..module_utils._etcd import argspec, identity, retention, sealed, snapshot,
 from ..module_utils._etcd.choice import Choice
 from ..module_utils._etcd.packing import COMPRESSIONS, ENCRYPTIONS
 from ..module_utils._etcd.prove import prove
-from ..module_utils._operations.rebuild import keys
+from ..module_utils._operations.rebuild import backup, keys
 
 
 def main() -> None:
@@ -523,19 +523,10 @@ def taken(module: AnsibleModule) -> dict[str, Any]:
 
 
 def _chosen(chosen: Choice) -> dict[str, Any]:
-    member, warnings = chosen.status.member, chosen.split_brain_warnings
+    warnings = chosen.split_brain_warnings
     if chosen.quorum_lost:
         warnings.append("etcd has lost quorum; a new snapshot may lack writes that its member did not receive")
-    return {
-        "changed": True,
-        "member": {"id": member.id, "name": member.name, "reason": chosen.reason},
-        "leader": chosen.leader,
-        "revision": chosen.status.revision,
-        "quorum_lost": chosen.quorum_lost,
-        "voters": chosen.voters,
-        "members": list(chosen.members),
-        "warnings": warnings,
-    }
+    return {"changed": True, **backup.described(chosen), "warnings": warnings}
 
 
 def verified(module: AnsibleModule) -> dict[str, Any]:

@@ -40,6 +40,7 @@ options:
           - cluster_verify
           - cni_bridge
           - coredns_spread
+          - etcd_backup
           - etcd_instance
           - etcd_verify
           - kube_apply

@@ -11,6 +11,7 @@ from pathlib import Path
 from .._core import saved_text
 from .._core.errors import Refusal
 from .._core.runner import Result, Runner
+from . import age_reader
 
 _KEY = re.compile(r"AGE-(?:SECRET-KEY|PLUGIN)-[0-9A-Z._+-]+")
 
@@ -31,9 +32,25 @@ def decrypt(runner: Runner, identity_file: str, *words: str, timeout: float) -> 
     return done
 
 
+def native(identity_file: str) -> list[str]:
+    """Return the identities for age_reader, on a host without age. Raises Refusal if the file has none."""
+    found = age_reader.identities(_keys(identity_file))
+    if not found:
+        raise Refusal(
+            f"{identity_file} is not a usable age identity file",
+            "it has no valid line that starts with AGE-SECRET-KEY-, and age is not installed",
+            "save that whole line in this file; for an SSH key or a plugin, install the package age",
+            rule="wrong_key",
+        )
+    return found
+
+
 def _keys(path: str) -> str:
     """Empty for files that age has to read itself, such as SSH keys."""
     try:
-        return "".join(f"{key}\n" for key in _KEY.findall(saved_text.read(Path(path).read_bytes())))
-    except (OSError, ValueError):
+        data = Path(path).read_bytes()
+    except OSError:
         return ""
+    if data.startswith(b"age-encryption.org/"):
+        return ""
+    return "".join(f"{key}\n" for key in _KEY.findall(saved_text.of_file(path, data)))

@@ -1,9 +1,9 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Encrypts for age's X25519 recipients with `cryptography`, on nodes that cannot install age.
+"""Encrypts for age's X25519 recipients with `cryptography`, on nodes without the binary.
 
-The format is https://c2sp.org/age. Decryption is always left to age itself.
+The format is https://c2sp.org/age. age_reader.py decrypts it.
 """
 
 from __future__ import annotations
@@ -19,18 +19,18 @@ from typing import IO
 
 from .._core import files
 from .._core.errors import Refusal
+from . import bech32
 
 CHUNK = 64 * 1024
 FIX = "install the package age; without a package mirror, copy the binary from its release to /usr/local/bin"
-# Bech32 (BIP 173)
-_ALPHABET = "qpzry9x8gf2tvdw0s3jn54khce6mua7l"
-_GENERATOR = (0x3B6A57B2, 0x26508E6D, 0x1EA119FA, 0x3D4233DD, 0x2A1462B3)
+X25519 = b"age-encryption.org/v1/X25519"
+BEGIN, END = "-----BEGIN AGE ENCRYPTED FILE-----", "-----END AGE ENCRYPTED FILE-----"
 
 
 def recipients(path: str) -> list[bytes]:
     """Return the public keys in a recipients file. Raises Refusal unless this node can encrypt for all of them."""
     lines = [line.strip() for line in (files.read_text(path) or "").splitlines()]
-    keys = [_public_key(line) for line in lines if line and not line.startswith("#")]
+    keys = [bech32.decoded("age", line) for line in lines if line and not line.startswith("#")]
     if not keys or not all(keys):
         raise _needs_age(f"without it, every recipient in {path} must be a valid key from age-keygen")
     try:
@@ -44,9 +44,9 @@ def encrypt(source: IO[bytes], target: IO[bytes], keys: Sequence[bytes]) -> None
     """Write an age file. The source must be buffered, so that only its last read is short."""
     file_key, nonce = os.urandom(16), os.urandom(16)
     header = b"age-encryption.org/v1\n" + b"".join(_stanza(file_key, key) for key in keys) + b"---"
-    signature = hmac.digest(_derived(file_key, b"", b"header"), header, "sha256")
+    signature = hmac.digest(derived(file_key, b"", b"header"), header, "sha256")
     target.write(b"%s %s\n%s" % (header, _unpadded(signature), nonce))
-    payload_key, chunk = _derived(file_key, nonce, b"payload"), source.read(CHUNK)
+    payload_key, chunk = derived(file_key, nonce, b"payload"), source.read(CHUNK)
     for number in count():
         following = source.read(CHUNK)
         target.write(_sealed(payload_key, number.to_bytes(11, "big") + (b"\0" if following else b"\1"), chunk))
@@ -60,25 +60,11 @@ def armored(data: bytes, keys: Sequence[bytes]) -> str:
     target = io.BytesIO()
     encrypt(io.BytesIO(data), target, keys)
     lines = re.findall(".{1,64}", base64.b64encode(target.getvalue()).decode("ascii"))
-    return "\n".join(["-----BEGIN AGE ENCRYPTED FILE-----", *lines, "-----END AGE ENCRYPTED FILE-----", ""])
+    return "\n".join([BEGIN, *lines, END, ""])
 
 
 def _needs_age(seen: str) -> Refusal:
     return Refusal("age is not installed on this node", seen, FIX, rule="packing_program")
-
-
-def _public_key(recipient: str) -> bytes:
-    """Empty for other kinds of recipients, and for a wrong checksum: nobody could decrypt for a mistyped key."""
-    if not re.fullmatch(f"age1[{_ALPHABET}]{{58}}", recipient):
-        return b""
-    values, checksum = [_ALPHABET.index(letter) for letter in recipient[4:]], 1
-    for value in (*(byte >> 5 for byte in b"age"), 0, *(byte & 31 for byte in b"age"), *values):
-        top, checksum = checksum >> 25, (checksum & 0x1FFFFFF) << 5 ^ value
-        for bit, term in enumerate(_GENERATOR):
-            if top >> bit & 1:
-                checksum ^= term
-    bits = "".join(f"{value:05b}" for value in values)
-    return int(bits[:256], 2).to_bytes(32, "big") if checksum == 1 else b""
 
 
 def _stanza(file_key: bytes, recipient: bytes) -> bytes:
@@ -89,7 +75,7 @@ def _stanza(file_key: bytes, recipient: bytes) -> bytes:
     ephemeral = x25519.X25519PrivateKey.generate()
     share = ephemeral.public_key().public_bytes(serialization.Encoding.Raw, serialization.PublicFormat.Raw)
     secret = ephemeral.exchange(x25519.X25519PublicKey.from_public_bytes(recipient))
-    wrapped = _sealed(_derived(secret, share + recipient, b"age-encryption.org/v1/X25519"), bytes(12), file_key)
+    wrapped = _sealed(derived(secret, share + recipient, X25519), bytes(12), file_key)
     return b"-> X25519 %s\n%s\n" % (_unpadded(share), _unpadded(wrapped))
 
 
@@ -99,7 +85,7 @@ def _sealed(key: bytes, nonce: bytes, data: bytes) -> bytes:
     return ChaCha20Poly1305(key).encrypt(nonce, data, None)
 
 
-def _derived(secret: bytes, salt: bytes, purpose: bytes) -> bytes:
+def derived(secret: bytes, salt: bytes, purpose: bytes) -> bytes:
     """32 bytes of HKDF-SHA-256 (RFC 5869)."""
     return hmac.digest(hmac.digest(salt, secret, "sha256"), purpose + b"\1", "sha256")
 

@@ -153,11 +153,6 @@ def taker(member: str, leader: str, able: Mapping[str, str]) -> str:
     return min(able, key=lambda host: (able[host] != member, able[host] == leader))
 
 
-def is_left_to_others(own: Choice, best: Choice) -> bool:
-    """Return whether this host skips its snapshot because its member is the leader and a follower is available."""
-    return own.status.is_leader and not best.status.is_leader and not best.quorum_lost
-
-
 def followers(members: Sequence[Member], statuses: Sequence[Status]) -> list[Status]:
     """Return the statuses of all members that follow the leader recognized by a quorum; empty if there is none.
 

@@ -18,7 +18,7 @@ from typing import Callable
 from .._core import files, workdir
 from .._core.errors import KubeopsError, Refusal
 from .._core.runner import Runner
-from . import age_identity, age_writer
+from . import age_identity, age_reader, age_writer
 
 # Magic numbers of the supported formats.
 GZIP, ZSTD = b"\x1f\x8b", b"\x28\xb5\x2f\xfd"
@@ -108,15 +108,14 @@ class Packer:
         """Return the packing for a new snapshot: gzip replaces a missing zstd. Raises Refusal if it cannot encrypt."""
         if packing.compression == "zstd" and not self.runner.which("zstd"):
             packing = replace(packing, compression="gzip")
-        if packing.encryption == "age" and not self.runner.which("age") and Path(self.key_file).is_file():
+        self.refuse(packing)
+        if packing.encryption == "age" and not self.runner.which("age"):
             age_writer.recipients(self.key_file)
-        else:
-            self.refuse(packing)
         return packing
 
     def refuse(self, packing: Packing) -> None:
         """Raise Refusal if a binary or key file is missing. Call this before any change."""
-        programs = [name for name in (packing.compression, packing.encryption) if name not in ("none", "gzip")]
+        programs = [name for name in (packing.compression, packing.encryption) if name not in ("none", "gzip", "age")]
         for name in programs:
             if self.runner.which(name) is None:
                 raise Refusal(
@@ -198,6 +197,10 @@ class Packer:
             age_writer.encrypt(plain, encrypted, age_writer.recipients(self.key_file))
 
     def _age_decrypt(self, source: str, target: str) -> None:
+        if not self.runner.which("age"):
+            with Path(source).open("rb") as encrypted, Path(target).open("wb") as plain:
+                age_reader.decrypt(encrypted, plain, age_identity.native(self.key_file))
+            return
         done = age_identity.decrypt(self.runner, self.key_file, "-o", target, source, timeout=STAGE_SECONDS)
         # age quotes the file's first line, which may be a private key: Parse in age's internal/format/format.go.
         if done.rc and "failed to read header" in done.stderr:

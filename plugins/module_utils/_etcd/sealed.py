@@ -3,27 +3,51 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The part of a manifest that makes a backup complete: a node's key files, encrypted with age.
 
-The plain text passes only through pipes.
+Without recipients, a control plane node keeps them in a file beside the snapshot instead, see beside().
 """
 
 from __future__ import annotations
 
+import io
 import json
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from typing import Any, Optional
 
-from .._core.errors import Refusal
+from .._core import files
+from .._core.errors import KubeopsError, Refusal
 from .._core.runner import Runner
-from . import age_identity, age_writer
+from . import age_identity, age_reader, age_writer, snapshot
 from .packing import Packer, Packing
 
 FIELD = "rebuild"
-CONTROL_PLANE, ETCD = "control_plane", "etcd"
+# TIMER: the settings and credentials of the backup timer.
+CONTROL_PLANE, ETCD, TIMER = "control_plane", "etcd", "timer"
+# What a completion returns for the file beside the snapshot. It never reaches a manifest.
+PLAIN = "plain_keys"
 AGE_SECONDS = 120.0
 
 # Text by path on the node, as in _kubeadm/component_files.py.
 Files = dict[str, Optional[str]]
+
+
+@contextmanager
+def recipients_in_file(recipients: Sequence[str]) -> Iterator[str]:
+    """Yield a temporary file with these public keys; empty if there are none."""
+    with tempfile.NamedTemporaryFile(prefix="kubeops-recipients-", buffering=0) as file:
+        file.write("".join(f"{recipient}\n" for recipient in recipients).encode())
+        yield file.name if recipients else ""
+
+
+def beside(path: str) -> dict[str, Files]:
+    """Return the files that are stored in plain text beside a snapshot; empty if there are none."""
+    try:
+        found = json.loads(files.read_bytes(path + snapshot.KEYS_SUFFIX) or b"{}")
+        return {kind: dict(texts) for kind, texts in found.items()}
+    except (ValueError, TypeError, AttributeError):
+        # Not chained: the parser's error holds the file's content.
+        raise snapshot.bad(path, "keys", f"its {snapshot.KEYS_SUFFIX} file is damaged") from None
 
 
 def seal(found: Files, runner: Runner, recipients_file: str) -> str:
@@ -39,19 +63,32 @@ def unseal(manifest: Mapping[str, Any], runner: Runner, identity_file: str) -> d
     """Return the files of CONTROL_PLANE and ETCD, as far as the backup has them."""
     part, opened = manifest.get(FIELD) or {}, {}
     for kind, text in (part.get("sealed") or {}).items():
-        with tempfile.NamedTemporaryFile(buffering=0) as ciphertext:
-            ciphertext.write(text.encode())
-            done = age_identity.decrypt(runner, identity_file, ciphertext.name, timeout=AGE_SECONDS)
-        if done.rc:
+        plain, problem = _decrypted(text.encode(), runner, identity_file)
+        if not plain:
             raise Refusal(
                 f"the backup's keys cannot be decrypted with {identity_file}",
-                seen=done.stderr.partition("\n")[0],
+                seen=problem,
                 fix=f"use the private key of {' or '.join(part.get('recipients') or ['its recipient'])}. If this is "
                 "that key, the manifest is damaged: use another backup",
                 rule="wrong_key",
             )
-        opened[kind] = json.loads(done.stdout)
+        opened[kind] = json.loads(plain)
     return opened
+
+
+def _decrypted(data: bytes, runner: Runner, identity_file: str) -> tuple[str, str]:
+    """The plain text, or else the problem."""
+    if runner.which("age"):
+        with tempfile.NamedTemporaryFile(buffering=0) as ciphertext:
+            ciphertext.write(data)
+            done = age_identity.decrypt(runner, identity_file, ciphertext.name, timeout=AGE_SECONDS)
+        return ("", done.stderr.partition("\n")[0]) if done.rc else (done.stdout, "")
+    identities, plain = age_identity.native(identity_file), io.BytesIO()
+    try:
+        age_reader.decrypt(io.BytesIO(data), plain, identities)
+    except KubeopsError as error:
+        return "", error.seen
+    return plain.getvalue().decode(), ""
 
 
 def shown(manifest: Mapping[str, Any]) -> dict[str, Any]:

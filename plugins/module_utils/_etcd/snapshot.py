@@ -26,6 +26,7 @@ from .packing import COMPRESSIONS, ENCRYPTIONS
 
 SUFFIX = ".db"
 MANIFEST_SUFFIX = ".json"
+KEYS_SUFFIX = ".keys"
 PARTIAL_SUFFIX = ".partial"
 NAME = re.compile(
     r"etcd-(?P<cluster>[A-Za-z0-9._-]+)-(?P<stamp>\d{8}T\d{6}Z)-(?P<schedule>[a-z]+)\.db(\.gz|\.zst)?(\.age|\.enc)?"
@@ -121,6 +122,7 @@ def sweep_manifests(directory: str) -> None:
         with suppress(FileNotFoundError):
             age = clock.now().timestamp() - path.lstat().st_mtime
             if age > LONE_SECONDS and NAME.fullmatch(path.stem) and not path.with_name(path.stem).exists():
+                files.remove(str(path.with_suffix(KEYS_SUFFIX)))
                 path.unlink()
 
 
@@ -329,16 +331,18 @@ def _is_moment(value: object) -> bool:
         return False
 
 
-def publish(partial: str, path: str, manifest: Mapping[str, Any]) -> None:
-    """Write the manifest, then rename the verified file into place: a packed file is verified by its manifest."""
+def publish(partial: str, path: str, manifest: Mapping[str, Any], keys: str = "") -> None:
+    """Write manifest and keys, then rename the verified file into place: a packed file is verified by its manifest."""
     files.write_atomic(path + MANIFEST_SUFFIX, json.dumps(manifest, indent=2, sort_keys=True) + "\n", mode=0o600)
+    if keys:
+        files.write_atomic(path + KEYS_SUFFIX, keys, mode=0o600)
     Path(partial).rename(path)
     files.sync_directory(str(Path(path).parent))
 
 
 def settle(path: str) -> None:
     """Sync a copied snapshot and its manifest to disk, before older snapshots are pruned."""
-    for file in (path, path + MANIFEST_SUFFIX):
+    for file in (path, path + MANIFEST_SUFFIX, path + KEYS_SUFFIX):
         if Path(file).exists():
             files.sync(file)
     files.sync_directory(str(Path(path).parent))
@@ -347,6 +351,7 @@ def settle(path: str) -> None:
 def remove(path: str) -> None:
     """Remove a snapshot, then its manifest, so that no manifest is ever lost before its file."""
     files.remove(path)
+    files.remove(path + KEYS_SUFFIX)
     files.remove(path + MANIFEST_SUFFIX)
 
 

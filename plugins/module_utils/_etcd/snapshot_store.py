@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -152,13 +153,14 @@ def take(
         }
         if request.completion:
             manifest.update(request.completion(gateway, manifest))
+        keys = manifest.pop(sealed.PLAIN, None)
         if request.prove and source:
             proof, unproven = _proof(gateway, plain, manifest, source, request.canary)
             manifest.update(proof)
         manifest["stored"] = _store(plain, stored, saved, request.packing, packer)
         if request.packing != wanted:
             manifest["stored"]["instead_of"] = wanted.compression
-        snapshot.publish(stored, path, manifest)
+        snapshot.publish(stored, path, manifest, json.dumps(keys) if keys else "")
     except OSError as error:
         raise KubeopsError(
             f"the snapshot could not be written to {request.directory}",

@@ -23,6 +23,7 @@ MODULES = (
     "cluster_verify",
     "cni_bridge",
     "coredns_spread",
+    "etcd_backup",
     "etcd_instance",
     "etcd_verify",
     "kube_apply",
@@ -108,6 +109,7 @@ def sent_along() -> tuple[object, ...]:
         cluster_verify,
         cni_bridge,
         coredns_spread,
+        etcd_backup,
         etcd_instance,
         etcd_verify,
         kube_apply,
@@ -134,5 +136,5 @@ def sent_along() -> tuple[object, ...]:
         bundle_install, cert_issue, cluster_verify, cni_bridge, coredns_spread, etcd_instance, etcd_verify, kube_apply,
         kubeadm_reconfigure, kubelet_csr_approve, load_balancer, managed_files, node_hardening, node_metadata,
         node_firewall, node_settings, node_verify, old_copies, packages, pod_addresses_info, windows_verify,
-        kube_proxy_mode, pod_network, cluster_dns, runtime_classes, network_policies,
+        kube_proxy_mode, pod_network, cluster_dns, runtime_classes, network_policies, etcd_backup,
     )  # fmt: skip

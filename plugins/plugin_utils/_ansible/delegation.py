@@ -41,6 +41,10 @@ class Delegate(ActionBase):  # type: ignore[misc]  # ansible-core has no types
         """Run a command with the host's become settings, and return rc, stdout and stderr."""
         return dict(self._low_level_execute_command(command))
 
+    def fetch(self, source: str, target: str) -> None:
+        """Copy a file that the login user can read to the controller."""
+        self._connection.fetch_file(source, target)
+
     def ssh_command(self, command: str) -> list[str]:
         """Arguments that run a command with Ansible's ssh options; empty for other connection plugins.
 

@@ -129,6 +129,15 @@ class ControlPlanes:
             raise KubeopsError(f"a command failed on {host}", seen=(done["stderr"] or done["stdout"]).strip())
         return str(done["stdout"])
 
+    def fetch(self, host: str, source: str, target: str) -> None:
+        """Copy a file that the login user can read from one host. Raises KubeopsError if that fails."""
+        try:
+            with delegation.connected(self._action, self._vars, host) as other:
+                other.fetch(source, target)
+        except AnsibleError as error:
+            fix = "check the connection, and the free space on the controller"
+            raise KubeopsError(f"a file could not be copied from {host}", error.message, fix) from error
+
     @property
     def check_mode(self) -> bool:
         """Whether the task runs in check mode."""

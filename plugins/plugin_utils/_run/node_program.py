@@ -26,7 +26,7 @@ sys.exit(main(sys.argv[1:]))
 def build(module_utils: Path, module: str) -> bytes:
     """Return a zip application (PEP 441) whose entry point is a module's main(arguments).
 
-    module_utils: the directory of the packages. module: a dotted name below it, such as ``_etcd.ship.unattended``.
+    module_utils: the directory of the packages. module: a dotted name below it, as ``_operations.rebuild.program``.
     """
     buffer = io.BytesIO(b"")
     buffer.write(b"#!/usr/bin/env python3\n")

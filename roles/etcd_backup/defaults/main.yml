@@ -8,7 +8,7 @@ etcd_backup_retention:
   hourly: {count: 6}
   daily: {count: 7}
   weekly: {count: 4}
-etcd_backup_prove: "{{ etcd_backup_schedule != 'manual' }}"
+etcd_backup_prove: true
 etcd_backup_canary: ""
 etcd_backup_bin_dir: ""
 etcd_backup_compression: none
@@ -19,7 +19,7 @@ etcd_backup_controller_directory: "{{ lookup('kubeops.cluster.output_path', 'sna
 etcd_backup_controller_retention: "{{ etcd_backup_retention }}"
 etcd_backup_targets: []
 etcd_backup_metric_directory: ""
-etcd_backup_timer: unchanged
+etcd_backup_timer: present
 etcd_backup_timer_interval: 12h
 etcd_backup_timer_delay: 30min
 etcd_backup_timer_schedule: hourly

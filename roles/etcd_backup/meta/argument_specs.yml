@@ -10,7 +10,8 @@ argument_specs:
         controller. S3-compatible storage compares the hash while it is sent; over ssh the size is compared. Older
         snapshots are removed only if a newer, verified one exists.
       - If the timer is taking a snapshot on the same host, the run waits for it.
-      - A snapshot contains every Secret of the cluster in plain text, unless C(kubeops_encryption_at_rest) is on.
+      - Every backup has the CAs and the other keys that a rebuild needs. Copies that leave the nodes are encrypted.
+      - A timer keeps each of its settings until the variable is set. To remove its targets, set an empty list.
     author: kubeops.cluster contributors
     options:
       etcd_backup_cluster_name:
@@ -42,6 +43,7 @@ argument_specs:
           - The same applies to a snapshot that is dated more than five minutes in the future.
       etcd_backup_prove:
         type: bool
+        default: true
         description:
           - Whether to verify the snapshot with a test restore on the host that took it; see
             O(kubeops.cluster.etcd_snapshot#module:prove). The timer always does. If the test cannot run for lack of
@@ -67,24 +69,24 @@ argument_specs:
         type: str
         choices: [none, age, openssl]
         default: none
-        description: How snapshots are encrypted, see M(kubeops.cluster.etcd_snapshot).
+        description: How snapshots are encrypted on the nodes. Copies that leave them are always encrypted.
       etcd_backup_encryption_file:
         type: str
         default: ""
         description:
           - File on the hosts with the age recipients, or with the openssl passphrase on its first line. For age, empty
-            means O(etcd_backup_recipients).
+            means O(etcd_backup_recipients), or else the cluster's own backup key.
           - Use other recipients to give snapshots a key that does not open the CAs of a complete backup.
       etcd_backup_recipients:
         type: list
         elements: str
         default: []
         description:
-          - Public age keys. Each backup then also holds the CAs, the service account key, the encryption keys and the
-            API server's files, encrypted for them. The playbook C(rebuild_cluster) needs one of the private keys.
-          - The package C(age) is installed if the binary is missing. With external etcd, set this for all hosts.
-          - On Red Hat systems, C(age) is in EPEL. If it cannot be installed, the node writes the same format with
-            C(python3-cryptography). SSH keys as recipients, and decrypting, need the binary.
+          - Public age keys for which the CAs in each backup, and all copies that leave the nodes, are encrypted. To
+            restore a copy or to rebuild, set C(kubeops_backup_key) to one of the private keys.
+          - Without them, copies are encrypted for the cluster's own backup key, and backups on control plane nodes need
+            no key.
+          - SSH keys as recipients need the binary C(age), which is then installed. On Red Hat systems, it is in EPEL.
           - With external etcd, the control plane nodes and the holder of etcd's CA store their encrypted keys in etcd,
             below C(/kubeops/sealed-keys/). With the timer, the service C(kubeops-etcd-keys) does that whenever they
             change.
@@ -94,7 +96,7 @@ argument_specs:
         description:
           - Directory on the controller that receives a copy. The path must be absolute or start with C(~/). Empty means
             no copy.
-          - During the transfer, the host has a second, private copy in C(/var/tmp), which needs as much free space.
+          - During the transfer, the host has an encrypted copy in C(/var/tmp), which needs as much free space.
       etcd_backup_controller_retention:
         type: dict
         description: Retention on the controller. It has the format of O(etcd_backup_retention), and defaults to it.
@@ -117,13 +119,14 @@ argument_specs:
       etcd_backup_timer:
         type: str
         choices: [unchanged, present, absent]
-        default: unchanged
+        default: present
         description:
           - Whether the hosts take scheduled snapshots without a controller, with the systemd timer
             C(kubeops-etcd-backup). It does not need Ansible on the host.
+          - C(create_cluster) applies it. C(backup_etcd) changes the timer only if this variable is set, and so does
+            C(create_cluster) with an externally managed etcd.
           - Each host takes a snapshot of its own member, keeps it, and uploads it to O(etcd_backup_targets) in a
-            directory with its inventory name. The leader's host skips its snapshot if a healthy follower exists.
-            Nothing is copied to the controller.
+            directory with its inventory name. Nothing is copied to the controller.
           - It waits for time synchronization if C(systemd-time-wait-sync.service) or C(chrony-wait.service) is enabled.
       etcd_backup_timer_interval:
         type: str

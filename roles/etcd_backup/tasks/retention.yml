@@ -5,4 +5,4 @@
     state: pruned
     cluster_name: "{{ etcd_backup_cluster_name }}"
     directory: "{{ etcd_backup_directory }}"
-    retention: "{{ __etcd_backup_retention }}"
+    retention: "{{ etcd_backup_retention }}"

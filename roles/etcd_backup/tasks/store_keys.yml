@@ -2,7 +2,7 @@
 ---
 - name: Store the keys in etcd, encrypted
   ansible.builtin.command:
-    argv: ["{{ __etcd_backup_program }}", store-keys]
+    argv: [/usr/local/lib/kubeops/etcd-backup, store-keys]
     removes: /etc/kubeops/etcd-backup-recipients
   register: __etcd_backup_stored
   changed_when: __etcd_backup_stored is changed and __etcd_backup_stored.rc == 0

@@ -74,6 +74,11 @@
   vars: {ansible_become: false}
   run_once: true
 
+- name: Get the cluster's backup key from a control plane node, for this run
+  kubeops.cluster.node_step: {function: "etcd/etcd_backup_share.py:borrow"}
+  run_once: true
+  when: etcd_fetch_result.path.endswith(('.age', '.enc'))
+
 - name: Find the snapshot's key
   kubeops.cluster.role_plan:
     function: etcd/etcd_restore.py:find_key

@@ -21,3 +21,13 @@
     decrypt: false
   diff: false
   when: inventory_hostname in __rebuild_cluster.members
+
+- name: Restore the backup timer's settings and credentials
+  kubeops.cluster.etcd_backup:
+    state: written
+    options: "{{ __rebuild_cluster_options.options }}"
+  vars:
+    __rebuild_cluster_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'rebuild/options.py:timer_files',
+                backup=__rebuild_cluster_backup) }}
+  when: inventory_hostname in __rebuild_cluster.members

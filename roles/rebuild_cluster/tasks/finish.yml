@@ -1,9 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Install the backup timer
-  ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: timer}
-  when: etcd_backup_timer | default('unchanged') == 'present'
-
 # It gets this pod network last. By then its kubelet retries the mounts of pods only every two minutes.
 - name: Start the waiting pods of the first node
   when:
@@ -46,5 +42,5 @@
   ansible.builtin.debug:
     msg: >-
       Rebuilt the control plane on {{ groups['control_plane'] | join(', ') }} from
-      {{ __rebuild_cluster_backup.path | basename }}. Run backup_etcd now.
+      {{ __rebuild_cluster_backup.path | basename }}.
   run_once: true

@@ -10,6 +10,11 @@
   vars:
     __etcd_fetch_snapshot: "{{ restore_objects_snapshot }}"
 
+- name: Get the cluster's backup key from a control plane node, for this run
+  kubeops.cluster.node_step: {function: "etcd/etcd_backup_share.py:borrow"}
+  run_once: true
+  when: etcd_fetch_result.path.endswith(('.age', '.enc'))
+
 - name: Verify and unpack the snapshot
   kubeops.cluster.role_plan:
     function: objects/source.py:opened

@@ -11,7 +11,9 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import unattended
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import age_reader
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rebuild import program
 
 from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster, binaries
@@ -30,7 +32,12 @@ def settings(cluster: EtcdCluster, directory: Path, **more: Any) -> dict[str, An
     programs = {"bin_dir": "", "image": "", "metric_directory": ""}
     where = {"endpoints": [cluster.members[0].url], "directory": str(directory), **cluster.authority.options()}
     kept = {"cluster_name": "prod", "retention": {"hourly": {"count": 1}}, "targets": []}
+    kept.update(recipients=[age_reader.recipient(age_reader.generate())], external=False)
     return {**taking, **packing, **programs, **where, **kept, **more}
+
+
+def run(given: dict[str, Any]) -> str:
+    return program.scheduled(given, Runner(Programs()))
 
 
 def names(directory: Path) -> list[str]:
@@ -42,7 +49,7 @@ def test_a_place_that_is_away_does_not_fill_the_disk(single: EtcdCluster, tmp_pa
     for name in older:
         (tmp_path / name).write_bytes(b"old")
     with pytest.raises(KubeopsError, match="1 of 1 backup targets failed"):
-        unattended.run(settings(single, tmp_path, targets=[DEAD]))
+        run(settings(single, tmp_path, targets=[DEAD]))
     left = names(tmp_path)
     assert len(left) == 2 and left[0] == older[1] and left[1].startswith("etcd-prod-"), left
     assert left[1] != older[0]
@@ -55,7 +62,7 @@ def test_untested_snapshots_are_uploaded_and_do_not_fill_the_disk(single: EtcdCl
     for made in (metrics, none):
         made.mkdir()
     proving = settings(single, here, prove=True, bin_dir=str(binaries()[-1].parent), metric_directory=str(metrics))
-    assert "test restore took" in unattended.run(proving)
+    assert "test restore took" in run(proving)
     (proven,) = names(here)
     success = (metrics / "kubeops_etcd_backup.prom").read_text()
     assert 'unproven{cluster="prod"} 0' in (metrics / "kubeops_etcd_backup_last.prom").read_text()
@@ -63,7 +70,7 @@ def test_untested_snapshots_are_uploaded_and_do_not_fill_the_disk(single: EtcdCl
     for __ in range(3):
         time.sleep(1.1)  # names have whole seconds
         with pytest.raises(KubeopsError, match="could not run: etcd and etcdutl are not"):
-            unattended.run({**proving, "bin_dir": str(none)})
+            run({**proving, "bin_dir": str(none)})
         kept = names(here)
         assert len(kept) == 2 and kept[0] == proven
         unproven.add(kept[1])
@@ -72,9 +79,9 @@ def test_untested_snapshots_are_uploaded_and_do_not_fill_the_disk(single: EtcdCl
     assert 'unproven{cluster="prod"} 1' in (metrics / "kubeops_etcd_backup_last.prom").read_text()
     time.sleep(1.1)
     with pytest.raises(KubeopsError, match=r"could not run.*1 of 1 backup targets failed"):
-        unattended.run({**proving, "bin_dir": str(none), "targets": [DEAD]})
+        run({**proving, "bin_dir": str(none), "targets": [DEAD]})
     time.sleep(1.1)
-    unattended.run(proving)
+    run(proving)
     (newest,) = names(here)
     assert newest not in {proven, *unproven}
 
@@ -84,7 +91,7 @@ def test_a_quorum_that_is_lost_is_told_of(make_cluster: Callable[..., EtcdCluste
     cluster.members[1].kill()
     asked = settings(cluster, tmp_path, metric_directory=str(tmp_path))
     deadline = time.monotonic() + 60
-    while " (quorum is lost): " not in (line := unattended.run(asked)):
+    while " (quorum is lost): " not in (line := run(asked)):
         assert time.monotonic() < deadline, line
         time.sleep(1.1)
     assert "from m1 (the member of this host)" in line

@@ -100,14 +100,17 @@ def _bucket(entry: Mapping[str, Any], host: str, proxy: Proxy) -> Bucket:
     return Bucket(client, "/".join(part for part in (folder, entry["prefix"].strip("/"), host) if part))
 
 
-def ship(path: str, to: Sequence[Place]) -> list[dict[str, Any]]:
-    """Upload a verified snapshot to all targets. Tries every target, then raises KubeopsError if any failed."""
+def ship(path: str, to: Sequence[Place], original: str = "") -> list[dict[str, Any]]:
+    """Upload a verified snapshot to all targets. Tries every target, then raises KubeopsError if any failed.
+
+    original: the snapshot in the node's directory, if path is a copy of it.
+    """
     for place in to:
         place.target.check()
     shipped, failed = [], []
     for place in to:
         try:
-            shipped.append(_ship_to(path, place))
+            shipped.append(_ship_to(path, place, Path(original or path).parent))
         except KubeopsError as error:  # noqa: PERF203 - every place is tried
             failed.append(error)
     if failed:
@@ -120,13 +123,13 @@ def ship(path: str, to: Sequence[Place]) -> list[dict[str, Any]]:
     return shipped
 
 
-def _ship_to(path: str, place: Place) -> dict[str, Any]:
+def _ship_to(path: str, place: Place, local: Path) -> dict[str, Any]:
     """Upload the manifest first, so that every uploaded snapshot can be verified."""
     started, target = clock.monotonic(), place.target
     for file in (path + snapshot.MANIFEST_SUFFIX, path):
         target.put(file, Path(file).name)
     present = snapshot_store.named(target.names())
-    surplus = _surplus(target, present, path, place.rules)
+    surplus = _surplus(target, present, path, place.rules, local)
     for entry, __ in surplus:
         target.remove(entry.path)
         target.remove(entry.path + snapshot.MANIFEST_SUFFIX)
@@ -181,7 +184,7 @@ def _revision(path: str, manifest: bytes) -> int:
 
 
 def _surplus(
-    target: Target, present: Sequence[retention.Entry], path: str, rules: Mapping[str, retention.Rule]
+    target: Target, present: Sequence[retention.Entry], path: str, rules: Mapping[str, retention.Rule], local: Path
 ) -> list[tuple[retention.Entry, str]]:
     """Return the snapshots to prune for the uploaded snapshot's cluster; none if its file name has another format.
 
@@ -194,9 +197,9 @@ def _surplus(
     there = retention.of_cluster(present, newest.cluster_name)
     if not retention.surplus(there, rules, clock.now(), newest):
         return []
-    there = [entry.with_manifest(_manifest(target, entry, Path(path).parent)) for entry in there]
+    there = [entry.with_manifest(_manifest(target, entry, local)) for entry in there]
     newest = next(entry for entry in there if entry.path == newest.path)
-    beside = retention.of_cluster(snapshot_store.entries(str(Path(path).parent)), newest.cluster_name)
+    beside = retention.of_cluster(snapshot_store.entries(str(local)), newest.cluster_name)
     limit = snapshot_store.lost_before(beside, replace(newest, path=path))
     displaced = [entry for entry, __ in retention.surplus(there, rules, clock.now(), newest) if entry.taken_at > limit]
     _expect_successor(target, there, path, displaced)

@@ -10,6 +10,11 @@ SETTINGS = "/etc/kubeops/etcd-backup.json"
 SERVICE = "/etc/systemd/system/kubeops-etcd-backup.service"
 TIMER = "/etc/systemd/system/kubeops-etcd-backup.timer"
 RECIPIENTS = "/etc/kubeops/etcd-backup-recipients"
+# The cluster's own backup key. Only control plane nodes have the private part.
+KEY = "/etc/kubeops/etcd-backup.key"
+PUBLIC_KEY = f"{KEY}.pub"
+# Exists from the timer's installation until the cluster is known to have a backup.
+FIRST_BACKUP = "/etc/kubeops/etcd-backup-due"
 KEYS_SERVICE = "/etc/systemd/system/kubeops-etcd-keys.service"
 
 _SERVICE = f"""\

@@ -9,6 +9,7 @@ stores them in etcd, sealed, and the backup copies the ciphertext from there.
 
 from __future__ import annotations
 
+import base64
 import json
 from collections.abc import Iterable, Mapping
 from functools import partial
@@ -20,6 +21,7 @@ from ..._core.runner import Runner
 from ..._etcd import sealed
 from ..._etcd.gateway import Gateway
 from ..._etcd.sealed import CONTROL_PLANE, ETCD, Files
+from ..._etcd.ship import settings, unit
 from ..._etcd.snapshot_store import Completion
 from ..._kube.api import API_SERVER_MANIFEST
 from ..._kubeadm import backup_traits, component_files
@@ -33,11 +35,20 @@ def collect() -> dict[str, Files]:
     """This host's files, as a control plane node and as the holder of an external etcd's CA."""
     found = {}
     if files.read_bytes(API_SERVER_MANIFEST):
-        shared = _read((*needs.SHARED, *needs.STACKED_CA, paths.HARDENING))
+        shared = _read((*needs.SHARED, *needs.STACKED_CA, paths.HARDENING, unit.KEY))
         found[CONTROL_PLANE] = {**component_files.read(component_files.components()), **shared}
     if len(authority := _read(needs.EXTERNAL_CA)) == len(needs.EXTERNAL_CA):
         found[ETCD] = authority
     return found
+
+
+def _of_timer() -> dict[str, Files]:
+    """With these, rebuilt hosts upload their backups as this one does. In Base64: a passphrase may be any bytes."""
+    present = settings.installed(files.read_text)
+    found = {path: files.read_bytes(path) for path in settings.credentials(present)}
+    found[unit.SETTINGS] = settings.text(present).encode()
+    encoded: Files = {path: base64.b64encode(content).decode() for path, content in found.items() if content}
+    return {sealed.TIMER: encoded} if present else {}
 
 
 def _read(wanted: Iterable[str]) -> Files:
@@ -45,12 +56,14 @@ def _read(wanted: Iterable[str]) -> Files:
 
 
 def _record(found: Files, runner: Runner, recipients_file: str) -> dict[str, Any]:
+    if not recipients_file:
+        return {**needs.summary(found), "recipients": []}
     text = sealed.seal(found, runner, recipients_file)
     return {**needs.summary(found), "recipients": _recipients(recipients_file), "sealed": text}
 
 
 def _recipients(path: str) -> list[str]:
-    return sorted(line for line in (files.read_text(path) or "").splitlines() if line and not line.startswith("#"))
+    return settings.lines(files.read_text(path))
 
 
 def publish(gateway: Gateway, kind: str, found: Files, runner: Runner, recipients_file: str) -> None:
@@ -65,34 +78,40 @@ def published(gateway: Gateway, kind: str) -> dict[str, Any]:
 
 def completion(runner: Runner, recipients_file: str | None) -> Completion | None:
     """The function that completes a manifest; None without recipients."""
-    return partial(_complete, runner, recipients_file) if recipients_file else None
+    return partial(complete, runner, recipients_file) if recipients_file else None
 
 
-def _complete(runner: Runner, recipients_file: str, gateway: Gateway, manifest: Mapping[str, Any]) -> dict[str, Any]:
-    """Never raises: a snapshot without keys is still worth keeping."""
+def complete(runner: Runner, recipients_file: str, gateway: Gateway, manifest: Mapping[str, Any]) -> dict[str, Any]:
+    """Without recipients, the keys go into a file of their own. Never raises: the snapshot is still worth keeping."""
     try:
-        return {sealed.FIELD: _part(runner, recipients_file, gateway, manifest)}
+        return _fields(runner, recipients_file, gateway, manifest)
     except (KubeopsError, OSError, ValueError) as error:
         empty: dict[str, Any] = {"recipients": [], "kubernetes_cas": [], "encryption_keys": [], "sealed": {}}
         return {sealed.FIELD: {**empty, "missing": [str(error)]}}
 
 
-def _part(runner: Runner, recipients_file: str, gateway: Gateway, manifest: Mapping[str, Any]) -> dict[str, Any]:
-    own = {kind: _record(found, runner, recipients_file) for kind, found in collect().items()}
-    records = {kind: record for kind in (CONTROL_PLANE, ETCD) if (record := own.get(kind) or published(gateway, kind))}
+def _fields(runner: Runner, recipients_file: str, gateway: Gateway, manifest: Mapping[str, Any]) -> dict[str, Any]:
+    found = {**collect(), **_of_timer()}
+    records = {kind: _record(texts, runner, recipients_file) for kind, texts in found.items()}
+    for kind in (CONTROL_PLANE, ETCD) if recipients_file else ():
+        if kind not in records and (record := published(gateway, kind)):
+            records[kind] = record
     if CONTROL_PLANE not in records:
         raise KubeopsError(
-            "no control plane node has stored its keys in etcd",
-            fix="set etcd_backup_recipients for all hosts, and run backup_etcd without --limit",
+            "no control plane node has stored its keys in etcd" if recipients_file else "this host has no API server",
+            fix="run backup_etcd while a control plane node is up",
         )
     main, used = records[CONTROL_PLANE], manifest.get("encryption_keys", ())
     configuration = stored.text(gateway.get, stored.CLUSTER)
     missing = list(needs.missing(main, configuration, stored.authorities(gateway.get), used))
-    if any(record["recipients"] != _recipients(recipients_file) for record in records.values()):
+    if recipients_file and any(record["recipients"] != _recipients(recipients_file) for record in records.values()):
         missing.append("another host has encrypted its keys for other recipients")
-    return {
+    part = {
         **{name: main[name] for name in ("recipients", "kubernetes_cas", "encryption_keys")},
         "traits": {**main.get("traits", {}), **backup_traits.of_settings(configuration)},
         "missing": missing,
-        "sealed": {kind: record["sealed"] for kind, record in records.items()},
     }
+    version = {"kubernetes_version": manifest.get("kubernetes_version") or "".join(part["traits"].get("version", ()))}
+    if not recipients_file:
+        return {**version, sealed.FIELD: {**part, "keys_file": True}, sealed.PLAIN: found}
+    return {**version, sealed.FIELD: {**part, "sealed": {kind: record["sealed"] for kind, record in records.items()}}}

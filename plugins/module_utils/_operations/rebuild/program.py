@@ -9,19 +9,27 @@ import json
 import re
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from pathlib import Path
 
-from ..._core import clock, files
+from ..._core import clock, files, paths
 from ..._core.errors import KubeopsError
 from ..._core.runner import Programs, Runner
 from ..._etcd import access, sealed
 from ..._etcd.gateway import Gateway, current_answer
-from ..._etcd.ship import unattended, unit
+from ..._etcd.ship import status, unit
+from ..._etcd.ship.settings import Settings
+from ..._host import static_pods
+from ..._host.systemd import hold
 from ..._kube import static_pod
 from ..._kube.api import API_SERVER_MANIFEST
 from ..etcd_instance.unit import SETTINGS
-from . import keys
+from ..old_copies import act as old_copies
+from . import backup, keys
+from .probe import MARK as REBUILD
 
+# Where restore_etcd keeps its snapshot until it ends.
+RESTORE = f"{paths.STATE}/etcd-restore"
 # Less than an API server needs to restart with a new key.
 POLL_SECONDS = 2.0
 # A restore of etcd brings older keys back.
@@ -30,23 +38,49 @@ REFRESH_SECONDS = 600.0
 
 def main(arguments: Sequence[str]) -> int:
     """Entry point."""
-    runner = Runner(Programs())
-    if arguments[0] not in ("store-keys", "watch-keys"):
-        settings = json.loads(files.read_text(arguments[0]) or "{}")
-        return unattended.main(arguments, keys.completion(runner, settings.get("recipients_file")))
+    runner, stores = Runner(Programs()), arguments[0] in ("store-keys", "watch-keys")
     try:
-        _store(runner, watch=arguments[0] == "watch-keys")
+        if stores:
+            _store(runner, watch=arguments[0] == "watch-keys")
+        else:
+            sys.stdout.write(scheduled(json.loads(Path(arguments[0]).read_text(encoding="utf-8")), runner) + "\n")
     except (KubeopsError, OSError) as error:
-        sys.stderr.write(f"the keys could not be stored in etcd: {error}\n")
+        sys.stderr.write(f"{'the keys could not be stored in etcd' if stores else 'etcd backup failed'}: {error}\n")
         return 1
     return 0
+
+
+def scheduled(settings: Settings, runner: Runner) -> str:
+    """Take the timer's backup, and return its summary. Raises KubeopsError at the end if any step has failed."""
+    if reason := _interruption():
+        return f"etcd {settings['cluster_name']}: skipped, because {reason}"
+    outcome = backup.run(settings, runner)
+    if outcome.failures:
+        raise KubeopsError(" ".join(outcome.failures))
+    removed = old_copies.on_timer(settings["old_copies"]).splitlines() if "old_copies" in settings else []
+    return "\n".join([status.line(outcome.snapshot, outcome.manifest, len(outcome.shipped)), *outcome.notes, *removed])
+
+
+def _interruption() -> str:
+    """A backup of such a state would count as the newest, and displace the one that is being restored."""
+    reasons = {
+        "a rebuild is unfinished": Path(REBUILD).exists(),
+        "a restore is unfinished": Path(RESTORE).exists() or static_pods.set_aside(["kube-apiserver", "etcd"]),
+        "the cluster is stopped": any(Path(hold.DROP_IN.format(name)).exists() for name in ("kubelet", "etcd")),
+    }
+    return next((reason for reason, applies in reasons.items() if applies), "")
+
+
+def store(found: Mapping[str, sealed.Files], runner: Runner, recipients_file: str) -> None:
+    """Store this host's keys in an external etcd."""
+    for kind, texts in found.items():
+        keys.publish(current_answer(_gateways(kind))[0], kind, texts, runner, recipients_file)
 
 
 def _store(runner: Runner, *, watch: bool) -> None:
     while True:
         found = keys.collect()
-        for kind, own in found.items():
-            keys.publish(current_answer(_gateways(kind))[0], kind, own, runner, unit.RECIPIENTS)
+        store(found, runner, unit.RECIPIENTS)
         if not watch:
             return
         deadline = clock.monotonic() + REFRESH_SECONDS

@@ -5,21 +5,24 @@
 
 from __future__ import annotations
 
+import io
 import shutil
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
+from typing import IO, Any
 
 from ansible import constants
 from ansible.errors import AnsibleError
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.runner import Programs, Runner
-from ....module_utils._etcd import packing, sealed
+from ....module_utils._etcd import age_reader, packing, sealed, snapshot
+from ....module_utils._etcd.ship import unit
 from ..._inventory.playbooks import BACKUP_KEY
 from ..._run import runs
 from ..._run.host import Host
+from . import backup_key
 
 PREFIX = "kubeops-decrypted "
 
@@ -53,20 +56,57 @@ def key_file(host: Host, variable: str, *, shown: str = BACKUP_KEY, rule: str = 
             if found.is_file():
                 return str(found.absolute())
     fix = f"set {shown} to the path of the age identity or passphrase file"
+    fix += f". The cluster's own key is {unit.KEY} on its control plane nodes, and is saved in {backup_key.HOME}"
     what = f"The backup needs its key, but {shown} is not a file on the controller"
     raise Refusal(what, seen, fix, rule=rule if value else "packing_key")
 
 
+def _saved_key(host: Host, ciphertext: IO[bytes]) -> str:
+    """The file with the cluster's own backup key, if that opens this; otherwise empty."""
+    for path in (*backup_key.paths(host), *directory().glob(f"*{backup_key.SUFFIX}")):
+        ciphertext.seek(0)
+        if age_reader.opens(ciphertext, backup_key.identities(path)):
+            return str(path)
+    return ""
+
+
+def saved_key(host: Host, path: str) -> str:
+    """The key that the controller has for this snapshot without any variable; empty if there is none."""
+    snapshot_path = Path(path).expanduser()
+    if packing.of(path).encryption != "age" or not snapshot_path.is_file():
+        return ""
+    with snapshot_path.open("rb") as file:
+        return _saved_key(host, file)
+
+
+def snapshot_key(host: Host, path: str, variable: str, *, shown: str = BACKUP_KEY, rule: str = "packing_key") -> str:
+    """The key for a snapshot; empty if it needs none."""
+    if packing.of(path).encryption == "none":
+        return ""
+    return saved_key(host, path) or key_file(host, variable, shown=shown, rule=rule)
+
+
 def restore_key(host: Host, path: str) -> str:
     """The key for a restore; empty if this snapshot needs none."""
-    return key_file(host, "etcd_restore_decryption_file") if packing.of(path).encryption != "none" else ""
+    return snapshot_key(host, path, "etcd_restore_decryption_file")
+
+
+def cluster_keys(host: Host, path: str, variable: str, *, rule: str = "packing_key") -> dict[str, sealed.Files]:
+    """The CAs and other keys of a backup; empty if it has none, or if no key is known that could decrypt them."""
+    manifest = snapshot.read_manifest(path) or {}
+    texts = list(((manifest.get(sealed.FIELD) or {}).get("sealed") or {}).values())
+    if not texts:
+        return sealed.beside(path)
+    identity = _saved_key(host, io.BytesIO(texts[0].encode())) or (
+        host[variable] and key_file(host, variable, rule=rule)
+    )
+    return sealed.unseal(manifest, Runner(Programs()), identity) if identity else {}
 
 
 def key_stays(path: str, manifest: Mapping[str, Any] | None) -> bool:
     """Whether no host may get the key: it may also open a complete backup's CAs, or the backups of other clusters."""
     encryption = packing.of(path).encryption
-    complete = encryption != "none" and sealed.FIELD in (manifest or {})
-    return complete or (encryption == "age" and shutil.which("age") is not None)
+    return encryption == "age" or (encryption != "none" and sealed.FIELD in (manifest or {}))
 
 
 def copy(path: str, key: str) -> str:

@@ -5,26 +5,40 @@
 
 from __future__ import annotations
 
+import base64
 import json
-import posixpath
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
+from functools import cache
 from typing import Any
+
+import yaml
+from ansible.errors import AnsibleError, AnsibleFilterError
 
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._etcd import choice, unmanaged
-from ....module_utils._etcd.retention import is_unproven
-from ....module_utils._etcd.ship import status, unit
 from ....module_utils._operations.etcd_instance.unit import SETTINGS
-from ..._run import commands
-from ..._run.host import Host, named
+from ..._run import node_program, observed
+from ..._run.host import ROLES, Host, named, unique
 from ..._run.inputs import PerHost, Result
 from ..._run.output_path import warn_if_lost
 from ..._run.run_result import reported
+from ..._run.step import RoleStep, Steps
+from ..create import old_copies
 from . import etcd
 from .etcd_backup_settings import etcd_backup_settings
 from .etcd_rescue_quorum import etcd_rescue_quorum
 
+ROLE = "etcd_backup"
+MODULE_UTILS = ROLES.parent / "plugins/module_utils"
+_SAME = ("directory", "canary", "bin_dir", "compression", "encryption", "encryption_file", "recipients", "retention")
+# The variable of each setting that a timer keeps until that variable is set.
+VARIABLES = {
+    **{name: f"etcd_backup_{name}" for name in (*_SAME, "targets", "metric_directory")},
+    **{name: f"etcd_backup_timer_{name}" for name in ("schedule", "interval", "delay")},
+    **{name: f"kubeops_{name}" for name in ("https_proxy", "no_proxy")},
+}
 # Time span units from https://www.freedesktop.org/software/systemd/man/latest/systemd.time.html, seconds and larger. M
 # means months.
 _MINUTES = "minutes?|min|m"
@@ -45,108 +59,144 @@ def _unmanaged(installed: Result) -> unmanaged.Member | None:
     return unmanaged.from_manifest(text) or unmanaged.from_environment(text)
 
 
-def _members(host: Host, installed: PerHost) -> dict[str, Mapping[str, Any]]:
-    """Each host's member, with its name and client URL."""
-    others = {name: _unmanaged(installed[name]) for name in host.group("etcd")}
+def members(host: Host, installed: PerHost) -> dict[str, Mapping[str, Any]]:
+    """Each host's member, with its name and client URL. installed: see etcd_backup_share.share."""
+    others = {name: _unmanaged(installed.get(name, {})) for name in host.group("etcd")}
     return {one["host"]: vars(other) if (other := others.get(one["host"])) else one for one in etcd.members(host)}
 
 
 def connection(host: Host, *, installed: PerHost) -> dict[str, Any]:
     """Like etcd.connection. Only backups use another tool's client certificate, because they do not change etcd."""
-    other = _unmanaged(installed[host.name]) if etcd.external(host) else None
+    if given := host.get("__etcd_backup_connection"):
+        return dict(given)
+    other = _unmanaged(installed.get(host.name, {})) if etcd.external(host) else None
     if other is None:
         return etcd.connection(host)
-    return {"endpoints": [member["client_url"] for member in _members(host, installed).values()], **other.client}
+    return {"endpoints": [member["client_url"] for member in members(host, installed).values()], **other.client}
 
 
-def saved(host: Host, *, installed: PerHost) -> dict[str, Any]:
-    """Return the etcd_snapshot options that a run shares with the timer."""
-    same = ("cluster_name", "directory", "canary", "bin_dir", "compression", "encryption")
-    recipients = unit.RECIPIENTS if _recipients(host) else ""
-    default = recipients if host["etcd_backup_encryption"] == "age" else ""
-    version = str(host.get("kubeops_version") or "").removeprefix("v")
-    return {
-        **{name: host[f"etcd_backup_{name}"] for name in same},
-        **connection(host, installed=installed),
-        "kubernetes_version": f"v{version}" if version else "",
-        "encryption_file": host["etcd_backup_encryption_file"] or default,
-        "recipients_file": recipients,
-    }
+class _OtherVariables(Mapping[str, Any]):
+    """The task's variables, with the backup variables in which another host differs."""
+
+    def __init__(self, host: Host, name: str) -> None:
+        self._host, self._name = host, name
+        self._ours, self._theirs = (observed.raw(host.hostvars, each) for each in (host.name, name))
+
+    def __getitem__(self, key: str) -> Any:
+        if key == "inventory_hostname":
+            return self._name
+        if key.startswith("etcd_backup_") and key in self._theirs and self._theirs[key] != self._ours.get(key):
+            return self._host.hostvars[self._name][key]
+        return self._host[key]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._host.variables)
+
+    def __len__(self) -> int:
+        return len(self._host.variables)
 
 
-def _recipients(host: Host) -> list[str]:
-    return [one.strip() for one in named(host.get("etcd_backup_recipients"))]
+def as_host(host: Host, name: str) -> Host:
+    """Another host, for a task that runs once."""
+    return host if name == host.name else replace(host, variables=_OtherVariables(host, name))
 
 
-def recipients_file(host: Host) -> dict[str, Any]:
-    """The public keys of complete backups."""
-    return {"files": [{"path": unit.RECIPIENTS, "content": "".join(f"{one}\n" for one in _recipients(host))}]}
+@cache
+def _defaults() -> dict[str, Any]:
+    return dict(yaml.safe_load((ROLES / ROLE / "defaults/main.yml").read_text(encoding="utf-8")))
 
 
-def keys_service(_host: Host) -> dict[str, Any]:
-    """The service that keeps the sealed keys in an external etcd up to date."""
-    return {
-        "files": [{"path": unit.KEYS_SERVICE, "content": unit.KEYS_UNIT}],
-        "services": [{"name": "kubeops-etcd-keys", "enabled": True, "when_changed": [unit.KEYS_SERVICE]}],
-    }
+def targets(host: Host) -> Any:
+    """None if they use a variable that this run lacks, such as the credential of another AWX template."""
+    try:
+        return host["etcd_backup_targets"]
+    except AnsibleError:
+        return None
 
 
-def places(host: Host) -> dict[str, Any]:
-    """Return the destinations of a snapshot; raises Refusal if there are none."""
-    due = {"controller": host.passed("etcd_backup_controller_directory"), "places": host["etcd_backup_targets"]}
-    if not any(due.values()):
-        raise Refusal(
-            "No backup destination is configured",
-            "etcd_backup_targets and etcd_backup_controller_directory are empty",
-            "set one of them (docs/etcd.md)",
-        )
-    return {"parts": [name for name, is_due in due.items() if is_due], "unproven": []}
+def kept(host: Host, names: Iterable[str]) -> list[str]:
+    """Those of the timer's settings for which this run has no variable."""
+
+    def is_set(variable: str) -> bool:
+        if variable == "etcd_backup_targets" and targets(host) is None:
+            return False
+        return host.in_inventory(variable) or host.get(variable) != _defaults().get(variable)
+
+    return [name for name in names if not is_set(VARIABLES[name])]
 
 
-def without_timer(_host: Host) -> dict[str, Any]:
-    """Remove the timer's units, settings and program."""
-    gone = (unit.TIMER, unit.SERVICE, unit.KEYS_SERVICE, unit.SETTINGS, unit.PROGRAM)
-    return {"files": [{"path": path, "state": "absent", "backup": False} for path in gone]}
+def recipients(host: Host) -> list[str]:
+    """The user's public keys."""
+    return sorted(key.strip() for key in named(host.get("etcd_backup_recipients")))
 
 
-def timer(host: Host, *, installed: PerHost) -> dict[str, Any]:
-    """The timer's units and settings."""
-    units = unit.files(host["etcd_backup_timer_interval"], host["etcd_backup_timer_delay"])
-    settings = json.dumps(timer_settings(host, installed), indent=4, sort_keys=True)
-    private = {"path": unit.SETTINGS, "content": settings, "mode": "0600", "secret": True, "backup": False}
-    return {
-        "files": [private, *({"path": path, "content": text} for path, text in units.items())],
-        "services": [{"name": "kubeops-etcd-backup.timer", "enabled": True, "when_changed": [unit.TIMER]}],
-    }
-
-
-def inherited(host: Host) -> dict[str, Any]:
-    """The unit that a joining control plane node needs if one of its peers has it. Other nodes have no peers."""
-    nodes, joining = host.group("control_plane"), host.joining
-    if joining is None:
-        states = {name: host.node_of(name).get("kubernetes", {}).get("state", "complete") for name in nodes}
-        joining = [name for name, state in states.items() if state != "complete"]
-    return {
-        "peers": [name for name in nodes if name not in joining] if host.name in joining else [],
-        "unit": unit.KEYS_SERVICE if host.group("etcd") else unit.TIMER,
-        "command": commands.of_run().playbook("backup_etcd", etcd_backup_timer="present"),
-    }
-
-
-def timer_settings(host: Host, installed: PerHost) -> dict[str, Any]:
-    """As module_utils/_etcd/ship/unattended.py reads them."""
-    settings = {
-        **saved(host, installed=installed),
-        "endpoints": sorted(connection(host, installed=installed)["endpoints"]),
-        "schedule": host["etcd_backup_timer_schedule"],
+def settings(host: Host, installed: PerHost) -> dict[str, Any]:
+    """The timer's settings, see module_utils/_etcd/ship/settings.py. Raises Refusal if they are invalid."""
+    shared = {"recipients": recipients(host), "external": etcd.external(host)}
+    member = members(host, installed).get(host.name)
+    if member is None:
+        return shared
+    reach = connection(host, installed=installed)
+    found = {
+        **{name: host.get(variable) for name, variable in VARIABLES.items() if name != "targets"},
+        **{name: host.setting(f"kubeops_{name}") for name in ("https_proxy", "no_proxy")},
+        **shared,
+        **reach,
+        "endpoints": sorted(reach["endpoints"], key=lambda url: (url != member["client_url"], url)),
+        "targets": targets(host) or [],
+        "cluster_name": host["etcd_backup_cluster_name"],
+        "member": member["name"],
+        "host": host.name,
+        "old_copies": old_copies.retention(host),
         "prove": True,
         "image": "",
-        "member": _members(host, installed)[host.name]["name"],
-        "host": host.name,
-        **{name: host[f"etcd_backup_{name}"] for name in ("retention", "targets", "metric_directory")},
-        **{name: host.setting(f"kubeops_{name}") for name in ("https_proxy", "no_proxy")},
+        "kubernetes_version": "",
     }
-    return etcd_backup_settings(settings)
+    try:
+        return etcd_backup_settings(found)
+    except AnsibleFilterError as error:
+        raise Refusal("The backup settings are invalid", str(error), "correct them (docs/backup_targets.md)") from error
+
+
+def timer_state(host: Host) -> str:
+    """Without a variable, backup_etcd leaves the timer alone, and so does a cluster whose etcd is managed by others."""
+    state = str(host.passed("etcd_backup_timer"))
+    if state != "present":
+        return state
+    on_request = host.get("__etcd_backup_timer_on_request") or not (etcd.stacked(host) or etcd.external(host))
+    return "unchanged" if on_request and not host.in_inventory("etcd_backup_timer") else state
+
+
+@cache
+def _program_version() -> str:
+    return node_program.digest(MODULE_UTILS)
+
+
+@cache
+def _program() -> str:
+    return base64.b64encode(node_program.build(MODULE_UTILS, "_operations.rebuild.program")).decode()
+
+
+def timer(host: Host, *, shared: Result | None = None) -> dict[str, Any] | None:
+    """Options of etcd_backup for the timer. shared: see etcd_backup_share.share; None for the plan."""
+    state = timer_state(host)
+    if state == "unchanged" or host.name not in unique(host.group("control_plane"), host.group("etcd")):
+        return None
+    if state == "absent":
+        return {"state": state}
+    try:
+        wanted = settings(host, shared["installed"] if shared else {})
+    except Refusal as error:
+        if shared:
+            raise
+        raise ValueError(error.what) from error  # the plan then runs the role, which names the variable
+    return {
+        "state": state,
+        "options": wanted,
+        "kept": kept(host, VARIABLES),
+        "program_version": _program_version(),
+        "program_content": _program() if shared else "",
+    }
 
 
 def refuse(host: Host) -> None:
@@ -161,13 +211,14 @@ def refuse(host: Host) -> None:
         raise Refusal("The cluster's name has no value", fix=fix, rule="variables.blank")
     interval, delay = host["etcd_backup_timer_interval"], host["etcd_backup_timer_delay"]
     fits = SPAN.fullmatch(str(interval)) and FIVE_MINUTES.search(str(interval)) and SPAN.fullmatch(str(delay))
-    if host.passed("etcd_backup_timer") == "present" and not fits:
+    if timer_state(host) == "present" and not fits:
         raise Refusal(
             "The backup timer's interval or delay is invalid",
             f"etcd_backup_timer_interval is {json.dumps(interval)}, etcd_backup_timer_delay is {json.dumps(delay)}",
             "use time spans with units, such as 12h, 1h 30min or 30s; the interval needs a component of at least 5min",
         )
-    if wrong := [str(at) for at, one in enumerate(_recipients(host), 1) if not RECIPIENT.fullmatch(one)]:
+    given = named(host.get("etcd_backup_recipients"))
+    if wrong := [str(at) for at, one in enumerate(given, 1) if not RECIPIENT.fullmatch(one.strip())]:
         raise Refusal(
             "etcd_backup_recipients must list public keys",
             f"entry {', '.join(wrong)} is not one. It is not shown, because it may be a private key",
@@ -180,16 +231,15 @@ def refuse(host: Host) -> None:
             f"etcd_backup_controller_directory is {json.dumps(directory)}",
             "start it with / or ~/",
         )
-    if directory:
+    if directory and not host.get("__etcd_backup_for_timer"):
         warn_if_lost(directory)
 
 
-def taker(host: Host, *, asked: PerHost, installed: PerHost) -> dict[str, Any]:
+def taker(host: Host, *, asked: PerHost, installed: PerHost) -> str:
     """Choose the host that takes the snapshot, from the first response that saw a quorum, if any.
 
     A partitioned member sees no quorum, and has outdated data. Members that a restore has left out may have a quorum.
     """
-    asked = {name: asked[name] for name in host["ansible_play_hosts"]}
     least = choice.min_revision(one.get("revision", 0) for one in asked.values() if one.get("quorum_lost") is False)
     current = [name for name, answer in asked.items() if answer.get("revision", 0) >= least]
     found = etcd_rescue_quorum([{"host": name, "asked": asked[name]} for name in current])
@@ -200,57 +250,24 @@ def taker(host: Host, *, asked: PerHost, installed: PerHost) -> dict[str, Any]:
             "No host can get the etcd member list", json.dumps(replies), "fix the error on at least one of these hosts"
         )
     member, leader = asked[answering[0]]["member"]["name"], asked[answering[0]]["leader"]
-    able = {name: one["name"] for name, one in _members(host, installed).items() if name in answering}
-    chosen = choice.taker(member, leader, able)
-    return {"host": chosen, "member": member, "beside_leader": able[chosen] == leader != member}
+    able = {name: one["name"] for name, one in members(host, installed).items() if name in answering}
+    return choice.taker(member, leader, able)
 
 
-def parts(host: Host, *, taken: Result, chosen: str) -> dict[str, Any]:
-    """Return this host's steps after the snapshot; in check mode, as far as they can be predicted.
-
-    Retention comes first, so that a slow target cannot cause this disk to fill up. unproven: why the test restore could
-    not run. chosen: the host that was to take the snapshot.
-    """
-    timer_state = host.passed("etcd_backup_timer")
-    there = "snapshot" in taken
-    foreseen = host["ansible_check_mode"] and chosen == host.name
-    due = {
-        "retention": True,
-        "controller": there and host.passed("etcd_backup_controller_directory"),
-        "places": (there or foreseen) and host["etcd_backup_targets"],
-        "metric": there and host["etcd_backup_metric_directory"],
-        f"timer_{timer_state}": timer_state != "unchanged",
-    }
-    directory = host.passed("etcd_backup_controller_directory")
-    places = len(host["etcd_backup_targets"]) + bool(directory)
-    line = status.line(taken["snapshot"], taken["manifest"], places) if there else ""
-    if there and directory:
-        line += f", on the controller as {directory.rstrip('/')}/{posixpath.basename(taken['snapshot'])}"
-    return {
-        "parts": [name for name, is_due in due.items() if is_due],
-        "unproven": [taken["msg"]] if is_unproven(taken.get("manifest") or {}) else [],
-        "line": line,
-    }
-
-
-def outcome(host: Host, *, taken: Result, failures: Sequence[str]) -> dict[str, Any]:
+def outcome(_host: Host, *, taken: Result) -> dict[str, Any]:
     """Return the result for workflows. complete: any requested test restore passed, and all copies exist."""
     manifest = taken["manifest"]
-    directory = host.passed("etcd_backup_controller_directory")
     return reported(
         "backup",
         cluster=manifest["cluster_name"],
-        host=host.name,
+        host=taken["host"],
         snapshot=taken["snapshot"],
-        file=posixpath.join(directory, posixpath.basename(taken["snapshot"])) if directory else "",
+        file=taken["file"],
         taken_at=manifest["taken_at"],
         size=manifest["size"],
         proven=bool(manifest.get("proof")),
-        complete=not failures,
+        complete=not taken["failures"],
     )
 
 
-def metrics(host: Host, *, taken: Result, failures: Sequence[str]) -> dict[str, Any]:
-    """Return the metric files. The metrics of the last success are kept if this backup failed."""
-    texts = status.files(host["etcd_backup_metric_directory"], taken["manifest"], success=not failures)
-    return {"files": [{"path": path, "content": text, "backup": False} for path, text in texts.items()]}
+STEPS: Steps = {"backup_timer": RoleStep(ROLE, "etcd_backup", timer)}

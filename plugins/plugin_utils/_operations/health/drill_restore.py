@@ -14,7 +14,6 @@ from ....module_utils._core import clock, paths
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.files import write_atomic
 from ....module_utils._core.finding import ERROR, Finding, table
-from ....module_utils._core.runner import Programs, Runner
 from ....module_utils._etcd import backup_age, envelope, packing, sealed, stored_snapshot
 from ....module_utils._etcd.snapshot import read_manifest, verify
 from ....module_utils._kubeadm.backup_traits import encryption_keys
@@ -73,7 +72,7 @@ def chosen(host: Host, *, stored: Result, fetched: str = "") -> dict[str, Any]:
             rule="drill.files",
         )
     if packing.of(snapshot).encryption != "none":
-        given["decryption_file"] = decrypted.key_file(host, f"{ROLE}_decryption_file", rule="drill.files")
+        given["decryption_file"] = decrypted.snapshot_key(host, snapshot, f"{ROLE}_decryption_file", rule="drill.files")
     began, copied = clock.now(), [snapshot, *manifest]
     if given["decryption_file"] and decrypted.key_stays(snapshot, read_manifest(snapshot)):
         if not host["ansible_check_mode"]:
@@ -127,12 +126,18 @@ def _encryption_file(host: Host, snapshot: str, copy: str, given: str) -> str:
 
 def _backed_up(host: Host, snapshot: str, manifest: Mapping[str, Any], needed: set[str]) -> str:
     """The text of a complete backup's EncryptionConfiguration that has these keys."""
-    if not (manifest.get(sealed.FIELD) or {}).get("sealed"):
-        raise _without_key(needed, "this is not a complete backup, or its manifest is missing")
-    if not host[f"{ROLE}_decryption_file"] or packing.of(snapshot).encryption == "openssl":
+    is_sealed = (manifest.get(sealed.FIELD) or {}).get("sealed")
+    found = {}
+    try:
+        found = decrypted.cluster_keys(host, snapshot, f"{ROLE}_decryption_file", rule="drill.files")
+    except Refusal:
+        if packing.of(snapshot).encryption != "openssl":  # then the key is a passphrase
+            raise
+    if not found and is_sealed:
         raise _without_key(needed, "the backup's keys are encrypted, and kubeops_backup_key is not an age identity")
-    identity = decrypted.key_file(host, f"{ROLE}_decryption_file", rule="drill.files")
-    for path, text in sealed.unseal(manifest, Runner(Programs()), identity).get(sealed.CONTROL_PLANE, {}).items():
+    if not found:
+        raise _without_key(needed, "this is not a complete backup, or its manifest or .keys file is missing")
+    for path, text in found.get(sealed.CONTROL_PLANE, {}).items():
         if text and needed <= {*encryption_keys({path: text})}:
             return text
     raise _without_key(needed, "the backup has no EncryptionConfiguration with these keys")

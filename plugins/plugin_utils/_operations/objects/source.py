@@ -13,7 +13,7 @@ from typing import Any
 from ....module_utils._core import files, paths
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.runner import Programs, Runner
-from ....module_utils._etcd import envelope, identity, packing, sealed, snapshot, stored_snapshot
+from ....module_utils._etcd import envelope, identity, packing, sealed, stored_snapshot
 from ....module_utils._etcd.packing import Packer
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
@@ -36,11 +36,11 @@ def backup_key(host: Host) -> str:
 def opened(host: Host, *, path: str) -> dict[str, Any]:
     """Verify and unpack the snapshot."""
     path = str(Path(path).expanduser())
-    if packing.of(path).encryption != "none" and not host[KEY]:
+    if packing.of(path).encryption != "none" and not (host[KEY] or decrypted.saved_key(host, path)):
         fix = "set kubeops_backup_key to the age identity or passphrase file on the controller"
         raise Refusal("the snapshot is encrypted", path, fix, rule="packing_key")
     try:
-        with stored_snapshot.opened(path, _packer(host)) as (plain, facts):
+        with stored_snapshot.opened(path, _packer(host, path)) as (plain, facts):
             kept = plain if plain == path else shutil.move(plain, _temporary())
     except OSError as error:
         raise KubeopsError(f"{path} cannot be opened on the controller", str(error)) from error
@@ -87,9 +87,7 @@ def _old_keys(host: Host, source: Result, cluster: Result) -> str:
     missing = needed - set(cluster["encryption_keys"] or needed)
     if not missing:
         return ""
-    manifest = snapshot.read_manifest(source["path"]) or {}
-    packer = _packer(host)
-    unsealed = sealed.unseal(manifest, packer.runner, packer.key_file) if packer.key_file else {}
+    unsealed = decrypted.cluster_keys(host, source["path"], KEY, rule="objects.request")
     keys = unsealed.get(sealed.CONTROL_PLANE, {}).get(paths.ENCRYPTION)
     if not keys:
         raise Refusal(
@@ -104,8 +102,8 @@ def _old_keys(host: Host, source: Result, cluster: Result) -> str:
     return target
 
 
-def _packer(host: Host) -> Packer:
-    return Packer(Runner(Programs()), backup_key(host))
+def _packer(host: Host, path: str) -> Packer:
+    return Packer(Runner(Programs()), decrypted.saved_key(host, path) or backup_key(host))
 
 
 def _temporary() -> str:

@@ -43,22 +43,33 @@ def _file(host: Host, variable: str, purpose: str) -> str:
 
 
 def _backed_up(host: Host, path: str) -> dict[str, Files]:
-    """The files from the manifest, or else from an archive of /etc/kubernetes/pki."""
-    manifest, runner = snapshot.read_manifest(path) or {}, Runner(Programs())
-    if not (manifest.get(sealed.FIELD) or {}).get("sealed") or (host[ARCHIVE] and not host[IDENTITY]):
-        return {CONTROL_PLANE: archived(_file(host, ARCHIVE, "an archive of the keys, because this backup has none"))}
-    if not runner.which("age"):
-        raise Refusal("age is not installed on the controller", "not found in PATH", "install the package age")
-    identity = decrypted.key_file(host, IDENTITY)
+    """The files of the backup, or else those from an archive of /etc/kubernetes/pki."""
     try:
-        found = sealed.unseal(manifest, runner, identity)
+        found = decrypted.cluster_keys(host, path, IDENTITY)
     except KubeopsError:
         if not host[ARCHIVE]:
             raise
-        found = {CONTROL_PLANE: {}}  # an AWX credential sets a key even if this backup's key is lost
-    if host[ARCHIVE]:
-        found[CONTROL_PLANE].update(archived(_file(host, ARCHIVE, "the archive of the keys")))
+        found = {}  # an AWX credential sets a key even if this backup's key is lost
+    if CONTROL_PLANE not in found and not host[ARCHIVE]:
+        _refuse_without_keys(host, path)
+    if host[ARCHIVE] or CONTROL_PLANE not in found:
+        archive = _file(host, ARCHIVE, "an archive of the keys, because this backup has none")
+        found.setdefault(CONTROL_PLANE, {}).update(archived(archive))
     return found
+
+
+def _refuse_without_keys(host: Host, path: str) -> None:
+    """Name what is missing, if the backup was taken with keys."""
+    part = (snapshot.read_manifest(path) or {}).get(sealed.FIELD) or {}
+    if part.get("sealed"):
+        decrypted.key_file(host, IDENTITY)
+    if part.get("keys_file"):
+        raise Refusal(
+            "The backup's keys are missing",
+            f"{path}{snapshot.KEYS_SUFFIX} does not exist",
+            f"copy that file from the node too, or supply the keys with {ARCHIVE} and {ENCRYPTION_CONFIG}",
+            rule="incomplete_backup",
+        )
 
 
 def keys(host: Host, path: str, configuration: str) -> dict[str, Files]:
@@ -105,9 +116,8 @@ def verified(host: Host, *, path: str) -> dict[str, Any]:
     if not Path(path).is_file():
         raise snapshot.missing(path)
     _backed_up(host, path)  # a wrong key is reported before the whole snapshot is read
-    encrypted = packing.of(path).encryption != "none"
     variable, shown = (DECRYPTION, DECRYPTION) if host[DECRYPTION] else (IDENTITY, BACKUP_KEY)
-    key_file = decrypted.key_file(host, variable, shown=shown) if encrypted else ""
+    key_file = decrypted.snapshot_key(host, path, variable, shown=shown)
     facts, values = _read(path, key_file, without_hash=host.yes("rebuild_cluster_without_hash"))
     configuration, server = stored.text(values.get, stored.CLUSTER), stored.text(values.get, stored.CLUSTER_INFO)
     files = keys(host, path, configuration)[CONTROL_PLANE]

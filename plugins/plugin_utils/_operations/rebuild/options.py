@@ -64,6 +64,11 @@ def etcd_authority(host: Host, *, backup: Result) -> dict[str, Any] | None:
     return {"files": [{"path": path, "content": found[path], "mode": modes[path], "secret": True} for path in found]}
 
 
+def timer_files(host: Host, *, backup: Result) -> dict[str, Any]:
+    """The settings and credentials that the backup timer had. create_cluster then installs it."""
+    return {"options": {"files": keys(host, backup["path"], str(backup["configuration"])).get(sealed.TIMER, {})}}
+
+
 def _restore(backup: Result, plan: Result) -> dict[str, Any]:
     return {
         "snapshot": f"{DIRECTORY}/{PurePosixPath(backup['file']).name}",

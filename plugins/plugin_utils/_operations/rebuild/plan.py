@@ -143,7 +143,7 @@ def _settings(host: Host, backup: Result) -> Iterator[tuple[str, Any, Any]]:
     yield "kubeops_cgroup_driver", host["control_plane_cgroup_driver"], kubelet.get("cgroupDriver", "systemd")
     if host.in_inventory("kubeops_cni") and (*backup["pod_networks"], host["kubeops_cni"]) in SUPPORTED:
         yield "kubeops_cni", host["kubeops_cni"], backup["pod_networks"][0]
-    if control_plane.encryption_file(host) and not backup["encryption_keys"]:
+    if control_plane.requests_encryption(host) and not backup["encryption_keys"]:
         yield ENCRYPTED, "true", json.dumps(encryption.FLAG in arguments(cluster.get("apiServer")))
     kinds = {True: "external", False: "stacked"}
     yield "etcd", kinds[etcd.external(host)], kinds["external" in cluster["etcd"]]

@@ -140,6 +140,16 @@ def _shipped(found: Gathered, event: TaskResult) -> None:
         found.removed[target["target"]] = {posixpath.basename(entry["path"]) for entry in target["pruned"]}
 
 
+def _backed_up(found: Gathered, event: TaskResult) -> None:
+    """One task takes the backup on another host, and sends its copies."""
+    result = event.result
+    if result.get("snapshot"):
+        _taken(found, event._replace(place=result["host"]))
+        _shipped(found, event._replace(place=result["host"]))
+    if result.get("on_controller"):
+        _kept(found, event._replace(place=CONTROLLER, result={"snapshots": result["on_controller"]}))
+
+
 def _snapshot(path: str, entry: Mapping[str, Any]) -> Plain:
     manifest, name = entry.get("manifest") or {}, posixpath.basename(path)
     named = NAME.match(name)
@@ -169,4 +179,6 @@ SOURCES: Mapping[str, Callable[[Gathered, TaskResult], None]] = {
     "etcd_snapshot pruned": _kept,
     "etcd_snapshot taken": _taken,
     "etcd_ship": _shipped,
+    "node_step etcd/etcd_backup_take.py:take": _backed_up,
+    "node_step etcd/etcd_backup_take.py:send": _backed_up,
 }

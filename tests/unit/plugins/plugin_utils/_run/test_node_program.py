@@ -15,8 +15,8 @@ MODULE_UTILS = Path(next(iter(module_utils.__path__)))
 
 def test_it_runs_without_ansible_and_is_the_same_each_time(tmp_path: Path) -> None:
     program = tmp_path / "etcd-backup"
-    program.write_bytes(node_program.build(MODULE_UTILS, "_etcd.ship.unattended"))
-    assert program.read_bytes() == node_program.build(MODULE_UTILS, "_etcd.ship.unattended")
+    program.write_bytes(node_program.build(MODULE_UTILS, "_operations.rebuild.program"))
+    assert program.read_bytes() == node_program.build(MODULE_UTILS, "_operations.rebuild.program")
     # -I -S: neither this environment's packages nor the site's, as on a node.
     done = subprocess.run(
         [sys.executable, "-I", "-S", str(program), "/nowhere.json"], capture_output=True, text=True, check=False

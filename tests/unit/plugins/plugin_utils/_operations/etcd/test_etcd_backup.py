@@ -3,11 +3,12 @@
 
 from __future__ import annotations
 
+import json
 from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import unit
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import settings, unit
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_backup
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import NO_RESULTS
 
@@ -21,27 +22,27 @@ MANIFEST = {
 
 
 @pytest.mark.parametrize(
-    ("told", "leader", "chosen", "beside_leader"),
+    ("told", "leader", "chosen"),
     [
-        ({"cp1": "m2", "cp2": "m2", "cp3": "m2"}, "m1", "cp2", False),
+        ({"cp1": "m2", "cp2": "m2", "cp3": "m2"}, "m1", "cp2"),
         # The first has no certificates.
-        ({"cp1": None, "cp2": "m3", "cp3": "m3"}, "m1", "cp3", False),
+        ({"cp1": None, "cp2": "m3", "cp3": "m3"}, "m1", "cp3"),
         # The host of the follower cannot ask, or is not part of the run.
-        ({"cp1": None, "cp2": "m1", "cp3": "m1"}, "m3", "cp2", False),
-        ({"cp2": "m1", "cp3": "m1"}, "m2", "cp3", False),
-        ({"cp1": "m3", "cp2": "m3"}, "m1", "cp2", False),
-        ({"cp1": "m3", "cp2": None}, "m1", "cp1", True),
+        ({"cp1": None, "cp2": "m1", "cp3": "m1"}, "m3", "cp2"),
+        ({"cp2": "m1", "cp3": "m1"}, "m2", "cp3"),
+        ({"cp1": "m3", "cp2": "m3"}, "m1", "cp2"),
+        ({"cp1": "m3", "cp2": None}, "m1", "cp1"),
         # No follower answers, or nobody leads.
-        ({"cp1": "m1", "cp2": "m1"}, "m1", "cp1", False),
-        ({"cp1": "m3", "cp2": "m3"}, "", "cp1", False),
+        ({"cp1": "m1", "cp2": "m1"}, "m1", "cp1"),
+        ({"cp1": "m3", "cp2": "m3"}, "", "cp1"),
         # The first is cut off from the others, or began anew on an empty disk.
-        ({"cp1": "m1, alone", "cp2": "m3", "cp3": "m3"}, "m2", "cp3", False),
-        ({"cp1": "m1, alone", "cp2": "m3"}, "m1", "cp2", False),
-        ({"cp1": "m1, anew", "cp2": "m3", "cp3": "m3"}, "m2", "cp3", False),
+        ({"cp1": "m1, alone", "cp2": "m3", "cp3": "m3"}, "m2", "cp3"),
+        ({"cp1": "m1, alone", "cp2": "m3"}, "m1", "cp2"),
+        ({"cp1": "m1, anew", "cp2": "m3", "cp3": "m3"}, "m2", "cp3"),
     ],
 )
 def test_any_host_that_can_ask_is_enough_and_the_leader_is_the_last(
-    told: dict[str, str | None], leader: str, chosen: str, beside_leader: bool
+    told: dict[str, str | None], leader: str, chosen: str
 ) -> None:
     hosts: dict[str, dict[str, Any]] = {f"cp{at}": {"kubeops_node_name": f"m{at}"} for at in (1, 2, 3)}
     asked: dict[str, Any] = {}
@@ -50,7 +51,7 @@ def test_any_host_that_can_ask_is_enough_and_the_leader_is_the_last(
         answer = {"member": {"name": (name or "")[:2]}, "leader": leader, "quorum_lost": lost, "voters": voters}
         asked[host] = answer if name else {"msg": "no certificate"}
     found = etcd_backup.taker(seen_by(ROLE, hosts, ansible_play_hosts=list(told)), asked=asked, installed=NO_RESULTS)
-    assert (found["host"], found["beside_leader"]) == (chosen, beside_leader)
+    assert found == chosen
 
 
 @pytest.mark.parametrize(
@@ -72,7 +73,7 @@ def test_a_restored_quorum_comes_before_a_larger_one(revision, lost, chosen):
     old = {"member": {"name": "cp1"}, "leader": "cp3", "quorum_lost": False, "voters": 5, "revision": 50}
     new = {"member": {"name": "cp2"}, "leader": "", "quorum_lost": lost, "voters": 2, "revision": revision}
     here = seen_by(ROLE, {"cp1": {}, "cp2": {}})
-    assert etcd_backup.taker(here, asked={"cp1": old, "cp2": new}, installed=NO_RESULTS)["host"] == chosen
+    assert etcd_backup.taker(here, asked={"cp1": old, "cp2": new}, installed=NO_RESULTS) == chosen
 
 
 def test_without_an_answer_every_reason_is_told() -> None:
@@ -81,58 +82,29 @@ def test_without_an_answer_every_reason_is_told() -> None:
         etcd_backup.taker(seen_by(ROLE, {"cp1": {}, "cp2": {}}), asked=asked, installed=NO_RESULTS)
 
 
-@pytest.mark.parametrize(
-    ("taken", "chosen", "check_mode", "parts"),
-    [
-        ({"snapshot": "/s/a.db"}, "cp1", False, ["retention", "controller", "places", "metric", "timer_present"]),
-        ({"skipped": True}, "cp2", False, ["retention", "timer_present"]),
-        # Where the host that was chosen fails, the choice would fall on another one, which has none.
-        ({"skipped": True}, "cp1", False, ["retention", "timer_present"]),
-        ({"changed": True}, "cp1", True, ["retention", "places", "timer_present"]),
-    ],
-)
-def test_only_the_host_that_took_a_snapshot_hands_it_on(
-    taken: dict[str, Any], chosen: str, check_mode: bool, parts: list[str]
-) -> None:
-    """First of all goes what is too much, for a place that cannot be reached must not fill the disk."""
-    asked = {"controller_directory": "/c", "targets": [{"type": "ssh"}], "metric_directory": "/m", "timer": "present"}
-    given = {f"etcd_backup_{name}": value for name, value in asked.items()}
-    here = seen_by(ROLE, {"cp1": {}}, ansible_check_mode=check_mode, **given)
-    assert etcd_backup.parts(here, taken={"manifest": MANIFEST, **taken}, chosen=chosen)["parts"] == parts
+@pytest.mark.parametrize(("proof", "failures"), [({"proof": None}, ["why"]), ({"proof": {"restore_seconds": 7}}, [])])
+def test_workflows_learn_whether_the_backup_is_good(proof: dict[str, Any], failures: list[str]) -> None:
+    taken = {"snapshot": "/s/a.db", "manifest": {**MANIFEST, **proof}, "host": "cp1", "file": "", "failures": failures}
+    told = etcd_backup.outcome(seen_by(ROLE, {"cp1": {}}), taken=taken)["ansible_stats"]["data"][
+        "kubeops_backup_result"
+    ]
+    assert (told["proven"], told["complete"]) == (not failures, not failures)
 
 
-@pytest.mark.parametrize(
-    ("proof", "unproven"), [({"proof": None}, ["why"]), ({"proof": {"restore_seconds": 7}}, []), ({}, [])]
-)
-def test_which_ones_could_not_be_proven(proof: dict[str, Any], unproven: list[str]) -> None:
-    taken = {"snapshot": "/s/a.db", "manifest": {**MANIFEST, **proof}, "msg": "why"}
-    here = seen_by(ROLE, {"cp1": {}}, etcd_backup_metric_directory="/m")
-    found = etcd_backup.parts(here, taken=taken, chosen="cp1")
-    assert found["unproven"] == unproven and "cp1 (any)" in found["line"]
-    files = etcd_backup.metrics(here, taken=taken, failures=unproven)["files"]
-    assert len(files) == (1 if unproven else 2), "what is said of the last success stays"
-    told = etcd_backup.outcome(here, taken=taken, failures=unproven)["ansible_stats"]["data"]["kubeops_backup_result"]
-    assert (told["proven"], told["complete"]) == (bool(proof.get("proof")), not unproven)
-
-
-def test_the_line_names_the_copy_on_the_controller() -> None:
-    taken = {"snapshot": "/s/a.db", "manifest": MANIFEST}
-    here = seen_by(ROLE, {"cp1": {}}, etcd_backup_controller_directory="~/backups/")
-    assert etcd_backup.parts(here, taken=taken, chosen="cp1")["line"].endswith(
-        ", uploaded to 1 target, on the controller as ~/backups/a.db"
+def test_a_released_timer_keeps_what_the_inventory_does_not_set() -> None:
+    released = {"encryption": "age", "encryption_file": unit.RECIPIENTS, "recipients_file": unit.RECIPIENTS}
+    on_node = {
+        unit.SETTINGS: json.dumps({**released, "targets": [{"type": "s3"}], "canary": "/old", "member": "old"}),
+        unit.RECIPIENTS: "age1theirs\n",
+        **unit.files("1h 30min", "5s"),
+    }
+    plan = etcd_backup.timer(seen_by(ROLE, {"cp1": {"kubeops_node_name": "m1"}}, etcd_backup_canary="/new"))
+    assert plan and not plan["program_content"]
+    found = settings.merged(plan["options"], settings.installed(on_node.get), plan["kept"])
+    kept = {"targets": [{"type": "s3"}], "recipients": ["age1theirs"], "interval": "1h 30min", "delay": "5s"}
+    assert (
+        found.items() >= {**kept, "encryption": "age", "encryption_file": "", "canary": "/new", "member": "m1"}.items()
     )
-
-
-def test_a_run_and_the_timer_save_keep_and_ship_the_same() -> None:
-    given = {"canary": "/registry/k", "retention": {"daily": {"count": 7}}, "timer_schedule": "daily"}
-    here = seen_by(
-        ROLE, {"cp1": {"kubeops_node_name": "m1"}}, **{f"etcd_backup_{name}": value for name, value in given.items()}
-    )
-    run, timer = etcd_backup.saved(here, installed=NO_RESULTS), etcd_backup.timer_settings(here, NO_RESULTS)
-    assert run.items() <= timer.items()
-    assert (timer["canary"], timer["prove"], timer["member"], timer["host"]) == ("/registry/k", True, "m1", "cp1")
-    assert timer["retention"]["daily"]["count"] == 7
-    assert here["etcd_backup_controller_retention"] == given["retention"]
 
 
 @pytest.mark.parametrize(
@@ -173,7 +145,7 @@ def test_interval_of_the_timer(given: str, span: bool, interval: bool) -> None:
         ({"timer": "present"}, ""),
         ({"timer": "present", "timer_interval": "30s"}, 'interval is "30s"'),
         ({"timer": "present", "timer_delay": "12"}, 'delay is "12"'),
-        ({"timer_interval": "30s"}, ""),
+        ({"timer": "absent", "timer_interval": "30s"}, ""),
         ({"controller_directory": "~/backups"}, ""),
         ({"controller_directory": "backups"}, "start it with / or ~/"),
     ],
@@ -236,4 +208,4 @@ def test_members_have_the_names_and_addresses_that_kubespray_gave_them() -> None
     endpoints = etcd_backup.connection(here, installed=installed)["endpoints"]
     assert endpoints == ["https://192.0.2.1:2379", "https://192.0.2.2:2379"]
     choice = {"member": {"name": "etcd2"}, "leader": "etcd1", "quorum_lost": False, "voters": 2}
-    assert etcd_backup.taker(here, asked=dict.fromkeys(installed, choice), installed=installed)["host"] == "cp2"
+    assert etcd_backup.taker(here, asked=dict.fromkeys(installed, choice), installed=installed) == "cp2"

@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from typing import Any
 
 import pytest
@@ -12,22 +12,21 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import snapshot_store
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.choice import Choice, Status
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.model import Member
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import unattended
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rebuild import backup, program
 
 
 @pytest.mark.parametrize(
     ("own_leads", "best", "lost", "taken"),
     [
         (False, "m2", False, "m1"),
-        (True, "m2", False, None),
+        (True, "m2", False, "m1"),
         (True, "m1", False, "m1"),
-        # The leader's host takes the snapshot if no follower can.
         (True, "m2", True, "m1"),
         (None, "m2", True, "m2"),
     ],
 )
-def test_every_host_takes_its_own_unless_it_leads(
-    monkeypatch: pytest.MonkeyPatch, own_leads: bool | None, best: str, lost: bool, taken: str | None
+def test_every_host_takes_its_own(
+    monkeypatch: pytest.MonkeyPatch, own_leads: bool | None, best: str, lost: bool, taken: str
 ) -> None:
     """own_leads: None where the member of this host does not answer."""
 
@@ -39,11 +38,9 @@ def test_every_host_takes_its_own_unless_it_leads(
         return name, Choice(Status(Member(name, name, (), ()), leader=leader), "any", quorum_lost=lost)
 
     monkeypatch.setattr(snapshot_store, "choose", choose)
-    found = unattended.choose([], "m1")
-    assert (found[0] if found else None) == taken
-    if found:
-        assert found[1].quorum_lost is lost
-        assert (found[1].reason == "the member of this host") is (own_leads is not None)
+    found = backup.choose([], "m1")
+    assert found[0] == taken and found[1].quorum_lost is lost
+    assert (found[1].reason == "the member of this host") is (own_leads is not None)
 
 
 MANIFEST = {
@@ -51,9 +48,9 @@ MANIFEST = {
     "revision": 7, "member": {"name": "m1", "reason": "the member of this host"},
 }  # fmt: skip
 SETTINGS = {
-    "cluster_name": "prod", "directory": "/s", "member": "m1", "metric_directory": "/m", "retention": {}, "targets": [],
+    "cluster_name": "prod", "directory": "/s", "member": "m1", "metric_directory": "/m", "retention": {}, "image": "",
     "host": "cp1", "schedule": "hourly", "prove": True, "canary": "", "kubernetes_version": "", "compression": "none",
-    "encryption": "none",
+    "encryption": "none", "encryption_file": "", "recipients": ["age1"], "external": False, "targets": [{}],
 }  # fmt: skip
 UNPROVEN = snapshot_store.UnprovenError("not proven", details={"snapshot": "/s/a.db", "manifest": MANIFEST})
 LOST = OSError("read-only file system")
@@ -85,9 +82,9 @@ def test_no_step_depends_on_another_and_all_that_failed_is_told(
 
         return take_it
 
-    def tell(*_arguments: object, success: bool) -> None:
+    def tell(_directory: str, outcome: backup.Outcome) -> None:
         step("tell")()
-        done.append(f"success={success}")
+        done.append(f"success={not outcome.failures}")
 
     @contextmanager
     def held(name: str) -> Iterator[None]:
@@ -95,26 +92,27 @@ def test_no_step_depends_on_another_and_all_that_failed_is_told(
         yield
         done.append(f"{name} ends")
 
-    monkeypatch.setattr(unattended.argspec, "source", lambda *_: None)
-    monkeypatch.setattr(unattended.argspec, "packer", lambda *_: None)
-    monkeypatch.setattr(unattended.argspec, "gateways", lambda *_: [])
-    monkeypatch.setattr(snapshot_store, "turn", lambda _directory: held("turn"))
+    monkeypatch.setattr(backup.argspec, "source", lambda *_: None)
+    monkeypatch.setattr(backup.export, "exported", lambda path, *_: nullcontext(path))
+    monkeypatch.setattr(backup, "places", lambda *_: [])
+    monkeypatch.setattr(backup.argspec, "gateways", lambda *_: [])
+    monkeypatch.setattr(snapshot_store, "turn", lambda *_: held("turn"))
     monkeypatch.setattr(snapshot_store, "reachable", lambda *_: held("reach"))
     chosen = Choice(Status(Member("1", "m1", (), ())), "any", quorum_lost=False)
-    monkeypatch.setattr(unattended, "choose", step("choose", ("gateway", chosen)))
+    monkeypatch.setattr(backup, "choose", step("choose", ("gateway", chosen)))
     monkeypatch.setattr(snapshot_store, "take", step("take", ("/s/a.db", MANIFEST)))
     monkeypatch.setattr(snapshot_store, "prune", step("prune"))
-    monkeypatch.setattr(unattended.ship, "ship", step("ship", [{}]))
-    monkeypatch.setattr(unattended, "_write_metrics", tell)
+    monkeypatch.setattr(backup.ship, "ship", step("ship", [{}]))
+    monkeypatch.setattr(backup, "_write_metrics", tell)
     monkeypatch.setattr(
         snapshot_store, "dated", lambda *_: ([], snapshot_store.named(["/s/etcd-prod-20271120T010000Z-hourly.db"]))
     )
     if failing:
         with pytest.raises(KubeopsError) as raised:
-            unattended.run(SETTINGS)
+            program.scheduled(SETTINGS, None)
         assert all(str(error) in str(raised.value) for error in failing.values())
     else:
-        line, warning = unattended.run(SETTINGS).splitlines()
+        line, warning = program.scheduled(SETTINGS, None).splitlines()
         assert "uploaded to 1 target" in line and "hourly.db is dated in the future" in warning
     # The members are queried after the other run has finished, and uploads do not block other runs.
     taken = ["turn begins", "reach begins", "choose", "prune", "take", "reach ends", "turn ends"]

@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+major_changes:
+  - Backups - every control plane node takes backups on a timer by default, also on the etcd leader, and ``create_cluster``
+    takes the first. Joining and rebuilt nodes get the timer's settings and credentials.
+  - Backups - every backup passes a test restore, and has the keys that ``rebuild_cluster`` needs. On a control plane
+    node it needs no key. Copy all three of its files (``.db``, ``.json`` and ``.keys``).
+breaking_changes:
+  - Backups - copies on targets and on the controller are always encrypted with age, and their names end in ``.age``.
+    Without ``etcd_backup_recipients``, the cluster gets a key of its own, which the controller saves in
+    ``~/.kubeops/backup-keys``, or below ``kubeops_output_directory``. Keep a copy of that file.
+  - Backups - ``etcd_backup_timer`` defaults to ``present``. To go without, set ``absent`` in the inventory.
+  - Backups - a timer keeps each setting until its variable is set. To remove its targets, set ``etcd_backup_targets``
+    to an empty list.
+minor_changes:
+  - Backups - neither the nodes nor the controller need the binary ``age``, except for SSH keys and plugins.
+  - Backups - the timer takes no backup during a restore or a rebuild, or while the cluster is stopped.
