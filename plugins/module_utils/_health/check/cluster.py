@@ -11,6 +11,7 @@ from typing import Any
 
 from ..._core import side_by_side
 from ..._kube.api import ApiClient
+from ..._network.cni import policies
 from .. import extensions, state
 from ..diagnosis.cluster import targets
 from ..job import probe as job
@@ -39,6 +40,7 @@ def look(expected: Expected) -> dict[str, Any]:
                 "aggregated_apis": lambda: extensions.aggregated(api.items(extensions.API_SERVICES)),
                 "targets": partial(targets, api),
                 "job": partial(job.observe, api),
+                "network_policies": partial(policies.observe, api),
                 "uid": partial(uid, api),
             }
         )

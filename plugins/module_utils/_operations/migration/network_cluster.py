@@ -222,7 +222,7 @@ def require_unused(_runner: Runner, api: ApiClient, settings: Settings) -> bool:
         calico_pools.close_added(api, move)
 
     def stranded() -> list[str]:
-        pods = addresses.pods_from_api(api.get(object_path("pods", "")) or {})
+        pods = addresses.pods_from_api({"items": api.each(object_path("pods", ""))})
         found = {pod.label: as_address(pod.address) for pod in pods if not pod.host_network}
         return [
             label

@@ -21,14 +21,19 @@ def added_to(check: Check, seen: Seen) -> Check:
     """The check of the network, with what it has to say about NetworkPolicies."""
     found: Enforcement | None = seen.cluster.get("network_policies")
     if found is None:
-        return check
+        note = seen.cluster.get("notes", {}).get("network_policies")
+        return _unknown(check, f"NetworkPolicies could not be read: {note}") if note else check
     if found["installed"] or found["others"]:
         return replace(check, findings=(*check.findings, *merge(_gaps(found, seen))))
     if not found["networks"] or not IGNORING.issuperset(found["networks"]):
-        unread = f"cannot tell whether {' and '.join(found['networks']) or 'the pod network'} enforces NetworkPolicies"
-        return replace(check, unread="; ".join(filter(None, (check.unread, unread))))
+        network = " and ".join(found["networks"]) or "the pod network"
+        return _unknown(check, f"cannot tell whether {network} enforces NetworkPolicies")
     summary = f"NetworkPolicies are not enforced. {check.summary}"
     return replace(check, summary=summary, findings=(*check.findings, *_ignored(found, seen)))
+
+
+def _unknown(check: Check, reason: str) -> Check:
+    return replace(check, unread="; ".join(filter(None, (check.unread, reason))))
 
 
 def _ignored(found: Enforcement, seen: Seen) -> Iterator[Finding]:

@@ -169,3 +169,8 @@ def test_what_check_cluster_says(seen: dict[str, Any], declined: tuple[str, ...]
     cluster = {"network_policies": enforcement(**seen)}
     observation = Seen(datetime.now(timezone.utc), cluster, declined={"cp1": declined})
     assert added_to(Check("network", "", ""), observation).status == status
+
+
+def test_policies_that_cannot_be_read_are_not_ok() -> None:
+    observation = Seen(datetime.now(timezone.utc), {"notes": {"network_policies": "HTTP 500"}})
+    assert added_to(Check("network", "", ""), observation).status == "unknown"
