@@ -41,8 +41,8 @@ def test_the_units_stop_before_they_are_removed(tmp_path: Path) -> None:
 def test_each_api_server_gets_the_flag_in_its_turn(tmp_path: Path) -> None:
     node = {"run": "THIS RUN", "kubernetes": {"state": "complete", "api_ready": False}}
     answers = {"node_facts": {"ansible_facts": {"kubeops_node": node}}}
-    scene = Rehearsal(tmp_path, GROUPS, answers=answers, roles=["kubelet_serving", "control_plane"])
-    verify = {**role("kubelet_serving", "verify"), "when": "'control_plane' in group_names"}
+    scene = Rehearsal(tmp_path, GROUPS, answers=answers, roles=["control_plane"])
+    verify = {**role("control_plane", "verify_kubelets"), "when": "'control_plane' in group_names"}
     done = scene.run([verify], kubeops_kubelet_serving_certificates=True, kubeops_version="1.36.3")
     assert done.returncode == 0, done.stdout + done.stderr
     changed = [call for call in scene.calls if call.module == "kubeadm_reconfigure"]

@@ -20,8 +20,8 @@ from ..._run.step import RoleStep, Steps
 from . import protection
 
 SERVING, ROLE_SERVING = "kubeops_kubelet_serving_certificates", "control_plane_kubelet_serving_certificates"
-# Passed by the role kubelet_serving when every kubelet serves a certificate of the cluster CA.
-ALL_SIGNED = "__kubelet_serving_all_signed"
+# Passed by verify_kubelets.yml, when every kubelet serves a certificate of the cluster CA.
+ALL_SIGNED = "__control_plane_kubelets_signed"
 NODE_SETTINGS = (
     "kubeops_node_kubelet_config",
     *(f"{prefix}_kubelet_extra_args" for prefix in ("kubeops", "control_plane", "worker")),
