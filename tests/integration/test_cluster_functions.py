@@ -318,8 +318,10 @@ def test_a_finalizer_on_pods_of_several_applications(cluster: Cluster, monkeypat
     for name in ("one", "two"):
         assert not cluster.causes("deletion")
         cluster.api.delete(cluster.pod("default", name, finalizers=["example.com/gone"]))
-    cluster.ends("deletion", cluster.cause("deletion").fix.command)
-    assert not cluster.api.items(object_path("pods", "", "default"))
+    run(cluster.cause("deletion").fix.command)
+    for name in ("one", "two"):  # they still exist, because nothing proves that their controller is gone
+        assert cluster.api.patch(object_path("pods", name, "default"), {"metadata": {"finalizers": None}}, MERGE_PATCH)
+    assert not cluster.causes("deletion")
 
 
 def test_a_lease_that_never_expires(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -360,7 +362,7 @@ def test_a_namespace_that_waits_for_a_finalizer(cluster: Cluster, monkeypatch: p
     conditions = [{"type": name, "status": "True", "message": text} for name, text in messages.items()]
     api.patch(f"{path}/status", {"status": {"conditions": conditions}})
     run(cluster.cause("namespaces").fix.command)
-    assert not api.items(f"{path}/configmaps")
+    assert len(api.items(f"{path}/configmaps")) == 2  # nothing proves that their controller is gone
 
 
 def test_tokens_and_kubelets_are_tested_through_each_api_server(cluster: Cluster) -> None:

@@ -5,24 +5,43 @@ from __future__ import annotations
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 from typing import Any
 
 import pytest
+import yaml
 
 from tests.e2e.cluster import FULL_ONLY
 from tests.integration.test_blocked_ports import UNSHARE, slow
+from tests.live_hosts import COMPANY, LAYOUTS
 from tools import paths
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
+WITHOUT_NODE_IP = "registered with the NAT card"
+HEALTHY = [name for name in yaml.safe_load(LAYOUTS.read_text()) if name != WITHOUT_NODE_IP]
+DROP = "-p udp --dport 8472 -j DROP"
+# Where the fault is, its script, and the nodes that the first finding must name if no command can end it.
+FAULTS = {
+    "none": ("", "", []),
+    "all, between the hosts": ("switch", f"iptables -A FORWARD {DROP}", ["cp1", "w1", "w2"]),
+    "w1, between the hosts": ("switch", f"iptables -A FORWARD -m physdev --physdev-in w1+ {DROP}", ["w1"]),
+    "all, in their firewalls": ("cp1 w1 w2", f"iptables -I INPUT {DROP}", []),
+    "w1, in its routes": ("w1", "ip route flush dev flannel.1", []),
+}
+QUICK = (("mesh VPN", "all, between the hosts"), ("Docker Compose", "w1, between the hosts"), ("dual-stack", "none"))
 WRONG_MAC = "02:00:00:00:09:09"
 
 
-def diagnosed(plugin: str, fault: str) -> dict[str, Any]:
-    argv = [*UNSHARE, sys.executable, "-m", "tests.live_hosts", plugin, fault]
+def run(*arguments: str) -> dict[str, Any]:
+    argv = [*UNSHARE, sys.executable, "-m", "tests.live_hosts", *arguments]
     environment = {**os.environ, "PYTHONPATH": str(paths.COLLECTIONS)}
     return dict(json.loads(subprocess.check_output(argv, env=environment, timeout=120)))
+
+
+def diagnosed(plugin: str, fault: str) -> dict[str, Any]:
+    return run("damaged", plugin, fault)
 
 
 @pytest.mark.parametrize("plugin", ["bridge", slow("flannel")])
@@ -48,7 +67,6 @@ def test_harmless_differences_are_no_findings(plugin: str) -> None:
         slow("flannel", "traffic to the node w2", "ip route add unreachable 10.9.0.3"),
         slow("flannel", "traffic to the node w2", "ip route add 10.9.0.3 via 10.9.0.99"),
         slow("bridge", "policy rule", "ip rule add to 10.244.0.0/16 prohibit"),
-        slow("flannel", "policy rule", "ip route add default via 10.9.0.99 table 7; ip rule add from all lookup 7"),
         slow("bridge", "MTU of eth0", "ip link set eth0 mtu 1300"),
         slow("flannel", "MTU of eth0", "ip link set eth0 mtu 1300"),
         slow(
@@ -63,7 +81,6 @@ def test_harmless_differences_are_no_findings(plugin: str) -> None:
         slow("flannel", "10.244.9.1/24 instead", "ip address flush BRIDGE; ip address add 10.244.9.1/24 dev BRIDGE"),
         slow("flannel", "address 10.9.0.3 of w2", "ip address add 10.9.0.3/32 dev eth0"),
         slow("bridge", "routes to pods", "ip link add docker0 up type bridge; ip route add 10.244.3.0/25 dev docker0"),
-        slow("bridge", "overlaps the pod", "ip link add br0 up type bridge; ip address add 10.244.3.1/25 dev br0"),
         slow("bridge", "neighbor (ARP)", f"ip neighbor replace 10.9.0.3 lladdr {WRONG_MAC} dev eth0"),
         slow("flannel", "neighbor (ARP)", f"ip neighbor replace 10.244.2.2 lladdr {WRONG_MAC} dev BRIDGE"),
         slow("flannel", "FDB entries", "ip neighbor del 10.244.1.0 dev flannel.1"),
@@ -72,8 +89,6 @@ def test_harmless_differences_are_no_findings(plugin: str) -> None:
         slow("bridge", "arp_ignore", "sysctl -qw net.ipv4.conf.eth0.arp_ignore=8"),
         slow("bridge", "firewall rule", "iptables -P FORWARD DROP"),
         slow("flannel", "firewall rule", "iptables -A INPUT -p udp --dport 8472 -j DROP"),
-        slow("bridge", "netfilter rules", "iptables -A FORWARD -m length --length 1000:2000 -j DROP"),
-        slow("flannel", "netfilter rules", "iptables -t nat -A PREROUTING -i cni0 -j DNAT --to-destination 10.9.0.99"),
     ],
 )
 def test_the_command_ends_the_outage(plugin: str, words: str, fault: str) -> None:
@@ -100,4 +115,44 @@ def test_flannel_is_restarted_where_its_device_is_wrong(fault: str) -> None:
 @FULL_ONLY
 def test_two_tunnels_with_one_mac_address() -> None:
     first = diagnosed("flannel", "ip link set flannel.1 address 02:00:00:00:01:03")["causes"][0]
-    assert (first["hosts"], first["what"]) == (["w1"], "flannel.1 has the same MAC address as on w2")
+    assert (first["hosts"], "flannel.1 has the same MAC address as on w2" in first["what"]) == (["w1"], True)
+
+
+@pytest.mark.parametrize(
+    ("plugin", "words", "fault"),
+    [
+        slow("flannel", "policy rule", "ip route add default via 10.9.0.99 table 7; ip rule add from all lookup 7"),
+        slow("bridge", "overlaps the pod", "ip link add br0 up type bridge; ip address add 10.244.3.1/25 dev br0"),
+        slow("bridge", "netfilter rules", "iptables -A FORWARD -m length --length 1000:2000 -j DROP"),
+        slow("flannel", "netfilter rules", "iptables -t nat -A PREROUTING -i cni0 -j DNAT --to-destination 10.9.0.99"),
+        slow("flannel", "policy rule discards", "ip rule add priority 9 to 10.0.0.0/8 prohibit"),
+    ],
+)
+def test_what_other_traffic_may_need_is_named_but_not_removed(plugin: str, words: str, fault: str) -> None:
+    found = diagnosed(plugin, fault)
+    assert [one["hosts"] for one in found["causes"] if words in one["what"]] == [["w1"]], found
+    assert not any(one["repairs"] for one in found["causes"]), found
+
+
+@pytest.mark.parametrize(
+    ("layout", "fault"),
+    [(name, fault) if (name, fault) in QUICK else slow(name, fault) for name in HEALTHY for fault in FAULTS],
+)
+def test_on_unusual_nodes_no_command_breaks_what_works(layout: str, fault: str) -> None:
+    if layout == "ufw" and not shutil.which("ufw"):
+        pytest.skip("ufw is not installed")
+    hosts, script, blamed = FAULTS[fault]
+    found = run("unusual", layout, hosts, script)
+    assert found["broken"] == [], found
+    assert (f"container to {COMPANY}" in found["worked"]) == (layout == "Docker Compose")
+    assert (bool(found["causes"]), found["works"]) == (bool(script), not blamed), found
+    if blamed:
+        first = found["causes"][0]
+        assert (first["hosts"], "pods on other nodes cannot be reached" in first["what"]) == (blamed, True), found
+        assert not any(one["repairs"] for one in found["causes"]), found
+
+
+@FULL_ONLY
+def test_a_node_that_is_registered_with_a_shared_address() -> None:
+    (cause,) = run("unusual", WITHOUT_NODE_IP, "", "")["causes"]
+    assert (cause["hosts"], "--node-ip=192.168.56.3" in cause["what"], cause["repairs"]) == (["w2"], True, False)

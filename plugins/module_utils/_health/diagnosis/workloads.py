@@ -61,6 +61,7 @@ def _summary(api: ApiClient, kind: str, item: Item, nodes: Sequence[Item]) -> Wo
         culprit=culprit,
         event=sample.short(max(events, key=lambda one: one.get("lastTimestamp") or "")["message"]) if events else "",
         selector=template["spec"].get("nodeSelector") or {},
+        tolerations=template["spec"].get("tolerations") or [],
         excluded=dict(list(excluded(template["spec"], nodes))[:MAX_EXCLUDED]) if kind == "DaemonSet" else {},
     )
 

@@ -27,11 +27,12 @@ class Edge(NamedTuple):
 
 
 class Break(NamedTuple):
-    """A layer that is broken on these hosts, or between them."""
+    """A layer that is broken on these hosts, or between them. ends: the hosts of each failed path."""
 
     layer: str
     hosts: tuple[str, ...]
     evidence: tuple[str, ...]
+    ends: frozenset[frozenset[str]] = frozenset()
 
 
 def broken(seen: Evidence) -> Mapping[str, frozenset[str]]:
@@ -54,13 +55,13 @@ def breaks(seen: Evidence) -> list[Break]:
     cut: set[str] = set()
     for layer in ORDER[1:]:
         own = [edge for edge in edges.get(layer, ()) if cut.isdisjoint((edge.source, edge.target))]
-        here = [Break(layer, hosts, lines) for hosts, lines in blame(own)]
+        here = list(blame(layer, own))
         found += here
         cut.update(host for one in here if layer in (LOCAL, REMOTE) for host in one.hosts)
     return found
 
 
-def blame(edges: Sequence[Edge]) -> Iterator[tuple[tuple[str, ...], tuple[str, ...]]]:
+def blame(layer: str, edges: Sequence[Edge]) -> Iterator[Break]:
     """Hosts at the broken end of the failed edges, each group with its evidence.
 
     A host is to blame if all of its edges of one direction and kind of source fail. Among those, the ones with the
@@ -75,7 +76,9 @@ def blame(edges: Sequence[Edge]) -> Iterator[tuple[tuple[str, ...], tuple[str, .
         most = max(score.values(), default=0)
         ends = {host for edge in failed for host in (edge.source, edge.target)}
         hosts = {host for host, count in score.items() if count == most} or ends
-        yield tuple(sorted(hosts)), tuple(edge.failure for edge in failed if {edge.source, edge.target} & hosts)
+        blamed = [edge for edge in failed if {edge.source, edge.target} & hosts]
+        pairs = frozenset(frozenset((edge.source, edge.target)) for edge in blamed)
+        yield Break(layer, tuple(sorted(hosts)), tuple(edge.failure for edge in blamed), pairs)
         edges = [edge for edge in edges if hosts.isdisjoint((edge.source, edge.target))]
 
 

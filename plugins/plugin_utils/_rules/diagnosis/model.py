@@ -9,9 +9,11 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
+from itertools import islice
 from typing import Any, TypedDict
 
 from ....module_utils._core.finding import some
+from ....module_utils._core.ip import bracket
 from ....module_utils._health.diagnosis import parts
 from ....module_utils._health.diagnosis.live.model import Live
 from ....module_utils._health.diagnosis.model import LargeFile, NodeNetwork, NodeObject, Peer, SystemPod
@@ -33,6 +35,11 @@ COMPONENTS = ETCD, API_SERVER, CONTROLLER_MANAGER, SCHEDULER = (
     "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler",
 )  # fmt: skip
 CLUSTER = "cluster"
+KUBELET_PORT = 10250
+# The kind of a finding that is not known to be a cause. It explains no other finding, and its command only reads.
+UNPROVEN = "unproven"
+# The kind of a finding about one application, which says nothing about the cluster.
+APPLICATION = "application"
 # The name of the control plane endpoint among the peers of node_evidence.
 ENDPOINT = "endpoint"
 # The systemd units of each container runtime.
@@ -318,7 +325,12 @@ class Evidence:
     def access(self) -> Access:
         """How printed commands reach the cluster: through an API server that works, not through the load balancer."""
         best = max(self.nodes, key=lambda node: (node.api_ready, node.control_plane))
-        return Access(self.commands, best.host, best.cluster.get("url", ""))
+        others = (node for node in self.reachable if node.member and not node.control_plane)
+        known = (self.node_objects.get(node.name) or {} for node in (*self.control_planes[:3], *islice(others, 3)))
+        kubelets = [f"{bracket(address)}:{KUBELET_PORT}" for one in known for address in one.get("addresses", ())[:1]]
+        given = [f"{bracket(node.address)}:{KUBELET_PORT}" for node in self.reachable[:6] if node.address]
+        peers = tuple(filter(None, (self.endpoint, *(kubelets or given))))
+        return Access(self.commands, best.host, best.cluster.get("url", ""), peers)
 
     @property
     def confirmation(self) -> dict[str, str]:

@@ -34,7 +34,7 @@ from . import (
 )
 from .effects import Index
 from .live import rules as live
-from .model import CERTAINTY, CLUSTER, POSSIBLE, Cause, Evidence
+from .model import APPLICATION, CERTAINTY, CLUSTER, POSSIBLE, UNPROVEN, Cause, Evidence
 from .remedy import Access, Fix, playbook
 
 EVIDENCE_SHOWN = 4
@@ -123,19 +123,21 @@ def _ranked(seen: Evidence, observed: Sequence[Cause]) -> list[Cause]:
     explained = [migrating.with_usable_fix(seen, cause) for cause in explained]
     found = [cause for cause in explained if not cause.rule.startswith("unhealthy.")]
     observations = [cause for cause in explained if cause.rule.startswith("unhealthy.")]
-    located = {host for cause in found if cause.certainty != POSSIBLE for host in cause.hosts}
+    hints = [cause for cause in found if cause.kind == UNPROVEN]
+    found = [cause for cause in found if cause.kind != UNPROVEN]
+    located = {host for one in found if one.certainty != POSSIBLE and not is_application(one) for host in one.hosts}
     guesses = [cause for cause in found if cause.certainty == POSSIBLE and located.isdisjoint(cause.hosts)]
     found = [cause for cause in found if cause.certainty != POSSIBLE] + guesses
     # Almost any fault makes probes fail, so they are worth reading only if no rule about the cluster has matched.
     unlocated = all(map(is_application, found)) and not any(one.kind.startswith("test.") for one in observations)
-    found += [*observations, *(rules_unhealthy.failed_probes(seen) if unlocated else ())]
+    found += [*observations, *(rules_unhealthy.failed_probes(seen) if unlocated else ()), *hints]
     found = _causes_first(sorted(_merged(found), key=lambda one: (is_application(one), CERTAINTY.index(one.certainty))))
     return [*found, *(rules_pod_test.not_tested(seen) if all(map(is_application, found)) else ())]
 
 
 def is_application(cause: Cause) -> bool:
     """Whether the finding is about one application, which says nothing about the cluster."""
-    if cause.kind == rules_devices.UNPROVEN:
+    if cause.kind in (APPLICATION, rules_devices.UNPROVEN):
         return True
     return cause.rule == "pods.endpoints" and " kube-system/" not in cause.what
 

@@ -7,13 +7,15 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Sequence
+import shlex
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 from ..commands import Commands
 
 PLAYBOOK, MODULE, SHELL, KUBECTL = "playbook", "module", "shell", "kubectl"
+NETWORK_CHANGE = "kubeops.cluster.network_change"
 _TEMPLATE = re.compile(r"\{[{%#]")
 
 
@@ -24,6 +26,7 @@ class Command:
     words: a playbook and its options, a module, a script, or the calls of kubectl.
     variables: extra variables or the module's options, as JSON.
     repairs: False if it only reads. limit: whether a playbook is limited to the hosts. on: other hosts for a script.
+    steps: of a script that changes a node's network, each with its undo. The module network_change runs them.
     """
 
     kind: str
@@ -32,6 +35,7 @@ class Command:
     repairs: bool = True
     limit: bool = False
     on: tuple[str, ...] = ()
+    steps: tuple[tuple[str, str], ...] = ()
 
 
 @dataclass(frozen=True)
@@ -50,11 +54,15 @@ class Fix:
 
 @dataclass(frozen=True)
 class Access:
-    """How commands reach the cluster. api_host and api_url: a control plane node whose API server works."""
+    """How commands reach the cluster. api_host and api_url: a control plane node whose API server works.
+
+    peers: ADDRESS:PORT of servers that must still respond after a change to a node's network.
+    """
 
     commands: Commands
     api_host: str
     api_url: str = ""
+    peers: tuple[str, ...] = ()
 
     def line(self, command: Command, hosts: Sequence[str]) -> str:
         """The command line for a cause on these hosts. Ansible would evaluate a template in text from the cluster."""
@@ -70,6 +78,10 @@ class Access:
             return self.commands.module(hosts[0], *command.words, **json.loads(command.variables))
         if command.kind == KUBECTL:
             return self.commands.kubectl(self.api_host, *command.words, server=self.api_url)
+        if command.steps:
+            steps = [{"run": run, **({"undo": undo} if undo else {})} for run, undo in command.steps]
+            options = json.dumps({"steps": steps, "peers": self.peers})
+            return shlex.join(["ansible", ",".join(hosts), *self.commands.options, "-m", NETWORK_CHANGE, "-a", options])
         return self.commands.shell(hosts, *command.words)
 
 
@@ -96,6 +108,12 @@ def module(module_name: str, host: str, /, **options: str) -> Command:
 def shell(script: str) -> Command:
     """A script that repairs the affected hosts."""
     return Command(SHELL, (script,))
+
+
+def network_change(steps: Iterable[tuple[str, str]]) -> Command:
+    """Commands for the affected hosts' network. They are undone unless SSH and the peers still respond."""
+    every = tuple(steps)
+    return Command(SHELL, (" && ".join(run for run, __ in every),), steps=every)
 
 
 def inspect(script: str, on: Sequence[str] = ()) -> Command:
@@ -128,5 +146,5 @@ REPAIR = playbook("repair_cluster")
 # Also for a node that create_cluster would refuse as incomplete. It deletes nothing.
 RESUME = playbook("create_cluster", kubeops_on_partial="resume")
 CERTIFICATES = check("check_certificates")
-FIREWALL = inspect("ip -brief address; ip route; iptables-save -t filter | grep -v KUBE-")
+FIREWALL = inspect("ip -brief address; ip rule; ip route; iptables-save -t filter | grep -v KUBE-")
 SYSTEM_PODS = query("get pods -n kube-system -o wide", "get events -A --field-selector type=Warning")

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from ....module_utils._health.diagnosis.disk import PLAIN, is_full
@@ -13,6 +14,8 @@ from .model import API_SERVER, ETCD, Cause, Evidence, Node
 from .remedy import Fix, inspect, shell
 
 FULL = "no space left on device"
+# Databases keep binary logs in /var/log too, and an audit log is a record that must stay.
+TEXT_LOG = re.compile(r"/var/log/(?!.*audit)(.*\.log|syslog|messages)([.-]\d+)?")
 
 
 def full_disk(seen: Evidence) -> Iterator[Cause]:
@@ -48,10 +51,10 @@ def freed(node: Node, file: LargeFile) -> Fix | None:
             risk="no process has the file open, but only you can tell whether something needs it in this place",
             undo=shell(f"mv {moved} {path}"),
         )
-    if path.startswith("/var/log/") and not path.startswith("/var/log/journal/"):
+    if TEXT_LOG.fullmatch(path):
         return Fix(
             f"empty {path}, then find out what wrote it, or enlarge the disk",
             shell(f"truncate --size 0 {path}{restart}"),
-            risk="this cannot be undone. If you need the log, for example for an audit, copy it elsewhere first",
+            risk="this cannot be undone. If you need the log, copy it elsewhere first",
         )
     return None

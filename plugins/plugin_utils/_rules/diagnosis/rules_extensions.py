@@ -22,12 +22,21 @@ def webhooks(seen: Evidence) -> Iterator[Cause]:
         names = ", ".join(hook["name"] for hook in hooks if hook["blocks"])
         what = f"the admission webhook {names} is not responding, and blocks {', '.join(blocked)}"
         lines = [line for hook in hooks for line in _about(hook)]
-        yield Cause("api.webhook", (CLUSTER,), what, tuple(lines), _bypass(hooks))
+        yield Cause("api.webhook", (CLUSTER,), what, tuple(lines), _bypass(_in_the_way(hooks)))
         return
     for hook in hooks:
         what = f"the admission webhook {hook['name']} is not responding, and blocks writes to {_resources([hook])}"
-        fix = scale_up(hook["backend"]) or _bypass([hook])
+        shown = query(f"describe {hook['kind']} {hook['configuration']}")
+        fix = scale_up(hook["backend"]) or Fix(
+            "repair its pods. If it was uninstalled, delete its configuration", shown
+        )
         yield Cause("api.webhook", (CLUSTER,), what, _about(hook), fix, LIKELY, "api.idle_webhook")
+
+
+def _in_the_way(hooks: Sequence[Webhook]) -> list[Webhook]:
+    """A request names only the first webhook that rejects it. Others for the same resources would be next."""
+    blocked = {name for hook in hooks if hook["blocks"] for name in hook["resources"]}
+    return [hook for hook in hooks if hook["blocks"] or blocked.intersection(hook["resources"])]
 
 
 def _about(hook: Webhook) -> tuple[str, ...]:
@@ -92,6 +101,9 @@ def aggregated_apis(seen: Evidence) -> Iterator[Cause]:
         if api["backend"]["serving"]:
             text = "its pods are ready, so check their logs, and that the control plane nodes can reach pods"
             fix = Fix(text, query(f"describe apiservice {api['name']}"))
+        elif api["backend"].get("pods"):
+            namespace = api["backend"]["name"].partition("/")[0]
+            fix = Fix("repair its pods", query(f"-n {namespace} describe pods -l {api['backend']['selector']}"))
         else:
             fix = scale_up(api["backend"]) or _unregister(api["name"])
         kind = "api.aggregated_pods" if api["backend"]["serving"] or api["backend"].get("pods") else ""

@@ -19,8 +19,9 @@ from .firewall import changes, flows, iptables, nftables
 from .firewall.changes import Opening
 from .firewall.flows import Flow
 from .firewall.model import NEW, Block, Packet, blocks
+from .live import routing
 from .model import CERTAIN, LIKELY, Cause, Evidence, Node
-from .remedy import Fix, playbook, shell
+from .remedy import Fix, network_change, playbook, shell
 
 KIND = "network.blocked"
 # The hooks of netfilter that a packet passes, by whether its source and its destination are the host itself.
@@ -82,6 +83,8 @@ def _routed(node: Node, packet: Packet) -> tuple[tuple[str, ...], Packet]:
 def _interface(node: Node, address: str) -> str:
     if address in flows.interfaces(node):
         return "lo"
+    if way := next(routing.ways(node, flows.address(node), address), None):
+        return way.next_hop[1]
     routes = ((_network(network), name) for network, name in node.network["routes"].items())
     wanted = ip_address(address)
     return str(max(((network.prefixlen, name) for network, name in routes if wanted in network), default=(0, ""))[1])
@@ -132,14 +135,14 @@ def _fix(seen: Evidence, node: Node, hits: Sequence[Hit]) -> Fix:
         opened = "The control plane endpoint is opened to every client, and other ports to the addresses in the command"
     return Fix(
         text,
-        shell(" && ".join(change.command for change in (*removed, *added))),
+        network_change((change.command, change.undo) for change in (*removed, *added)),
         risk=f"someone may have set the rule on purpose. {opened}",
         undo=shell(" && ".join([*_unique(change.undo for change in added), *(change.undo for change in removed)])),
     )
 
 
 def _stays(block: Block) -> bool:
-    return block.guards or bool(changes.manager(block))
+    return block.guards or not block.sure or bool(changes.manager(block))
 
 
 def _openings(seen: Evidence, node: Node, flow: Flow, block: Block) -> list[Opening]:

@@ -11,7 +11,6 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-from ....module_utils._core import paths
 from ....module_utils._core.finding import counted, some
 from ....module_utils._health.job.admission import APPLICATION, DELETION, ENFORCE, TEST_POD
 from ....module_utils._kubeadm.api_service import NAME as MAINTENANCE
@@ -20,6 +19,10 @@ from .remedy import CREATE_CLUSTER, FIREWALL, REPAIR, Command, Fix, container_lo
 from .rules_extensions import about_service, removal, scale_up
 
 RESTART_KUBELET = shell("systemctl restart kubelet")
+FINALIZER = (
+    "start the controller that owns the finalizer. Only if it is gone for good, do its cleanup yourself, and remove "
+    "the finalizer with kubectl edit"
+)
 UNCHECKED = "until you undo it, requests are admitted without its checks. Review what was created meanwhile"
 
 
@@ -134,9 +137,12 @@ def _idle(seen: Evidence, rule: str, hosts: tuple[str, ...], name: str, what: st
 def scheduling(seen: Evidence) -> Iterator[Cause]:
     """Every node that could run ordinary pods is cordoned or tainted."""
     groups: dict[str, list[str]] = {}
-    for one in _result(seen, "scheduling"):
-        for taint in (*one["taints"], *([""] if one["cordoned"] else ())):
-            groups.setdefault(taint, []).append(one["node"])
+    closed = {one["node"]: (*one["taints"], *([""] if one["cordoned"] else ())) for one in _result(seen, "scheduling")}
+    # A node with obstacles of its own is kept for something, and the outage ends without it.
+    usual = min(closed.values(), key=lambda own: (len(own), own != ("",), -[*closed.values()].count(own)), default=())
+    for name in (name for name, own in closed.items() if own == usual):
+        for taint in usual:
+            groups.setdefault(taint, []).append(name)
     if groups:
         nodes = {taint: " ".join(names) for taint, names in groups.items()}
         fix = Fix(
@@ -172,12 +178,7 @@ def deletion(seen: Evidence) -> Iterator[Cause]:
             what = "the kubelet does not remove deleted pods"
             yield Cause("job.deletion", _hosts(seen, [one["node"]]), what, lines, fix, POSSIBLE)
             continue
-        patch = _json({"metadata": {"$deleteFromPrimitiveList/finalizers": [one["finalizer"]]}})
-        fix = Fix(
-            "start the controller that owns the finalizer. If it is gone, remove the finalizer from these pods",
-            kubectl(*("-n {} patch pod {} -p {}".format(*name.split("/"), patch) for name in one["pods"])),
-            risk="the controller's cleanup for these pods never happens. This cannot be undone",
-        )
+        fix = Fix(FINALIZER, query("-n {} describe pod {}".format(*one["pods"][0].split("/"))))
         what = f"the finalizer {one['finalizer']} keeps pods of several applications from being deleted"
         yield Cause("job.deletion", (CLUSTER,), what, lines, fix, LIKELY)
 
@@ -186,14 +187,8 @@ def namespaces(seen: Evidence) -> Iterator[Cause]:
     """A namespace stays Terminating, usually because an operator was removed before its objects."""
     for one in _result(seen, "namespaces"):
         name, kinds = one["name"], shlex.quote(",".join(one["resources"]))
-        listed, patch = f"{paths.RUN}/terminating-{name}", _json({"metadata": {"finalizers": None}})
-        fix = Fix(
-            "check whether the finalizer's controller is still cleaning up. If it is gone, remove the finalizers",
-            kubectl(
-                f"-n {name} get {kinds} -o name > {listed}", f"-n {name} patch $(cat {listed}) --type merge -p {patch}"
-            ),
-            risk="what these objects stand for, such as cloud resources, is never cleaned up. This cannot be undone",
-        )
+        columns = "custom-columns=KIND:.kind,NAME:.metadata.name,FINALIZERS:.metadata.finalizers"
+        fix = Fix(FINALIZER, query(f"-n {name} get {kinds} -o {columns}"))
         what = f"the namespace {name} stays Terminating because of the finalizer {some(one['finalizers'])}"
         yield Cause("job.namespace", (CLUSTER,), what, (f"remaining: {some(one['resources'])}",), fix, LIKELY)
 

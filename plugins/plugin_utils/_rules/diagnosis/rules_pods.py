@@ -151,14 +151,17 @@ def resolver(seen: Evidence) -> Iterator[Cause]:
 
 
 def firewall(seen: Evidence) -> Iterator[Cause]:
-    """Pod traffic fails, and the node has firewall rules that Kubernetes did not create."""
+    """Pod traffic fails, and the node has firewall rules that Kubernetes did not create.
+
+    After the test with pods, rules_firewall.py has followed the failed packets, and the other rules are no suspects.
+    """
     probes = list(_failed_pod_paths(seen).values())[:3]
     fix = f"allow traffic from the pod subnet in the firewall, and between nodes allow {_plugin_traffic(seen)}"
     for node in seen.reachable:
         rules = node.network.get("filters") or ()
         dns_down = any(not pod["ready"] for pod in seen.pods_on(node, "kube-dns"))
         rejected = node.search("coredns", "no route to host") if dns_down else ""
-        if rules and (probes or rejected):
+        if rules and ((probes and not seen.pod_test.nodes) or rejected):
             lines = (*(node.quote("firewall", rule) for rule in rules[:3]), rejected, *probes)
             yield Cause(
                 "pods.firewall", (node.host,), "a firewall drops pod traffic", lines, Fix(fix, FIREWALL), LIKELY

@@ -8,7 +8,7 @@ Tables that grow with the cluster are kept as the text that iproute2 prints, whi
 
 from __future__ import annotations
 
-from typing import TypedDict
+from typing import Any, TypedDict
 
 
 class Setting(TypedDict):
@@ -138,15 +138,24 @@ class Names(TypedDict):
     resolver: str
 
 
+class FullCgroup(TypedDict):
+    """A limit on processes that is reached. pods: the counts of those with the most, by NAMESPACE/NAME."""
+
+    path: str
+    limit: int
+    of_one_pod: bool
+    pods: dict[str, int]
+
+
 class Live(TypedDict, total=False):
-    """A part that could not be read is missing. full_cgroups: the pids.max files of pods whose limit is reached."""
+    """A part that could not be read is missing."""
 
     network: Network
     sysctls: Sysctls
     storage: Storage
     processes: list[Process]
     units: dict[str, Unit]
-    full_cgroups: dict[str, int]
+    full_cgroups: list[FullCgroup]
     names: Names
 
 
@@ -166,6 +175,7 @@ class Workload(TypedDict):
     culprit: dict[str, str]
     event: str
     selector: dict[str, str]
+    tolerations: list[dict[str, Any]]
     excluded: dict[str, Exclusion]
 
 

@@ -17,7 +17,7 @@ from ...._core import clock
 from ...._core.runner import Runner
 from .. import rulesets
 from . import settings
-from .model import BLOCKED, FROZEN, STOPPED, Process, Unit
+from .model import BLOCKED, FROZEN, STOPPED, FullCgroup, Process, Unit
 
 # Linux shortens the names to 15 characters.
 NAMES = (
@@ -30,6 +30,9 @@ PER_CONTAINER = ("containerd-shim", "conmon")
 UNITS = ("kubelet", "containerd", "crio", "docker", "cri-docker", "etcd", "haproxy", "keepalived")
 LIMITS = ("TasksMax", "MemoryMax", "MemoryHigh", "MemoryLimit", "CPUQuotaPerSecUSec", "LimitNOFILESoft")
 CGROUPS = Path("/sys/fs/cgroup")
+# With either cgroup driver: pkg/kubelet/cm/pod_container_manager_linux.go.
+POD_CGROUP = re.compile(r"pod([0-9a-f_-]{32,36})(\.slice)?$")
+POD_LOGS = Path("/var/log/pods")
 # runc freezes a container for a moment to update it, and every process waits for a disk at times.
 LASTING_SECONDS = 2.0
 
@@ -118,10 +121,18 @@ def parse_units(shown: str) -> Iterator[tuple[str, Unit]]:
             )
 
 
-def full_cgroups() -> dict[str, int]:
-    """The limits on the processes of all pods that leave no room for another pod."""
-    found = (path for top in ("", "pids/") for one in ("", "*burstable*/", "*besteffort*/")
-             for path in CGROUPS.glob(f"{top}kubepods*/{one}pids.max"))  # fmt: skip
-    limits = {path: int(limit) for path in found if (limit := settings.text(path).strip()).isdigit()}
-    used = {path: int(settings.text(path.with_name("pids.current")) or 0) for path in limits}
-    return {str(path): limit for path, limit in limits.items() if limit - used[path] < 10}
+def full_cgroups() -> list[FullCgroup]:
+    """The limits on the processes of all pods, or of one, that leave no room."""
+    tops = [path for top in ("", "pids/") for path in CGROUPS.glob(f"{top}kubepods*")]
+    groups = [path.parent for top in tops for depth in ("", "*/", "*/*/") for path in top.glob(f"{depth}pids.max")]
+    used = {path: int(settings.text(path / "pids.current") or 0) for path in groups}
+    pods = {path: uid[1].replace("_", "-") for path in groups if (uid := POD_CGROUP.search(path.name))}
+    names = {path.name.rpartition("_")[2]: "/".join(path.name.split("_")[:2]) for path in POD_LOGS.glob("*_*_*")}
+    found = []
+    for path in (path for path in groups if path.parent not in pods):
+        limit = settings.text(path / "pids.max").strip()
+        if limit.isdigit() and int(limit) - used[path] < (1 + int(limit) // 100 if path in pods else 10):
+            inside = sorted((pod for pod in pods if pod.is_relative_to(path)), key=lambda pod: -used[pod])
+            most = {names.get(pods[pod], pods[pod]): used[pod] for pod in inside[:3]}
+            found.append(FullCgroup(path=str(path / "pids.max"), limit=int(limit), of_one_pod=path in pods, pods=most))
+    return found

@@ -12,10 +12,21 @@ from ipaddress import ip_address, ip_network
 
 from .....module_utils._health.diagnosis.model import Peer
 from .....module_utils._health.verify.pods import PORT
-from ..model import API_SERVER, COMPONENTS, ENDPOINT, Cause, Evidence, Node, quote_path, quote_peer, quote_pod
+from ..model import (
+    API_SERVER,
+    COMPONENTS,
+    ENDPOINT,
+    KUBELET_PORT,
+    Cause,
+    Evidence,
+    Node,
+    quote_path,
+    quote_peer,
+    quote_pod,
+)
 from .model import Packet
 
-KUBELET_PORT, DNS_PORT, BGP_PORT = 10250, 53, 179
+DNS_PORT, BGP_PORT = 53, 179
 # CoreDNS's liveness and readiness probes, as kubeadm configures them.
 DNS_HEALTH_PORTS = (8080, 8181)
 # By the interface that a CNI plugin creates: the protocol and the default port between nodes.

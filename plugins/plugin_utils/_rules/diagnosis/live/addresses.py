@@ -9,12 +9,15 @@ import shlex
 from collections.abc import Iterator
 from dataclasses import replace
 
+from .....module_utils._core import paths
+from .....module_utils._core.finding import some
 from ...preflight import rules_vip
 from ..located import START
-from ..model import CERTAIN, LIKELY, Cause, Node
-from ..remedy import FIREWALL, Command, Fix, shell
+from ..model import ENDPOINT, LIKELY, Cause, Node
+from ..remedy import FIREWALL, Command, Fix, inspect, shell
 from . import steps
-from .scene import BRIDGES, TRAFFIC, Scene, bare, gateway_of, links, subnet, within
+from .routing import routes
+from .scene import ANY, BRIDGES, TRAFFIC, Scene, bare, gateway_of, links, subnet, within
 from .steps import Step
 
 RULE, TOOL = "node.address", "ip address"
@@ -26,21 +29,63 @@ HOLDERS = ("nodelocaldns", "kube-dummy-if", "cilium_host")
 POD_DEVICES = (*BRIDGES.values(), "vxlan.calico", "vxlan-v6.calico", "tunl0")
 
 
+def shared(scene: Scene) -> Iterator[Cause]:
+    """Without --node-ip, a kubelet registers the address of the default route, which NAT gives to every machine."""
+    for node, __ in scene.networks:
+        if others := _sharing(scene, node):
+            address = scene.addresses(node)[0]
+            right = node.address if node.address != address and node.address in _held(node) else "ADDRESS"
+            text = (
+                f"give its kubelet an address that only this host has: set --node-ip={right} in {paths.KUBELET_FLAGS}, "
+                "and restart the kubelet. Put the same address in kubeops_node_ip"
+            )
+            fix = Fix(text, inspect(f"ip -brief address; cat {paths.KUBELET_FLAGS}"))
+            lines = (f"Node {node.name}: InternalIP {address}", f"{some(others)}: the same address is on an interface")
+            what = f"the Node is registered with the address {address}, which other hosts have too"
+            yield Cause(RULE, (node.host,), what, lines, fix, kind="live.node_network")
+
+
+def _held(node: Node) -> set[str]:
+    return {bare(one) for link in links(node).values() for one in link["addresses"]}
+
+
+def _sharing(scene: Scene, node: Node) -> list[str]:
+    """The other hosts that have this Node's address, and need it."""
+    return [
+        other.host
+        for address in scene.addresses(node)[:1]
+        for other, link, own in scene.holders.get(address, ())
+        if other is not node and link not in HOLDERS and _is_needed(scene, other, link, own)
+    ]
+
+
+def _is_needed(scene: Scene, node: Node, link: str, address: str) -> bool:
+    """An address is spare only on lo, or beside the node's own, and if no route or login depends on it."""
+    if bare(address) in (node.address, *scene.addresses(node)) or link not in ("lo", scene.uplink(node)):
+        return True
+    others = [one for one in links(node)[link]["addresses"] if one != address]
+    used = [route for route in routes(node) if route.get("proto") != "kernel" and route.get("dev") == link]
+    gateways = [route.get("via") for route in used if route.get("via") and within(route.get("via"), address)]
+    only_way = any(not any(within(gateway, one) for one in others) for gateway in gateways)
+    return only_way or any(route.get("src") == bare(address) for route in used)
+
+
 def misplaced(scene: Scene) -> Iterator[Cause]:
     """A host answers for an address that belongs elsewhere, and keeps its own traffic to it."""
-    ranges = {"Service": scene.ranges("service_subnet"), "pod": scene.ranges("pod_subnet")}
     for node, network in scene.networks:
         for name, link in network["links"].items():
             for address in link["addresses"] if name not in HOLDERS else ():
-                what, certainty = _taken(scene, node, name, bare(address)), CERTAIN
-                if not what and scene.fails_anywhere(*TRAFFIC):
-                    what, certainty = _overlap(scene, node, name, address, ranges), LIKELY
-                if what:
-                    change = _removal(name, link["addresses"], address)
-                    risk = "connections to this address on this host end, also those of SSH"
-                    fix = steps.fix(f"remove it from {name}. {steps.AT_BOOT}", change, risk, _forget(scene, address))
-                    line = node.quote(name, f"has the address {address}")
-                    yield Cause(RULE, (node.host,), what, (line,), fix, certainty, "live.node_network")
+                what, owner = _taken(scene, node, name, bare(address))
+                if not what or _is_needed(scene, node, name, address):
+                    continue
+                change = _removal(name, link["addresses"], address)
+                risk = "connections to this address on this host end"
+                text = f"remove it from {name}. {steps.AT_BOOT}"
+                fix = steps.network_fix(text, change, risk, _forget(scene, address))
+                line = node.quote(name, f"has the address {address}")
+                cause = Cause(RULE, (node.host,), what, (line,), fix, kind="live.node_network")
+                fails = any(not ends.isdisjoint((node.host, owner)) for ends in scene.failures)
+                yield cause if fails and scene.explained_by((node.host, owner)) else steps.unproven(cause)
 
 
 def _removal(link: str, addresses: list[str], address: str) -> list[Step]:
@@ -57,32 +102,37 @@ def _forget(scene: Scene, address: str) -> Command | None:
     return replace(shell(f"ip neighbor flush to {bare(address)}"), on=hosts) if len(hosts) <= MAX_HOSTS else None
 
 
-def _taken(scene: Scene, node: Node, link: str, address: str) -> str:
+def _taken(scene: Scene, node: Node, link: str, address: str) -> tuple[str, str]:
+    """What is wrong with the address, and the host that it belongs to; empty if nothing is."""
     owner = scene.owners.get(address)
     # Each host can have its own proxy on such an address.
     if subnet(address).is_loopback or subnet(address).is_link_local or address in scene.addresses(node):
-        return ""
-    if owner and scene.uplink(owner):
-        return f"the host also has the address {address} of {owner.host}"
+        return "", ""
+    if owner and scene.uplink(owner) and not _sharing(scene, owner):
+        return f"the host also has the address {address} of {owner.host}", owner.host
     announces = node.container("kube-vip") or any(rules_vip.runs(node.facts, one) for one in ("keepalived", "haproxy"))
     # A load balancer with direct server return needs the address on each of its backends.
     backend = node.control_plane and (link == "lo" or scene.seen.load_balancer != "haproxy")
     if address == scene.endpoint and not (announces or backend):
-        return f"the host has the virtual address {address}, but is not a load balancer"
-    return ""
+        return f"the host has the virtual address {address}, but is not a load balancer", ENDPOINT
+    return "", ""
 
 
-def _overlap(scene: Scene, node: Node, link: str, address: str, ranges: dict[str, list[str]]) -> str:
-    """The devices of a pod network are checked with their plugin."""
-    if link == scene.bridge(node) or link.startswith("flannel") or bare(address) in scene.addresses(node):
-        return ""
-    if scene.seen.migration and scene.seen.migration.replaces_plugin and link in POD_DEVICES:
-        return ""
-    for name, own in ranges.items():
-        for other in own if (scene.fails(node, *TRAFFIC) if name == "Service" else scene.plugin(node)) else ():
-            if subnet(address).overlaps(subnet(other)):
-                return f"the address {address} of {link} overlaps the {name} subnet {other}"
-    return ""
+def overlapping(scene: Scene) -> Iterator[Cause]:
+    """The network of another interface, such as Docker's, takes the packets for pods. What is on it needs it."""
+    migrating = scene.seen.migration and scene.seen.migration.replaces_plugin
+    for node, network in scene.networks:
+        cidrs = [cidr for other in scene.cut_from(node) for cidr in scene.pod_cidrs(other)]
+        for name, link in network["links"].items() if scene.plugin(node) else ():
+            ours = name == scene.bridge(node) or name.startswith("flannel") or (migrating and name in POD_DEVICES)
+            for address in () if ours or name in HOLDERS else link["addresses"]:
+                for cidr in (cidr for cidr in cidrs if within(address, cidr)):
+                    what = f"the address {address} of {name} overlaps the pod CIDR {cidr}"
+                    fix = Fix(
+                        f"move the network of {name} out of the pod subnet, in the tool that created it", FIREWALL
+                    )
+                    line = node.quote(name, f"has the address {address}")
+                    yield Cause(RULE, (node.host,), what, (line,), fix, LIKELY, "live.node_network")
 
 
 def missing(scene: Scene) -> Iterator[Cause]:
@@ -92,11 +142,13 @@ def missing(scene: Scene) -> Iterator[Cause]:
         firsts = {":" in one: one for one in reversed(scene.addresses(node))}
         for address in (one for one in firsts.values() if one not in held):
             near = [(name, one) for name, one in held.values() if within(address, one)]
-            text = "if the host has a new address on purpose, run change_node_address"
+            text = "if the host has a new address on purpose, run change_address"
             fix = Fix(f"restore the address. Or, {text}", FIREWALL)
             if near:
                 step = steps.addition(TOOL, (f"{address}/{subnet(near[0][1]).prefixlen}", "dev", near[0][0]))
-                fix = steps.fix(f"add it again. Or, {text}", [step], "another machine may have the address by now")
+                fix = steps.network_fix(
+                    f"add it again. Or, {text}", [step], "another machine may have the address by now"
+                )
             lines = (f"Node {node.name}: InternalIP {address}", node.quote("addresses", ", ".join(held)))
             what = f"the host has lost its address {address}"
             yield Cause(RULE, (node.host,), what, lines, fix, LIKELY, "live.node_network")
@@ -110,10 +162,10 @@ def prefix(scene: Scene) -> Iterator[Cause]:
         return next((one for one in found if bare(one) in scene.addresses(node)[:1]), "")
 
     for node, __, usual in scene.odd(lambda node: str(subnet(own(node))) if own(node) else None, *TRAFFIC):
-        if within(bare(own(node)), usual):
+        peers = [address for other in scene.cut_from(node) for address in scene.addresses(other)]
+        if within(own(node), usual) and any(within(one, usual) and not within(one, own(node)) for one in peers):
             right, name = f"{bare(own(node))}/{subnet(usual).prefixlen}", scene.uplink(node)
-            change = [steps.addition(TOOL, (right, "dev", name)), steps.removal(TOOL, (own(node), "dev", name))]
-            fix = steps.fix(f"change it to {right}. {steps.AT_BOOT}", change, steps.CUTS_OFF)
+            fix = steps.network_fix(f"add it as {right}. {steps.AT_BOOT}", [steps.addition(TOOL, (right, "dev", name))])
             what = f"the address {own(node)} has a wrong netmask"
             line = node.quote(name, f"{own(node)}; the other nodes are in {usual}")
             yield Cause(RULE, (node.host,), what, (line,), fix, LIKELY, "live.node_network")
@@ -128,12 +180,13 @@ def gateway(scene: Scene) -> Iterator[Cause]:
         own, wanted = network["links"][name]["addresses"], list(map(gateway_of, cidrs))
         wanted = [one for one in wanted if ":" not in one or any(":" in other for other in own)]
         change = [steps.removal(TOOL, (one, "dev", name)) for one in own if one not in wanted]
-        if change and not scene.fails_anywhere(*TRAFFIC, START) and {*wanted} <= {*own}:
+        if {*wanted} <= {*own} and not scene.fails(node, START):
             continue
         change += [steps.addition(TOOL, (one, "dev", name)) for one in wanted if one not in own]
         if change:
             what = f"the bridge {name} has {', '.join(own) or 'no address'} instead of {', '.join(wanted)}"
             risk = "pods with an address outside the node's pod CIDR must be restarted afterwards"
-            fix = steps.fix("give it the address of the pods' gateway", change, risk)
+            fix = steps.network_fix("give it the address of the pods' gateway", change, risk)
             line = f"Node {node.name}: pod CIDR {', '.join(cidrs)}"
-            yield Cause(RULE, (node.host,), what, (line,), fix, kind="live.pod_network")
+            cause = Cause(RULE, (node.host,), what, (line,), fix, kind="live.pod_network")
+            yield cause if scene.fails(node, *ANY) or {*own} <= {*wanted} else steps.unproven(cause)

@@ -10,15 +10,18 @@ import shlex
 from collections.abc import Iterator
 from functools import partial
 
-from ..located import LARGE
+from ..located import LARGE, LOCAL
 from ..model import CERTAIN, LIKELY, Cause, Node
-from ..rules_pods import VXLAN_BYTES
+from ..remedy import Fix, inspect
+from ..rules_pods import LINKS, VXLAN_BYTES
 from . import steps
 from .scene import FLANNEL, TRAFFIC, Scene, gateway_of, links
 from .steps import Step
 
 RULE = "node.link"
 ETHERNET_MTU = 1500
+# The kinds of interfaces that are no tunnels.
+ETHERNET = ("", "veth", "bond", "vlan", "macvlan", "bridge")
 SET = "ip link set dev {} {}"
 # The options are those of tc-netem(8).
 IMPAIRS = re.compile(r"qdisc (netem .*\b(loss|delay|corrupt|rate)\b|blackhole )|\blimit 0[pb]")
@@ -42,13 +45,16 @@ def down(scene: Scene) -> Iterator[Cause]:
             else:
                 continue
             then = steps.restart(scene.seen, node, FLANNEL) if role == "tunnel" else None
-            fix = steps.fix("turn it on" + (", then restart flannel for its routes" if then else ""), [step], then=then)
+            fix = steps.network_fix(
+                "turn it on" + (", then restart flannel for its routes" if then else ""), [step], then=then
+            )
             line = node.quote(f"{name} ({role})", f"flags: {', '.join(flags) or 'none'}")
             yield Cause(RULE, (node.host,), f"the interface {name} {what}", (line,), fix, kind=_kind(role))
 
 
 def _arp_is_usual(scene: Scene, node: Node) -> bool:
-    return scene.fails_anywhere(*TRAFFIC) and links(node)[scene.uplink(node)]["kind"] in ("", "veth", "bond", "vlan")
+    alone = scene.has_healthy and scene.fails(node, *TRAFFIC) and scene.explained_by((node.host,))
+    return alone and links(node)[scene.uplink(node)]["kind"] in ETHERNET
 
 
 def detached(scene: Scene) -> Iterator[Cause]:
@@ -69,13 +75,13 @@ def detached(scene: Scene) -> Iterator[Cause]:
                 )
                 change.append(Step(attach, f"ip link set dev {veth} nomaster"))
                 lines.append(node.quote(name, f"belongs to the pod {port['pod']}, and is not a port of {bridge}"))
-            elif found[name]["isolated"] and scene.fails_anywhere(*TRAFFIC):
+            elif found[name]["isolated"] and scene.fails(node, LOCAL):
                 change.append(steps.swap("ip link set dev {} type bridge_slave isolated {}", name, old="on", new="off"))
                 lines.append(node.quote(name, f"belongs to the pod {port['pod']}, and is an isolated port"))
         if lines:
             what = f"pods are cut off from the bridge {scene.bridge(node)}"
             risk = "someone may have isolated these pods on purpose"
-            fix = steps.fix("attach them again", change, risk)
+            fix = steps.network_fix("attach them again", change, risk)
             yield Cause(RULE, (node.host,), what, tuple(lines), fix, kind="live.pod_network")
 
 
@@ -117,11 +123,14 @@ def mtu(scene: Scene) -> Iterator[Cause]:
             change.append(steps.edit(saved[0]["path"], f"/{saved[0]['name']}/s/{own[first]}/{wrong[first]}/"))
         lines = [node.quote(name, f"MTU {own[name]}; the other nodes have {right}") for name, right in wrong.items()]
         lines += [node.quote(one["path"], f"{one['name']} {one['value']}") for one in saved]
-        risk = "if this node's network cannot carry that size, SSH hangs. Then set the pod network's MTU to fit instead"
-        fix = steps.fix(f"set the MTU of the other nodes. {steps.AT_BOOT}", change, risk)
+        risk = "if this node's network cannot carry that size, set the pod network's MTU to fit instead"
+        fix = steps.network_fix(f"set the MTU of the other nodes. {steps.AT_BOOT}", change, risk)
         what = f"the MTU of {first} is {own[first]} instead of {wrong[first]}, so large packets are lost"
         certainty = CERTAIN if scene.fails(node, LARGE) else LIKELY
-        yield Cause("pods.mtu", (node.host,), what, tuple(lines), fix, certainty, "live.pod_network")
+        cause = Cause("pods.mtu", (node.host,), what, tuple(lines), fix, certainty, "live.pod_network")
+        # A VPN's MTU follows from the network below it.
+        tunnelled = scene.uplink(node) in wrong and network["links"][scene.uplink(node)]["kind"] not in ETHERNET
+        yield steps.unproven(cause, LINKS) if tunnelled else cause
 
 
 def queues(scene: Scene) -> Iterator[Cause]:
@@ -137,12 +146,11 @@ def queues(scene: Scene) -> Iterator[Cause]:
                 place = ["dev", found[3], *found[4].split()]
                 options = re.sub(r"(?<=\d)p\b| seed \d+", "", found[5]).split()
                 undo = shlex.join(["tc", "qdisc", "add", *place, "handle", found[2], found[1], *options])
-                fix = steps.fix("delete it", [Step(f"tc qdisc del {shlex.join(place)}", undo)])
+                fix = steps.network_fix("delete it", [Step(f"tc qdisc del {shlex.join(place)}", undo)])
                 what = f"a queueing discipline ({found[1]}) on {found[3]} drops or delays packets"
                 kind, certainty = _kind(roles.get(found[3], "")), CERTAIN if scene.fails(node, *TRAFFIC) else LIKELY
                 yield Cause(RULE, (node.host,), what, (node.quote("tc", line),), fix, certainty, kind)
         for place_text in network["dropping_filters"] if scene.fails(node, *TRAFFIC) else ():
-            step = Step(f"tc filter del {shlex.join(place_text.split())}")
-            fix = steps.fix("delete it", [step], "this cannot be undone: save the output of tc filter show first")
             what = f"a traffic control filter on {place_text.split()[1]} drops packets"
-            yield Cause(RULE, (node.host,), what, (node.quote("tc filter", place_text),), fix, LIKELY, _kind("uplink"))
+            cause = Cause(RULE, (node.host,), what, (node.quote("tc filter", place_text),), Fix("", None))
+            yield steps.unproven(cause, inspect(f"tc -statistics filter show {shlex.join(place_text.split())}"))

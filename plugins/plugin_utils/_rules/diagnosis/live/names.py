@@ -6,11 +6,12 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Iterator
 
 from ..located import API, DNS, START
-from ..model import LIKELY, Cause, Node
-from ..remedy import kubectl
+from ..model import ENDPOINT, LIKELY, Cause, Node
+from ..remedy import inspect, kubectl
 from . import steps
 from .scene import Scene
 from .steps import Step
@@ -56,9 +57,11 @@ def hosts_file(scene: Scene) -> Iterator[Cause]:
             change += [steps.append(HOSTS, f"{usual} {name}")] if usual else []
             what = f"{HOSTS} gives {name} the address {own}" if own else f"{HOSTS} has no entry for {name}"
             line = node.quote(HOSTS, f"{name}: {own or 'no entry'}; healthy nodes have {usual or 'no entry'}")
-            fix = steps.fix("make it the same as on the other nodes", change)
+            fix = steps.network_fix("make it the same as on the other nodes", change)
             kind = "live.difference" if name == "localhost" else "live.node_network"
-            yield Cause("node.hosts", (node.host,), what, (line,), fix, LIKELY, kind)
+            cause = Cause("node.hosts", (node.host,), what, (line,), fix, LIKELY, kind)
+            proven = not own.startswith(("127.", "::1")) if name == "localhost" else scene.cut(node, ENDPOINT)
+            yield cause if proven else steps.unproven(cause, inspect(f"cat {HOSTS}"))
 
 
 def resolver(scene: Scene) -> Iterator[Cause]:
@@ -76,9 +79,9 @@ def resolver(scene: Scene) -> Iterator[Cause]:
         added = steps.append(path, *(f"nameserver {one}" for one in usual))
         then = kubectl(*(f"-n {pod['namespace']} delete pod {pod['name']}" for pod in unready)) if unready else None
         text = "use the nameservers of the other nodes. If a network manager writes the file, correct its settings"
-        fix = steps.fix(text, [steps.edit(path, "s/^nameserver/#&/"), added], then=then)
+        fix = steps.fix(text, [added], then=then)
         line = node.quote(path, f"{', '.join(own) or 'no nameserver'}; healthy nodes have {', '.join(usual)}")
         what = "the node has other nameservers than all healthy nodes"
-        yield Cause(
-            "dns.resolver", (node.host,), what, (line,), fix, LIKELY, "live.dns" if unready else "live.difference"
-        )
+        cause = Cause("dns.resolver", (node.host,), what, (line,), fix, LIKELY, "live.dns")
+        # The host may need its own nameservers, and no test asks them.
+        yield cause if unready and not own else steps.unproven(cause, inspect(f"cat {shlex.quote(path)}"))

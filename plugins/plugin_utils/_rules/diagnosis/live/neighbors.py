@@ -13,7 +13,7 @@ from hashlib import sha256
 from ..model import LIKELY, Cause, Node
 from ..remedy import Fix
 from . import steps
-from .routes import routes
+from .routing import routes
 from .scene import ANY, FLANNEL, TRAFFIC, Scene, bare, gateway_of, links, tunnel
 from .steps import Step
 
@@ -34,21 +34,19 @@ def pinned(scene: Scene) -> Iterator[Cause]:
             for address in link["addresses"]:
                 macs.setdefault(bare(address), set()).add(link["mac"])
         macs.update({address: {port["mac"]} for port in network["ports"].values() for address in port["addresses"]})
-    unusual = {node.host: own for node, own in scene.extra(entries, *TRAFFIC)}
     for node in scene.nodes:
-        devices = (scene.uplink(node), scene.bridge(node))
-        for entry in (entry for entry in entries(node) if entry[1] in devices):
-            address, device, mac = entry
+        for address, device, mac in entries(node):
             # In some networks, a router answers for all addresses.
-            wrong = mac not in macs.get(address, {mac}) and (device == devices[1] or scene.fails_anywhere(*TRAFFIC))
-            if wrong or (address not in macs and entry in unusual.get(node.host, ())):
+            owner = scene.owners.get(address)
+            lost = owner and scene.cut(node, owner.host) and not scene.reaches(node, owner)
+            used = device == scene.bridge(node) or (device == scene.uplink(node) and lost)
+            if used and mac not in macs.get(address, {mac}):
                 words = shlex.join((address, "dev", device, "lladdr", mac))
-                step = Step(f"ip neighbor del {words}", f"ip neighbor replace {words}")
-                owner = f"; its owner has {', '.join(sorted(macs[address]))}" if wrong else ", unlike on healthy nodes"
-                line = node.quote("ip neighbor", f"{address} is pinned to {mac}{owner}")
+                fix = steps.network_fix("delete it", [Step(f"ip neighbor del {words}", f"ip neighbor replace {words}")])
+                right = ", ".join(sorted(macs[address]))
+                line = node.quote("ip neighbor", f"{address} is pinned to {mac}; its owner has {right}")
                 what = f"a permanent neighbor (ARP) entry sends traffic for {address} to a wrong MAC address"
-                kind = "live.node_network" if wrong else "live.difference"
-                yield Cause(RULE, (node.host,), what, (line,), steps.fix("delete it", [step]), LIKELY, kind)
+                yield Cause(RULE, (node.host,), what, (line,), fix, LIKELY, "live.node_network")
 
 
 def flannel(scene: Scene) -> Iterator[Cause]:
@@ -78,7 +76,7 @@ def flannel(scene: Scene) -> Iterator[Cause]:
             yield Cause("node.link", (node.host,), what, (line,), fix, LIKELY, "live.pod_network")
         elif own:
             what = f"the neighbor or FDB entries of {tunnel(node)} are missing or wrong"
-            fix = steps.fix("write them as flannel does", [step for __, step in own], risk="")
+            fix = steps.network_fix("write them as flannel does", [step for __, step in own], risk="")
             lines = tuple(node.quote(tunnel(node), line) for line, __ in own[:5])
             yield Cause(RULE, (node.host,), what, lines, fix, kind="live.pod_network")
 
@@ -92,7 +90,7 @@ def _twins(scene: Scene, nodes: list[Node], faults: Mapping[str, str]) -> Iterat
             unique = f"02:{sha256(node.name.encode()).digest()[:5].hex(':')}"
             step = steps.swap("ip link set dev {} address {}", tunnel(node), old=mac, new=unique)
             text = "give it another address, and restart flannel. If /etc/machine-id is the same too, regenerate it"
-            fix = steps.fix(text, [step], "", steps.restart(scene.seen, node, FLANNEL))
+            fix = steps.network_fix(text, [step], "", steps.restart(scene.seen, node, FLANNEL))
             what = f"{tunnel(node)} has the same MAC address as on {other.host}"
             yield Cause("node.link", (node.host,), what, (node.quote(tunnel(node), mac),), fix, kind="live.pod_network")
 

@@ -15,12 +15,12 @@ from collections.abc import Iterator
 from .....module_utils._core.finding import some
 from .....module_utils._health.diagnosis.rulesets import NFT
 from ..firewall import changes, iptables, nftables
-from ..firewall.model import Block, Packet, Rule, Table
+from ..firewall.model import DROP, Packet, Rule, Table
 from ..model import LIKELY, Cause, Node
-from ..remedy import Fix
+from ..remedy import Fix, inspect
 from ..rules_pods import PROXY
 from . import steps
-from .scene import BRIDGE, TRAFFIC, Scene, within
+from .scene import BRIDGE, TRAFFIC, Scene, subnet, within
 from .steps import Step
 
 # pkg/proxy/iptables/proxier.go and pkg/proxy/ipvs/proxier.go. A partial sync does not write the first three again.
@@ -39,7 +39,9 @@ HARMFUL = re.compile(
 )
 # ufw, Tailscale, libvirt and fail2ban.
 MANAGED_CHAINS = ("ufw", "ts-", "LIBVIRT_", "f2b-")
-MAX_DELETED = 6
+MAX_NAMED = 6
+# The families of nftables that filter frames.
+FRAMES = ("bridge", "netdev", "arp")
 
 
 def _nat(node: Node) -> list[str]:
@@ -83,7 +85,9 @@ def masquerade(scene: Scene) -> Iterator[Cause]:
         if pods:
             rule = f"POSTROUTING -s {cidrs[0]} ! -d {cidrs[0]} -m comment --comment {changes.COMMENT} -j MASQUERADE"
             step = Step(f"{tool} -w -t nat -A {rule}", f"{tool} -w -t nat -D {rule}")
-            fix = steps.fix("add one rule for all pods of the node. New pods get their own rules", [step], risk="")
+            fix = steps.network_fix(
+                "add one rule for all pods of the node. New pods get their own rules", [step], risk=""
+            )
             line = node.quote("table nat, chain POSTROUTING", f"no rule for {some(pods)}")
             what = "the masquerade rules of pods were removed, so these pods cannot reach hosts outside the cluster"
             yield Cause("pods.firewall", (node.host,), what, (line,), fix, LIKELY, "live.services")
@@ -104,21 +108,28 @@ def _foreign(node: Node) -> dict[tuple[str, str, str], tuple[Table, Rule]]:
     return found
 
 
+def _may_match(scene: Scene, node: Node, table: Table, rule: Rule) -> bool:
+    """False for a rule about other networks or interfaces, and for one that rules_firewall.py can follow."""
+    if rule.verdict == DROP and all(match.field for match in rule.matches) and table.name.split()[0] not in FRAMES:
+        return False
+    nodes = (node, *scene.cut_from(node))
+    pods = (str(subnet(cidr)[2]) for one in nodes for cidr in scene.pod_cidrs(one))
+    services = (str(subnet(one)[1]) for one in scene.ranges("service_subnet"))
+    addresses = [*(address for one in nodes for address in scene.addresses(one)), *pods, *services]
+    packets = [Packet("", one, one, iif=name, oif=name) for one in addresses for name in scene.roles(node).values()]
+    places = (match for match in rule.matches if match.field in ("saddr", "daddr", "iif", "oif"))
+    return all(any(match.holds(packet) is not False for packet in packets) for match in places)
+
+
 def foreign(scene: Scene) -> Iterator[Cause]:
     """Many such rules are a firewall of the node's own, of which no single rule can be blamed."""
     for node, keys in scene.extra(_foreign, *TRAFFIC):
-        rules = list(map(_foreign(node).__getitem__, keys))
-        if len(rules) <= MAX_DELETED:
-            blocks = [Block(table, rule, Packet("", "", ""), (), sure=False, guards=False) for table, rule in rules]
-            change = [Step(one.command, one.undo) for one in map(changes.deletion, reversed(blocks))]
+        rules = [found for found in map(_foreign(node).__getitem__, keys) if _may_match(scene, node, *found)]
+        if 0 < len(rules) <= MAX_NAMED and scene.explained_by((node.host,)):
             lines = [
                 node.quote(f"{table.tool}, table {table.name}, chain {one.chain}", one.text) for table, one in rules
             ]
-            text = "delete them. This changes only the running firewall, so also correct the file or tool that set them"
-            risk = (
-                "they may be there on purpose, and unrelated. What they block can pass again, also from outside. "
-                "A VPN or SSH can depend on a rule that rewrites packets"
-            )
             what = "the node has netfilter rules that drop or rewrite packets, and that no healthy node has"
-            fix = steps.fix(text, change, risk)
-            yield Cause("pods.firewall", (node.host,), what, tuple(lines), fix, LIKELY, "live.difference")
+            cause = Cause("pods.firewall", (node.host,), what, tuple(lines), Fix("", None))
+            tools = dict.fromkeys("nft list ruleset" if one.tool == NFT else f"{one.tool}-save -c" for one, __ in rules)
+            yield steps.unproven(cause, inspect(f"({'; '.join(tools)}) | grep -v KUBE-"))

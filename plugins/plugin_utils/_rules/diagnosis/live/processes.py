@@ -9,8 +9,8 @@ import shlex
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 
-from .....module_utils._health.diagnosis.live.model import BLOCKED, FROZEN, Process, Unit
-from ..model import CERTAIN, LIKELY, Cause, Node
+from .....module_utils._health.diagnosis.live.model import BLOCKED, FROZEN, FullCgroup, Process, Unit
+from ..model import APPLICATION, CERTAIN, LIKELY, Cause, Node
 from ..remedy import Fix, inspect
 from . import steps
 from .scene import ANY, Scene
@@ -30,6 +30,8 @@ FULL_NAMES = {
     "systemd-resolve": "systemd-resolved",
 }  # fmt: skip
 NEARLY = 0.9
+# A limit is small below this multiple of the one in LIMITS.
+SMALL = 8
 # By property: its setting, the value that lifts it, and a limit with which no service of ours works well.
 LIMITS = {
     "TasksMax": ("TasksMax", "infinity", 30),
@@ -87,24 +89,43 @@ def limits(scene: Scene) -> Iterator[Cause]:
                 # The page cache fills any limit on memory.
                 reached = limit == "TasksMax" and unit["tasks"] >= NEARLY * value
                 tiny = value < LIMITS[limit][2] and (name == "kubelet" or name in node.runtime_units)
-                tight = limit.startswith("Memory") and unit["memory"] >= NEARLY * value and value < 8 * LIMITS[limit][2]
+                tight = (
+                    limit.startswith("Memory") and unit["memory"] >= NEARLY * value and value < SMALL * LIMITS[limit][2]
+                )
                 if reached or tiny or (tight and scene.fails(node, *ANY)):
                     yield _lifted(node, name, unit, limit)
         yield from _open_files(node)
-        for path, most in node.live.get("full_cgroups", {}).items():
-            fix = steps.fix("lift it", [steps.swap("echo {1} > {0}", path, old=most, new="max")], "pods can use more")
-            what, line = "the pods have reached their limit on processes", node.quote(path, most)
-            yield Cause("node.limit", (node.host,), what, (line,), fix, kind="live.node")
+        yield from (_pod_processes(node, one) for one in node.live.get("full_cgroups", ()))
+
+
+def _pod_processes(node: Node, full: FullCgroup) -> Cause:
+    """The limit keeps a pod that leaks processes from taking the whole node, so it is never lifted."""
+    lines = [node.quote(full["path"], str(full["limit"]))]
+    lines += [node.quote(f"pod {pod}", f"{count} processes and threads") for pod, count in full["pods"].items()]
+    pod, count = next(iter(full["pods"].items()), ("", 0))
+    leak = "find out why it starts so many, then restart it or scale its workload down"
+    shown = inspect("ps -eo nlwp,ppid,stat,comm --sort=-nlwp | head; ps -eo ppid= | sort | uniq -c | sort -n | tail")
+    if full["of_one_pod"]:
+        fix = Fix(f"{leak}. If it needs them, raise podPidsLimit in kubeops_kubelet_config", shown)
+        what = f"the pod {pod} has reached its limit on processes"
+        return Cause("node.limit", (node.host,), what, tuple(lines), fix, kind=APPLICATION)
+    what = "the pods have reached their limit on processes"
+    fix = Fix("check pid in the kubelet's systemReserved and kubeReserved, and the sysctl kernel.pid_max", shown)
+    if 2 * count > full["limit"]:
+        what = f"the pod {pod} has used up the processes that the node's pods may have"
+        fix = Fix(f"{leak}. podPidsLimit in kubeops_kubelet_config protects the other pods", shown)
+    return Cause("node.limit", (node.host,), what, tuple(lines), fix, kind="live.node")
 
 
 def _lifted(node: Node, name: str, unit: Unit, limit: str) -> Cause:
-    setting, lifted, __ = LIMITS[limit]
+    setting, lifted, needed = LIMITS[limit]
     saved = [one for one in unit["settings"] if one["name"] == setting]
     change = [steps.edit(one["path"], f"/^ *{setting} *=/s/^/#/") for one in saved]
-    fix = Fix(f"raise {setting} in its unit, then restart it", inspect(f"systemctl cat {name}"))
+    fix = Fix(f"unless it is leaking, raise {setting} in its unit. Then restart it", inspect(f"systemctl cat {name}"))
     if not saved and setting != "LimitNOFILE":
         change = [Step(f"systemctl set-property {name} {setting}={lifted}")]
-    if change:
+    # A service that has reached a generous limit may be leaking.
+    if change and unit["limits"][limit] < SMALL * needed:
         change = [Step("", "systemctl daemon-reload"), *change, Step("systemctl daemon-reload")]
         risk = f"{steps.ON_PURPOSE}. This restarts {name}"
         fix = steps.fix("remove the limit", [*change, Step(f"systemctl restart {name}")], risk)

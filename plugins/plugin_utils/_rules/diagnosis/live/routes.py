@@ -1,67 +1,26 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A route is missing or wrong, or a route or a policy rule diverts the cluster's traffic (pure).
-
-The syntax is that of ip-route(8) and ip-rule(8).
-"""
+"""A route is missing or wrong, or a route or a policy rule diverts the cluster's traffic (pure)."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
-from functools import lru_cache
+from dataclasses import replace
+from itertools import islice
+from typing import NamedTuple
 
 from .....module_utils._network.cni import bridge
-from ..model import CERTAIN, LIKELY, Cause, Node
+from ..located import SERVICE
+from ..model import CERTAIN, ENDPOINT, LIKELY, Cause, Node
+from ..remedy import FIREWALL, Fix
 from . import steps
-from .scene import BRIDGE, FLANNEL, TRAFFIC, Scene, bare, links, subnet, tunnel, within
-from .steps import Step
+from .routing import EVERYTHING, STANDARD_RULE, Route, Way, routes, selector, ways
+from .scene import ANY, BRIDGE, FLANNEL, TRAFFIC, Scene, bare, links, subnet, tunnel, within
 
-RULE = "pods.routes"
-DISCARDING = ("blackhole", "unreachable", "prohibit")
-TYPES = (*DISCARDING, "throw", "local", "broadcast", "multicast", "anycast")
-EVERYTHING = {"4": "0.0.0.0/0", "6": "::/0"}
-STANDARD_RULE = re.compile(r"\d+: from all lookup (local|main|default)$")
+RULE, KIND = "pods.routes", "live.node_network"
 SHOWN = 20
-
-
-@dataclass(frozen=True)
-class Route:
-    """words: as ip route add takes them. type: empty for unicast."""
-
-    version: str
-    words: tuple[str, ...]
-    type: str
-    to: str
-
-    def get(self, name: str) -> str:
-        """The word after this one, such as via or dev."""
-        return self.words[self.words.index(name) + 1] if name in self.words[:-1] else ""
-
-    @property
-    def removal(self) -> Step:
-        """The step that deletes it."""
-        return steps.removal(f"ip -{self.version} route", self.words)
-
-    def __str__(self) -> str:
-        return " ".join(self.words)
-
-
-@lru_cache(maxsize=8192)
-def parse(version: str, line: str) -> Route:
-    """One line of ip -oneline route."""
-    words = tuple(re.sub(r" (linkdown|dead|offload|trap|\\|expires \S+|error \S+)(?= |$)", "", line).split())
-    kind = words[0] if words[0] in TYPES else ""
-    to = words[bool(kind)]
-    return Route(version, words, kind, str(subnet(EVERYTHING[version] if to == "default" else to)))
-
-
-def routes(node: Node) -> list[Route]:
-    """Of all tables but local."""
-    tables = node.live["network"]["routes"] if "network" in node.live else {}
-    return [parse(version, line) for version, text in tables.items() for line in (text or "").splitlines()]
 
 
 def to_pods(scene: Scene) -> Iterator[Cause]:
@@ -74,22 +33,28 @@ def to_pods(scene: Scene) -> Iterator[Cause]:
         present: dict[str, list[Route]] = {}
         for route in (route for route in routes(node) if not route.get("table")):
             present.setdefault(route.to if route.to in cidrs else _cidr_of(route, cidrs, lengths), []).append(route)
-        change, lines = [], []
+        change, lines, doubts = [], [], []
         for cidr, name in cidrs.items():
-            # The kernel's route comes from an address, which addresses.py reports.
-            own = [one for one in present.get(cidr, ()) if name == node.name or one.get("proto") != "kernel"]
-            wrong = [route for route in own if not _leads_to(scene, node, route, name, cidr)]
+            own = present.get(cidr, [])
+            # The kernel's routes come from addresses, which addresses.py reports.
+            wrong = [one for one in own if one.get("proto") != "kernel" and not _leads_to(scene, node, one, name, cidr)]
+            quoted = [node.quote(f"wrong route to the pods of {name}", route) for route in wrong]
+            peer = scene.seen.by_name.get(name)
+            if wrong and not (peer and (scene.cut(node, peer.host) or (peer is node and scene.fails(node, *ANY)))):
+                tested = {node.name, name} <= scene.seen.pod_test.nodes
+                doubts += [line for line, route in zip(quoted, wrong) if route.type or not tested]
+                continue
             change += [route.removal for route in wrong]
-            lines += [node.quote(f"wrong route to the pods of {name}", route) for route in wrong]
+            lines += quoted
             if all(route in wrong or route.to != cidr for route in own) and (words := _wanted(scene, node, name, cidr)):
                 change.append(steps.addition("ip route", words))
                 lines += () if wrong else [node.quote("routes", f"none to {cidr}, the pods of {name}")]
-        if change:
-            what = "routes to pods are missing or wrong"
-            text = "correct them. Check whether a script or a network manager on the node changes routes"
-            certainty = CERTAIN if scene.fails_anywhere(*TRAFFIC) else LIKELY
-            fix = steps.fix(text, change)
-            yield Cause(RULE, (node.host,), what, tuple(lines[:SHOWN]), fix, certainty, "live.pod_network")
+        text = "correct them. Check whether a script or a network manager on the node changes routes"
+        certainty = CERTAIN if scene.fails_anywhere(*TRAFFIC) else LIKELY
+        what, shown = "routes to pods are missing or wrong", tuple((lines or doubts)[:SHOWN])
+        cause = Cause(RULE, (node.host,), what, shown, steps.network_fix(text, change), certainty, "live.pod_network")
+        if shown:
+            yield cause if change else steps.unproven(cause)
 
 
 def _cidr_of(route: Route, cidrs: Mapping[str, str], lengths: set[tuple[bool, int]]) -> str:
@@ -134,41 +99,96 @@ def _wanted(scene: Scene, node: Node, name: str, cidr: str) -> tuple[str, ...]:
     return ()
 
 
-def _targets(scene: Scene) -> dict[str, str]:
-    """What a node must reach, with its description."""
-    found = {address: f"the node {node.host}" for address, node in scene.owners.items()}
-    found.update(dict.fromkeys(scene.ranges("service_subnet"), "Services"))
-    found.update(dict.fromkeys(scene.ranges("pod_subnet"), "pods"))
-    return {**found, scene.endpoint: "the control plane endpoint"} if scene.endpoint else found
+class Packet(NamedTuple):
+    """One that was lost. name: of its target."""
+
+    source: str
+    target: str
+    name: str
+
+
+def _lost(scene: Scene, node: Node) -> Iterator[Packet]:
+    """Packets of the node's failed paths. Those to an address that it was seen to reach are not among them."""
+
+    def between(sources: list[str], targets: list[str], name: str) -> Iterator[Packet]:
+        return (Packet(one, to, name) for one in sources for to in targets if (":" in one) == (":" in to))
+
+    def pods(one: Node) -> list[str]:
+        return [str(subnet(cidr)[2]) for cidr in scene.pod_cidrs(one)]
+
+    own = scene.addresses(node)
+    for other in scene.cut_from(node)[:SHOWN]:
+        if other is not node and not scene.reaches(node, other):
+            yield from between(own, scene.addresses(other), f"the node {other.host}")
+        yield from between(pods(node), pods(other), "pods")
+    if scene.endpoint and scene.cut(node, ENDPOINT):
+        yield from between(own, [scene.endpoint], "the control plane endpoint")
+    if scene.fails(node, SERVICE):
+        yield from between(own, _services(scene), "Services")
+
+
+def _services(scene: Scene) -> list[str]:
+    return [str(subnet(one)[1]) for one in scene.ranges("service_subnet")]
 
 
 def diverting(scene: Scene) -> Iterator[Cause]:
-    """A route that healthy nodes lack takes the traffic to Services, to nodes or to the endpoint."""
-    targets = {to: what for to, what in _targets(scene).items() if what != "pods"} if scene.failing else {}
-    pods = scene.ranges("pod_subnet")
+    """A lost packet is discarded by a route or a policy rule, or leaves the way that it would take without it."""
+    for node in (node for node, __ in scene.networks if scene.fails(node, *TRAFFIC)):
+        found: dict[Way, Packet] = {}
+        for packet in _lost(scene, node):
+            first, *later = [*ways(node, packet.source, packet.target)] or [None]
+            if first and _is_obstacle(scene, node, packet, first, later):
+                found.setdefault(first, packet)
+        yield from (_obstacle(scene, node, way, packet) for way, packet in found.items())
 
-    def candidates(node: Node) -> Iterator[Route]:
-        for route in routes(node):
-            usual = route.get("proto") in ("kernel", "bird") or (not route.type and not subnet(route.to).prefixlen)
-            if not (usual or route.get("table") or any(within(route.to, one) for one in pods)):
-                yield route
 
-    def connected(node: Node, address: str) -> int:
-        own = (subnet(one) for link in links(node).values() for one in link["addresses"] if within(address, one))
-        return max((one.prefixlen for one in own), default=0)
+def _is_obstacle(scene: Scene, node: Node, packet: Packet, way: Way, later: list[Way]) -> bool:
+    if packet.name == "pods" and STANDARD_RULE.match(way.rule) and scene.plugin(node):
+        return False  # to_pods knows these routes
+    if way.discards:
+        return True
+    # The packet filter translates a Service's address, and the packet is then routed again.
+    if packet.name == "Services" or not later or later[0].discards or later[0].next_hop == way.next_hop:
+        return False
+    direct = later[0].route and (not later[0].route.get("via") or packet.name == "pods")
+    return bool(direct) and scene.has_healthy and not _carries_traffic(scene, node, way)
 
-    suspects = {node.host: own for node, own in scene.extra(candidates, *TRAFFIC)}
-    for node in (node for node in scene.nodes if scene.fails_anywhere(*TRAFFIC)):
-        for route in suspects.get(node.host) or [one for one in candidates(node) if one.type in DISCARDING]:
-            own = subnet(route.to)
-            hit = [to for to in targets if own.overlaps(subnet(to)) and own.prefixlen >= connected(node, bare(to))]
-            # A route through a gateway is how a node reaches those in other subnets.
-            hit = [to for to in hit if route.type or targets[to] == "Services" or connected(node, to)]
-            if hit and route.type != "throw":
-                what = f"a route {'discards' if route.type in DISCARDING else 'diverts'} traffic to {targets[hit[0]]}"
-                fix = steps.fix(f"delete it. {steps.AT_BOOT}", [route.removal], steps.CUTS_OFF)
-                kind = "live.node_network" if route.type or targets[hit[0]] != "Services" else "live.difference"
-                yield Cause("node.route", (node.host,), what, (node.quote("route", route),), fix, LIKELY, kind)
+
+def _carries_traffic(scene: Scene, node: Node, way: Way) -> bool:
+    """Whether the node reaches another through the same next hop, or a healthy node has the same rule."""
+    healthy = [one for one in scene.nodes if one.host not in scene.failing and "network" in one.live][:SHOWN]
+    rules = {
+        line for one in healthy for text in one.live["network"]["rules"].values() for line in (text or "").split("\n")
+    }
+    if way.rule in rules and not STANDARD_RULE.match(way.rule):
+        return True
+    reached = [one for one in (*scene.seen.control_planes, *healthy) if scene.reaches(node, one)]
+    pairs = ((own, to) for one in reached for own, to in zip(scene.addresses(node), scene.addresses(one)))
+    return any(other.next_hop == way.next_hop for own, to in pairs for other in islice(ways(node, own, to), 1))
+
+
+def _obstacle(scene: Scene, node: Node, way: Way, packet: Packet) -> Cause:
+    """Only what discards packets, or leads to one address, carries nothing else."""
+    verb, version = "discards" if way.discards else "diverts", "6" if ":" in packet.target else "4"
+    lines = [node.quote("route", way.route)] if way.route else []
+    if way.route and STANDARD_RULE.match(way.rule):
+        what, step = f"a route {verb} traffic to {packet.name}", way.route.removal
+        alone = way.route.get("proto") not in ("kernel", "bird") and subnet(way.route.to).num_addresses == 1
+    else:
+        rule = selector(version, way.rule)
+        what = f"a routing policy rule {verb} traffic to {packet.name}"
+        step = steps.removal(f"ip -{version} rule", ("priority", way.rule.partition(":")[0], *rule.words))
+        lines, alone = [node.quote("ip rule", way.rule), *lines], False
+    # A VPN's kill switch discards everything else too, and a table has other routes.
+    scope = way.route.to if way.route else selector(version, way.rule).get("to") or EVERYTHING[version]
+    ours = [*scene.ranges("pod_subnet"), *scene.ranges("service_subnet"), packet.target]
+    confined = any(within(scope, one) for one in ours) and not (way.route and way.route.get("table"))
+    fix = steps.network_fix(f"delete it. {steps.AT_BOOT}", [step])
+    cause = Cause("node.route", (node.host,), what, tuple(lines), fix, CERTAIN if way.discards else LIKELY, KIND)
+    if confined if way.discards else alone:
+        return cause
+    text = "let the cluster's traffic bypass it. Do not just delete it, because other traffic may depend on it"
+    return replace(cause, fix=Fix(text, FIREWALL)) if way.discards else steps.unproven(cause)
 
 
 def default(scene: Scene) -> Iterator[Cause]:
@@ -183,15 +203,14 @@ def default(scene: Scene) -> Iterator[Cause]:
 
     for node, found, usual in scene.odd(gateway, *TRAFFIC):
         uplink = links(node).get(scene.uplink(node))
-        if any(route.get("via") and route.get("dev") not in ("", scene.uplink(node)) for route in own(node)):
-            continue  # it has a second network, for example a public one
+        ends = zip(scene.addresses(node), _services(scene))
+        if found or any(next(ways(node, source, service), None) for source, service in ends):
+            continue
         if uplink and re.fullmatch(r"[\d.]+", usual) and any(within(usual, one) for one in uplink["addresses"]):
-            change = [*(route.removal for route in own(node)), steps.addition("ip route", ("default", "via", usual))]
-            what = f"the default route leads to {found}" if found else "the node has no default route"
-            line = node.quote("default route", f"{found or 'none'}; healthy nodes use the gateway {usual}")
-            fix = steps.fix(f"use the gateway of the other nodes. {steps.AT_BOOT}", change, steps.CUTS_OFF)
-            kind = "live.difference" if found else "live.node_network"
-            yield Cause("node.route", (node.host,), what, (line,), fix, LIKELY, kind)
+            change = [steps.addition("ip route", ("default", "via", usual))]
+            line = node.quote("default route", f"none; healthy nodes use the gateway {usual}")
+            fix = steps.network_fix(f"use the gateway of the other nodes. {steps.AT_BOOT}", change)
+            yield Cause("node.route", (node.host,), "the node has no default route", (line,), fix, LIKELY, KIND)
 
 
 def on_link(scene: Scene) -> Iterator[Cause]:
@@ -201,36 +220,9 @@ def on_link(scene: Scene) -> Iterator[Cause]:
         for address in network["links"][name]["addresses"] if name and network["routes"]["4"] is not None else ():
             own = subnet(address)
             used = bare(address) in scene.addresses(node) and own.version == 4 and own.num_addresses > 1
-            if used and scene.fails(node, *TRAFFIC) and all(route.to != str(own) for route in routes(node)):
+            lost = any(within(packet.target, address) for packet in _lost(scene, node))
+            if used and lost and all(route.to != str(own) for route in routes(node)):
                 words = (str(own), "dev", name, "proto", "kernel", "src", bare(address))
-                fix = steps.fix("add it again", [steps.addition("ip route", words)])
+                fix = steps.network_fix("add it again", [steps.addition("ip route", words)])
                 what, line = f"the node has no route to its own subnet {own}", node.quote(name, address)
                 yield Cause("node.route", (node.host,), what, (line,), fix, LIKELY, "live.node_network")
-
-
-def policies(scene: Scene) -> Iterator[Cause]:
-    """A policy rule that comes before the main table discards the cluster's traffic, or sends it elsewhere."""
-    targets = list(_targets(scene)) if scene.fails_anywhere(*TRAFFIC) else []
-
-    def rules(node: Node) -> Iterator[tuple[str, str]]:
-        for version, text in node.live["network"]["rules"].items() if "network" in node.live else ():
-            yield from ((version, line) for line in (text or "").splitlines() if not STANDARD_RULE.match(line))
-
-    suspects = {node.host: own for node, own in scene.extra(rules, *TRAFFIC)}
-    for node in scene.nodes if targets else ():
-        for version, line in rules(node):
-            priority, __, selector = line.partition(": ")
-            rule = Route(version, tuple(selector.replace(" [detached]", "").split()), "", "")
-            ends = [one for one in (rule.get("from"), rule.get("to")) if one not in ("", "all")]
-            table = [one for one in routes(node) if rule.get("lookup") and one.get("table") == rule.get("lookup")]
-            table = [one for one in table if any(subnet(one.to).overlaps(subnet(to)) for to in targets)]
-            discards = rule.words[-1] in DISCARDING or any(one.type in DISCARDING for one in table)
-            applies = "not" in rule.words or all(any(subnet(e).overlaps(subnet(to)) for to in targets) for e in ends)
-            suspect = (version, line) in suspects.get(node.host, ())
-            if int(priority) < 32766 and applies and ((discards and "fwmark" not in line) or (table and suspect)):
-                step = steps.removal(f"ip -{version} rule", ("priority", priority, *rule.words))
-                what = f"a routing policy rule {'discards' if discards else 'diverts'} the cluster's traffic"
-                lines = (node.quote("ip rule", line), *(node.quote("route", one) for one in table[:2]))
-                fix = steps.fix(f"delete it. {steps.AT_BOOT}", [step], steps.CUTS_OFF)
-                kind = "live.node_network" if discards else "live.difference"
-                yield Cause("node.route", (node.host,), what, lines, fix, LIKELY, kind)

@@ -8,27 +8,48 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from .....module_utils._core.finding import some
-from ..model import CLUSTER, POSSIBLE, Cause, Evidence
+from ..model import CERTAIN, CLUSTER, POSSIBLE, UNPROVEN, Cause, Evidence
 from ..remedy import FIREWALL, Fix
-from . import addresses, devices, names, neighbors, netfilter, processes, routes, storage, sysctls, workloads
+from . import addresses, devices, names, neighbors, netfilter, processes, routes, steps, storage, sysctls, workloads
 from .scene import TRAFFIC, Scene, tunnel
 
 RULES = (
-    storage.causes, names.hostname, processes.halted, processes.limits, workloads.causes, addresses.misplaced,
-    addresses.missing, addresses.prefix, devices.down, addresses.gateway, devices.detached, devices.queues,
-    devices.mtu, sysctls.required, neighbors.flannel, routes.on_link, routes.to_pods, routes.diverting,
-    routes.policies, routes.default, neighbors.pinned, netfilter.flushed, netfilter.masquerade, names.hosts_file,
+    storage.causes, names.hostname, processes.halted, processes.limits, workloads.causes, addresses.shared,
+    addresses.misplaced, addresses.overlapping, addresses.missing, addresses.prefix, devices.down, addresses.gateway,
+    devices.detached, devices.queues, devices.mtu, sysctls.required, neighbors.flannel, routes.on_link, routes.to_pods,
+    routes.diverting, routes.default, neighbors.pinned, netfilter.flushed, netfilter.masquerade, names.hosts_file,
     names.resolver, netfilter.foreign, sysctls.unusual,
 )  # fmt: skip
+# These blame what someone else has set up. Their findings count only if they explain every failed path.
+SUSPECTING = (
+    addresses.overlapping, addresses.prefix, devices.queues, routes.on_link, routes.diverting, routes.default,
+    neighbors.pinned,
+)  # fmt: skip
+HINTS = (UNPROVEN, "live.difference")
 
 
 def causes(seen: Evidence) -> Iterator[Cause]:
     """Nodes differ for many reasons, so a mere difference counts only while nothing is known to be wrong."""
     scene = Scene(seen)
-    found = [cause for rule in RULES for cause in _guarded(rule, scene)]
-    known = any(cause.kind != "live.difference" and cause.certainty != POSSIBLE for cause in found)
-    yield from (cause for cause in found if not (known and cause.kind == "live.difference"))
+    by_rule = {rule: list(_guarded(rule, scene)) for rule in RULES}
+    broken = {host for rule in RULES if rule not in SUSPECTING for host in _blamed(by_rule[rule])}
+    for rule in SUSPECTING:
+        explains = scene.explained_by({*broken, *_blamed(by_rule[rule])})
+        by_rule[rule] = [one if _is_proven(scene, one, explains) else steps.unproven(one) for one in by_rule[rule]]
+    found = [cause for own in by_rule.values() for cause in own]
+    known = bool(_blamed(found))
+    yield from (cause for cause in found if not (known and cause.kind in HINTS))
     yield from _unread(scene)
+
+
+def _blamed(found: list[Cause]) -> set[str]:
+    return {host for cause in found if cause.kind not in HINTS and cause.certainty != POSSIBLE for host in cause.hosts}
+
+
+def _is_proven(scene: Scene, cause: Cause, explains: bool) -> bool:
+    """What is merely likely must also be missing on a node that works."""
+    fails = any(not ends.isdisjoint(cause.hosts) for ends in scene.failures)
+    return cause.certainty == POSSIBLE or (explains and fails and (cause.certainty == CERTAIN or scene.has_healthy))
 
 
 def _unread(scene: Scene) -> Iterator[Cause]:

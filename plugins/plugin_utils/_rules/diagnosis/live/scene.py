@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
@@ -110,6 +110,53 @@ class Scene:
     def _layers(self) -> frozenset[str]:
         return frozenset(layer for layers in self.failing.values() for layer in layers)
 
+    @cached_property
+    def has_healthy(self) -> bool:
+        """Without a node that works, no difference between nodes says anything."""
+        return any(node.host not in self.failing for node in self.nodes)
+
+    @cached_property
+    def failures(self) -> frozenset[frozenset[str]]:
+        """The hosts at the ends of each path that has failed."""
+        found = {ends for one in located.breaks(self.seen) for ends in one.ends}
+        for host, path in () if found else self.seen.failed_paths(*PROBED):
+            target = self.seen.by_name.get(path.get("node", ""))
+            found.add(frozenset((host, target.host if target else host)))
+        serving = {ENDPOINT, *(node.host for node in self.seen.control_planes if node.api_ready)}
+        for node in self.nodes if len(serving) > 1 else ():
+            closed = {peer["host"] for peer in node.observed.get("peers") or () if peer["result"] != "open"}
+            found.update(frozenset((node.host, other)) for other in closed & serving)
+        return frozenset(found)
+
+    def cut(self, node: Node, other: str) -> bool:
+        """Whether a path between the node and this host, or ENDPOINT, has failed in either direction."""
+        return frozenset((node.host, other)) in self.failures
+
+    def cut_from(self, node: Node) -> list[Node]:
+        """The nodes with which it has a failed path. It is among them if its own pods fail."""
+        return self._cut_from.get(node.host, [])
+
+    @cached_property
+    def _cut_from(self) -> Mapping[str, list[Node]]:
+        by_host = {node.host: node for node in self.nodes}
+        found: dict[str, list[Node]] = {}
+        for ends in sorted(map(sorted, self.failures)):
+            for host, other in dict.fromkeys(((ends[0], ends[-1]), (ends[-1], ends[0]))):
+                found.setdefault(host, []).extend([by_host[other]] if other in by_host else ())
+        return found
+
+    def reaches(self, node: Node, other: Node) -> bool:
+        """Whether a connection between the addresses of these two nodes was seen to work."""
+        return any(
+            (peer["host"], peer["result"]) == (target.host, "open")
+            for source, target in ((node, other), (other, node))
+            for peer in source.observed.get("peers") or ()
+        )
+
+    def explained_by(self, hosts: Collection[str]) -> bool:
+        """Whether something fails, and every failed path has one of these hosts at an end."""
+        return bool(self.failing) and not any(ends.isdisjoint(hosts) for ends in self.failures)
+
     def usual(self, read: Callable[[Node], Value | None]) -> Value | None:
         """The value that all healthy nodes have, or else the majority. read returns None where it is unknown."""
         values = {node.host: value for node in self.nodes if (value := read(node)) is not None}
@@ -120,15 +167,15 @@ class Scene:
 
     def odd(self, read: Callable[[Node], Value | None], *layers: str) -> Iterator[tuple[Node, Value, Value]]:
         """The nodes that fail in these layers and differ from all healthy ones, with their value and the usual one."""
-        if self.fails_anywhere(*layers) and (usual := self.usual(read)) is not None:
+        if self.has_healthy and self.fails_anywhere(*layers) and (usual := self.usual(read)) is not None:
             accepted = {usual, None, *(read(node) for node in self.nodes if node.host not in self.failing)}
             for node in (node for node in self.nodes if self.fails(node, *layers)):
                 if (own := read(node)) is not None and own not in accepted:
                     yield node, own, usual
 
     def extra(self, read: Callable[[Node], Iterable[Value]], *layers: str) -> Iterator[tuple[Node, list[Value]]]:
-        """The nodes that fail in these layers, with what they have and no healthy node has. If none is healthy: all."""
-        if self.fails_anywhere(*layers):
+        """The nodes that fail in these layers, with what they have and no healthy node has."""
+        if self.has_healthy and self.fails_anywhere(*layers):
             accepted = {value for node in self.nodes if node.host not in self.failing for value in read(node)}
             for node in (node for node in self.nodes if self.fails(node, *layers)):
                 if own := [value for value in read(node) if value not in accepted]:
@@ -185,6 +232,16 @@ class Scene:
     def owners(self) -> Mapping[str, Node]:
         """The node of each node address."""
         return {address: node for node in self.nodes for address in self.addresses(node)}
+
+    @cached_property
+    def holders(self) -> Mapping[str, list[tuple[Node, str, str]]]:
+        """By address: each node that has it, with the interface, and the address with its prefix length."""
+        found: dict[str, list[tuple[Node, str, str]]] = {}
+        for node, network in self.networks:
+            for name, link in network["links"].items():
+                for address in link["addresses"]:
+                    found.setdefault(bare(address), []).append((node, name, address))
+        return found
 
     @cached_property
     def endpoint(self) -> str:

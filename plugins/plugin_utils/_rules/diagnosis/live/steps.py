@@ -7,14 +7,13 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from .....module_utils._core import paths
-from ..model import Evidence, Node
-from ..remedy import Command, Fix, kubectl, shell
+from ..model import POSSIBLE, UNPROVEN, Cause, Evidence, Node
+from ..remedy import FIREWALL, Command, Fix, kubectl, network_change, shell
 
 ON_PURPOSE = "someone may have set it on purpose"
-CUTS_OFF = f"{ON_PURPOSE}. This can cut off SSH, so have the host's console at hand"
 AT_BOOT = "If a script or the network configuration has set it, correct that too"
 KEPT = f"{paths.BACKUPS}/live"
 
@@ -72,6 +71,18 @@ def fix(text: str, steps: Iterable[Step], risk: str = ON_PURPOSE, then: Command 
         risk,
         shell(undo) if undo else None,
     )
+
+
+def network_fix(text: str, steps: Iterable[Step], risk: str = ON_PURPOSE, then: Command | None = None) -> Fix:
+    """A fix that undoes itself unless SSH and the node's peers still respond."""
+    every = list(dict.fromkeys(steps))
+    return replace(fix(text, every, risk, then), command=network_change((one.command, one.undo) for one in every))
+
+
+def unproven(cause: Cause, shown: Command = FIREWALL) -> Cause:
+    """The finding as a hint, with a command that only reads."""
+    text = "find out what it is for before you change it. Nothing proves that it causes a failure, or that it is unused"
+    return replace(cause, fix=Fix(text, shown), certainty=POSSIBLE, kind=UNPROVEN)
 
 
 def restart(seen: Evidence, node: Node, app: str) -> Command | None:

@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator
 
 from .....module_utils._core import paths
-from .....module_utils._health.diagnosis.disk import PLAIN, is_exhausted, is_full
+from .....module_utils._health.diagnosis.disk import is_exhausted, is_full
 from .....module_utils._health.diagnosis.live.model import Directory, Mount, Storage
 from .....module_utils._health.diagnosis.live.storage import EXECUTED, MIN_FREE_INODES, WRITTEN, is_below
 from .. import rules_disk
@@ -26,11 +26,6 @@ FSTAB, UNMOUNTED = "/etc/fstab", f"{paths.RUN}/unmounted"
 SYSTEM_MOUNTS = ("/", "/run", "/tmp", "/usr", "/etc", "/var")
 IN_MEMORY = ("tmpfs", "ramfs", "devtmpfs")
 RUNTIME_DATA = {"/var/lib/containerd": "containerd", "/var/lib/containers": "crio", "/var/lib/docker": "docker"}
-# Empty files mean something here.
-PROTECTED = (
-    f"{paths.ETCD_DATA}/member", f"{paths.KUBELET}/pods", f"{paths.KUBELET}/plugins", "/var/lib/containerd/io.",
-    "/var/lib/containers/", "/var/lib/docker/", "/var/lib/dpkg", "/opt/local-path-provisioner", "/usr", "/etc",
-)  # fmt: skip
 MIN_TMPFS_KIB, MIN_TMPFS_INODES = 256 * 1024, 100_000
 
 
@@ -107,7 +102,9 @@ def _hiding(scene: Scene, node: Node, rare: Collection[tuple[str, int]]) -> Iter
             lines = [node.quote(point, f"a mount of the type {mount['type']}" + (", which is empty" if empty else ""))]
             lines += [node.quote(path, "is missing or unusable") for path in lacking[:2]]
             what, fix = f"a mount hides the contents of {point}", _unmount(node, point)
-            yield point, Cause(RULE, (node.host,), what, tuple(lines), fix, CERTAIN if empty else LIKELY, KIND)
+            cause = Cause(RULE, (node.host,), what, tuple(lines), fix, CERTAIN if empty else LIKELY, KIND)
+            # Whatever runs from it would lose its files.
+            yield point, cause if empty or lacking else steps.unproven(cause, inspect(f"findmnt {shlex.quote(point)}"))
 
 
 def _unmount(node: Node, point: str) -> Fix:
@@ -132,22 +129,25 @@ def _unmounted(scene: Scene, node: Node, storage: Storage) -> Iterator[Cause]:
             yield Cause(RULE, (node.host,), f"{point} is not mounted", (line,), fix, LIKELY, KIND)
 
 
-def _flags(node: Node, path: str, __: Directory, mount: Mount) -> Cause | None:
+def _flags(node: Node, path: str, directory: Directory, mount: Mount) -> Cause | None:
     point, risk = mount["point"], f"{steps.ON_PURPOSE}, for example to harden the host"
-    if path in EXECUTED and "noexec" in mount["options"]:
+    if path in EXECUTED and "noexec" in mount["options"] and not directory["empty"]:
         what, old, new = f"{path} is mounted noexec, so its binaries cannot run", "noexec", "exec"
     elif path in WRITTEN and ("ro" in mount["options"] or mount["read_only"]):
         what, old, new = f"{path} is mounted read-only", "ro", "rw"
     else:
         return None
     whole = new == "rw" and mount["read_only"]
-    if whole:
-        risk = "the kernel does this after disk errors. If dmesg shows any, check the disk and the file system first"
+    lines = (node.quote(f"mount {point}", old),)
+    if whole and mount["type"] not in IN_MEMORY:
+        text = "the kernel does this after disk errors, and writing could then destroy data. Check the disk and the "
+        text += f"file system. If there are no errors, run mount -o remount,rw {point}"
+        return Cause(RULE, (node.host,), what, lines, Fix(text, inspect("dmesg --level err,crit | tail")), kind=KIND)
     change = [steps.swap(f"mount {{}} -o remount,{'' if whole else 'bind,'}{{}}", point, old=old, new=new)]
     if old in node.live["storage"]["fstab"].get(point, ()):
         change.append(_in_fstab(point, rf"s/([[:space:],]){old}([[:space:],])/\1{new}\2/"))
     fix = steps.fix(f"mount it with {new}", [*change, *(_restart(node, point) if new == "rw" else ())], risk)
-    return Cause(RULE, (node.host,), what, (node.quote(f"mount {point}", old),), fix, kind=KIND)
+    return Cause(RULE, (node.host,), what, lines, fix, kind=KIND)
 
 
 def _space(node: Node, path: str, directory: Directory, mount: Mount) -> Cause | None:
@@ -189,12 +189,6 @@ def _grown(node: Node, mount: Mount, option: str, old: int, more: int) -> Fix | 
 
 
 def _thinned(point: str, directory: Directory) -> Fix:
-    """Only empty files are offered for deletion, and none of a service."""
-    crowded = directory["crowded"]
-    if not PLAIN.fullmatch(crowded) or crowded.startswith(PROTECTED):
-        return Fix(
-            "delete files that you do not need", inspect(f"du -x --inodes {shlex.quote(point)} | sort -n | tail")
-        )
-    step = Step(f"find {crowded} -xdev -maxdepth 1 -type f -empty -delete")
-    risk = "this cannot be undone. Check whose directory it is: a database, for example, needs its empty files"
-    return steps.fix(f"delete the empty files in {crowded}, then find out what creates them", [step], risk)
+    """Nothing shows who needs a file, even an empty one."""
+    text = f"find out what creates the files in {directory['crowded'] or point}, and delete those that you do not need"
+    return Fix(text, inspect(f"du -x --inodes {shlex.quote(point)} | sort -n | tail"))

@@ -9,11 +9,13 @@ The parameters are described in the kernel's Documentation/networking/ip-sysctl.
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Iterator, Mapping
 
 from .....module_utils._core.finding import some
 from ..located import START
 from ..model import CERTAIN, LIKELY, Cause, Node
+from ..remedy import inspect
 from ..rules_pods import PROXY
 from . import steps
 from .scene import ANY, TRAFFIC, Scene
@@ -26,8 +28,6 @@ DEFAULT_PORTS, MIN_PORTS, MIN_CONNECTIONS = "32768 60999", 500, 131072
 # The kernel derives these from the memory or the CPUs, so only a far lower value says something.
 SIZED = re.compile(r"^(fs|kernel|user|vm)/|mem(_max|_default)?$|_max(_\w+)?$|_buckets$|_entries$|somaxconn|gc_thresh")
 FAR_LOWER = 16
-# With IPv6 forwarding, a host ignores router advertisements, and can lose its default route.
-AFFECTS_SSH = re.compile(r"^net/ipv6/|/(rp_filter|arp_\w+)$")
 # Load balancers have the first. The others have rules of their own, or cannot be set.
 IGNORED = re.compile(r"ip_nonlocal_bind|/conf/[^/]+/forwarding|ip_forward$|_available_|_allowed_|_entries$|cpu_bitmap")
 
@@ -58,8 +58,8 @@ def _cause(node: Node, what: str, wanted: Mapping[str, str], kind: str, certaint
     change += [steps.edit(path, *expressions) for path, expressions in edits.items()]
     text = "set it, also in the file that has it" if edits else "set it. No file in sysctl.d has the wrong value"
     rule = "pods.forwarding" if any("forward" in path for path in wanted) else RULE
-    risk = steps.CUTS_OFF if any(map(AFFECTS_SSH.search, wanted)) else steps.ON_PURPOSE
-    return Cause(rule, (node.host,), what, tuple(lines), steps.fix(text, change, risk), certainty, kind)
+    build = steps.network_fix if any(path.startswith("net/") for path in wanted) else steps.fix
+    return Cause(rule, (node.host,), what, tuple(lines), build(text, change), certainty, kind)
 
 
 def required(scene: Scene) -> Iterator[Cause]:
@@ -82,6 +82,10 @@ def required(scene: Scene) -> Iterator[Cause]:
             yield _cause(node, "IPv6 forwarding is disabled, so pod traffic is dropped", {six: "1"}, "live.pod_network")
         if "sysctls" in node.live and scene.plugin(node) and scene.seen.pods_on(node, PROXY):
             yield from _bridged(node, own)
+        silent = [path for name in ("all", *devices) if own.get(path := f"net/ipv4/conf/{name}/arp_ignore") == "8"]
+        if silent and scene.fails(node, *TRAFFIC) and scene.has_healthy:
+            what = "the node answers no ARP requests, because arp_ignore is 8"
+            yield _cause(node, what, dict.fromkeys(silent, "0"), "live.node_network", LIKELY)
         yield from _exhausted(node, own)
 
 
@@ -122,15 +126,14 @@ def unusual(scene: Scene) -> Iterator[Cause]:
             if re.fullmatch(r"[\w ,-]*", usual) and (not SIZED.search(key) or _far_lower(value, usual)):
                 wanted.setdefault(node.host, {})[paths[node.host][key]] = usual
     for node in (node for node in scene.nodes if node.host in wanted):
-        what = (
-            f"kernel parameters differ from those of all healthy nodes: {some(list(map(_dotted, wanted[node.host])))}"
-        )
-        kind = (
-            "live.node"
-            if any(_is_tiny(path, own[node.host][path]) for path in wanted[node.host])
-            else "live.difference"
-        )
-        yield _cause(node, what, wanted[node.host], kind, LIKELY)
+        tiny = {path: value for path, value in wanted[node.host].items() if _is_tiny(path, own[node.host][path])}
+        names = list(map(_dotted, tiny or wanted[node.host]))
+        what = f"kernel parameters differ from those of all healthy nodes: {some(names)}"
+        cause = _cause(node, what, tiny or wanted[node.host], "live.node", LIKELY)
+        if tiny:
+            yield cause
+        elif scene.explained_by(wanted):
+            yield steps.unproven(cause, inspect(shlex.join(("sysctl", *names))))
 
 
 def _comparable(scene: Scene, node: Node) -> dict[str, str]:

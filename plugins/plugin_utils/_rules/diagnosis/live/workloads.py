@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -92,18 +93,20 @@ def _excluded(scene: Scene, one: Workload, workloads: Sequence[Workload]) -> Ite
                 calls.append(f"{label}={one['selector'][key]}")
                 undo.append(f"{label}-" if value is None else f"{label}={value}")
             else:
-                calls.append(_selector(one, key, None))
-                undo.append(_selector(one, key, one["selector"][key]))
-        for taint in found["taints"]:
-            lines.append(f"it does not tolerate the taint {taint} of the Node {node.name}")
-            calls.append(f"taint node {node.name} {taint}-")
-            undo.append(f"taint node {node.name} {taint}")
-    risk = "someone may be keeping it off these nodes on purpose. Labels and taints also affect other pods"
+                calls.append(_patch(one, nodeSelector={key: None}))
+                undo.append(_patch(one, nodeSelector={key: one["selector"][key]}))
+        lines += [f"it does not tolerate the taint {taint} of the Node {node.name}" for taint in found["taints"]]
+    # Without the taint, all other pods could run there too.
+    if keys := sorted({re.split("[=:]", taint)[0] for node in nodes for taint in one["excluded"][node.name]["taints"]}):
+        added = ({"key": key, "operator": "Exists"} for key in keys)
+        calls.append(_patch(one, tolerations=[*one["tolerations"], *added]))
+        undo.append(_patch(one, tolerations=one["tolerations"]))
+    risk = "someone may be keeping it off these nodes on purpose. A label also affects other pods"
     fix = Fix("let its pods run there", kubectl(*dict.fromkeys(calls)), risk=risk, undo=kubectl(*dict.fromkeys(undo)))
     what = f"{_name(one)} has no pod on the node, because its selector or tolerations exclude it"
     yield Cause(RULE, tuple(node.host for node in nodes), what, tuple(lines), fix, kind=KIND)
 
 
-def _selector(one: Workload, key: str, value: str | None) -> str:
-    patch = json.dumps({"spec": {"template": {"spec": {"nodeSelector": {key: value}}}}})
+def _patch(one: Workload, **spec: object) -> str:
+    patch = json.dumps({"spec": {"template": {"spec": spec}}})
     return f"-n {one['namespace']} patch daemonset {one['name']} -p {shlex.quote(patch)}"

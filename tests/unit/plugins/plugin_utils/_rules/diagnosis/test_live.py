@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import workloads
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis.live import processes
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.live import steps
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.live.scene import Scene
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import Evidence, Node, PodTest
@@ -23,7 +24,7 @@ EMPTY = {
 }  # fmt: skip
 WORKLOAD = {
     "kind": "DaemonSet", "namespace": "kube-flannel", "name": "kube-flannel-ds", "app": "flannel", "lacking": 0,
-    "rejection": "", "culprit": {}, "event": "", "selector": {}, "excluded": {},
+    "rejection": "", "culprit": {}, "event": "", "selector": {}, "excluded": {}, "tolerations": [],
 }  # fmt: skip
 
 
@@ -35,6 +36,7 @@ def with_address(address: str, **services: Data) -> Data:
     link = {"kind": "", "mac": "", "mtu": 1500, "flags": ["UP"], "addresses": ["10.0.0.2/24", f"{address}/32"]}
     return {
         "facts": {"services": services},
+        "peers": [{"host": "endpoint", "address": VIP, "port": 6443, "result": "filtered", "detail": "timed out"}],
         "network": {"address": "10.0.0.2", "ends": {"endpoint": ["10.0.0.2", VIP]}},
         "live": {"network": {**EMPTY, "links": {"eth0": link}}},
     }
@@ -45,12 +47,12 @@ def with_address(address: str, **services: Data) -> Data:
     [(VIP, {"loaded": True}, True), (VIP, {"enabled": True, "active": True}, False), ("10.0.0.7", {}, False)],
 )
 def test_only_a_load_balancer_may_have_the_virtual_address(address: str, keepalived: Data, found: bool) -> None:
-    commands = [one["commands"][0] for one in causes(with_address(address, keepalived=keepalived))]
+    commands = [line for one in causes(with_address(address, keepalived=keepalived)) for line in one["commands"][:1]]
     assert [f"ip address del {VIP}/32 dev eth0" in line for line in commands] == ([True] if found else [])
 
 
 def test_state_that_a_rule_cannot_read_is_not_healthy() -> None:
-    (found,) = causes(with_address("no address"))
+    (found,) = causes({**with_address("no address"), "peers": []})
     assert (found["rule"], "no address" in found["evidence"][0]) == ("unhealthy.not_inspected", True)
 
 
@@ -85,7 +87,7 @@ def test_a_limit_that_is_reached_is_removed_from_its_drop_in(limit: int, tasks: 
             ["enforce=privileged", "annotate"],
         ),
         ({"selector": {"a": "b"}, "excluded": {"w1": {"labels": {"a": None}, "taints": []}}}, ["patch daemonset"]),
-        ({"excluded": {"w1": {"labels": {}, "taints": ["a=b:NoExecute"]}}}, ["taint node w1 a=b:NoExecute-"]),
+        ({"excluded": {"w1": {"labels": {}, "taints": ["a=b:NoExecute"]}}}, ["tolerations"]),
         ({"app": "gpu", "excluded": {"w1": {"labels": {}, "taints": ["a=b:NoExecute"]}}}, []),
     ],
 )
@@ -131,7 +133,8 @@ def mounted(*mounts: tuple[str, str], healthy: bool = False) -> Data:
     ],
 )
 def test_a_failing_node_may_have_a_disk_of_its_own(mounts: list[tuple[str, str]], blamed: bool) -> None:
-    assert causes(mounted(*mounts))[0]["rule"] == ("node.mount" if blamed else "kubelet.stopped")
+    hints = [(one["rule"], one["commands"]) for one in causes(mounted(*mounts))[1:]]
+    assert hints == ([("node.mount", [])] if blamed else [])
     assert not causes(mounted(*mounts, healthy=True))
 
 
@@ -194,7 +197,7 @@ def test_a_table_that_was_not_read_is_named_while_traffic_fails() -> None:
 def test_removing_an_address_keeps_the_others(addresses: tuple[str, ...], promotes: bool) -> None:
     node = with_address(VIP)
     node["live"]["network"]["links"]["eth0"]["addresses"] = [f"{one}/24" for one in addresses]
-    assert ("promote_secondaries=1 && ip address del" in causes(node)[0]["commands"][0]) == promotes
+    assert ("promote_secondaries=1" in causes(node)[0]["commands"][0]) == promotes
 
 
 def test_a_cloud_may_list_addresses_that_the_host_does_not_have() -> None:
@@ -219,3 +222,37 @@ def test_an_appended_line_does_not_join_the_last_one(tmp_path: Path) -> None:
     (file := tmp_path / "the hosts").write_text("10.0.0.1 cp1")
     subprocess.run(["sh", "-c", steps.append(str(file), "10.0.0.9 $(api)").command], check=True)
     assert file.read_text().splitlines() == ["10.0.0.1 cp1", "10.0.0.9 $(api)"]
+
+
+def test_a_service_that_reaches_a_generous_limit_keeps_it() -> None:
+    unit = {"limits": {"TasksMax": 4915}, "tasks": 4915, "memory": 0, "settings": []}
+    assert [(one["rule"], one["commands"]) for one in causes({"live": {"units": {"containerd": unit}}})] == [
+        ("node.limit", [])
+    ]
+
+
+@pytest.mark.parametrize(
+    ("top", "pod"),
+    [
+        ("kubepods.slice", "kubepods-burstable.slice/kubepods-burstable-pod{underscores}.slice"),
+        ("pids/kubepods", "pod{uid}"),
+    ],
+)
+@pytest.mark.parametrize(
+    ("of_all", "of_pod", "words"),
+    [("1000", "max", "shop/leak has used up"), ("9999", "950", "shop/leak has reached"), ("9999", "4096", "")],
+)
+def test_a_pod_that_leaks_processes_is_named_and_keeps_its_limit(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, top: str, pod: str, of_all: str, of_pod: str, words: str
+) -> None:
+    uid = "0f6b9c1e-3a52-4c7d-9e10-5b2d8a7c4f61"
+    own = tmp_path / top / pod.format(uid=uid, underscores=uid.replace("-", "_"))
+    own.mkdir(parents=True)
+    (tmp_path / f"shop_leak_{uid}").mkdir()
+    for group, limit, used in ((tmp_path / top, of_all, "1000"), (own, of_pod, "950")):
+        (group / "pids.max").write_text(limit)
+        (group / "pids.current").write_text(used)
+    for name in ("CGROUPS", "POD_LOGS"):
+        monkeypatch.setattr(processes, name, tmp_path)
+    found = causes({"live": {"full_cgroups": processes.full_cgroups()}})
+    assert [(words in one["what"], one["commands"]) for one in found] == ([(True, [])] if words else [])

@@ -1,0 +1,10 @@
+---
+minor_changes:
+  - diagnose_cluster - a printed change to a node's network undoes itself unless SSH and the node's peers still respond.
+bugfixes:
+  - diagnose_cluster - a command that removes or weakens something is printed only with proof. Routes and rules of VPNs,
+    company networks and Docker are no longer blamed for a failure elsewhere, and the failing layer is shown instead.
+  - diagnose_cluster - healthy dual-stack flannel nodes get no finding.
+  - diagnose_cluster - a Node that is registered with a shared NAT address is told to set ``--node-ip``. The other nodes keep
+    their address.
+  - diagnose_cluster - a pod that leaks processes is named, and the limit stays.
