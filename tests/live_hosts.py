@@ -44,7 +44,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.r
 NODES = {"cp1": 1, "w1": 2, "w2": 3}
 PORT, SECONDS = 8080, 0.15
 SIZES = {"test_pod": 10, "large_packets": 1400}
-LAYOUTS = Path(__file__).parent / "unit/fixtures/diagnosis/unusual_nodes.yml"
+LAYOUTS = Path(__file__).with_name("unusual_nodes.yml")
 # The switch is also the gateway to a company's server.
 COMPANY = "172.30.0.1"
 SWITCH = f"""
@@ -52,6 +52,7 @@ ip link add lan up type bridge; ip address add 10.9.0.254/24 dev lan; ip address
 ip link add side up type bridge; sysctl -qw net.bridge.bridge-nf-call-iptables=1
 """
 NODE = """
+ip link set eth0 address 02:00:00:00:04:0$N
 sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv6.conf.default.accept_dad=0
 ip link add BRIDGE address 02:00:00:00:02:0$N up type bridge; ip address add 10.244.$N.1/24 dev BRIDGE
 ip link add veth$N up mtu $MTU master BRIDGE type veth peer eth0 address 02:00:00:00:03:0$N mtu $MTU netns $POD

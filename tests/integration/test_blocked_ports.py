@@ -18,6 +18,7 @@ from tools import paths
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
 UNSHARE = ("unshare", "--mount", "--net", "--pid", "--kill-child", "--mount-proc")
 USUAL = "iptables -A INPUT -i lo -j ACCEPT; iptables -A INPUT -m state --state ESTABLISHED -j ACCEPT; "
+POLICIES = "iptables -N KUBE-ROUTER-INPUT; iptables -A INPUT -j KUBE-ROUTER-INPUT; "
 PRIVATE = "mount -t tmpfs none /run; cp -a /etc/{0} /run/etc; mount --bind /run/etc /etc/{0}; "
 UFW = f"ufw version; {PRIVATE.format('ufw')} : > /etc/ufw/sysctl.conf; ufw logging off; ufw --force enable; "
 FIREWALLD = (
@@ -53,6 +54,7 @@ def diagnosed(host: str, fault: str) -> dict[str, Any]:
         slow("cp1", 10259, "; ".join(f"iptables -A {c}PUT -p tcp --dport 10259 -j DROP" for c in ("IN", "IN", "OUT"))),
         slow("cp1", 6443, "iptables -N own; iptables -A own -j DROP; iptables -A INPUT -s 10.9.0.2 -g own"),
         slow("w1", 53, "iptables -P FORWARD DROP"),
+        slow("w1", 10250, f"{POLICIES} iptables -A INPUT -p tcp --dport 10250 -j DROP"),
         slow("w1", 53, nft("forward", 'oifname "cni*" udp dport 53 drop comment "no accept"', table="ip filter")),
         slow("cp1", 10250, nft("output", "tcp dport @p drop", "set p { type inet_service; elements = { 10250 }; };")),
         slow("w1", 53, f"{UFW} ufw deny 10250/tcp"),

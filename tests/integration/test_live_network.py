@@ -31,6 +31,8 @@ FAULTS = {
     "w1, in its routes": ("w1", "ip route flush dev flannel.1", []),
 }
 QUICK = (("mesh VPN", "all, between the hosts"), ("Docker Compose", "w1, between the hosts"), ("dual-stack", "none"))
+# Its own ARP requests would tell the others its address.
+KNOWS_PEERS = "for M in $PEERS; do ip neighbor replace 10.9.0.$M lladdr 02:00:00:00:04:0$M dev eth0; done"
 WRONG_MAC = "02:00:00:00:09:09"
 
 
@@ -86,7 +88,7 @@ def test_harmless_differences_are_no_findings(plugin: str) -> None:
         slow("flannel", "FDB entries", "ip neighbor del 10.244.1.0 dev flannel.1"),
         slow("bridge", "IP forwarding is disabled", "sysctl -qw net.ipv4.ip_forward=0"),
         slow("flannel", "disabled on flannel.1", "sysctl -qw net/ipv4/conf/flannel.1/forwarding=0"),
-        slow("bridge", "arp_ignore", "sysctl -qw net.ipv4.conf.eth0.arp_ignore=8"),
+        slow("bridge", "arp_ignore", f"{KNOWS_PEERS}; sysctl -qw net.ipv4.conf.eth0.arp_ignore=8"),
         slow("bridge", "firewall rule", "iptables -P FORWARD DROP"),
         slow("flannel", "firewall rule", "iptables -A INPUT -p udp --dport 8472 -j DROP"),
     ],

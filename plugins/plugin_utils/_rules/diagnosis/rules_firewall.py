@@ -45,15 +45,15 @@ def blocked(seen: Evidence, found: Sequence[Cause]) -> Iterator[Cause]:
             by_host.setdefault(host, []).append(flow)
     for node in filtering:
         own = by_host.get(node.host, [])
-        if failed := list(_hits(node, [flow for flow in own if flow.symptom])):
+        if failed := list(_hits(seen, node, [flow for flow in own if flow.symptom])):
             # The same rule can block more, which would fail next.
             rules = {block.rule for __, block in failed}
-            others = _hits(node, [flow for flow in own if not flow.symptom])
+            others = _hits(seen, node, [flow for flow in own if not flow.symptom])
             hidden = [(flow, block) for flow, block in others if block.sure and block.rule in rules]
             yield _cause(node, failed, _fix(seen, node, [*failed, *hidden]))
 
 
-def _hits(node: Node, wanted: Sequence[Flow]) -> Iterator[Hit]:
+def _hits(seen: Evidence, node: Node, wanted: Sequence[Flow]) -> Iterator[Hit]:
     tables = [
         (nftables.parse if one["tool"] == NFT else iptables.parse)(one["tool"], one["table"], one["lines"])
         for one in (node.network["rulesets"] if wanted else ())
@@ -62,7 +62,8 @@ def _hits(node: Node, wanted: Sequence[Flow]) -> Iterator[Hit]:
         # Tunnels and VRRP have no replies.
         replies = flow.packet.protocol == "tcp" or flow.packet.dport == flows.DNS_PORT
         for packet in (flow.packet, flow.packet.reply()) if replies else (flow.packet,):
-            hooks, routed = _routed(node, packet)
+            of_pod = any(flows.pod_subnet(seen, address) for address in (packet.saddr, packet.daddr))
+            hooks, routed = _routed(node, replace(packet, between_hosts=not of_pod))
             every = (block for table in tables for block in blocks(table, hooks, routed))
             yield from ((flow, block) for block in every if block.sure or _is_listening(flow))
 

@@ -15,7 +15,19 @@ from ....module_utils._core.finding import counted, some
 from ....module_utils._health.job.admission import APPLICATION, DELETION, ENFORCE, TEST_POD
 from ....module_utils._kubeadm.api_service import NAME as MAINTENANCE
 from .model import API_SERVER, CLUSTER, LIKELY, POSSIBLE, Cause, Evidence, Row
-from .remedy import CREATE_CLUSTER, FIREWALL, REPAIR, Command, Fix, container_log, journal, kubectl, query, shell
+from .remedy import (
+    CREATE_CLUSTER,
+    FIREWALL,
+    REPAIR,
+    Command,
+    Fix,
+    container_log,
+    journal,
+    kubectl,
+    playbook,
+    query,
+    shell,
+)
 from .rules_extensions import about_service, removal, scale_up
 
 RESTART_KUBELET = shell("systemctl restart kubelet")
@@ -102,6 +114,8 @@ def kubelets(seen: Evidence) -> Iterator[Cause]:
         fix = Fix("allow TCP port 10250 from the control plane nodes, and check the Node's address", FIREWALL)
         if any(sign in one["error"] for sign in ("x509", "tls:", "Unauthorized", "Forbidden", "credentials")):
             fix = Fix("restore the certificates and settings with which they authenticate each other", REPAIR)
+        if "tls: internal error" in one["error"]:  # the kubelet has no serving certificate
+            fix = Fix("approve the kubelet's pending CSR", playbook("approve_kubelet_certificates"))
         if counts[one["server"]] == found["tested"] > 1:
             what = "the API server cannot use any kubelet, so kubectl logs and exec fail"
             yield Cause("job.kubelet", _hosts(seen, [one["server"]]), what, (line,), fix, LIKELY, "job.kubelet_client")

@@ -10,11 +10,11 @@ import os
 import re
 import struct
 from collections import Counter, deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
-from ...._core import clock, paths
+from ...._core import clock, mount_table, paths
 from . import settings
 from .model import Directory, Mount, Storage
 
@@ -45,25 +45,27 @@ def collect() -> Storage:
     """Directories that do not exist are left out."""
     # A symbolic link can lead to another disk, for example from a read-only root.
     places = {*DIRECTORIES, *map(os.path.realpath, DIRECTORIES)}
-    mounts = [one for one in parse_mounts(settings.text("/proc/self/mountinfo")) if _matters(one["point"], places)]
+    mounts = [
+        Mount(
+            point=mount.point,
+            type=mount.type,
+            root=mount.root,
+            options=[option for option in mount.options if option in ("ro", "noexec")],
+            read_only="ro" in mount.file_system_options,
+        )
+        for mount in mount_table.parse(settings.text("/proc/self/mountinfo"))
+        if _matters(mount.point, places)
+    ]
     points = [mount["point"] for mount in mounts]
     searched: dict[str, str] = {}
     found = {path: _directory(path, points, searched) for path in DIRECTORIES if Path(path).is_dir()}
     rows = (line.split() for line in settings.text("/etc/fstab").splitlines() if not line.lstrip().startswith("#"))
     fstab = {
-        row[1]: list(filter(_OPTIONS.fullmatch, row[3].split(",")))
+        mount_table.unescaped(row[1]): list(filter(_OPTIONS.fullmatch, row[3].split(",")))
         for row in rows
-        if row[3:] and _matters(row[1], places)
+        if row[3:] and _matters(mount_table.unescaped(row[1]), places)
     }
     return Storage(mounts=mounts, directories=found, fstab=fstab)
-
-
-def parse_mounts(mountinfo: str) -> Iterator[Mount]:
-    """The fields are those of proc_pid_mountinfo(5) (pure)."""
-    for line in mountinfo.splitlines():
-        own, __, shared = (part.split(" ") for part in line.partition(" - "))
-        options = [option for option in own[5].split(",") if option in ("ro", "noexec")]
-        yield Mount(point=own[4], type=shared[0], root=own[3], options=options, read_only="ro" in shared[2].split(","))
 
 
 def is_below(path: str, directory: str) -> bool:

@@ -16,11 +16,16 @@ NEW = "new"
 PROTOCOLS = {"4": "ipip", "ipencap": "ipip", "ipv4": "ipip", "6": "tcp", "17": "udp", "112": "vrrp"}
 # Stands for the port that a client's kernel chooses.
 CLIENT_PORT = 49999
+# These chains are not read. They decide only about packets from or to pods.
+NETWORK_POLICIES = "KUBE-ROUTER-"
 
 
 @dataclass(frozen=True)
 class Packet:
-    """The fields have the names that nftables uses. daddr_type: local, or unicast for another host."""
+    """The fields have the names that nftables uses. daddr_type: local, or unicast for another host.
+
+    between_hosts: neither address is a pod's.
+    """
 
     protocol: str
     saddr: str
@@ -31,6 +36,7 @@ class Packet:
     iif: str = ""
     oif: str = ""
     daddr_type: str = "unicast"
+    between_hosts: bool = False
 
     @property
     def family(self) -> str:
@@ -138,7 +144,8 @@ class _Walk:
     def through(self, chain: str) -> Generator[Block, None, bool]:
         """Return whether the packet's fate is decided."""
         self.entered.append(chain)
-        self.sure = self.sure and chain in self.table.chains
+        passes = self.packet.between_hosts and chain.startswith(NETWORK_POLICIES)
+        self.sure = self.sure and (passes or chain in self.table.chains)
         for rule in filter(self._applies, self.table.chains.get(chain, ())):
             if rule.verdict == DROP:
                 block = self.block(rule)

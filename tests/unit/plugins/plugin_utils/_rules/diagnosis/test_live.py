@@ -47,7 +47,8 @@ def with_address(address: str, **services: Data) -> Data:
     [(VIP, {"loaded": True}, True), (VIP, {"enabled": True, "active": True}, False), ("10.0.0.7", {}, False)],
 )
 def test_only_a_load_balancer_may_have_the_virtual_address(address: str, keepalived: Data, found: bool) -> None:
-    commands = [line for one in causes(with_address(address, keepalived=keepalived)) for line in one["commands"][:1]]
+    every = causes(with_address(address, keepalived=keepalived))
+    commands = [one["commands"][0] for one in every if one["rule"] == "node.address"]
     assert [f"ip address del {VIP}/32 dev eth0" in line for line in commands] == ([True] if found else [])
 
 
