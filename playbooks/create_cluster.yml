@@ -93,6 +93,9 @@
     - name: Check the pod network manifest
       ansible.builtin.import_role: {name: kubeops.cluster.cni, tasks_from: validate}
 
+    - name: Check the backup settings
+      ansible.builtin.import_role: {name: kubeops.cluster.etcd_backup, tasks_from: validate, rolespec_validate: false}
+
 # Stage 3: prepare the hosts, an external etcd and the load balancers.
 
 - name: Nodes - kernel, container runtime, Kubernetes packages
@@ -226,7 +229,7 @@
       ansible.builtin.import_role: {name: kubeops.cluster.kubelet_serving, rolespec_validate: false}
 
     - name: Make the API servers verify kubelets, once all have certificates
-      ansible.builtin.include_role: {name: kubeops.cluster.kubelet_serving, tasks_from: verify}
+      ansible.builtin.include_role: {name: kubeops.cluster.control_plane, tasks_from: verify_kubelets}
       when:
         - __kubelet_serving_approved.restarts_due | default([]) | length > 0
         - "'control_plane' in group_names and kubeops_joining is not defined"
@@ -264,17 +267,12 @@
     - name: Renewal timer
       ansible.builtin.import_role: {name: kubeops.cluster.renew_certificates, tasks_from: timer, rolespec_validate: false}
 
-- name: Backups - schedule them on joining control plane nodes
-  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('if_anything_changes') }}"
+- name: Backups - schedule them, and take the first
+  hosts: "{{ ['control_plane', 'etcd'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false
   tasks:
-    - name: Check whether the node has joined an existing cluster
-      kubeops.cluster.role_plan: {function: "etcd/etcd_backup.py:inherited"}
-      register: __etcd_backup_inherited
-
     - name: Backup timer
-      ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: joined}
-      when: __etcd_backup_inherited.peers | default([]) | length > 0
+      ansible.builtin.import_role: {name: kubeops.cluster.etcd_backup, tasks_from: timer, rolespec_validate: false}
 
 # Stage 7: verify.
 

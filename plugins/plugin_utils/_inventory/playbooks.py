@@ -102,7 +102,7 @@ class Playbook:
         return self.effect == DESTROYS and self.approval != WITH_SCOPE_ALL
 
 
-CREATION = ("cluster_plan", "control_plane", "old_copies")
+CREATION = ("check_certificates", "cluster_plan", "control_plane", "etcd_backup", "old_copies", "renew_certificates")
 RENEWAL = ("check_certificates", "control_plane", "kubelet_client")
 RESTORE = ("control_plane", "etcd_aftermath", "etcd_fetch", "etcd_rescue", "etcd_restore")
 COMPONENT_SETTINGS = ("*_extra_args", "*_feature_gates", "*_kubelet_config", "*_kube_proxy_config")

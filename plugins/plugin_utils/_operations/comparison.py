@@ -52,6 +52,7 @@ ORDER = (
     "bridge",
     "components",
     "renewal_timer",
+    "backup_timer",
     "old_copies",
     "metadata",
     "kubelet_verification",

@@ -14,4 +14,5 @@ __cluster_plan_roles:
   - cluster_verify
   - renew_certificates
   - check_certificates
+  - etcd_backup
   - old_copies
