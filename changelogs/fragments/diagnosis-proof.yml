@@ -8,3 +8,5 @@ bugfixes:
   - diagnose_cluster - a Node that is registered with a shared NAT address is told to set ``--node-ip``. The other nodes keep
     their address.
   - diagnose_cluster - a pod that leaks processes is named, and the limit stays.
+  - diagnose_cluster - the archive hides the value of every option in a logged command, also of one with a plain name such as
+    ``--value``.

@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Finds the arguments of the commands of containers, probes, hooks and volume drivers in logs and events (pure).
 
-Any argument may be a password, so only the program's name is kept.
+Any argument may be a password, so only the program's name is kept. A program that logs a command has a format of its
+own, so the value of every option counts too, unless it is plainly no password.
 """
 
 from __future__ import annotations
@@ -42,10 +43,42 @@ _FORMATS = (
     # Probes that time out or fail, and k8s.io/mount-utils.
     r"""\bcommand(?: timed out:)? \\*["'](?:[\w./-]+ )?(.*(?=\\*["'] (?:timed out|exited with)))""",
     r"Mounting arguments: (.*?(?=\\nOutput: )|.*)",
+    # A shell's trace, in the CRI's log and in Docker's, and what scripts write before they run something.
+    r"(?:std(?:out|err) [FP] |\"log\":\")\++ (?:[\w./-]+ )?(.+)",
+    r"""(?i:\b(?:(?:running|executing|exec)(?: command:?|:)|(?:command|cmd|cmdline)\\*"?[=:]))"""
+    r""" ?\\*["']?[\w./-]+ (.+)""",
 )
 _COMMANDS = re.compile("|".join(_FORMATS))
+_ADVICE = r"^   (?:Fix|Risk|Run|Undo|Inspect): .*(?:\n {6}.*)*"
+# Rules of iptables-save, and files of ls -l.
+_LISTINGS = r"^-A [A-Za-z]\S+ -.*|^-[r-][w-][xsS-].*"
+# A diagnosis wraps its evidence.
+_BREAK = r"\n {6}"
+_BETWEEN = rf"""\\*["']?,?(?:{_BREAK}|[ \t]+)|\\*["'],"""
+_START = r"""(?<![^\s"'\[,=(])"""
+# Without quotes, nothing tells where a value with spaces ends. So it reaches to the next option.
+_OPTION = re.compile(
+    rf"{_ADVICE}|{_LISTINGS}|{_START}(?:--?[A-Za-z][\w.-]*(?:=|{_BETWEEN})|-[a-z])"
+    rf"""(?![\\"']*--[a-z])(?P<value>(?:{_BREAK}|(?![ ,][\\"']*--[a-z]).)+)""",
+    re.MULTILINE,
+)
+# Switches, small numbers, durations, addresses, the cluster's paths, and the warning of pflag.
+_VALUE = (
+    r"true|false|\d{1,3}|(?:[\d.]+(?:ms|[hms]))+|(?:https?://)?\d+(?:\.\d+){3}(?:[:/]\d+)?"
+    r"|(?:unix://)?/(?:etc|var|run|usr|opt)/[\w./-]+"
+)
+_PLAIN = re.compile(
+    rf"""[\\"'\[]{{0,8}}(?:(?:{_VALUE})(?:,(?:{_VALUE}))*)?[\\"'\], ]*"""
+    r"""|has been deprecated, .*|is unknown \(\w+\)"""
+)
 
 
 def spans(text: str) -> Iterator[tuple[int, int]]:
     """Where the text has arguments."""
     return (found.span(found.lastindex or 0) for found in _COMMANDS.finditer(text))
+
+
+def option_values(text: str) -> Iterator[tuple[int, int]]:
+    """Where a log has the value of an option. The advice in a diagnosis has options too, but none from a log."""
+    found = (match for match in _OPTION.finditer(text) if match["value"])
+    return (match.span("value") for match in found if not _PLAIN.fullmatch(match["value"]))

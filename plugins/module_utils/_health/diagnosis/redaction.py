@@ -92,7 +92,12 @@ def forms(secret: str) -> set[str]:
 
 def spans(text: str, known: Collection[str]) -> list[Span]:
     """Where a log or a message may have secrets."""
-    return [*logged_commands.spans(text), *_recognized(text, known)]
+    commands = list(logged_commands.spans(text))
+    # A command in a known format has a known end.
+    rest = list(text)
+    for start, end in commands:
+        rest[start:end] = "\n" * (end - start)
+    return [*commands, *logged_commands.option_values("".join(rest)), *_recognized(text, known)]
 
 
 def spans_of_settings(path: str, text: str, known: Collection[str]) -> list[Span]:

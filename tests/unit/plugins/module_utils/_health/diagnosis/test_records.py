@@ -201,3 +201,44 @@ def test_a_logged_command_loses_its_arguments_and_nothing_else(saved, text, argu
 def test_the_command_of_a_static_pod_stays(saved):
     text = '{"command": ["kube-apiserver", "--v=2"]}'
     assert saved({MANIFEST: text})[f"cp1/config/{MANIFEST}"].strip() == text
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "calling /bin/tool set --value %s",
+        "calling tool --value=%s --v=2",
+        "calling tool --value two words %s --v=2",
+        "calling tool -value %s",
+        "calling mysql -p%s",
+        "calling redis-cli -a %s ping",
+        'I0105 flags.go:64] FLAG: --value="%s"',
+        'started ["tool","--value","%s"]',
+        "started ['tool', '--value', '%s']",
+        "started [tool --value %s]",
+        r'{"msg":"started tool --value \"%s\""}',
+        "2026-01-05T07:00:01Z stderr F + login admin %s",
+        "Running command: login admin %s",
+        'level=info cmd="login admin %s"',
+        "   Evidence: w1, etcd log: calling tool --value\n      %s",
+    ],
+)
+def test_an_option_with_a_plain_name_loses_its_value(saved, text):
+    assert SECRET not in str(saved({LOG: text % SECRET}, text % SECRET))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Error: unknown flag: --no-such-flag",
+        'FLAG: --etcd-servers="[https://10.9.0.1:2379,https://10.9.0.2:2379]"',
+        "kubelet --config=/var/lib/kubelet/config.yaml --v=2 --fail-swap-on=false --sync-frequency 1m0s",
+        "Flag --address has been deprecated, use the file",
+        "kube-proxy on w1 - not ready",
+        "-A INPUT -p tcp -m tcp --dport 6443 -j DROP",
+        "-rw-r--r-- 1 root root 1107 ca.crt",
+        "   Run: ansible-playbook -i hosts.yml kubeops.cluster.recover_certificates --limit w2",
+    ],
+)
+def test_what_is_plainly_no_password_stays(saved, text):
+    assert saved({}, text)["findings.txt"].strip("\n") == text
