@@ -30,24 +30,6 @@ options:
     default: {}
 """
 
-EXAMPLES = r"""
-- name: Show the metric
-  ansible.builtin.debug:
-    msg: "{{ checked.certificates | kubeops.cluster.certificate_metrics(now().timestamp()) }}"
-
-- name: Show the metric of this host, for a Prometheus with several clusters
-  ansible.builtin.debug:
-    msg: "{{ checked.certificates | kubeops.cluster.certificate_metrics(now().timestamp(), labels=those) }}"
-  vars:
-    those: {cluster: production, host: "{{ inventory_hostname }}"}
-"""
-
-RETURN = r"""
-_value:
-  description: Content of the file for the node exporter's textfile collector.
-  type: str
-"""
-
 from typing import Any, Callable
 
 from ..module_utils._pki.metrics import metrics

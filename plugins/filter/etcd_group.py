@@ -20,17 +20,6 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-- name: Run on the etcd hosts
-  hosts: "{{ groups | kubeops.cluster.etcd_group }}"
-"""
-
-RETURN = r"""
-_value:
-  description: V(etcd) or V(control_plane).
-  type: str
-"""
-
 from typing import Any, Callable
 
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.etcd_group import etcd_group

@@ -30,29 +30,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Sign a request
-  kubeops.cluster.admin_certificate:
-    csr: "{{ lookup('ansible.builtin.file', 'helm.csr') }}"
-"""
-
-RETURN = r"""
-certificate:
-  description: The client certificate in PEM format.
-  returned: success
-  type: str
-ca:
-  description: The cluster's CA certificates in PEM format.
-  returned: success
-  type: str
-server:
-  description: URL of this node's API server.
-  returned: success
-  type: str
-  sample: https://192.0.2.11:6443
-python:
-  description: Path of this node's Python interpreter.
-  returned: success
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 import sys

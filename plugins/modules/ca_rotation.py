@@ -89,70 +89,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Read the stage of the rotation
-  kubeops.cluster.ca_rotation:
-
-- name: Trust both CAs, one control plane at a time
-  kubeops.cluster.ca_rotation:
-    stage: trusted
-    authorities: [ca]
-    holder: cp1
-  throttle: 1
-"""
-
-RETURN = r"""
-authorities:
-  description:
-    - For each CA on the node C(name), C(reached) (V(nothing) where no rotation is under way, else a stage), C(due).
-    - Also C(subject), C(not_before), C(not_after) and C(fingerprint) of the CA that signs, and C(incoming), the
-      fingerprint of the new CA. V(sa) has only these two, which are key IDs.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"name": "ca", "reached": "trusted", "due": true}]
-behind:
-  description: Certificates of the node that the old CA signed, of CAs that are being rotated.
-  returned: success
-  type: list
-  elements: str
-  sample: [kubelet-client]
-old_tokens:
-  description: Pods of the node with a token file that the new service account key did not sign.
-  returned: success
-  type: list
-  elements: str
-  sample: [shop/web-0]
-  version_added: 1.2.0
-files:
-  description: The files of the node that the rotation replaces.
-  returned: success
-  type: list
-  elements: str
-  version_added: 1.3.0
-static_pods:
-  description:
-    - The restarts of static pods that are not kubeadm's, and that mount one of RV(files). For V(observed), those of the
-      whole rotation; otherwise those that are due now.
-    - The module does not restart them. The role does, one node at a time.
-  returned: success
-  type: list
-  elements: str
-  sample: ["restart kube-system/kube-vip: this static pod mounts /etc/kubernetes/admin.conf"]
-  version_added: 1.3.0
-node_name:
-  description: Name of the Node object, empty where the machine has none.
-  returned: success
-  type: str
-plan:
-  description: The steps, each with its reason. Empty where the node is at the stage or past it.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "restart", "target": "etcd", "reason": "it read /etc/kubernetes/pki/etcd/ca.crt when it started"}]
-backup:
-  description: Archive of the PKI as it was before. Empty if no CA was created.
-  returned: success
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from datetime import datetime

@@ -49,24 +49,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Create the etcd CA on one of the etcd hosts
-  kubeops.cluster.cert_authority:
-    cert: /etc/etcd/pki/ca.crt
-    key: /etc/etcd/pki/ca.key
-    common_name: etcd-ca
-  run_once: true
-"""
-
-RETURN = r"""
-certificate:
-  description: The CA certificate as PEM. Empty if check mode would create it.
-  returned: success
-  type: str
-not_after:
-  description: When the CA expires, ISO 8601 in UTC. Empty if check mode would create it.
-  returned: success
-  type: str
-  sample: "2036-11-18T15:11:41+00:00"
+# Internal: see the roles and playbooks of this collection.
 """
 
 from pathlib import Path

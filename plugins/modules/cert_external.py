@@ -73,16 +73,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Generate CSRs for the company's CA
-  kubeops.cluster.cert_external:
-    state: requested
-    directory: ~/requests
-
-- name: Install the signed certificates, one control plane at a time
-  kubeops.cluster.cert_external:
-    state: installed
-    directory: ~/requests
-  throttle: 1
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

@@ -110,39 +110,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Issue the certificates of an etcd member
-  kubeops.cluster.cert_issue:
-    authority:
-      host: "{{ groups['etcd'][0] }}"
-      cert: /etc/etcd/pki/ca.crt
-      key: /etc/etcd/pki/ca.key
-      dest: /etc/etcd/pki/ca.crt
-    certificates:
-      - cert: /etc/etcd/pki/server.crt
-        key: /etc/etcd/pki/server.key
-        common_name: "{{ inventory_hostname }}"
-        dns_names: ["{{ inventory_hostname }}", localhost]
-        ip_addresses: ["{{ kubeops_node_ip }}", 127.0.0.1, "::1"]
-        usages: [server, client]
-  register: certificates
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, each with its reason.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "issue", "target": "/etc/etcd/pki/server.crt", "reason": "expires in 12 days"}]
-issued:
-  description: Paths of the certificates that were, or in check mode would be, issued.
-  returned: success
-  type: list
-  elements: str
-authority:
-  description: SHA-256 of O(authority.dest) before the run; empty without such a file.
-  returned: success
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -70,27 +70,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Sign a CSR that was generated elsewhere
-  kubeops.cluster.cert_sign:
-    cert: /etc/kubernetes/pki/ca.crt
-    key: /etc/kubernetes/pki/ca.key
-    requests:
-      - csr: "{{ lookup('ansible.builtin.file', 'monitoring.csr') }}"
-        common_name: monitoring
-        usages: [client]
-    valid_for: 90d
-"""
-
-RETURN = r"""
-ca_certificate:
-  description: The CA certificate, as PEM.
-  returned: success
-  type: str
-certificates:
-  description: Certificates in the order of the requests, PEM. Empty in check mode.
-  returned: success
-  type: list
-  elements: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -63,22 +63,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Configure the pod network of w1, with a route to cp1
-  kubeops.cluster.cni_bridge:
-    node_name: w1
-    nodes:
-      - {name: cp1, addresses: [192.0.2.11], pod_cidrs: [10.244.0.0/24]}
-      - {name: w1, addresses: [192.0.2.21], pod_cidrs: [10.244.1.0/24]}
-"""
-
-RETURN = r"""
-plan:
-  description: What was (in check mode would be) done, in order.
-  returned: always
-  type: list
-  elements: dict
-  sample:
-    - {action: replace_route, target: 10.244.0.0/24, reason: pods there are behind 192.0.2.11}
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

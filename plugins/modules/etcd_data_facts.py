@@ -53,75 +53,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Inspect the etcd data on this host
-  kubeops.cluster.etcd_data_facts:
-    cluster_name: prod
-  register: on_disk
-"""
-
-RETURN = r"""
-held:
-  description: Whether C(stop_cluster) keeps the kubelet or etcd from starting.
-  returned: success
-  type: bool
-  version_added: 1.2.0
-data_dir:
-  description: The data directory that was inspected.
-  returned: success
-  type: str
-  sample: /var/lib/etcd
-member:
-  description:
-    - The member's settings, from its static pod manifest or from the unit of the C(etcd) role. They are C(name),
-      C(peer_urls), and C(wal_dir) if the write-ahead log is outside the data directory. Values that are not configured
-      are empty.
-  returned: success
-  type: dict
-  sample: {"name": "cp1", "peer_urls": ["https://192.0.2.11:2380"], "wal_dir": ""}
-data:
-  description:
-    - C(has_data) is whether a member's database exists, and C(running) whether an etcd process has it open.
-    - C(kubernetes_uid) is the UID of the kube-system namespace, and C(kubernetes_cas) the SHA-256 of the CA
-      certificates in the data.
-    - If etcd is not running, there are also C(revision) and C(raft_index); C(served_revision), the highest revision
-      that clients may have seen; C(restored_revision), the snapshot's revision if the data was restored and etcd has
-      not started since, or else 0; C(voters), the number of voting members; and C(members), all member names. C(damage)
-      is the error if the database cannot be read.
-    - C(unnamed_peers) has a peer URL of each member whose name the database lacks, as with etcd up to 3.5.19.
-    - C(has_leader) is whether the running member has a leader. It is null if it was not queried (O(metrics_url)) or is
-      unknown.
-  returned: success
-  type: dict
-  sample: {"damage": "", "has_data": true, "has_leader": null, "kubernetes_cas": [],
-           "kubernetes_uid": "8f14e45f-ceea-467f-a0e6-1c2d3e4f5a6b", "members": ["cp1", "cp2", "cp3"],
-           "raft_index": 1304, "restored_revision": 0, "revision": 1301, "running": false,
-           "served_revision": 1301, "unnamed_peers": [], "voters": 3}
-kubernetes_cas:
-  description: SHA-256 of the certificates in O(ca_file).
-  returned: success
-  type: list
-  elements: str
-  sample: [e3599eebf86b9cab260091a28926f9e14a4e2d2128a961be4c74a406dfa63236]
-encryption_keys:
-  description:
-    - The keys with which this host's API server can read Secrets, as C(PROVIDER:NAME), and C(identity) for plain text.
-      Null if the host has no API server, or its C(EncryptionConfiguration) is not understood.
-  returned: success
-  type: list
-  elements: str
-  version_added: 1.1.0
-newest_snapshot:
-  description:
-    - The cluster's newest complete snapshot, as M(kubeops.cluster.etcd_snapshot) lists it. Empty if there is none.
-  returned: success
-  type: dict
-postdated_snapshots:
-  description:
-    - The cluster's complete snapshots that are dated in the future, because the host's clock was or is wrong. Each
-      causes a warning, and none is used as RV(newest_snapshot).
-  returned: success
-  type: list
-  elements: dict
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

@@ -143,23 +143,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Start or join the members, one at a time
-  kubeops.cluster.etcd_instance:
-    name: etcd2
-    address: 192.0.2.42
-    endpoints: ['https://192.0.2.41:2379', 'https://192.0.2.42:2379', 'https://192.0.2.43:2379']
-    ca_file: /etc/etcd/pki/ca.crt
-    cert_file: /etc/etcd/pki/client.crt
-    key_file: /etc/etcd/pki/client.key
-  throttle: 1
-
-- name: Replace the stacked member of a control plane whose disk failed
-  kubeops.cluster.etcd_instance:
-    deployment: static_pod
-    name: cp3
-    address: 192.0.2.13
-    endpoints: ['https://192.0.2.11:2379', 'https://192.0.2.12:2379', 'https://192.0.2.13:2379']
-    replace: true
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

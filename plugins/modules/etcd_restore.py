@@ -80,23 +80,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Restore the member of this host
-  kubeops.cluster.etcd_restore:
-    snapshot: /var/lib/kubeops/etcd-restore/etcd-prod-20261121T010000Z-daily.db
-    name: cp1
-    initial_cluster:
-      cp1: https://192.0.2.11:2380
-      cp2: https://192.0.2.12:2380
-      cp3: https://192.0.2.13:2380
-    cluster_token: prod
-
-- name: Run the same checks before anything is stopped
-  kubeops.cluster.etcd_restore:
-    state: planned
-    snapshot: /var/lib/kubeops/etcd-restore/etcd-prod-20261121T010000Z-daily.db
-    name: cp1
-    initial_cluster:
-      cp1: https://192.0.2.11:2380
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

@@ -43,21 +43,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Take a snapshot from this member's disk
-  kubeops.cluster.etcd_salvage:
-    name: cp1
-  register: salvaged
-"""
-
-RETURN = r"""
-snapshot:
-  description: Path of the snapshot.
-  returned: success, not in check mode
-  type: str
-manifest:
-  description: The snapshot's manifest, as RV(kubeops.cluster.etcd_snapshot#module:manifest).
-  returned: success, not in check mode
-  type: dict
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

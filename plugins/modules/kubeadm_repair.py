@@ -32,24 +32,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Repair this control plane
-  kubeops.cluster.kubeadm_repair:
-    cluster:
-      version: 1.36.3
-      endpoint: 192.0.2.100:8443
-    node:
-      name: cp1
-      ip: 192.0.2.1
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, each with its reason. Empty if nothing is missing.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "kubeconfig", "target": "/etc/kubernetes/admin.conf",
-            "reason": "the file is missing on a working control plane"}]
+# Internal: see the roles and playbooks of this collection.
 """
 
 from dataclasses import replace

@@ -82,22 +82,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Recover this node's kubelet client certificate if necessary
-  kubeops.cluster.kubelet_client:
-    node_name: "{{ inventory_hostname }}"
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, each with its reason. Empty if the kubelet needs no repair.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "restart", "target": "kubelet", "reason": "the kubelet reads these files only at startup"}]
-control_plane:
-  description: Inventory name of the control plane that signed.
-  returned: success
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

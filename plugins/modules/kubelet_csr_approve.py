@@ -67,39 +67,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Approve the serving certificates of the kubelets in this play
-  kubeops.cluster.kubelet_csr_approve:
-    nodes: "{{ ansible_play_hosts | kubeops.cluster.cluster_nodes(hostvars) }}"
-  run_once: true
-"""
-
-RETURN = r"""
-nodes:
-  description: For each node, the CSR that was checked and approved, if any, and the certificate that it serves now.
-  returned: always
-  type: list
-  elements: dict
-  sample:
-    - node: w1
-      request: csr-4nx7k
-      approved: csr-4nx7k
-      reasons: []
-      failure: ''
-      served: {endpoint: "192.0.2.21:10250", serial: 4f1a, not_after: "2027-11-21T10:00:00Z"}
-plan:
-  description: The changes to the ConfigMap, each with C(action), C(target) and C(reason).
-  returned: always
-  type: list
-  elements: dict
-restarts_due:
-  description: Not empty if the API servers can now begin to verify kubelets, as O(announce) has recorded.
-  returned: always
-  type: list
-  elements: str
-control_plane:
-  description: Inventory name of the control plane that was used.
-  returned: success
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

@@ -25,39 +25,7 @@ options: {}
 """
 
 EXAMPLES = r"""
-- name: Read the settings of the live cluster
-  kubeops.cluster.live_settings:
-  register: live
-"""
-
-RETURN = r"""
-kept:
-  description: Host to its variables and their values.
-  returned: always
-  type: dict
-  sample: {"cp1": {"kubeops_pod_subnet": "10.10.0.0/16"}}
-encrypted:
-  description: The variables in RV(kept) that include values from Ansible Vault.
-  returned: if the cluster's settings were read
-  type: list
-  elements: str
-manual:
-  description:
-    - Manual edits of the control plane's static pod manifests, by node and component, for the option of the same name
-      of M(kubeops.cluster.kubeadm_reconfigure).
-    - Empty if C(kubeops_manual_settings) is C(keep) or C(drop).
-  returned: always
-  type: dict
-  sample: {"cp1": {"kube-apiserver": {"flags": {"event-ttl": ["3h"]}, "volumes": {}}}}
-observed_at:
-  description: When the controller began to read the settings, as a Unix time.
-  returned: always
-  type: float
-  version_added: 1.1.0
-control_plane:
-  description: The control plane node that responded; empty if none did.
-  returned: always
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from ansible.module_utils.basic import AnsibleModule

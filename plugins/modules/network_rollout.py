@@ -84,30 +84,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Replace calico-node on w1
-  kubeops.cluster.network_rollout:
-    step: agent
-    name: calico-node
-    node: w1
-"""
-
-RETURN = r"""
-pods:
-  description: The test pods that were started and are ready.
-  returned: with O(step=test_pods) and O(step=agent)
-  type: list
-  elements: dict
-  sample:
-    - {name: echo-x7k2p, node: w1, address: 10.244.1.2}
-rollout:
-  description: The nodes to update in their order, those that are not Ready, and the nodes of each companion.
-  returned: with O(step=outdated)
-  type: dict
-services:
-  description: Addresses and ports of the test Service.
-  returned: with O(step=test_pods)
-  type: list
-  elements: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 from typing import Any

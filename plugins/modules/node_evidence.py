@@ -78,21 +78,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Collect evidence
-  kubeops.cluster.node_evidence:
-    reference_time: "{{ now().timestamp() }}"
-  register: result
-"""
-
-RETURN = r"""
-evidence:
-  description:
-    - C(facts), C(logs) (lines by service), C(containers), C(certificates), C(etcd), C(cgroup_drivers), C(network),
-      C(memory), C(peers), C(unfinished), C(cluster), C(clock_offset), C(large_files), C(set_aside), C(survey),
-      C(uptime), C(held), C(live) (links, routes, sysctls, mounts and processes). A part
-      that cannot be read is V(null), with the reason in C(notes).
-  returned: with O(read=evidence)
-  type: dict
+# Internal: see the roles and playbooks of this collection.
 """
 
 from contextlib import suppress

@@ -56,34 +56,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Compare the kubelet's files
-  kubeops.cluster.node_repair:
-    stage: compare
-    components: [kubelet]
-    peer: cp1
-"""
-
-RETURN = r"""
-differences:
-  description: Each has C(path), C(problem), C(component), C(remedy), and the C(lines) that differ.
-  returned: with O(stage=compare)
-  type: list
-  elements: dict
-errors:
-  description: Why a part could not be compared.
-  returned: with O(stage=compare)
-  type: list
-  elements: str
-restarted:
-  description: The components that were restarted.
-  returned: with O(stage=restart)
-  type: list
-  elements: str
-plan:
-  description: The steps, each with C(action), C(target) and C(reason).
-  returned: with O(stage=write) and O(stage=objects)
-  type: list
-  elements: dict
+# Internal: see the roles and playbooks of this collection.
 """
 
 from functools import cache, partial

@@ -68,11 +68,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Apply Calico with VXLAN
-  kubeops.cluster.pod_network:
-    plugin: calico
-    content: "{{ lookup('ansible.builtin.file', 'calico.json') | string }}"
-    calico: {encapsulation: vxlan}
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

@@ -69,9 +69,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Read what a restore would keep
-  kubeops.cluster.restored_cluster:
-  register: seen
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

@@ -53,10 +53,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Count the Secrets in etcd by key
-  kubeops.cluster.secrets_encryption:
-    state: observed
-    cluster: true
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

@@ -85,16 +85,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Read one namespace
-  kubeops.cluster.snapshot_objects:
-    state: read
-    snapshot: /var/lib/kubeops/control-plane-copy/snapshot.db
-    namespaces: [shop]
-
-- name: Create what is missing
-  kubeops.cluster.snapshot_objects:
-    state: restored
-    snapshot: /var/lib/kubeops/control-plane-copy/snapshot.db
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

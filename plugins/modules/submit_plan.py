@@ -46,25 +46,5 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Plan
-  kubeops.cluster.cluster_plan:
-    compared: compared
-  register: planned
-
-- name: Report the plan
-  kubeops.cluster.submit_plan:
-    playbook: create_cluster
-    changes: "{{ planned.changes }}"
-"""
-
-RETURN = r"""
-plan:
-  description:
-    - C(playbook), C(cluster), C(made_at), C(hosts) and C(changes).
-  returned: always
-  type: dict
-approved_by:
-  description: Who signed the plan; empty where no approval was needed.
-  returned: always
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """

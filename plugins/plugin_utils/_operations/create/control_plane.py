@@ -119,7 +119,7 @@ def etcd_client(host: Host) -> dict[str, Any] | None:
 
 
 def audit(host: Host) -> dict[str, Any]:
-    """The policy of the API servers and its files, as the filter audit_policies returns them."""
+    """The policy of the API servers and its files."""
     policy = str(host["control_plane_audit_policy"] or hardening.implied(host, "kubeops_audit_policy") or "")
     shipped = ROLES / "control_plane" / "files"
     sources = [str(shipped / name) for name in POLICIES[policy]] if policy in POLICIES else [policy]
