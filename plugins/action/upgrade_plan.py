@@ -24,7 +24,7 @@ from ..module_utils._version.upgrade_path import Bundled, UpgradeRequest
 from ..module_utils._version.version import KubeVersion
 from ..plugin_utils._operations.upgrade.upgrade_order import batch_lines, paced, upgrade_order
 from ..plugin_utils._rules.upgrade import patch
-from ..plugin_utils._rules.upgrade.gates import Limits
+from ..plugin_utils._rules.upgrade.gates import Limits, is_blocked
 from ..plugin_utils._rules.upgrade.plan import Batches, Options, Pace, UpgradePlan, plan, plan_without_cluster, table
 from ..plugin_utils._run import commands, runs, several_lines
 from ..plugin_utils._run.host import OnceForAllHosts
@@ -246,7 +246,7 @@ def _kubeadms(tags: list[KubeVersion]) -> KubeVersion:
 def concluded(result: dict[str, Any], made: Made, fail: bool) -> dict[str, Any]:
     """The result; where it fails, its message is the table."""
     result.update(made.as_dict(), changed=False, run=runs.this_run())
-    if lines := batch_lines(result["order"]):
+    if (lines := batch_lines(result["order"])) and not is_blocked(made.verdicts):
         title = f"Batches of workers{' in the first step' if len(made.path.hops) > 1 else ''}"
         if isinstance(made, UpgradePlan):
             result["table"] = table(made, [title, *lines])

@@ -60,8 +60,8 @@ def look(client: ApiClient, node: str, timeout: float) -> list[restore_leftovers
 
     def left() -> list[restore_leftovers.Sandbox]:
         listed = cri.local().sandboxes()
-        known = client.get(f"{object_path('pods', '')}?fieldSelector=spec.nodeName%3D{quote(node)}") or {}
-        return restore_leftovers.phantoms(listed, [pod["metadata"]["uid"] for pod in known["items"]])
+        known = client.items(f"{object_path('pods', '')}?fieldSelector=spec.nodeName%3D{quote(node)}")
+        return restore_leftovers.phantoms(listed, [pod["metadata"]["uid"] for pod in known])
 
     return clock.watch(left, operator.not_, timeout, POLL_SECONDS)
 

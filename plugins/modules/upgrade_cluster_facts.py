@@ -21,7 +21,8 @@ extends_documentation_fragment: kubeops.cluster.attributes.reads
 options:
   settle_timeout:
     description:
-      - Seconds to retry while a node, a control plane pod or an etcd member is not healthy.
+      - Seconds to retry while a node, a control plane pod or an etcd member is not healthy. A worker that has not
+        been Ready for five minutes is not waited for, unless a run has left it cordoned.
       - If a control plane pod is still missing after that, the module waits two more minutes, unless this is V(0).
         After a minor upgrade, a kubelet can take that long to recreate its mirror pods.
     type: int

@@ -3,11 +3,10 @@
 
 from __future__ import annotations
 
-import json
 import os
+from copy import deepcopy
 from pathlib import Path
 from typing import Any
-from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import mappings, paths
@@ -35,9 +34,9 @@ class Api:
     def get(self, _path: str) -> dict[str, Any]:
         return mappings.merge(self.item, {"metadata": {"managedFields": [{"manager": "kubeadm"}]}})
 
-    def request(self, path: str, _method: str, item: dict[str, Any]) -> Mock:
+    def send(self, _method: str, path: str, item: dict[str, Any]) -> dict[str, Any]:
         self.item = self.item if "dryRun" in path else item
-        return Mock(status=200, body=json.dumps(item))
+        return deepcopy(item)
 
 
 @pytest.fixture

@@ -45,10 +45,11 @@ class Session:
     def request(self, path: str, method: str = "GET", accept: str = "application/json") -> dict[str, Any] | None:
         """Return the decoded response; None for HTTP 404."""
         try:
-            answer = self._client.request(path, method, headers={"Accept": accept})
-        except KubeopsError as error:  # its URL is that of the relay
-            raise KubeopsError("the API server is unreachable", error.seen) from error
-        return api.decoded(answer, method, path)
+            return self._client.send(method, path, headers={"Accept": accept})
+        except KubeopsError as error:
+            if error.details.get("no_answer"):  # its URL is that of the relay
+                raise KubeopsError("the API server is unreachable", error.seen) from error
+            raise
 
     def kubeconfig(self) -> Path:
         """Write a kubeconfig for this session, and return its path."""

@@ -18,7 +18,9 @@ WARNINGS = ("job.maintenance", "job.namespace", "objects.join", "objects.discove
 def check(seen: Seen, __: Limits) -> Check:
     """Admission, scheduling, leaders, API groups, kubelets, tokens and system objects."""
     if "job" not in seen.cluster:
-        return Check(NAME, TITLE, "unknown", unread="no API server is responding")
+        return Check(
+            NAME, TITLE, "unknown", unread=seen.cluster.get("notes", {}).get("job", "no API server is responding")
+        )
     job = seen.cluster["job"]
     evidence = Evidence([Node(host, name) for host, name in seen.names.items()], {"job": job})
     findings = merge([_finding(cause) for rules in (rules_objects, rules_job) for cause in rules.causes(evidence)])

@@ -136,6 +136,11 @@ def drain_gate(seen: Seen, batches: Sequence[Sequence[str]], accepted: predict.A
     return verdict("gate.drain", "every node can be drained in the planned batches", DRAIN, map(_blocker, found))
 
 
+def is_blocked(verdicts: Sequence[Verdict]) -> bool:
+    """Whether pods refuse the plan. Its text then leaves the screen to them, and does not list every node."""
+    return any(entry.rule == "gate.drain" and entry.status == ERROR for entry in verdicts)
+
+
 def _blocker(blocker: predict.Blocker) -> Finding:
     # Temporary blockers are waited for and checked again right before the first drain.
     return Finding("gate.drain", blocker.level, blocker.message, blocker.fix, blocker.hosts)

@@ -20,7 +20,16 @@ from ....module_utils._version.verdict import Verdict, verdict
 from ....module_utils._version.version import Minor
 from ..._plan import typical
 from ..._plan.decide import CLUSTER
-from .gates import KUBEADM_UPGRADE, Limits, drain_gate, gates, gates_without_cluster, no_cluster, without_skipped
+from .gates import (
+    KUBEADM_UPGRADE,
+    Limits,
+    drain_gate,
+    gates,
+    gates_without_cluster,
+    is_blocked,
+    no_cluster,
+    without_skipped,
+)
 from .plan import Batches, disruption_lines
 
 KIND, MIGRATION = "patch_nodes", "migrate_cluster"
@@ -228,6 +237,8 @@ def table(patching: PatchPlan) -> str:
     if not patching.is_due and not patching.errors:
         return ""
     lines, migration = [judge.as_table(judge.Judgement(patching.verdicts))], patching.migration or Migration()
+    if is_blocked(patching.verdicts):
+        return "\n".join([*lines, "", _conclusion(patching)])
     lines += _section("Before the first node", migration.before)
     lines += ["", "Nodes to patch"] if not patching.migration else ["", "Nodes to migrate"] if patching.work else []
     for node, work in patching.work.items():

@@ -31,7 +31,7 @@ from . import (
     runtime,
     setting_fixes,
 )
-from .gates import Limits, drain_gate, gates, gates_without_cluster, no_cluster, without_skipped
+from .gates import Limits, drain_gate, gates, gates_without_cluster, is_blocked, no_cluster, without_skipped
 
 Batches = Sequence[Sequence[str]]
 # The number of pod names in the table; the result lists all.
@@ -261,8 +261,8 @@ def table(upgrade: UpgradePlan, batches: Sequence[str] = ()) -> str:
 
 
 def _rule_lines(upgrade: UpgradePlan) -> Iterator[str]:
-    """A line for each rule; the plan of a long path only names those that are ok. Findings come later, by step."""
-    short = len(upgrade.intended) > judge.DETAILED_HOPS
+    """A line for each rule; a plan with more to say only names those that are ok. Findings come later, by step."""
+    short = len(upgrade.intended) > judge.DETAILED_HOPS or is_blocked(upgrade.verdicts)
     if short:
         names = ", ".join(entry.rule for entry in upgrade.verdicts if entry.status == OK)
         head = columns.padded((OK, names), WIDTHS[:1])

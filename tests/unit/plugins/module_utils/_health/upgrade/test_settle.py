@@ -3,10 +3,12 @@
 
 from __future__ import annotations
 
+from datetime import datetime, timezone
 from typing import Any
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade import settle
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade import cluster, settle
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube.drain.model import CORDONED_BY
 
 COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 WELL: dict[str, Any] = {
@@ -59,3 +61,17 @@ def test_looks_until_good_or_the_time_is_up(monkeypatch: pytest.MonkeyPatch) -> 
     assert settle.settled(look, lambda seen: seen["look"] == 3, 60) == {"look": 3}
     assert settle.settled(look, lambda _seen: False, 4) == {"look": 6}
     assert settle.settled(look, lambda _seen: False, 0) == {"look": 7}
+
+
+@pytest.mark.parametrize(
+    ("minutes", "roles", "cordoned", "waits"),
+    [(1, [], False, True), (6, [], False, False), (6, ["control-plane"], False, True), (6, [], True, True)],
+)
+def test_only_a_node_that_may_return_is_waited_for(minutes: int, roles: list[str], cordoned: bool, waits: bool) -> None:
+    written = {"f:spec": {"f:unschedulable": {}}, "f:metadata": {"f:annotations": {f"f:{CORDONED_BY}": {}}}}
+    cordon = {"annotations": {CORDONED_BY: "upgrade_cluster"}, "managedFields": [{"fieldsV1": written}]}
+    ready = {"type": "Ready", "status": "Unknown", "lastTransitionTime": "2026-01-05T10:00:00Z"}
+    item = {"metadata": {"name": "cp1", **(cordon if cordoned else {})}, "status": {"conditions": [ready]}}
+    down = cluster.is_long_down(item, datetime(2026, 1, 5, 10, minutes, tzinfo=timezone.utc))
+    node = {**WELL["nodes"][0], "ready": False, "roles": roles, "long_down": down}
+    assert settle.cluster_is_healthy({**WELL, "nodes": [node]}) is not waits

@@ -133,6 +133,19 @@ def everything() -> tuple[Data, Data]:
     return healthy_cluster(), {name: healthy_node(name) for name in NODES}
 
 
+def test_a_plan_counts_most_findings_about_pods_and_its_data_has_all() -> None:
+    cluster, nodes = everything()
+    pods = [{"name": f"web-{number}", "owner": f"Job/{number}", "empty_dirs": ["tmp"]} for number in range(500)]
+    cluster["drain"]["pods"] = [{"namespace": "shop", "node": "w1", **pod} for pod in [*pods, {"name": "bare"}]]
+    made = planned(cluster, nodes).as_dict()
+    section = made["table"].partition("Before step 1")[2]
+    assert len(section.splitlines()) < 24
+    assert len(made["table"].splitlines()) < 50
+    assert "498 more findings" in section
+    assert "shop/bare" in section
+    assert sum(entry["rule"] == "gate.drain" for entry in made["obstacles"]) == 501
+
+
 def test_a_healthy_cluster_may_go() -> None:
     made = planned(*everything())
     assert {entry.status for entry in made.verdicts} == {"ok"}
