@@ -196,8 +196,8 @@ VARIABLES: tuple[Variable, ...] = (
         "kubeops_signatures",
         "str",
         "",
-        "What happens if the signature of a Kubernetes binary or image cannot be verified with cosign. Empty means "
-        "C(warn) in C(build_bundle), and C(off) elsewhere.",
+        "What happens if cosign cannot check the signature of a Kubernetes binary or image. A wrong signature fails "
+        "with C(warn) too. Empty means C(warn) in C(build_bundle), and C(off) elsewhere.",
         choices=("", "require", "warn", "off"),
         same=True,
     ),
@@ -662,15 +662,16 @@ VARIABLES: tuple[Variable, ...] = (
         "str",
         "",
         "Allowed signers file (see ssh-keygen) on the controller, with the SSH keys of those who may approve plans. If "
-        "set, the playbooks in O(kubeops_approval_scope) change nothing without O(kubeops_approved_plan).",
+        "set, playbooks change nothing without O(kubeops_approved_plan). O(kubeops_approval_scope) has the exceptions.",
         same=True,
     ),
     Variable(
         "kubeops_approval_scope",
         "str",
         "standard",
-        "With C(all), O(kubeops_approvers) also applies to C(rotate_ca), C(issue_kubeconfig), C(install_addons), "
-        "C(external_ca), C(repair_cluster), C(rescue_etcd), C(recover_certificates) and C(start_cluster).",
+        "With C(all), O(kubeops_approvers) also applies to what neither grants access nor discards data: "
+        "C(external_ca), C(repair_cluster), C(rescue_etcd) without C(etcd_rescue_ignore), C(recover_certificates) and "
+        "C(start_cluster).",
         choices=("standard", "all"),
         same=True,
     ),
