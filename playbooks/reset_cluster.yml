@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Deletes a cluster: copies a final etcd snapshot to the controller, then resets all machines.
+# Deletes a cluster: copies a final backup to the controller, resets all machines, and prints how to rebuild it.
 #
 #   ansible-playbook -i inventory/ha kubeops.cluster.reset_cluster -e kubeops_confirm=production
 #
-# The snapshot goes to etcd_backup_controller_directory, else to ~/kubeops-last-snapshots; another directory is chosen with
-# -e reset_cluster_snapshot_directory=/srv/snapshots. Without a snapshot: -e reset_cluster_snapshot=false
+# The backup goes to etcd_backup_controller_directory, else to ~/kubeops-last-snapshots; another directory is chosen with
+# -e reset_cluster_snapshot_directory=/srv/snapshots. Without a backup: -e reset_cluster_snapshot=false
 ---
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
@@ -48,55 +48,52 @@
         name: kubeops.cluster.reset_node
         tasks_from: plan.yml
 
-    - name: Report the plan
-      kubeops.cluster.submit_plan:
-        playbook: reset_cluster
-        results: {reset_node: __reset_node}
-
-- name: Reset - copy a final etcd snapshot to the controller
-  hosts: "{{ groups | kubeops.cluster.etcd_group }}"
-  gather_facts: false
-  tasks:
-    - name: Find out whether there is data to save
+    - name: Find out whether there is data to save, and refuse if its backup would be lost
       kubeops.cluster.role_plan:
         function: nodes/reset.py:last_snapshot
         per_host: {resets: __reset_node}
       register: __reset_snapshot
       run_once: true
 
-    - name: Save the etcd data
-      when: __reset_snapshot.needed and not ansible_check_mode
+    - name: Report the plan
+      kubeops.cluster.submit_plan:
+        playbook: reset_cluster
+        results: {reset_node: __reset_node}
+
+- name: Reset - copy a final backup to the controller
+  hosts: "{{ [] if ansible_check_mode else groups | kubeops.cluster.etcd_group }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Save the cluster
+      when: __reset_snapshot.needed
       block:
-        - name: Take a snapshot, verify it, and copy it
-          ansible.builtin.include_role:
-            name: kubeops.cluster.etcd_backup
+        - name: Take a backup, and copy it
+          ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: take}
           vars:
             __etcd_backup_controller_directory: "{{ __reset_snapshot.directory }}"
-            __etcd_backup_timer: unchanged
-      rescue:
-        - name: Record why the snapshot failed
-          ansible.builtin.set_fact:
-            __reset_unsaved: {msg: "{{ ansible_failed_result.msg | default(ansible_failed_task.name) }}"}
-      always:
-        - name: Identify the data, to find the snapshot of an interrupted run
+            __etcd_backup_strict: false
+            __etcd_backup_required: false
+
+        - name: Identify the data, to find the backup of an interrupted run
           kubeops.cluster.etcd_data_facts:
             data_dir: "{{ etcd_data_dir | default(omit, true) }}"
             static_pod: true
           register: __reset_disk
 
-    - name: Refuse to continue without a snapshot
-      kubeops.cluster.role_plan:
-        function: nodes/reset.py:refuse_unsaved
-        per_host: {failures: __reset_unsaved, disks: __reset_disk}
-      register: __reset_saved
-      run_once: true
-      when: __reset_snapshot.needed and not ansible_check_mode
+        - name: Refuse to continue without a backup that can rebuild the cluster
+          kubeops.cluster.role_plan:
+            function: nodes/reset.py:refuse_unsaved
+            inputs: {taken: "{{ __etcd_backup_result }}"}
+            per_host: {disks: __reset_disk}
+          register: __reset_saved
+          run_once: true
 
-    - name: Print the path of the snapshot
-      ansible.builtin.debug:
-        msg: "{{ __reset_saved.line }}"
-      run_once: true
-      when: __reset_saved.line is defined
+    - name: Keep the newest backup of a cluster that has lost its data
+      ansible.builtin.include_role: {name: kubeops.cluster.reset_node, tasks_from: keep_backup}
+      vars:
+        __reset_node_wiped: "{{ ansible_play_hosts }}"
+      when: __reset_snapshot.without_data
 
 - name: Reset - clean all machines
   hosts: "{{ ['control_plane', 'workers', 'windows_workers', 'etcd', 'load_balancers'] | kubeops.cluster.group_pattern(groups) }}"
@@ -106,15 +103,10 @@
       ansible.builtin.include_role:
         name: kubeops.cluster.reset_node
 
-    - name: Find machines that are not clean
-      kubeops.cluster.role_plan: {function: "nodes/reset.py:skipped_hosts"}
-      register: __reset_left
-      run_once: true
-      when: not ansible_check_mode
-
-    - name: List the machines that were not reset
-      ansible.builtin.debug:
-        msg: "{{ __reset_left.line }}"
+    - name: List the machines that were not reset, and print the command that rebuilds the cluster
+      kubeops.cluster.role_plan:
+        function: nodes/reset.py:summary
+        per_host: {saved: __reset_saved}
       run_once: true
       when: not ansible_check_mode
 

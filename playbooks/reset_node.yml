@@ -68,6 +68,11 @@
         playbook: reset_node
         results: {reset_node: __reset_node}
 
+    - name: Keep the newest backup
+      ansible.builtin.include_role: {name: kubeops.cluster.reset_node, tasks_from: keep_backup}
+      vars:
+        __reset_node_wiped: "{{ ansible_play_hosts }}"
+
     - name: Clean the machines
       ansible.builtin.include_role:
         name: kubeops.cluster.reset_node

@@ -18,3 +18,19 @@
   gather_facts: false
   roles:
     - kubeops.cluster.upgrade_cluster
+  post_tasks:
+    # kubeadm has renewed admin.conf.
+    - name: Update the controller's copy of admin.conf
+      kubeops.cluster.kubeconfig:
+        dest: "{{ __upgrade_kubeconfig }}"
+      vars:
+        __upgrade_kubeconfig: "{{ control_plane_kubeconfig_dest | default(lookup('kubeops.cluster.output_path', 'kubeconfig')) }}"
+      run_once: true
+      when: __upgrade_kubeconfig is truthy
+
+- name: Backup
+  ansible.builtin.import_playbook: common/backup.yml
+  vars:
+    playbook_backup: "{{ upgrade_cluster_snapshot | default(true) }}"
+    # The upgrade's job may lack the credentials of the backup targets.
+    playbook_backup_strict: false

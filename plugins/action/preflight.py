@@ -80,6 +80,7 @@ OTHER_VARIABLES = (
     "ansible_shell_type",
     "cni_manifest",
     "cni_manifest_sha256",
+    "cni_policy_image",
     "container_runtime_config_overrides",
     "container_runtime_cri_dockerd",
     "container_runtime_packages",

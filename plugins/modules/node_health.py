@@ -69,8 +69,8 @@ RETURN = r"""
 health:
   description:
     - C(use) (percent), C(etcd) (C(write_ms), C(size_mib), C(quota_percent), C(fragmentation_percent)), C(certificates),
-      C(backups), C(restore) (C(message) and C(fix) if no binary can restore a snapshot), C(offsite), C(kubernetes_cas),
-      C(traits), C(running), C(protection), C(renewal), C(paths), and C(notes).
+      C(backups), C(backup_timer), C(restore) (C(message) and C(fix) if no binary can restore a snapshot), C(offsite),
+      C(kubernetes_cas), C(traits), C(running), C(protection), C(renewal), C(paths), and C(notes).
   returned: always
   type: dict
 """

@@ -112,7 +112,7 @@ def test_a_cluster_goes_with_a_last_snapshot(small: Cluster, tmp_path: Path) -> 
     small.assert_healthy(["cp1"])
     run = small.run(playbook="reset_cluster", extra=wanted)
     assert run.rc == 0, run.tail()
-    assert [path.suffix for path in sorted(tmp_path.glob("etcd-kubernetes-*"))] == [".db", ".json"]
+    assert [path.suffix for path in sorted(tmp_path.glob("etcd-kubernetes-*"))] == [".age", ".json"]
     assert not left(small, "cp1")
     again = small.run(playbook="reset_cluster", extra=wanted)
     assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks
@@ -125,8 +125,8 @@ def test_killed_resets_of_a_cluster_are_continued(
     """With three control planes, a run can also end after etcd has lost its quorum."""
     large = make_cluster(own_lab("reset"), version, FIVE_NODES).created()
     nodes, wanted = list(large.nodes()), {**CONFIRMED, "reset_cluster_snapshot_directory": str(tmp_path)}
-    assert large.run_killed_in("Take a snapshot", 2.0, "reset_cluster", wanted) is None
+    assert large.run_killed_in("Identify the data", 0.0, "reset_cluster", wanted) is None
     assert large.run_killed_in("Remove Kubernetes", 1.0, "reset_cluster", wanted) is None
     killed_and_completed(large, "reset_cluster", **wanted)
-    assert list(tmp_path.glob("etcd-kubernetes-*.db"))
+    assert list(tmp_path.glob("etcd-kubernetes-*.db.age"))
     assert {node: left(large, node) for node in nodes} == {node: [] for node in nodes}

@@ -229,14 +229,14 @@ def test_backup_restore_and_reset_delete_only_their_own_files(made: Cluster, tmp
     assert made.sh("cp1", "ls /srv/shared/*.db").split() == [of_first, of_second]
 
     run = made.run(playbook="reset_cluster", extra={**given, "etcd_backup_directory": "/proc/unwritable"})
-    assert "The final etcd snapshot could not be saved" in run.refusals, run.tail()
+    assert "The final backup could not be saved" in run.refusals, run.tail()
     made.assert_healthy(["cp1"])
     run = made.run(playbook="reset_cluster", extra=given)
     assert run.rc == 0, run.tail()
 
 
 def test_enabling_encryption_does_not_block_upgrades(made: Cluster) -> None:
-    made.created().extra_vars["kubeops_encryption_at_rest"] = True
+    made.created(kubeops_encryption_at_rest=False).extra_vars["kubeops_encryption_at_rest"] = True
     for playbook in ("encrypt_secrets", "plan_upgrade"):
         run = made.run(playbook=playbook)
         assert run.rc == 0, run.tail()
@@ -245,7 +245,7 @@ def test_enabling_encryption_does_not_block_upgrades(made: Cluster) -> None:
 
 def test_the_backup_after_a_change_leaves_the_timer_alone(made: Cluster, tmp_path: Path) -> None:
     """That backup prunes nothing, and the timer must not get this retention."""
-    made.created().extra_vars["kubeops_encryption_at_rest"] = True
+    made.created(kubeops_encryption_at_rest=False).extra_vars["kubeops_encryption_at_rest"] = True
     install_age(made)
     shared = {
         "etcd_backup_recipients": [recipient(made)],
@@ -264,7 +264,7 @@ def test_the_backup_after_a_change_leaves_the_timer_alone(made: Cluster, tmp_pat
 
 def test_a_repair_does_not_drop_what_only_the_cluster_knows(made: Cluster) -> None:
     known = {**NOT_DEFAULT, "kubeops_encryption_at_rest": True}
-    made.created().extra_vars.update(known)
+    made.created(kubeops_encryption_at_rest=False).extra_vars.update(known)
     assert made.run(playbook="encrypt_secrets").rc == 0
     get = "-n kube-system get configmap kubeadm-config -o jsonpath={.data.ClusterConfiguration}"
     stored = made.kubectl("cp1", get)

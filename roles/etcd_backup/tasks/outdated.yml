@@ -7,6 +7,8 @@
     backup_directory: "{{ etcd_backup_directory }}"
     cluster_name: "{{ etcd_backup_cluster_name }}"
   register: __etcd_backup_described
+  # Another host can take the backup.
+  ignore_unreachable: true
 
 - name: Decide whether a backup is due
   kubeops.cluster.role_plan:
@@ -15,6 +17,32 @@
   register: __etcd_backup_outdated
   run_once: true
 
-- name: Store the new keys in an external etcd
-  ansible.builtin.include_tasks: keys.yml
-  when: __etcd_backup_outdated.due and groups['etcd'] | default([]) | length > 0
+- name: Take a backup if one is due
+  when: __etcd_backup_outdated.due
+  block:
+    - name: Record the unfinished backup
+      kubeops.cluster.managed_files:
+        files: [{path: /var/lib/kubeops/backup-pending, content: "pending\n", backup: false}]
+      when: __etcd_backup_described.described is defined
+
+    - name: Take a backup
+      ansible.builtin.include_tasks: take.yml
+      vars: {__etcd_backup_required: false}
+
+    - name: Report the failed backup
+      ansible.builtin.fail:
+        msg: >-
+          The change is complete, but its backup failed. Seen: {{ __etcd_backup_errors | join(' ') }}
+          Fix: correct that, and run backup_etcd.
+      vars:
+        __etcd_backup_errors: >-
+          {{ [__etcd_backup_result.failed_with | default('')] | select | list
+             or (__etcd_backup_result.failures | default([]) if __etcd_backup_strict | bool else []) }}
+      run_once: true
+      when: __etcd_backup_errors | length > 0
+
+    - name: Remove the record of the backup
+      ansible.builtin.file:
+        path: /var/lib/kubeops/backup-pending
+        state: absent
+      when: __etcd_backup_described.described is defined

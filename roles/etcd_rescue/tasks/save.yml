@@ -19,25 +19,22 @@
     name: kubeops.cluster.etcd_restore
     tasks_from: program.yml
 
-- name: Take snapshots of members that respond
-  kubeops.cluster.etcd_snapshot:
-    member: "{{ __etcd_rescue_options.member }}"
-    endpoints: "{{ __etcd_rescue_options.endpoints }}"
-    ca_file: "{{ __etcd_rescue_options.ca_file | default(omit) }}"
-    cert_file: "{{ __etcd_rescue_options.cert_file | default(omit) }}"
-    key_file: "{{ __etcd_rescue_options.key_file | default(omit) }}"
-    directory: "{{ etcd_rescue_snapshot_directory }}"
-    cluster_name: "{{ etcd_rescue_cluster_name }}"
+- name: Back up the members that respond
+  ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: take_own}
+  vars: &backup
+    etcd_backup_cluster_name: "{{ etcd_rescue_cluster_name }}"
+    __etcd_backup_directory: "{{ etcd_rescue_snapshot_directory }}"
+    __etcd_backup_for_this_run: true
     # The cluster is down, so a running backup is reported, not waited for.
-    lock_timeout: 60
-  vars:
-    __etcd_rescue_options: >-
-      {{ lookup('kubeops.cluster.module_options', 'etcd/etcd_rescue.py:snapshot',
-                per_host={'asked': '__etcd_rescue_asked', 'disks': '__etcd_rescue_disk'}) }}
-  when: __etcd_rescue_options | length > 0
+    __etcd_backup_lock_timeout: 60
+  when: inventory_hostname in __etcd_rescue.to_back_up
+
+- name: Record what each member has saved
+  kubeops.cluster.role_plan:
+    function: etcd/etcd_rescue.py:saved
+    inputs:
+      backup: "{{ __etcd_backup_result | default({}) }}"
   register: __etcd_rescue_running
-  # The next task names the reason.
-  failed_when: false
 
 - name: Refuse to stop a running member without a snapshot
   kubeops.cluster.role_plan:
@@ -100,23 +97,17 @@
   register: __etcd_rescue_choice
   run_once: true
 
-- name: Remove copies left by interrupted runs
-  ansible.builtin.include_role:
-    name: kubeops.cluster.etcd_backup
-    tasks_from: left_copies.yml
-
 - name: Copy the newest snapshot to the controller
-  ansible.builtin.include_role:
-    name: kubeops.cluster.etcd_backup
-    tasks_from: to_controller.yml
+  ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: to_controller}
   vars:
+    <<: *backup
     __etcd_backup_controller_directory: "{{ etcd_rescue_directory }}"
     __etcd_backup_source: "{{ __etcd_rescue_choice.snapshot }}"
   when: inventory_hostname == __etcd_rescue_choice.host
 
 - name: Use this snapshot for the restore
   ansible.builtin.set_fact:
-    __etcd_rescue_snapshot: "{{ etcd_rescue_directory }}/{{ __etcd_rescue_choice.snapshot | basename }}"
+    __etcd_rescue_snapshot: "{{ hostvars[__etcd_rescue_choice.host].__etcd_backup_copied.file }}"
   when: not ansible_check_mode
 
 - name: Report which host has the newest data

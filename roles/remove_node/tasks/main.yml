@@ -26,6 +26,11 @@
     results: {load_balancer: __remove_node_haproxy}
   run_once: true
 
+- name: Keep the newest backup
+  ansible.builtin.include_role: {name: kubeops.cluster.reset_node, tasks_from: keep_backup}
+  vars:
+    __reset_node_wiped: "{{ __remove_node.turns | selectattr('cleaned') | map(attribute='host') | list }}"
+
 - name: Cordon all nodes that will be removed
   kubeops.cluster.node_drain:
     batches: ["{{ __remove_node.drained }}"]

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-upgrade_cluster_name: "{{ kubeops_cluster_name | default('kubernetes', true) }}"
 upgrade_cluster_package_source: "{{ kubeops_package_source | default('repository') }}"
 upgrade_cluster_bundle: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
 upgrade_cluster_bundle_on_node: "{{ kubeops_bundle_on_node | default('') }}"
@@ -24,7 +23,7 @@ upgrade_cluster_certificate_renewal: true
 upgrade_cluster_manifests_timeout: 300
 upgrade_cluster_snapshot: true
 upgrade_cluster_snapshot_prove: "{{ kubeops_external_etcd | default({}, true) | length == 0 }}"
-upgrade_cluster_snapshot_directory: /var/lib/kubeops/etcd-snapshots
+upgrade_cluster_snapshot_directory: "{{ etcd_backup_directory | default('/var/lib/kubeops/etcd-snapshots') }}"
 upgrade_cluster_at_once: 1
 upgrade_cluster_max_unavailable: 0
 upgrade_cluster_canary: 0

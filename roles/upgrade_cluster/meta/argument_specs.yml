@@ -13,10 +13,6 @@ argument_specs:
         and the CNI plugins.
     author: kubeops.cluster contributors
     options:
-      upgrade_cluster_name:
-        type: str
-        default: "{{ kubeops_cluster_name | default('kubernetes') }}"
-        description: Name of the cluster, in the names of snapshots.
       upgrade_cluster_package_source:
         type: str
         choices: [repository, bundle, preinstalled]
@@ -123,17 +119,18 @@ argument_specs:
       upgrade_cluster_snapshot:
         type: bool
         default: true
-        description: Whether a snapshot of etcd is taken and verified before the control planes of each minor version.
+        description: >-
+          Whether a backup is taken before the control planes of each minor version, and by the playbook at its end.
       upgrade_cluster_snapshot_prove:
         type: bool
         description: >-
-          Whether the snapshot is verified by a test restore in a temporary etcd on the same host. This needs free disk
-          space of twice its size, and the etcd binaries. With an externally managed etcd, control planes lack them, and
-          only the checksum is verified.
+          Whether the upgrade stops if the backup's test restore cannot run. That needs free disk space of twice its
+          size, and the etcd binaries. With an externally managed etcd, control planes lack them, so the default is
+          false.
       upgrade_cluster_snapshot_directory:
         type: str
-        default: /var/lib/kubeops/etcd-snapshots
-        description: Directory for the snapshot on the member's host.
+        default: "{{ etcd_backup_directory | default('/var/lib/kubeops/etcd-snapshots') }}"
+        description: Directory on the node for the backup before each minor version.
       upgrade_cluster_at_once:
         type: raw
         default: 1

@@ -7,7 +7,7 @@
 #     prepare_node.yml                 on all nodes, without changing what runs:
 #       keep_kubeadm.yml                 copy the current kubeadm
 #       download.yml                     download binaries and images
-#     snapshot_etcd.yml                take and test a snapshot
+#     snapshot_etcd.yml                take a backup
 #     patch_etcd.yml                   for each control plane node, if the next etcd requires a patch release:
 #       replace_static_pods.yml          restart etcd with it
 #     upgrade_api_server.yml           for each control plane node: kubeadm upgrade

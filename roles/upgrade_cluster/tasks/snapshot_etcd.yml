@@ -1,42 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Choose the member
-  kubeops.cluster.etcd_snapshot:
-    state: taken
-    directory: "{{ upgrade_cluster_snapshot_directory }}"
-    cluster_name: "{{ upgrade_cluster_name }}"
-    endpoints: "{{ __upgrade_cluster_options.endpoints | default(omit) }}"
-    ca_file: "{{ __upgrade_cluster_options.ca_file | default(omit) }}"
-    cert_file: "{{ __upgrade_cluster_options.cert_file | default(omit) }}"
-    key_file: "{{ __upgrade_cluster_options.key_file | default(omit) }}"
+# A backup target that is down does not stop an upgrade.
+- name: Take a backup
+  ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: take}
   vars:
-    __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:etcd_client') }}"
-  check_mode: true
-  changed_when: false
-  delegate_to: "{{ (groups['etcd'] | default([], true) or plan_upgrade_result.order.control_planes) | first }}"
-  run_once: true
-  register: __upgrade_cluster_choice
+    __etcd_backup_directory: "{{ upgrade_cluster_snapshot_directory }}"
+    __etcd_backup_strict: false
 
-- name: Find the member's host
-  kubeops.cluster.role_plan:
-    function: upgrade/upgrade_steps.py:snapshot_host
-    inputs: {choice: "{{ __upgrade_cluster_choice }}"}
+- name: Require its test restore
+  ansible.builtin.fail:
+    msg: >-
+      The backup was not verified by a test restore, so the run stops. Seen: {{ __etcd_backup_result.failures | join(' ') }}
+      Fix: correct that, or continue without the test with -e upgrade_cluster_snapshot_prove=false.
   run_once: true
-  register: __upgrade_cluster_snapshot
-
-# On the member's own host, a follower where there is one: the test restore must not slow the leader down.
-- name: Take, verify and test a snapshot
-  kubeops.cluster.etcd_snapshot:
-    state: taken
-    directory: "{{ upgrade_cluster_snapshot_directory }}"
-    cluster_name: "{{ upgrade_cluster_name }}"
-    member: "{{ __upgrade_cluster_choice.member.name }}"
-    prove: "{{ upgrade_cluster_snapshot_prove }}"
-    endpoints: "{{ __upgrade_cluster_options.endpoints | default(omit) }}"
-    ca_file: "{{ __upgrade_cluster_options.ca_file | default(omit) }}"
-    cert_file: "{{ __upgrade_cluster_options.cert_file | default(omit) }}"
-    key_file: "{{ __upgrade_cluster_options.key_file | default(omit) }}"
-  vars:
-    __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:etcd_client') }}"
-  delegate_to: "{{ __upgrade_cluster_snapshot.host }}"
-  run_once: true
+  when: upgrade_cluster_snapshot_prove | bool and __etcd_backup_result.manifest.proof | default(true) is none

@@ -43,10 +43,6 @@ def course(scene: Rehearsal, steps: Sequence[str], *hosts: str) -> list[str]:
     return [label(call) for call in scene.calls if call.host in hosts and label(call) in steps]
 
 
-def fetched(scene: Rehearsal) -> list[str]:
-    return [call.asked["src"] for call in scene.calls if call.module == "fetch"]
-
-
 def test_refusals_come_before_certificates_and_members(tmp_path: Path) -> None:
     """Certificates for another address would cost the quorum of all members at once."""
     scene = stage(tmp_path, {"etcd": ["e1"]}, {"etcd/etcd.py:turns": {"turns": [["e1"]], "first": True}})
@@ -98,32 +94,6 @@ def test_create_cluster_changes_an_etcd_host_only_with_the_lock(
 
 
 @FULL_ONLY
-def test_a_backup_makes_room_on_every_host_before_the_snapshot(tmp_path: Path) -> None:
-    """Any host may be chosen. The timer writes metrics, so their directory comes first."""
-    answers: dict[str, dict[str, Any]] = {
-        "etcd/etcd_backup.py:taker": {"host": "e2", "beside_leader": False},
-        "etcd_snapshot": {"snapshot": SNAPSHOT},
-        "etcd/etcd_backup.py:parts": {
-            "parts": ["timer_present"],
-            "program": "/programs/backup",
-            "line": "",
-            "unproven": [],
-        },
-        "etcd/etcd_backup.py:parts e2": {"parts": ["controller"]},
-    }
-    scene = stage(tmp_path, {"etcd": ["e1", "e2"]}, answers)
-    directories = {"etcd_backup_metric_directory": "/metrics", "etcd_backup_controller_directory": "/controller"}
-    done = scene.run_plays([play("etcd", role("etcd_backup"))], **directories)
-    assert done.returncode == 0, done.stdout + done.stderr
-    first = ["etcd_snapshot pruned", "find /var/tmp", "etcd_snapshot"]
-    timer = ["file /metrics", "managed_files"]
-    steps = [*first, "etcd_snapshot taken", *timer]
-    assert course(scene, steps, "e1") == [*first, *timer]
-    assert course(scene, steps, "e2") == [*first, "etcd_snapshot taken"]
-    assert fetched(scene) == ["/private/one.db", "/private/one.db.json"]
-
-
-@FULL_ONLY
 def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_path: Path) -> None:
     """A reinstalled host gets its unit last, because the next run does not set up a host that has one."""
     has = {"member": True, "stacked": False, "unit": True, "first": False, "directory": "/restore", "api": "api"}
@@ -132,6 +102,8 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
         "etcd/etcd_rescue.py:refuse_unsaved": {"salvageable": ["e1"]},
         "etcd/etcd_rescue.py:choose": {"host": "e1", "snapshot": SNAPSHOT, "line": ""},
         "etcd/etcd_fetch.py:fetch": {"path": SNAPSHOT},
+        "etcd/etcd_backup_share.py:share": {"without_age": []},
+        "etcd/etcd_backup_take.py:to_controller": {"file": SNAPSHOT},
         "etcd/etcd_restore.py:find_key": {"file": ""},
         "etcd/etcd_restore.py:refuse_snapshot": {"files": [SNAPSHOT]},
         "etcd/unlisted_members.py:question": {
@@ -144,15 +116,21 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
         "etcd_snapshot": {"verification": {"sha256": "0" * 64, "revision": 1}},
     }
     scene = stage(tmp_path, {"etcd": ["e1"], "control_plane": ["e1"]}, answers)
-    done = scene.run_plays([play("etcd", role("etcd_rescue", "save"), role("etcd_restore"))], **SETTINGS)
+    done = scene.run_plays(
+        [play("etcd", role("etcd_rescue", "save"), role("etcd_restore"))],
+        **SETTINGS,
+        __etcd_rescue={"to_back_up": ["e1"]},
+    )
     assert done.returncode == 0, done.stdout + done.stderr
     look = "stat /etc/systemd/system/etcd.service"
     set_up = [look, "cert_issue", "control_plane", "managed_files", look]
     save = [
+        "etcd/etcd_backup_take.py:take_own",
         "etcd/etcd_rescue.py:refuse_unsaved",
         "systemd_service stopped",
         "etcd/etcd_rescue.py:refuse_elsewhere",
         "etcd_salvage",
+        "etcd/etcd_backup_take.py:to_controller",
     ]
     stop = [
         "etcd/etcd_rescue.py:refuse_older",
@@ -163,7 +141,6 @@ def test_a_rescue_saves_before_it_stops_and_looks_again_before_it_restores(tmp_p
     restore = ["etcd_restore restored", "systemd_service started", "static_pods started", "static_pods verified"]
     steps = [*set_up, *save, look, "etcd/unlisted_members.py:refuse", *set_up[1:], *stop, *restore]
     assert course(scene, steps, "e1") == steps
-    assert fetched(scene) == ["/private/one.db", "/private/one.db.json"]
 
 
 @pytest.mark.parametrize(("name", "tasks"), [("etcd_rescue", "survivor"), ("etcd_restore", "main")])

@@ -9,7 +9,6 @@ from typing import Any
 from tests.e2e.cluster import FULL_ONLY
 from tests.rehearsal import STAND_IN, Rehearsal, role
 
-RECIPIENT = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"
 NODE = {
     "services": {"kubelet": "running"},
     "running": 1,
@@ -40,15 +39,3 @@ def test_a_start_renews_and_verifies_without_the_missing_machine(tmp_path: Path)
     run = stage.run([role("start_cluster")])
     assert run.returncode == 0 and "Not started by this run: cp1" in run.stdout, run.stdout + run.stderr
     assert {call.host for call in stage.calls if call.module == "renew_certificates"} == {"cp2", "cp3"}
-
-
-@FULL_ONLY
-def test_workers_stop_too_if_age_cannot_be_installed(tmp_path: Path) -> None:
-    no_mirror = {"failed": True, "msg": "apt-get failed", "seen": "Unable to locate package age"}
-    groups, answers = {"control_plane": ["cp1"], "workers": ["w1"]}, {"command": {"rc": 2}, "packages": no_mirror}
-    stage = Rehearsal(tmp_path, groups, answers=answers, roles=("etcd_backup", "node_prep"), builtins=STAND_IN)
-    prepare = {**role("etcd_backup", "recipients"), "when": "'control_plane' in group_names"}
-    stop = {"hosts": "all", "gather_facts": False, "tasks": [prepare, {"kubeops.cluster.node_power": {}}]}
-    run = stage.run_plays([{**stop, "any_errors_fatal": True}], etcd_backup_recipients=[RECIPIENT])
-    assert run.returncode == 0 and no_mirror["seen"] in " ".join(run.stdout.split()), run.stdout
-    assert {call.host for call in stage.calls if call.module == "node_power"} == {"cp1", "w1"}

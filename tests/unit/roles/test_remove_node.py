@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from itertools import groupby
+from itertools import dropwhile, groupby
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +20,15 @@ SEEN = {
     "binaries": {"haproxy": {"path": "/usr/sbin/haproxy"}},
 }
 # Run by a control plane that stays.
-ELSEWHERE = ("cluster_identity", "preflight", "cluster_facts", "node_drain", "node_registration", "submit_plan")
+ELSEWHERE = (
+    "reset_node",
+    "cluster_identity",
+    "preflight",
+    "cluster_facts",
+    "node_drain",
+    "node_registration",
+    "submit_plan",
+)
 WATCHED = {
     "load_balancer_server", "node_drain", "static_pods", "etcd_member", "node_registration", "reset_node",
     "load_balancer",
@@ -64,6 +72,7 @@ def course(scene: Rehearsal) -> list[str]:
     """What came after the plan: module, host and state. The load balancers act at the same time."""
     first = next(place for place, call in enumerate(scene.calls) if call.module == "submit_plan")
     calls = [call for call in scene.calls[first:] if call.module in WATCHED]
+    calls = list(dropwhile(lambda call: call.module == "reset_node", calls))  # it first keeps the newest backup
     lines = [f"{call.module} {call.host} {call.asked.get('state', '')}".strip() for call in calls]
     rounds = groupby(lines, lambda line: line.split()[-1] if line.startswith("load_balancer_server ") else line)
     lines = [line for __, parallel in rounds for line in sorted(parallel)]

@@ -7,14 +7,15 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Mapping, Sequence
-from datetime import datetime
 from pathlib import Path
 from typing import Any
 
 from ..._core import clock, files, http, paths, side_by_side
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
-from ..._etcd import backup_age, identity, programs, restore, retention, snapshot_store, unmanaged
+from ..._etcd import identity, programs, restore, unmanaged
+from ..._etcd.ship import unit
+from ..._host.systemd.probe import read_units
 from ..._kube import static_pod
 from ..._kubeadm import backup_traits
 from ..._pki import check, load
@@ -22,7 +23,7 @@ from ..diagnosis.node import memory
 from ..node_facts import DISKS, disk_space, probe_node
 from ..upgrade import node as upgrades
 from ..verify import paths as pod_paths
-from . import etcd_metrics, offsite, protection, renewal
+from . import backups, etcd_metrics, offsite, protection, renewal
 
 SECTIONS = ("binaries", "runtime", "cgroup")
 METRICS_SECONDS = 5.0
@@ -34,7 +35,8 @@ def look(runner: Runner, options: Mapping[str, Any]) -> dict[str, Any]:
         "use": lambda: use(options["disks"]),
         "etcd": lambda: _etcd(options["etcd_metrics"]),
         "certificates": lambda: _certificates(options["certificates"]),
-        "backups": lambda: _backups(options["backup_directory"], options["cluster_name"]),
+        "backups": lambda: backups.in_directory(options["backup_directory"], options["cluster_name"]),
+        "backup_timer": lambda: _timer(runner),
         "restore": lambda: _restore(runner),
         "offsite": lambda: options["target_credentials"] and offsite.look(runner, options["target_credentials"]),
         "kubernetes_cas": lambda: list(identity.fingerprints(files.read_bytes(paths.CA_CERT) or b"")),
@@ -106,24 +108,11 @@ def _certificates(options: Mapping[str, Any]) -> list[dict[str, Any]]:
     return [{name: row[name] for name in ("name", "path", "verdict", "reasons", "seconds_left")} for row in rows]
 
 
-def _backups(directory: str, cluster_name: str) -> list[dict[str, Any]]:
-    """This cluster's snapshots, oldest first, with their age and whether a test restore verified them."""
-    if not Path(directory).is_dir():
-        return []
-    found = [one for one in snapshot_store.listed(directory) if not one["postdated"]]
-    return [
-        {
-            "path": one["path"],
-            "age_seconds": one["age_seconds"],
-            "proven": bool((one["manifest"] or {}).get("proof")),
-            "complete": one["condition"] == "complete",
-            "counts": backup_age.counts(
-                datetime.fromisoformat(one["taken_at"]),
-                clock.now(),
-                complete=one["condition"] == "complete",
-                unproven=retention.is_unproven(one["manifest"] or {}),
-            ),
-        }
-        for one in found
-        if cluster_name in ("", (one["manifest"] or {}).get("cluster_name", cluster_name))
-    ]
+def _timer(runner: Runner) -> str:
+    """The state of the backup timer: missing, stopped, failing, or running."""
+    timer, service = read_units(runner, [Path(path).name for path in (unit.TIMER, unit.SERVICE)]).values()
+    if not timer.loaded:
+        return "missing"
+    if not (timer.active and timer.enabled):
+        return "stopped"
+    return "failing" if service.active_state == "failed" else "running"

@@ -13,6 +13,7 @@ from ..._core.runner import Runner
 from ..._etcd import backup_age, retention
 from ..._etcd.ship import catalog, ship
 from ..._etcd.ship.proxy import Proxy
+from . import backups
 
 
 def look(runner: Runner, options: Mapping[str, Any]) -> dict[str, Any]:
@@ -25,11 +26,11 @@ def look(runner: Runner, options: Mapping[str, Any]) -> dict[str, Any]:
 
 def _described(found: catalog.Catalog, entry: retention.Entry) -> dict[str, Any]:
     manifest = found.manifest(entry)
-    size, rebuild = manifest.get("stored", {}).get("size"), manifest.get("rebuild")
+    size = manifest.get("stored", {}).get("size")
     return {
         "name": entry.path,
         "age_seconds": int(backup_age.seconds(entry.taken_at, clock.now())),
         "intact_on": [folder.label for folder in found.copies[entry] if folder.size(entry.path) == size],
-        "traits": (rebuild or {}).get("traits", {}),
-        "rebuild": rebuild and {name: rebuild.get(name, []) for name in ("missing", "kubernetes_cas")},
+        "proven": bool(manifest.get("proof")),
+        "rebuild": backups.keys(manifest),
     }

@@ -139,8 +139,12 @@ def _quorum_state(host: Host, asked: PerHost, disks: PerHost) -> dict[str, Any]:
 
 
 def quorum(host: Host, *, asked: PerHost, disks: PerHost) -> dict[str, Any]:
-    """Whether etcd has a quorum."""
-    return {"quorum": bool(_quorum_state(host, asked, disks)["quorum"])}
+    """Whether etcd has a quorum. to_back_up: the hosts whose member responds, unless their data is discarded."""
+    state = _quorum_state(host, asked, disks)
+    return {
+        "quorum": bool(state["quorum"]),
+        "to_back_up": [name for name in state["answering"] if name not in ignored(host)],
+    }
 
 
 def unfinished(host: Host, aside: PerHost, units: PerHost) -> bool:
@@ -208,11 +212,11 @@ def refuse_elsewhere(host: Host, *, asked: PerHost, disks: PerHost) -> None:
         )
 
 
-def snapshot(host: Host, *, asked: PerHost, disks: PerHost) -> dict[str, Any] | None:
-    """Options of etcd_snapshot for a member that responds."""
-    if host.name not in _quorum_state(host, asked, disks)["answering"] or host.name in ignored(host):
-        return None
-    return question(host)
+def saved(_host: Host, *, backup: Result) -> dict[str, Any]:
+    """What a responding member has saved, or msg with the reason why it has not. backup: empty for other hosts."""
+    if not backup.get("snapshot"):
+        return {"msg": backup["failed_with"]} if backup.get("failed_with") else {}
+    return {name: backup[name] for name in ("snapshot", "manifest", "voters")}
 
 
 def salvageable(host: Host, asked: PerHost, disks: PerHost) -> list[str]:
@@ -224,10 +228,10 @@ def salvageable(host: Host, asked: PerHost, disks: PerHost) -> list[str]:
 
 def refuse_unsaved(host: Host, *, asked: PerHost, disks: PerHost, running: PerHost) -> dict[str, Any]:
     """Refuse to stop a responding member without a snapshot of it."""
-    saved = {name: running[name] for name in _quorum_state(host, asked, disks)["answering"]}
+    results = {name: running[name] for name in _quorum_state(host, asked, disks)["answering"]}
     unsaved = {
         name: found.get("msg", "no snapshot was attempted")
-        for name, found in saved.items()
+        for name, found in results.items()
         if "manifest" not in found and name not in ignored(host)
     }
     if unsaved and not host["ansible_check_mode"]:

@@ -7,12 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import fields
+from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleError
 
 from ....module_utils._core import clock
 from ....module_utils._core.errors import Refusal
+from ....module_utils._health.check import backups
 from ....module_utils._health.check.node import SECTIONS
 from ....module_utils._version.version import numbers
 from ..._inventory.cluster_nodes import cluster_nodes
@@ -21,15 +23,17 @@ from ..._inventory.schema import BY_NAME
 from ..._plan.decide import Change
 from ..._rules.check import document, judge, protection
 from ..._rules.check.model import Limits, Seen
+from ..._rules.check.rebuild import DIRECTORY
 from ..._rules.migration import Migration
 from ..._run import commands, migration, observed
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.inputs import NO_RESULTS, PerHost, Result
+from ..._run.output_path import output_path
 from ..._run.run_result import reported
 from ..._run.step import Steps, cluster_step_on_demand, on_demand, procedure
 from ..create import cluster
-from ..etcd import etcd
+from ..etcd import backup_key, etcd
 from ..etcd.etcd_backup_settings import etcd_backup_settings
 from . import diagnosis, pod_test
 
@@ -146,9 +150,24 @@ def _target_credentials(host: Host) -> dict[str, Any]:
 
 
 def _backup_settings(host: Host) -> set[str]:
-    """Which of these the inventory sets. They are not templated, see _targets."""
+    """What the inventory says about backups. The targets are not templated, see _targets."""
     given = observed.raw(host.hostvars, _uploader(host) or host.name)
-    return {name for name in ("targets", "recipients") if given.get(f"etcd_backup_{name}")}
+    applies = {
+        "targets": given.get("etcd_backup_targets"),
+        "no_timer": host.get("etcd_backup_timer") == "absent",
+        "production": host.get("kubeops_environment") == "production",
+    }
+    return {name for name, value in applies.items() if value}
+
+
+def _on_controller(host: Host) -> dict[str, Any]:
+    """The controller's backups, and the public keys of its backup keys. failed: why they could not be read."""
+    directory = host.get("etcd_backup_controller_directory") or output_path(host.variables, "snapshots") or DIRECTORY
+    try:
+        found = backups.in_directory(str(Path(directory).expanduser()), _backup_name(host))
+        return {"backups": found, "keys": sorted(backup_key.saved(host))}
+    except OSError as error:
+        return {"failed": [f"the controller: {error}"]}
 
 
 def _backup_name(host: Host) -> str:
@@ -182,7 +201,7 @@ def report(
     probes = {name: answer["health"]["paths"] or () for name, answer in answers.items() if "health" in answer}
     seen = Seen(
         now=now,
-        cluster=cluster_health if "versions" in cluster_health else {},
+        cluster=cluster_health if "versions" in cluster_health or "notes" in cluster_health else {},
         why=" ".join(str(cluster_health.get("msg") or "").split()),
         nodes={name: answer["health"] for name, answer in answers.items() if "health" in answer},
         names={name: cluster_nodes([name], host.hostvars)[0]["name"] for name in took_part},
@@ -191,6 +210,7 @@ def report(
         etcd_hosts=etcd.hosts(host) if etcd.stacked(host) else host.group("etcd"),
         kubespray=bool(owner.get("kubespray")),
         backup_settings=_backup_settings(host),
+        controller=_on_controller(host),
         pod_test=pod_test.outcome(host, started[host.name], probes),
         migration=_migration(host),
         half_changed=[name for name in took_part if (host.node_of(name).get("migration") or {}).get("pending")],

@@ -1,11 +1,13 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Resets: when they are refused, and the final etcd snapshot that is required before a cluster is deleted."""
+"""Resets: when they are refused, and the final backup that is required before a cluster is deleted."""
 
 from __future__ import annotations
 
 import json
+import os
+import re
 from collections.abc import Mapping
 from datetime import timedelta
 from pathlib import Path
@@ -13,19 +15,24 @@ from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ....module_utils._core import clock
+from ....module_utils._core import clock, paths
 from ....module_utils._core.errors import Refusal
 from ....module_utils._etcd import snapshot_store
+from ....module_utils._health.check import backups
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.schema import LEFT_ALONE
+from ..._run import commands
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
-from ..._run.output_path import output_path
-from ..etcd import etcd
+from ..._run.output_path import lost, output_path
+from ..._run.step import SHOWN
+from ..etcd import backup_key, etcd
 
 LAST_SNAPSHOTS = "~/kubeops-last-snapshots"
 # The snapshot of an interrupted run stays valid this long, because etcd may have lost quorum since.
 STILL_THE_LAST = timedelta(days=1)
+WITHOUT = "to delete the cluster without a backup, add -e reset_cluster_snapshot=false"
+EXTERNAL_CA = re.compile(r"it lacks \S*ca\.key(, \S*ca\.key)*")
 
 
 def cluster_name(host: Host) -> str:
@@ -125,43 +132,100 @@ def snapshot_directory(host: Host) -> str:
     return str(given or output_path(host.variables, "snapshots") or LAST_SNAPSHOTS)
 
 
+def lost_with_job(host: Host) -> list[str]:
+    """What a backup on the controller needs, and would be deleted with this job's container."""
+    places = {"the final backup": snapshot_directory(host)}
+    if not host.get("etcd_backup_recipients"):
+        places["its only key"] = str(backup_key.directory(host))
+    return [f"{what} would be in {path}" for what, path in places.items() if lost(Path(path).expanduser(), os.environ)]
+
+
 def last_snapshot(host: Host, *, resets: PerHost) -> dict[str, Any]:
-    """Whether there is etcd data to save, and where it goes."""
+    """Whether there is etcd data to save, and where it goes. Refuses a directory that does not outlive the run."""
     plans = [resets[name].get("plan") or () for name in etcd.hosts(host)]
     data = any(step["target"].endswith("/member") for plan in plans for step in plan)
-    return {
-        "needed": data and boolean(host.get("reset_cluster_snapshot", True)),
-        "directory": snapshot_directory(host),
-    }
+    wanted, directory = boolean(host.get("reset_cluster_snapshot", True)), snapshot_directory(host)
+    keys = any(
+        step["target"] == paths.KUBERNETES
+        for name in host.group("control_plane")
+        for step in resets[name].get("plan") or ()
+    )
+    if wanted and keys and not any(resets[name] for name in etcd.hosts(host)):
+        raise Refusal(
+            "The final backup cannot be taken, so nothing was deleted",
+            "no host of etcd is reachable",
+            f"start one; {WITHOUT}",
+            rule="reset.snapshot",
+        )
+    if data and wanted and (vanishing := lost_with_job(host)):
+        raise Refusal(
+            "The final backup would be lost with this job's container, so nothing was deleted",
+            "; ".join(vanishing),
+            f"mount a directory into the job, and set kubeops_output_directory to it (docs/awx.md); {WITHOUT}",
+            rule="reset.snapshot",
+        )
+    return {"needed": data and wanted, "without_data": wanted and not data, "directory": directory}
 
 
-def refuse_unsaved(host: Host, *, failures: PerHost, disks: PerHost) -> dict[str, Any]:
-    """Require a snapshot on the controller, from this run or from a recent interrupted one.
+def refuse_unsaved(host: Host, *, taken: Result, disks: PerHost) -> dict[str, Any]:
+    """Require a backup on the controller that can rebuild the cluster, from this run or a recent interrupted one.
 
-    disks: the results of etcd_data_facts. Another cluster may have the same name, so an earlier snapshot must have the
+    disks: the results of etcd_data_facts. Another cluster may have the same name, so an earlier backup must have the
     same UID. With encrypted namespaces, both have none.
     """
-    directory, name, members = snapshot_directory(host), cluster_name(host), host["ansible_play_hosts_all"]
-    reasons = [f"{one}: {failures[one]['msg']}" for one in members if failures[one]]
-    reasons += [f"{one} is unreachable or has failed" for one in members if one not in host["ansible_play_hosts"]]
-    uids = {disks[one].get("data", {}).get("kubernetes_uid", "") for one in members} - {""} or {""}
-    present = snapshot_store.with_manifests(str(Path(directory).expanduser()), name)
-    recent = [entry for entry in present if clock.now() - entry.taken_at < STILL_THE_LAST]
-    own = [entry for entry in recent if entry.uid in uids] if reasons else recent
-    if own:
-        return {"line": f"The last snapshot of {name} is {own[-1].path} on the controller"}
-    if recent:
-        reasons.append(f"{recent[-1].path} may be from another cluster with this name")
+    directory, members = snapshot_directory(host), host["ansible_play_hosts_all"]
+    reasons = [reason for reason in (taken.get("failed_with"), *taken.get("failures", ())) if reason]
+    uids = {disks[member].get("data", {}).get("kubernetes_uid", "") for member in members} - {""} or {""}
+    name = host.get("etcd_backup_cluster_name") or cluster_name(host)
+    for entry in reversed(snapshot_store.with_manifests(str(Path(directory).expanduser()), name)):
+        if clock.now() - entry.taken_at >= STILL_THE_LAST:
+            break
+        manifest = snapshot_store.describe(entry)["manifest"] or {}
+        ours = entry.uid in uids or Path(entry.path).name == Path(taken.get("file") or "").name
+        flaw = _flaw(host, entry.path, manifest) if ours else "may be from another cluster with this name"
+        if not flaw:
+            return {"lines": _way_back(host, entry.path, manifest)}
+        reasons.append(f"{entry.path} {flaw}")
     raise Refusal(
-        "The final etcd snapshot could not be saved, so nothing was deleted",
-        "; ".join(reasons) or f"{directory} has no snapshot from the last 24 hours",
-        "fix that error; to delete the cluster without a snapshot, add -e reset_cluster_snapshot=false",
+        "The final backup could not be saved, so nothing was deleted",
+        "; ".join(reasons) or f"{directory} has no backup from the last 24 hours",
+        f"fix that error; {WITHOUT}",
         rule="reset.snapshot",
     )
 
 
-def skipped_hosts(host: Host) -> dict[str, Any]:
-    """Report the machines that were not reset."""
+def _flaw(host: Host, path: str, manifest: Mapping[str, Any]) -> str:
+    """Why the backup would not rebuild the cluster. With an external CA, the nodes never had the CAs' keys."""
+    keys = backups.keys(manifest, path)
+    if not keys:
+        return "has no keys"
+    if missing := [reason for reason in keys["missing"] if not EXTERNAL_CA.fullmatch(reason)]:
+        return f"is incomplete: {', '.join(missing)}"
+    if keys["cluster_keys"] and backup_key.saved(host).isdisjoint(keys["cluster_keys"]):
+        return f"needs the cluster's backup key, which is not in {backup_key.directory(host)}"
+    return ""
+
+
+def _way_back(host: Host, path: str, manifest: Mapping[str, Any]) -> list[str]:
+    """Where the backup and its key are, and the command that rebuilds the cluster from them."""
+    variables = {"kubeops_confirm": cluster_name(host), "kubeops_snapshot": path}
+    for version in manifest["rebuild"].get("traits", {}).get("version", ()):
+        if version.removeprefix("v") != str(host.get("kubeops_version") or "").removeprefix("v"):
+            variables["kubeops_version"] = version.removeprefix("v")
+    if manifest.get("cluster_key"):
+        key = f"Keep it together with its key in {backup_key.directory(host)}."
+    else:
+        key, variables["kubeops_backup_key"] = "KEY_FILE is the file with your private key.", "KEY_FILE"
+    if manifest.get("stored", {}).get("encryption") == "openssl":
+        variables["rebuild_cluster_decryption_file"] = "PASSPHRASE_FILE"
+    return [
+        f"The final backup of {cluster_name(host)} is {path} on the controller. {key} To rebuild the cluster:",
+        commands.of_run().playbook("rebuild_cluster", **variables),
+    ]
+
+
+def summary(host: Host, *, saved: PerHost) -> dict[str, Any]:
+    """Report the machines that were not reset, and how to get the cluster back."""
     names = [name for name in host["ansible_play_hosts_all"] if name not in host["ansible_play_hosts"]]
     lines = []
     if names:
@@ -169,4 +233,5 @@ def skipped_hosts(host: Host) -> dict[str, Any]:
         lines.append("Run the same playbook again for them.")
     if skipped := host.group(LEFT_ALONE):
         lines.append(f"Not reset, because they have no connection variables: {', '.join(skipped)}.")
-    return {"line": " ".join(lines) or "All machines have been reset."}
+    way_back = next((saved[name]["lines"] for name in etcd.hosts(host) if "lines" in saved[name]), [])
+    return {SHOWN: [" ".join(lines) or "All machines have been reset.", *way_back]}

@@ -11,6 +11,7 @@ from types import MappingProxyType
 from typing import Any
 
 from ansible.errors import AnsibleError
+from ansible.module_utils.parsing.convert_bool import boolean
 
 from ....module_utils._core import clock
 from ....module_utils._core.errors import KubeopsError
@@ -119,11 +120,11 @@ def backup_due(host: Host, *, described: PerHost) -> dict[str, Any]:
     reasons = {
         f"lacks the current {', '.join(changed)}": changed,
         "is from before the end of a migration": any(one["migrated_at"] > taken_at for one in seen),
+        "was not verified": manifests and not manifests[-1].get("proof") and boolean(host.get("etcd_backup_prove", True)),
         "did not finish": any(one["pending"] for one in seen),
     }
     reason = next((text for text, applies in reasons.items() if applies), "")
     due = bool(reason) and not any(one["rotating"] for one in seen)
-    lines = [f"A backup is due: the newest {reason}."] if due else []
-    if due and not (host.get("etcd_backup_targets") or host.get("etcd_backup_controller_directory")):
-        lines.append("WARNING: it stays on the nodes. Run backup_etcd with a target or a controller directory.")
-    return {"due": due, SHOWN: lines}
+    if seen:
+        etcd_fetch.remove_old_downloads(host, str(host.get("etcd_backup_cluster_name")))
+    return {"due": due, SHOWN: [f"A backup is due: the newest {reason}."] if due else []}

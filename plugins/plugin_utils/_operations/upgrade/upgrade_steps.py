@@ -238,25 +238,6 @@ def tools(host: Host) -> dict[str, Any]:
     }
 
 
-def etcd_hosts(host: Host) -> list[str]:
-    """Hosts of the inventory with a member, or with a client of an etcd that others run."""
-    return host.group("etcd") or list(order(host)["control_planes"])
-
-
-def etcd_client(host: Host) -> dict[str, Any]:
-    """Hosts with an etcd have a client certificate; control planes have the API server's. None: the default."""
-    theirs = host.get("kubeops_external_etcd") or {}
-    client = EXTERNAL if host.group("etcd") else {"endpoints": theirs.get("endpoints"), **client_files(theirs)}
-    return {name: client.get(name) or None for name in ("endpoints", "ca_file", "cert_file", "key_file")}
-
-
-def snapshot_host(host: Host, *, choice: Result) -> dict[str, str]:
-    """The member's own host, whichever is there where that is not part of the run."""
-    hosts = etcd_hosts(host)
-    known = hosts if host.group("etcd") else node_names(hosts, host.hostvars)
-    return {"host": taker(choice["member"]["name"], choice.get("leader", ""), dict(zip(hosts, known)))}
-
-
 def unpin_etcd(_host: Host) -> dict[str, Any]:
     """Options of control_plane_version."""
     return {"state": "etcd_unpinned"}

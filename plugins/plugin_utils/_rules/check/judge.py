@@ -20,7 +20,7 @@ from ....module_utils._version.judge import judge as judge_versions
 from ..._plan.decide import NOT_CHECKED
 from ..._plan.wording import readable
 from .. import migration
-from . import extensions, job, protection, rebuild, renewal
+from . import extensions, job, network_policies, protection, rebuild, renewal
 from .model import Check, Limits, Measure, Seen
 
 DAY, HOUR = 86400, 3600
@@ -53,6 +53,12 @@ def _unread(seen: Seen, part: str) -> str:
     return f"{some(list(missing))}: {next(iter(missing.values()))}" if missing else ""
 
 
+def _not_read(seen: Seen, *parts: str) -> str:
+    """Why these parts of cluster_health are missing."""
+    notes = seen.cluster.get("notes", {})
+    return "; ".join(f"{part}: {notes[part]}" for part in parts if part in notes)
+
+
 def nodes(seen: Seen, __: Limits) -> Check:
     """Nodes and components, by the rules of cluster_verify."""
     findings = [Finding(**{**row, "hosts": tuple(row["hosts"])}) for row in seen.cluster.get("findings", ())]
@@ -66,13 +72,16 @@ def nodes(seen: Seen, __: Limits) -> Check:
         fix = "run diagnose_cluster, which shows the likely cause"
         findings.append(Finding("nodes.api", ERROR, f"no API server is responding: {seen.why}", fix, CLUSTER))
         return Check("nodes", "Nodes and components", "the API is unreachable", tuple(findings))
+    unread = _not_read(seen, "observed", "addresses", "versions")
+    if "versions" not in seen.cluster:
+        return Check("nodes", "Nodes and components", "unknown", tuple(findings), unread=unread)
     versions = seen.cluster["versions"]
     ready = sum(node["ready"] for node in versions["nodes"])
     parts = sum(pod["ready"] for pod in versions["components"])
     summary = (
         f"{ready} of {len(versions['nodes'])} nodes Ready, {parts} of {len(versions['components'])} components ready"
     )
-    return Check("nodes", "Nodes and components", summary, tuple(findings))
+    return Check("nodes", "Nodes and components", summary, tuple(findings), unread=unread)
 
 
 def etcd(seen: Seen, limits: Limits) -> Check:
@@ -181,8 +190,8 @@ def _snapshots(seen: Seen, limits: Limits) -> Check:
 def versions(seen: Seen, limits: Limits) -> Check:
     """Skew and support, by the rules of version_skew."""
     title = "Versions and support"
-    if not seen.cluster:
-        return Check("versions", title, "unknown", unread="the API is unreachable")
+    if "versions" not in seen.cluster:
+        return Check("versions", title, "unknown", unread=_not_read(seen, "versions") or "the API is unreachable")
     running = {seen.names[host]: node["running"] for host, node in seen.nodes.items() if node["running"]}
     judged = judge_versions(observation(Versions(seen.cluster["versions"], running), {}), seen.now.date())
     findings = list(judged.findings)
@@ -250,11 +259,14 @@ def network(seen: Seen, __: Limits) -> Check:
         if seen.pod_test.nodes
         else "New pods and the paths between nodes were not tested: set cluster_verify_depth to full"
     )
-    unread = _unread(seen, "paths") or (
-        "" if tried else "the API is unreachable, so there are no pods or Services to test"
+    unread = (
+        _not_read(seen, "targets", "versions")
+        or _unread(seen, "paths")
+        or ("" if tried else "the API is unreachable, so there are no pods or Services to test")
     )
     unread = unread or "; ".join(seen.pod_test.gaps)
-    return Check("network", "DNS, pods and load balancer", summary, tuple(findings), unread=unread)
+    found = Check("network", "DNS, pods and load balancer", summary, tuple(findings), unread=unread)
+    return network_policies.added_to(found, seen)
 
 
 def _path(host: str, path: Mapping[str, Any]) -> Finding:
@@ -268,7 +280,8 @@ def webhooks(seen: Seen, __: Limits) -> Check:
     """Admission webhooks and aggregated APIs."""
     if not seen.cluster:
         return extensions.check((), (), "the API is unreachable")
-    return extensions.check(seen.cluster["versions"]["webhooks"], seen.cluster["aggregated_apis"])
+    hooks, apis = seen.cluster.get("versions", {}).get("webhooks", ()), seen.cluster.get("aggregated_apis", ())
+    return extensions.check(hooks, apis, _not_read(seen, "versions", "webhooks", "aggregated_apis"))
 
 
 def resources(seen: Seen, limits: Limits) -> Check:

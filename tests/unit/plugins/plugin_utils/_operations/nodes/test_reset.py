@@ -3,6 +3,9 @@
 
 from __future__ import annotations
 
+import json
+import re
+from collections.abc import Callable
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
@@ -114,43 +117,84 @@ def test_data_is_saved_where_there_is_any(plans: dict[str, Any], given: dict[str
 
 
 @pytest.mark.parametrize(
-    ("hours", "cluster", "message"),
+    ("given", "message"),
     [
-        (0, "prod", ""),
-        (23, "prod", ""),
-        (25, "prod", "cp1: no member answers.*reset_cluster_snapshot=false"),
-        (0, "test", "cp1: no member answers"),
+        ({}, "final backup would be in ~/kubeops-last-snapshots; its only key"),
+        ({"reset_cluster_snapshot_directory": "/mounted"}, "Seen: its only key would be in"),
+        ({"reset_cluster_snapshot_directory": "/mounted", "etcd_backup_recipients": ["age1"]}, ""),
+        ({"kubeops_output_directory": "/mounted"}, ""),
+        ({"reset_cluster_snapshot": False}, ""),
     ],
 )
-def test_nothing_is_deleted_without_a_last_snapshot(tmp_path: Path, hours: int, cluster: str, message: str) -> None:
-    taken_at = clock.now() - timedelta(hours=hours)
-    (tmp_path / f"etcd-{cluster}-{taken_at:%Y%m%dT%H%M%SZ}-manual.db").touch()
-    hosts = {"cp1": {"failures": {"msg": "no member answers"}}, "cp2": {}}
-    given = {"etcd_backup_controller_directory": str(tmp_path), "kubeops_cluster_name": "prod"}
-    here = seen_by("reset_node", hosts, ansible_play_hosts_all=[*hosts], **given)
-    with refused(message):
-        with_results(reset.refuse_unsaved, here, "failures", "disks")
-
-
-@pytest.mark.parametrize("outcome", ["failed", "unreachable", "saved"])
-@pytest.mark.parametrize(("stored", "on_disk"), [("a", "a"), ("a", "b"), ("a", ""), ("", "b"), ("", "")])
-def test_the_snapshot_of_a_namesake_is_not_the_last_one(
-    tmp_path: Path, stored: str, on_disk: str, outcome: str
+def test_neither_backup_nor_key_may_vanish_with_a_job(
+    given: dict[str, Any], message: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    path = tmp_path / f"etcd-kubernetes-{clock.now():%Y%m%dT%H%M%SZ}-manual.db"
-    path.touch()
-    Path(f"{path}.json").write_text(f'{{"kubernetes_uid": "{stored}"}}')
-    first = {"failures": {"msg": "disk full"}} if outcome == "failed" else {}
-    hosts = {"cp1": first, "cp2": {"disks": {"data": {"kubernetes_uid": on_disk}}}}
-    play = {"ansible_play_hosts_all": [*hosts], "ansible_play_hosts": ["cp2"] if outcome == "unreachable" else [*hosts]}
-    here = seen_by("reset_node", hosts, etcd_backup_controller_directory=str(tmp_path), **play)
-    with refused("" if stored == on_disk or outcome == "saved" else "cp1.*may be from another cluster"):
-        with_results(reset.refuse_unsaved, here, "failures", "disks")
+    monkeypatch.setattr(reset, "lost", lambda path, _environment: not path.is_relative_to("/mounted"))
+    with refused(message):
+        with_results(reset.last_snapshot, seen_by("reset_node", {"cp1": {"resets": DATA}}, **given), "resets")
 
 
-def test_machines_that_did_not_answer_are_named() -> None:
-    hosts: dict[str, dict[str, Any]] = {"cp1": {}, "w1": {}}
+def test_the_keys_stay_if_no_host_of_etcd_is_reachable() -> None:
+    hosts = {"cp1": {"resets": {"plan": [{"target": "/etc/kubernetes"}]}}, "e1": {}}
+    with refused("no host of etcd is reachable"):
+        with_results(reset.last_snapshot, seen_by("reset_node", hosts), "resets")
+
+
+KEYS = {"missing": [], "recipients": ["age1ours"], "traits": {"version": ["v1.36.3"]}}
+FINAL = {"kubernetes_uid": "a", "cluster_key": True, "rebuild": KEYS}
+
+
+@pytest.fixture
+def saved(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
+    """Put a backup on the controller, and decide. taken: whether this run has made it."""
+    monkeypatch.setattr(reset.backup_key, "saved", lambda _host: {"age1ours"})
+
+    def decide(manifest: dict[str, Any], hours: int = 0, on_disk: str = "a", taken: bool = False) -> list[str]:
+        path = tmp_path / f"etcd-prod-{clock.now() - timedelta(hours=hours):%Y%m%dT%H%M%SZ}-manual.db.age"
+        path.touch()
+        Path(f"{path}.json").write_text(json.dumps(manifest))
+        given = {"etcd_backup_controller_directory": str(tmp_path), "kubeops_cluster_name": "prod"}
+        here = seen_by("reset_node", {"cp1": {}}, ansible_play_hosts_all=["cp1"], kubeops_version="1.36.3", **given)
+        result = {"file": str(path)} if taken else {"failed_with": "no member answers"}
+        return reset.refuse_unsaved(here, taken=result, disks={"cp1": {"data": {"kubernetes_uid": on_disk}}})["lines"]
+
+    return decide
+
+
+@pytest.mark.parametrize(
+    ("manifest", "given", "message"),
+    [
+        (FINAL, {"hours": 23}, ""),
+        (FINAL, {"hours": 25}, "no member answers"),
+        (FINAL, {"on_disk": "b"}, "may be from another cluster"),
+        (FINAL, {"on_disk": ""}, "may be from another cluster"),
+        (FINAL, {"on_disk": "", "taken": True}, ""),
+        ({"kubernetes_uid": "a"}, {"taken": True}, "has no keys"),
+        ({**FINAL, "rebuild": {**KEYS, "missing": ["it lacks /pki/ca.key, /pki/sa.key"]}}, {}, "is incomplete"),
+        ({**FINAL, "rebuild": {**KEYS, "missing": ["it lacks /pki/ca.key, /pki/front-proxy-ca.key"]}}, {}, ""),
+        ({**FINAL, "rebuild": {**KEYS, "recipients": ["age1other"]}}, {}, "needs the cluster's backup key"),
+    ],
+)
+def test_nothing_is_deleted_without_a_backup_that_rebuilds(
+    saved: Callable[..., list[str]], manifest: dict[str, Any], given: dict[str, Any], message: str
+) -> None:
+    with refused(message):
+        saved(manifest, **given)
+
+
+def test_a_half_reset_cluster_keeps_the_backup_of_the_first_run(saved: Callable[..., list[str]]) -> None:
+    first = saved(FINAL, hours=1, taken=True)
+    assert saved({**FINAL, "rebuild": {**KEYS, "missing": ["it lacks /pki/sa.key"]}}, taken=True) == first
+    assert re.search(r"rebuild_cluster -e kubeops_confirm=prod -e kubeops_snapshot=/\S+\.db\.age$", first[-1])
+
+
+def test_the_command_has_what_the_inventory_lacks(saved: Callable[..., list[str]]) -> None:
+    lines = saved({"rebuild": {**KEYS, "traits": {"version": ["v1.35.1"]}}}, taken=True)
+    assert lines[-1].endswith("-e kubeops_version=1.35.1 -e kubeops_backup_key=KEY_FILE")
+
+
+def test_the_summary_names_unreachable_machines_and_ends_with_the_command() -> None:
+    hosts: dict[str, dict[str, Any]] = {"cp1": {"saved": {"lines": ["the command"]}}, "w1": {}}
     host = seen_by("reset_node", hosts, ansible_play_hosts=["cp1"], ansible_play_hosts_all=[*hosts])
-    line = reset.skipped_hosts(host)["line"]
-    assert "w1" in line
-    assert "cp1" not in line
+    left, last = with_results(reset.summary, host, "saved")["shown"]
+    assert "w1" in left and "cp1" not in left and last == "the command"

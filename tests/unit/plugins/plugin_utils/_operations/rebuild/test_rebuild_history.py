@@ -22,7 +22,7 @@ def save(directory: Path, year: int, key: str, revision: int = 9, cluster: str =
     path = directory / f"etcd-{cluster}-{year}0101T000000Z-manual.db"
     path.touch()
     keys = {"rebuild": {"traits": {"sa": [key]}, "missing": []}} if key else {}
-    manifest = {"revision": revision, "taken_at": f"{year}-01-01T00:00:00+00:00", **keys}
+    manifest = {"proof": {"keys": 1}, "revision": revision, "taken_at": f"{year}-01-01T00:00:00+00:00", **keys}
     Path(f"{path}.json").write_text(json.dumps(manifest))
 
 
@@ -87,6 +87,12 @@ def test_a_backup_is_due_after_a_migration(
     save(tmp_path, 2021, "same")
     seen = {"cp1": {"described": probe.described(str(tmp_path), "prod")}}
     assert history.backup_due(Host({"ansible_play_hosts": ["cp1"]}), described=seen)["due"] == due
+
+
+def test_a_backup_is_due_if_the_newest_is_unverified() -> None:
+    seen = {"traits": {}, "pending": False, "migrated_at": "", "rotating": False, "newest": {"taken_at": "2021"}}
+    decided = history.backup_due(Host({"ansible_play_hosts": ["cp1"]}), described={"cp1": {"described": seen}})
+    assert decided[history.SHOWN] == ["A backup is due: the newest was not verified."]
 
 
 def test_each_signer_has_the_time_of_its_newest_token(monkeypatch: pytest.MonkeyPatch) -> None:

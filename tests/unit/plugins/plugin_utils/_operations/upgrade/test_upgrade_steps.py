@@ -95,35 +95,6 @@ def test_what_stops_with_static_pods(state: str, api_ready: bool, disruption: Di
     assert found == disruption
 
 
-def test_whom_a_snapshot_is_taken_from() -> None:
-    """The member's own host; the first one where it is not part of the run."""
-    own = {"groups": {"control_plane": ["cp1", "cp2"], "etcd": ["etcd1", "etcd2"]}}
-    for given, member, found in (
-        ({}, "cp2", "cp2"),
-        ({}, "cp3", "cp1"),
-        (own, "etcd2", "etcd2"),
-        (own, "etcd3", "etcd1"),
-    ):
-        choice = {"member": {"name": member}}
-        assert steps.snapshot_host(host(**given), choice=choice) == {"host": found}
-
-
-def test_how_etcd_is_asked_for_a_snapshot() -> None:
-    """By the client on its own host, with the API server's, or as kubeadm left it. No file is the controller's."""
-    theirs = {"endpoints": ["https://192.0.2.7:2379"], "ca_file": "/ca.crt"}
-    there = {**theirs, "on_nodes": True}
-    own = {"groups": {"etcd": ["etcd1"]}, "kubeops_external_etcd": theirs}
-    names = ("endpoints", "ca_file")
-    for given, client in (
-        ({}, [None, None]),
-        ({"kubeops_external_etcd": theirs}, [theirs["endpoints"], "/etc/kubernetes/kubeops/external-etcd/ca.crt"]),
-        ({"kubeops_external_etcd": there}, list(theirs.values())),
-        (own, [None, "/etc/etcd/pki/ca.crt"]),
-    ):
-        asked = steps.etcd_client(host(**given))
-        assert [asked.get(name) for name in names] == client
-
-
 def test_what_the_plan_gets(tmp_path: Path) -> None:
     (tmp_path / "manifest.json").write_text('{"files": []}')
     (tmp_path / "broken.yml").write_text("a: b: c")

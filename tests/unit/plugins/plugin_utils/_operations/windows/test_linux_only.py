@@ -34,6 +34,6 @@ def test_a_host_without_connection_variables_is_not_forgotten() -> None:
     host = Host(variables)
     assert firewall.sources(host) == ["10.0.0.1/32", "10.1.0.9/32"]
     assert add_nodes.unknown(host, {"win1": ""}) == []
-    assert "win1" in reset.skipped_hosts(host)["line"]
+    assert "win1" in reset.summary(host, saved={})["shown"][0]
     with pytest.raises(Refusal, match="win1"):
         endpoint.refuse_malformed(host)

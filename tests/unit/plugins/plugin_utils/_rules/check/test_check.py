@@ -23,7 +23,8 @@ DEFAULTS = Limits()
 
 
 ROW = {"name": "apiserver", "path": "/pki/apiserver.crt", "verdict": "ok", "reasons": [], "seconds_left": 300 * 86400}
-BACKUP = {"path": "/b/1.db", "age_seconds": 3600, "proven": True, "complete": True, "counts": True}
+KEYS = {"missing": [], "kubernetes_cas": ["ca"], "traits": {}, "cluster_keys": []}
+BACKUP = {"path": "/b/1.db", "age_seconds": 3600, "proven": True, "complete": True, "counts": True, "rebuild": KEYS}
 HOOK = {"name": "policy/pods", "fails_closed": True, "touches": ["pods"], "serving": True, "service": "policy/hook"}
 API = {"name": "v1beta1.metrics.k8s.io", "service": "kube-system/metrics", "available": True, "reason": "passed"}
 
@@ -68,6 +69,7 @@ def healthy_node(name: str) -> Data:
         else {},
         "certificates": [ROW],
         "backups": [BACKUP] if control_plane else [],
+        "kubernetes_cas": ["ca"] if control_plane else [],
         "running": {
             "binaries": {"kubeadm": VERSION},
             "runtime": {"name": "containerd", "version": "2.2.5"},
@@ -168,13 +170,13 @@ FOUND = {"rule": "node_not_ready", "level": "error", "message": "x", "fix": "y",
         (of_node(etcd={"fragmentation_percent": 70.0}), {"etcd": "warning"}),
         (of_node(etcd={"fragmentation_percent": 70.0, "size_mib": 20.0}), {}),
         (of_node(certificates=[{**ROW, "reasons": [REASON]}]), {"certificates": "warning"}),
-        (of_node(backups=[]), {"backups": "warning"}),
-        (of_node(backups=[{**BACKUP, "age_seconds": 49 * 3600}]), {"backups": "warning"}),
-        (of_node(backups=[{**BACKUP, "proven": False}]), {"backups": "warning"}),
-        (of_node(backups=[{**BACKUP, "proven": False}, {**BACKUP, "age_seconds": 10**6}]), {"backups": "warning"}),
+        (of_node(backups=[]), {"backups": "warning", "rebuild": "warning"}),
+        (of_node(backups=[{**BACKUP, "age_seconds": 49 * 3600}]), {"backups": "warning", "rebuild": "warning"}),
+        (of_node(backups=[{**BACKUP, "proven": False}]), {"backups": "warning", "rebuild": "warning"}),
+        (of_node(backups=[{**BACKUP, "proven": False}, {**BACKUP, "age_seconds": 10**6}]), {"backups": "warning", "rebuild": "warning"}),
         (of_node(paths=[SILENT]), {"network": "error"}),
         (of_node(use=None, notes={"use": "OSError: x"}), {"resources": "unknown"}),
-        (of_node(etcd=None, backups=[]), {"etcd": "unknown", "backups": "warning"}),
+        (of_node(etcd=None, backups=[]), {"etcd": "unknown", "backups": "warning", "rebuild": "warning"}),
         (lambda seen: replace(of_node(etcd=None, backups=[])(seen), etcd_hosts=[]), {}),
         (lambda seen: replace(seen, not_reached=["w2"]), {"nodes": "error"}),
         (lambda seen: replace(seen, cluster={**seen.cluster, "findings": [FOUND]}), {"nodes": "error"}),
@@ -284,34 +286,3 @@ def test_the_end_of_life_is_one_finding(days: int) -> None:
     assert len(judge.versions(replace(healthy(), now=end - timedelta(days=days)), DEFAULTS).findings) == 1
 
 
-KEYS = {"missing": [], "kubernetes_cas": ["ca"]}
-TRAITS = {"sa": ["new"], "version": ["v1.34.3"]}
-OFFSITE = {"name": "a.db", "age_seconds": 3600, "intact_on": ["s3://b"], "rebuild": KEYS, "traits": TRAITS}
-
-
-@pytest.mark.parametrize(
-    ("newest", "failed", "status", "words"),
-    [
-        (OFFSITE, [], "ok", "yes: the newest off-site backup is 1 hours old"),
-        (OFFSITE, ["down"], "unknown", "yes"),
-        ({**OFFSITE, "age_seconds": 49 * 3600}, [], "warning", "49 hours old"),
-        ({**OFFSITE, "intact_on": []}, [], "warning", "no: a.db is truncated"),
-        ({**OFFSITE, "rebuild": None}, [], "warning", "has no keys"),
-        ({**OFFSITE, "rebuild": {**KEYS, "missing": ["no sa.key"]}}, [], "warning", "incomplete: no sa.key"),
-        ({**OFFSITE, "rebuild": {**KEYS, "kubernetes_cas": ["old"]}}, [], "warning", "lacks a CA"),
-        ({**OFFSITE, "traits": {**TRAITS, "sa": ["old"]}}, [], "warning", "lacks the current service account key"),
-        ({**OFFSITE, "traits": {**TRAITS, "sa": ["old", "new"]}}, [], "warning", "service account key"),
-        ({**OFFSITE, "traits": {**TRAITS, "version": ["v1.33.4"]}}, [], "warning", "current Kubernetes version"),
-        ({**OFFSITE, "traits": {}}, [], "warning", "does not record"),
-        (None, [], "warning", "have no snapshot"),
-        (None, ["down"], "unknown", "cannot be listed"),
-    ],
-)
-def test_the_offsite_backup_is_always_described_but_counts_only_with_recipients(
-    newest: Data | None, failed: list[str], status: str, words: str
-) -> None:
-    nodes = {"cp1": {**healthy_node("cp1"), "offsite": {"newest": newest, "failed": failed}, "kubernetes_cas": ["ca"]}}
-    nodes["cp1"]["traits"] = TRAITS
-    for settings, expected in ((["targets"], "ok"), (["targets", "recipients"], status)):
-        found = judge.rebuild.check(replace(healthy(), nodes=nodes, backup_settings=settings), DEFAULTS)
-        assert found.status == expected and words in found.summary
