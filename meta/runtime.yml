@@ -60,6 +60,7 @@ action_groups:
     - managed_files
     - migration
     - network_policies
+    - network_change
     - network_rollout
     - newest_packages
     - node_address

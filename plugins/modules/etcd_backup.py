@@ -9,7 +9,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: etcd_backup
-short_description: Take a complete backup, and install its timer
+short_description: Take a complete backup, and install its timer (internal)
 version_added: 1.2.0
 author: kubeops.cluster contributors (@kubeops)
 description:

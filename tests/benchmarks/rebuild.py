@@ -28,7 +28,7 @@ def main(lab: Lab) -> None:
             cluster,
             "rebuild_cluster",
             kubeops_confirm="kubernetes",
-            rebuild_cluster_snapshot=str(next(Path(directory).glob("*.db"))),
+            rebuild_cluster_snapshot=str(next(Path(directory).glob("*.db.age"))),
             rebuild_cluster_identity_file=str(disaster.identity(cluster)),
         )
     print("rebuild_cluster.yml:", rebuilt.profile(), sep="\n")

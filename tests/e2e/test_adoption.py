@@ -121,7 +121,7 @@ def test_its_etcd_is_backed_up_and_its_certificates_are_renewed(foreign: Foreign
     assert "/etc/ssl/etcd/ssl/member-cp1.pem" in {row["path"] for row in json.loads(report.read_text())["certificates"]}
     taken = foreign.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path / "backups")})
     assert taken.rc == 0, taken.tail()
-    assert list((tmp_path / "backups").rglob("*.db"))
+    assert list((tmp_path / "backups").rglob("*.db.age"))
     members = foreign.sh("cp1", "sha256sum /etc/ssl/etcd/ssl/*")
     with no_outage(foreign):
         renewed = foreign.run(playbook="renew_certificates", extra={"renew_certificates_select": "all"})

@@ -140,7 +140,7 @@ def test_patches_with_reboots(site: Site, rows: Rows) -> None:
 
 def test_a_deleted_namespace_returns_with_its_rows(site: Site, rows: Rows) -> None:
     site.succeeds("backup_etcd")
-    snapshot = max((site.directory / "backups").rglob("*.db"), key=lambda path: path.stat().st_mtime)
+    snapshot = max((site.directory / "backups").rglob("*.db.age"), key=lambda path: path.stat().st_mtime)
     assert rows.write()
     site.kubectl("cp1", "delete namespace notes")
     given = {"kubeops_snapshot": str(snapshot), "restore_objects_namespaces": "notes"}

@@ -58,7 +58,7 @@ def test_a_restore(guarded: Cluster, tmp_path: Path) -> None:
     kept = {"etcd_backup_controller_directory": str(tmp_path / "kept")}
     taken = guarded.run(playbook="backup_etcd", extra=kept)
     assert taken.rc == 0, taken.tail()
-    (snapshot,) = (tmp_path / "kept").glob("*.db")
+    (snapshot,) = (tmp_path / "kept").glob("*.db.age")
     guarded.kubectl("cp1", "create configmap since-then")
     wanted = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(snapshot)}
     approved = signed(guarded, "restore_etcd", tmp_path / "plan.json", wanted)

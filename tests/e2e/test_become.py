@@ -41,9 +41,8 @@ def test_everything_works_with_a_password_for_sudo(
     copies = {"etcd_backup_controller_directory": str(tmp_path / "copies")}
     run = made.run("-vvv", *become, playbook="backup_etcd", extra=copies)
     assert run.rc == 0, run.tail()
-    snapshot = next((tmp_path / "copies").rglob("*.db"))
+    snapshot = next((tmp_path / "copies").rglob("*.db.age"))
     assert snapshot.stat().st_mode & 0o777 == 0o600
     data = snapshot.read_bytes()
-    secrets = data.index(b"/registry/secrets/") // 3 * 3  # where base64 of the whole has a group of four
-    assert base64.b64encode(data[secrets : secrets + 300]).decode() not in run.output
+    assert b"/registry/secrets/" not in data and base64.b64encode(data[:300]).decode() not in run.output
     assert PASSWORD not in run.output

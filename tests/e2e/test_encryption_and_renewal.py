@@ -149,7 +149,7 @@ def snapshots(cluster: Cluster) -> Path:
 
 def snapshot_and_key(cluster: Cluster) -> tuple[Path, str]:
     """The snapshot from before the rotation, and the name of the key that its manifest lists."""
-    (snapshot,) = snapshots(cluster).glob("*.db")
+    (snapshot,) = snapshots(cluster).glob("*.db.age")
     (key,) = json.loads(Path(f"{snapshot}.json").read_text())["encryption_keys"]
     return snapshot, key.removeprefix("secretbox:")
 

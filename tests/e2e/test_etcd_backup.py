@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -17,26 +16,19 @@ METRICS = "/var/lib/kubeops/metrics"
 HERE = "/var/lib/kubeops/etcd-snapshots"
 KEY = "/root/.ssh/backup_ed25519"
 PASSPHRASE = "/root/backup-passphrase"
-TAKING = {
-    "Take, verify and test a snapshot",
-    "Fetch the copies",
-    "Restrict the files to their owner",
-    "Move the files into place",
-    "Upload the snapshot to the targets",
-    "Create the directory on the controller",
-    "Write the metric files",
-}
+TAKE = "Take a backup, test it, and send its copies"
 
 
 @pytest.fixture(scope="module", autouse=True)
 def _no_backups_afterwards(cluster: Cluster) -> Iterator[None]:
-    """Later tests of the shared cluster must find no timer and no encrypted snapshot."""
+    """Later tests of the shared cluster must find the default timer and no encrypted snapshot."""
     yield
     timer = f"{unit.TIMER} {unit.SERVICE} {unit.SETTINGS} {unit.PROGRAM}"
     for node in ("cp1", "cp2", "cp3"):
         cluster.sh(node, "systemctl disable --now kubeops-etcd-backup.timer", check=False)
         cluster.sh(node, f"rm -rf {timer} {HERE} {METRICS} {PASSPHRASE} {KEY} {KEY}.pub && systemctl daemon-reload")
     cluster.sh("w1", "rm -rf ~vault/etcd ~vault/.ssh")
+    assert cluster.run().rc == 0
 
 
 def vault(cluster: Cluster) -> dict[str, object]:
@@ -108,25 +100,18 @@ def test_backup_is_tested_and_uploaded_and_the_nodes_take_their_own(cluster: Clu
 
     again = cluster.run(playbook="backup_etcd", extra=asked)
     assert again.rc == 0, again.tail()
-    assert {task.rpartition(" : ")[2] for task, __ in again.changed_tasks} <= TAKING, again.changed_tasks
+    assert {task.rpartition(" : ")[2] for task, __ in again.changed_tasks} <= {
+        TAKE,
+        "Remove snapshots beyond the retention",
+    }, again.changed_tasks
     assert len(vaulted(cluster, took)) == 1, "the node's own, out of the reach of others' retention"
     (kept,) = vaulted(cluster)
     assert kept != shipped[0], "the older one went once the newer was there"
 
 
 @FULL_ONLY
-@pytest.mark.parametrize(
-    ("step", "after"),
-    [
-        ("Take, verify and test a snapshot", 1.0),
-        ("Fetch the copies", 0.5),
-        ("Move the files into place", 0.5),
-        ("Upload the snapshot to the targets", 1.0),
-    ],
-)
-def test_a_controller_killed_in_a_backup_leaves_nothing_by_half(
-    cluster: Cluster, tmp_path: Path, step: str, after: float
-) -> None:
+@pytest.mark.parametrize("after", [2.0, 4.0, 5.0])
+def test_a_controller_killed_in_a_backup_leaves_nothing_by_half(cluster: Cluster, tmp_path: Path, after: float) -> None:
     asked = {
         "etcd_backup_schedule": "daily",
         "etcd_backup_controller_directory": str(tmp_path),
@@ -135,19 +120,15 @@ def test_a_controller_killed_in_a_backup_leaves_nothing_by_half(
     run = cluster.run(playbook="backup_etcd", extra=asked)
     assert run.rc == 0, run.tail()
     before = {path: path.read_bytes() for path in tmp_path.glob("*.db*")}
-    finished = cluster.run_killed_in(step, after, "backup_etcd", asked)
+    finished = cluster.run_killed_in(TAKE, after, "backup_etcd", asked)
     assert finished is None, f"it ended before it could be killed: {finished.tail() if finished else ''}"
     assert {path: path.read_bytes() for path in before} == before
-    for snapshot in tmp_path.glob("*.db"):
+    for snapshot in tmp_path.glob("*.db.age"):
         manifest = json.loads(snapshot.with_name(f"{snapshot.name}.json").read_text())
         assert snapshot.stat().st_size == manifest["stored"]["size"]
-    for left in (tmp_path / ".incoming").iterdir():  # what is young may be another run's
-        os.utime(left, (0, 0))
-    for node in ("cp1", "cp2", "cp3"):
-        cluster.sh(node, "find /var/tmp -maxdepth 1 -name 'kubeops-etcd-copy.*' -exec touch -d yesterday {} +")
     run = cluster.run(playbook="backup_etcd", extra=asked)
     assert run.rc == 0, run.tail()
-    assert list((tmp_path / ".incoming").iterdir()) == []
+    assert list(tmp_path.glob(".incoming*")) == []
     assert ".partial" not in cluster.sh("w1", "ls ~vault/etcd/killed")
     for node in ("cp1", "cp2", "cp3"):
-        assert cluster.sh(node, "find /var/tmp -name 'kubeops-etcd-copy.*'") == "", "whoever took the next one"
+        assert cluster.sh(node, "find /var/tmp -path '*/kubeops-etcd-copy.*' -name '*.db'") == "", "never in plain text"

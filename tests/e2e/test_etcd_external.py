@@ -291,7 +291,7 @@ def test_the_whole_cluster_back_to_a_snapshot(external: Cluster, tmp_path: Path)
     assert run.rc == 0, run.tail()
     external.kubectl("cp1", "create configmap after-the-snapshot")
     name = external.extra_vars.get("kubeops_cluster_name", "kubernetes")
-    asked = {"kubeops_confirm": name, "etcd_restore_snapshot": str(next(tmp_path.glob("*.db")))}
+    asked = {"kubeops_confirm": name, "etcd_restore_snapshot": str(next(tmp_path.glob("*.db.age")))}
     # What would keep a member down is known before anything stops: no program, no key, no such file.
     assert_refused(external, asked, "etcdutl is not installed on this node", etcd_restore_bin_dir="/nowhere")
     assert_refused(external, asked, "The snapshot was not found", etcd_restore_snapshot="etcd.db")
@@ -316,7 +316,7 @@ def test_all_etcd_hosts_were_reinstalled(external: Cluster, tmp_path: Path) -> N
     refused = external.run()
     assert "Refused by rule etcd_data_gone" in refused.refusals, refused.tail()
     name = external.extra_vars.get("kubeops_cluster_name", "kubernetes")
-    asked = {"kubeops_confirm": name, "etcd_restore_snapshot": str(next(tmp_path.glob("*.db")))}
+    asked = {"kubeops_confirm": name, "etcd_restore_snapshot": str(next(tmp_path.glob("*.db.age")))}
     foreseen = external.run("--check", "--diff", playbook="restore_etcd", extra=asked)
     assert foreseen.rc == 0 and set(MEMBERS) <= set(foreseen.changed_hosts), foreseen.tail()
     # API servers that trust the lost CA alone would never be ready again.

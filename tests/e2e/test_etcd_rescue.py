@@ -338,7 +338,7 @@ def test_older_snapshots_and_those_of_another_cluster_are_refused(stacked: Clust
     for _time in range(2):
         run = stacked.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(kept)})
         assert run.rc == 0, run.tail()
-    first, newest = sorted(kept.glob("*.db"))
+    first, newest = sorted(kept.glob("*.db.age"))
     # Away from the newest, which only a member knows then. Under another name, the newest is of another cluster.
     alone.mkdir()
     older = Path(shutil.copy2(first, alone))
@@ -368,7 +368,7 @@ def assert_a_watch_goes_on_or_begins_anew(cluster: Cluster, since: int) -> None:
 def test_a_snapshot_that_is_restored_twice_moves_the_revision_on(stacked: Cluster, tmp_path: Path) -> None:
     run = stacked.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path)})
     assert run.rc == 0, run.tail()
-    asked = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(next(tmp_path.glob("*.db")))}
+    asked = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(next(tmp_path.glob("*.db.age")))}
     foreseen = stacked.run("--check", "--diff", playbook="restore_etcd", extra=asked)
     assert foreseen.rc == 0, foreseen.tail()
     stacked.assert_healthy([*CONTROL_PLANES, "w1"])
@@ -402,7 +402,7 @@ def test_a_restore_killed_at_any_step_is_completed_by_the_next_run(
                     "--kubeconfig /etc/kubernetes/admin.conf apply -f -")  # fmt: skip
     run = stacked.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path)})
     assert run.rc == 0, run.tail()
-    asked = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(next(tmp_path.glob("*.db")))}
+    asked = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(next(tmp_path.glob("*.db.age")))}
     finished = stacked.run_killed_in(step, after, "restore_etcd", asked)
     assert finished is None, f"it ended before it could be killed: {finished.tail() if finished else ''}"
     run = stacked.run(playbook="restore_etcd", extra=asked)
@@ -435,7 +435,7 @@ def test_a_file_with_the_variables_of_backups_and_restores_does_not_steer_a_resc
     backups, shared = tmp_path / "backups", tmp_path / "shared.json"
     run = stacked.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(backups)})
     assert run.rc == 0, run.tail()
-    (old,) = map(str, backups.glob("*.db"))
+    (old,) = map(str, backups.glob("*.db.age"))
     stacked.kubectl("cp1", "create configmap after-the-backup")
     time.sleep(2)
     crash(stacked, "cp2", "cp3")
@@ -448,7 +448,7 @@ def test_a_file_with_the_variables_of_backups_and_restores_does_not_steer_a_resc
     run = stacked.run("-e", f"@{shared}", playbook="rescue_etcd", extra=rescue)
     assert run.rc == 0, run.tail()
     assert "after-the-backup" in config_maps(stacked)
-    assert len(list((tmp_path / "rescue").glob("*.db"))) == 1
+    assert len(list((tmp_path / "rescue").glob("*.db.age"))) == 1
     stacked.assert_healthy([*CONTROL_PLANES, "w1"])
 
 
@@ -516,7 +516,9 @@ def test_hosts_that_leave_the_inventory_and_return(stacked: Cluster, tmp_path: P
     run = stacked.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path)})
     assert run.rc == 0, run.tail()
     crash(stacked, "cp1")  # only the snapshot has the others' addresses now
-    run = on_cp1_alone(stacked, tmp_path, f"-ekubeops_snapshot={next(tmp_path.glob('*.db'))}", playbook="restore_etcd")
+    run = on_cp1_alone(
+        stacked, tmp_path, f"-ekubeops_snapshot={next(tmp_path.glob('*.db.age'))}", playbook="restore_etcd"
+    )
     assert "would be a second cluster" in run.refusals and not run.changed_hosts, run.tail()
 
     crash(stacked, "cp2", "cp3")
@@ -628,7 +630,7 @@ def test_all_control_planes_reset_restored_from_the_shipped_copy(stacked: Cluste
     stacked.sh("cp1", "mkdir -p /etc/kubernetes/pki && tar -C /etc/kubernetes/pki -xf /root/pki.tar")
     run = stacked.run("--limit", "control_plane")
     assert run.rc == 0, run.tail()
-    asked = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(next(tmp_path.glob("*.db")))}
+    asked = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(next(tmp_path.glob("*.db.age")))}
     run = stacked.run("--limit", "control_plane", playbook="restore_etcd", extra=asked)
     print(f"restored in {run.seconds:.1f} s")
     assert run.rc == 0, run.tail()

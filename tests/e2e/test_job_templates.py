@@ -39,8 +39,10 @@ JOBS = {
     "approve_kubelet_certificates": Job(
         {"kubeops_kubelet_serving_certificates": "false"}, refusal="nothing to approve"
     ),
-    "backup_etcd": Job({"etcd_backup_schedule": "daily", "etcd_backup_prove": "true"}, "--limit cp2", "snapshots/*.db"),
-    "ship_backup": Job({"etcd_backup_controller_directory": "{output}/shipped"}, "--limit cp2", "shipped/*.db"),
+    "backup_etcd": Job(
+        {"etcd_backup_schedule": "daily", "etcd_backup_prove": "true"}, "--limit cp2", "snapshots/*.db.age"
+    ),
+    "ship_backup": Job({"etcd_backup_controller_directory": "{output}/shipped"}, "--limit cp2", "shipped/*.db.age"),
     "build_bundle": Job(
         {
             "kubeops_bundle": "{output}/bundle",
@@ -125,7 +127,7 @@ def test_every_template_has_a_job_that_answers_its_survey() -> None:
 @pytest.mark.parametrize("name", JOBS)
 def test_job(name: str, kept: Path, version: str) -> None:
     job, output = JOBS[name], kept / "kubernetes"
-    values = {"version": version, "output": output, "snapshot": max(output.glob("snapshots/*.db"), default="")}
+    values = {"version": version, "output": output, "snapshot": max(output.glob("snapshots/*.db.age"), default="")}
     answers = {key: text.format(**values) for key, text in job.answers.items()}
     run = awx_jobs.Launcher(kept).launch(name, answers, job.options)
     assert (run.rc != 0) == bool(job.refusal), run.tail()

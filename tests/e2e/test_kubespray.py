@@ -50,7 +50,7 @@ def test_backup_etcd_takes_a_verified_snapshot(theirs: KubesprayCluster, tmp_pat
     extra = {"etcd_backup_controller_directory": str(tmp_path), "etcd_backup_prove": True}
     run = theirs.run(playbook="backup_etcd", extra=extra)
     assert run.rc == 0, run.tail()
-    assert list(tmp_path.glob("*.db"))
+    assert list(tmp_path.glob("*.db.age"))
 
 
 def test_check_cluster_reads_every_part(theirs: KubesprayCluster, tmp_path: Path) -> None:

@@ -128,7 +128,7 @@ def test_a_restore_names_a_missing_runtime_class(pool: Cluster, tmp_path: Path) 
     pool.kubectl("cp1", f"patch deployment boxed -p {patch}")
     assert pool.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path)}).rc == 0
     pool.kubectl("cp1", "delete deployment/boxed runtimeclass/crun")
-    (snapshot,) = tmp_path.glob("*.db")
+    (snapshot,) = tmp_path.glob("*.db.age")
     selected = {"kubeops_snapshot": str(snapshot), "restore_objects_kinds": "Deployment"}
     run = pool.run("--check", playbook="restore_objects", extra=selected)
     assert "RuntimeClass.node.k8s.io crun, which is missing" in " ".join(run.output.split()), run.tail()

@@ -64,7 +64,7 @@ class TestTheEarlierStateReturns:
     def test_stop_power_off_and_start(self, site: Cluster, tmp_path: Path) -> None:
         succeeds(site, "stop_cluster", **CONFIRMED, etcd_backup_controller_directory=str(tmp_path))
         assert power.events(site) == power.IN_ORDER
-        assert list(tmp_path.rglob("*.db")) and processes(site) == ""
+        assert list(tmp_path.rglob("*.db.age")) and processes(site) == ""
         assert not succeeds(site, "stop_cluster", **CONFIRMED).changed_hosts
         succeeds(site, "stop_cluster", **CONFIRMED, stop_cluster_power_off=True)
         eventually(lambda: not any(site.sh(node, "echo on", check=False) for node in NODES), 180)

@@ -63,10 +63,7 @@ def bucket(cluster: Cluster, directory: Path) -> Iterator[s3_server.S3Server]:
 
 def rotate_and_back_up(cluster: Cluster, members: Sequence[str]) -> None:
     now = f"{datetime.now(timezone.utc):%Y-%m-%dT%H:%M:%SZ}"
-    # Without recipients, the run takes no backup: the timer has to find the new key.
-    assert run(
-        cluster, "encrypt_secrets", encrypt_secrets_key_created_before=now, etcd_backup_recipients=[]
-    ).changed_hosts
+    assert run(cluster, "encrypt_secrets", encrypt_secrets_key_created_before=now).changed_hosts
     log = "systemctl start kubeops-etcd-backup; journalctl --sync; journalctl -o cat -u kubeops-etcd-backup"
     told = "".join(cluster.sh(member, log) for member in members)
     assert "with the keys for a rebuild, uploaded to 1 target" in told, told
@@ -144,7 +141,9 @@ def rebuild_from_an_archive(cluster: Cluster, directory: Path) -> None:
     endpoint = {name: cluster.inventory_vars()[name] for name in ("kubeops_vip", "kubeops_endpoint")}
     cluster.extra_vars = {"kubeops_encryption_at_rest": True, **endpoint}
     cluster.kubectl("new1", "label node new1 by=hand")
-    run(cluster, "backup_etcd", etcd_backup_controller_directory=str(directory))
+    run(cluster, "backup_etcd", "--limit=new1", etcd_backup_targets=[], etcd_backup_encryption="none")
+    snapshot = cluster.sh("new1", "ls /var/lib/kubeops/etcd-snapshots/*-manual.db").split()[-1]
+    (directory / Path(snapshot).name).write_bytes(base64.b64decode(cluster.sh("new1", f"base64 {snapshot}")))
     archive, keys = directory / "keys.tar.gz", directory / "encryption.json"
     packed = cluster.sh("new1", "cd /etc/kubernetes/pki && tar -czf - ca.* sa.* front-proxy-ca.* etcd/ca.* | base64")
     archive.write_bytes(base64.b64decode(packed))

@@ -55,8 +55,11 @@ def backup(one: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Path:
     given: dict[str, Any] = {"etcd_backup_controller_directory": str(directory), "etcd_backup_recipients": [recipient]}
     run = one.run(playbook="backup_etcd", extra=given)
     assert run.rc == 0, run.tail()
-    (path,) = directory.glob("*.db")
-    subprocess.run(["age", "-r", recipient, "-o", directory / "shop.age", path], check=True)
+    (copy,) = directory.glob("*.db.age")
+    path = copy.with_suffix("")
+    subprocess.run(["age", "-d", "-i", directory / "identity", "-o", path, copy], check=True)
+    Path(f"{copy}.json").rename(f"{path}.json")
+    copy.rename(directory / "shop.age")
     return path
 
 

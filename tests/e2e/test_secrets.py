@@ -126,7 +126,7 @@ def test_restore_and_rescue(guarded: Cluster, tmp_path: Path) -> None:
     kept = tmp_path / "kept"
     done = run(guarded, "backup_etcd", etcd_backup_controller_directory=str(kept), etcd_backup_targets=[])
     assert done.rc == 0, done.tail()
-    (snapshot,) = kept.glob("*.db")
+    (snapshot,) = kept.glob("*.db.age")
     done = run(guarded, "restore_etcd", **CONFIRMED, etcd_restore_snapshot=str(snapshot))
     assert done.rc == 0, done.tail()
     aside = "/etc/kubernetes/kubeops/stopped"

@@ -258,7 +258,7 @@ def test_the_cluster_and_etcd_are_upgraded_by_one_minor_version(adopted: PlainCl
 
 def test_a_snapshot_is_restored(adopted: PlainCluster, tmp_path: Path) -> None:
     passed(adopted, "backup_etcd", etcd_backup_controller_directory=str(tmp_path))
-    (snapshot,) = tmp_path.glob("*.db")
+    (snapshot,) = tmp_path.glob("*.db.age")
     adopted.kubectl("cp2", "create configmap after-the-snapshot")
     name = variables(adopted)["kubeops_cluster_name"]
     # A restore stops all API servers, so requests fail.

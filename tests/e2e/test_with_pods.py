@@ -152,7 +152,7 @@ def test_a_start_ends_with_the_test(small: Cluster) -> None:
 def test_a_restore_ends_green_only_if_pods_reach_each_other(small: Cluster, tmp_path: Path) -> None:
     run = small.run(playbook="backup_etcd", extra={"etcd_backup_controller_directory": str(tmp_path)})
     assert run.rc == 0, run.tail()
-    (snapshot,) = tmp_path.glob("*.db")
+    (snapshot,) = tmp_path.glob("*.db.age")
     restore = {**CONFIRM, "kubeops_snapshot": str(snapshot)}
     rule = f"FORWARD -d {small.kubectl('cp1', 'get node w2 -o jsonpath={.spec.podCIDR}')} -p tcp -j DROP"
     small.sh("w1", f"iptables -I {rule}")

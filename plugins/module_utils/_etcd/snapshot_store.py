@@ -157,7 +157,7 @@ def take(
         if request.prove and source:
             proof, unproven = _proof(gateway, plain, manifest, source, request.canary)
             manifest.update(proof)
-        manifest["stored"] = _store(plain, stored, saved, request.packing, packer)
+        manifest.setdefault("stored", {}).update(_store(plain, stored, saved, request.packing, packer))
         if request.packing != wanted:
             manifest["stored"]["instead_of"] = wanted.compression
         snapshot.publish(stored, path, manifest, json.dumps(keys) if keys else "")

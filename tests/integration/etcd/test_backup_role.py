@@ -7,7 +7,7 @@ import json
 import os
 import subprocess
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -62,6 +62,11 @@ DEAD = {"type": "s3", "endpoint": "http://127.0.0.1:1", "bucket": "b", "access_k
 SNAPSHOTS = "/var/lib/kubeops/etcd-snapshots"
 
 
+def included(tasks: str) -> dict[str, Any]:
+    role = {"name": "kubeops.cluster.etcd_backup", "tasks_from": tasks, "public": True}
+    return {"ansible.builtin.include_role": role}
+
+
 @dataclass
 class Site:
     """cp1 and cp2 have a control plane's files."""
@@ -81,7 +86,9 @@ class Site:
         done = subprocess.run(argv, capture_output=True, text=True, check=False)
         return done.stdout + done.stderr
 
-    def run(self, what: str, *words: str, external: bool = False, **more: Any) -> tuple[int, str]:
+    def run(
+        self, what: str, *words: str, external: bool = False, then: Sequence[Any] = (), **more: Any
+    ) -> tuple[int, str]:
         """what: a playbook, or the role's task file."""
         names = ["e1"] if external else ["cp1", "cp2"]
         hosts = {host: {"ansible_become_exe": str(self.folder / f"enter-{host}")} for host in self.processes}
@@ -102,8 +109,7 @@ class Site:
             **more,
         }
         inventory = {group: {"hosts": {host: hosts[host] for host in members}} for group, members in groups.items()}
-        task = {"ansible.builtin.include_role": {"name": "kubeops.cluster.etcd_backup", "tasks_from": what}}
-        play = [{"hosts": "all", "gather_facts": False, "tasks": [task]}]
+        play = [{"hosts": "all", "gather_facts": False, "tasks": [included(what), *then]}]
         for name, content in {"hosts": inventory, "extra": variables, "play": play}.items():
             (self.folder / f"{name}.json").write_text(json.dumps(content))
         program = str(Path(sys.executable).with_name("ansible-playbook"))
@@ -165,6 +171,12 @@ def test_a_timer_backup_rebuilds_without_a_key(site: Site) -> None:
     assert opened(str(first))["encryption_keys"] == ["secretbox:one"]
     assert not site.path("cp1", unit.KEY).exists() and not (site.folder / ".kubeops").exists()
     assert site.run("timer")[1].count("changed=0") == 2
+    planned = "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd_backup.py:timer') }}"
+    compare = {
+        "kubeops.cluster.node_compare": {"parts": [{"name": "timer", "module": "etcd_backup", "options": planned}]}
+    }
+    code, said = site.run("variables", then=[{**compare, "register": "seen", "failed_when": "seen.differs != []"}])
+    assert code == 0, said
     assert "(the member of this host)" in site.timer("cp1"), "the leader's host takes its own"
     site.path("cp1", "/etc/kubeops/rebuild").touch()
     assert "skipped, because a rebuild is unfinished" in site.timer("cp1")
@@ -215,6 +227,28 @@ def test_recipients_replace_the_key_of_the_cluster(site: Site) -> None:
     assert code == 0, said
     assert opened(str(min(copies.iterdir())), identity_file=str(key))["endpoint"] == "api:6443"
     assert not site.path("cp1", unit.KEY).exists() and not [*site.path("cp1", SNAPSHOTS).glob("*.keys")]
+
+
+def test_a_rescue_can_open_its_own_copy_without_the_key_of_the_recipients(site: Site) -> None:
+    copy = {
+        **included("to_controller"),
+        "vars": {"__etcd_backup_source": "{{ __etcd_backup_result.snapshot }}"},
+    }
+    inputs = {"path": "{{ __etcd_backup_copied.file }}"}
+    key = {"kubeops.cluster.role_plan": {"function": "etcd/etcd_restore.py:find_key", "inputs": inputs}}
+    borrow = {"kubeops.cluster.node_step": {"function": "etcd/etcd_backup_share.py:borrow"}}
+    code, said = site.run(
+        "take_own",
+        "--limit=e1",
+        external=True,
+        then=[copy, borrow, key],
+        __etcd_backup_for_this_run=True,
+        etcd_restore_decryption_file="",
+        etcd_backup_encryption="age",
+        etcd_backup_recipients=[age_reader.recipient(age_reader.generate())],
+        etcd_backup_controller_directory=str(site.folder / "copies"),
+    )
+    assert code == 0 and not [*site.folder.rglob("*.key")], said
 
 
 def test_a_failed_step_stops_no_other_and_fails_the_run(site: Site) -> None:

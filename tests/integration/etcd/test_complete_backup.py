@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import sys
 import tarfile
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -25,11 +26,15 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import age_w
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.packing import Packer, Packing
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import status
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import encryption
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rebuild import backup as node_backup
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rebuild import keys, needs, stored
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.rebuild import backup
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
+from tests import s3_server
+from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster
+from tests.integration.etcd.test_unattended import settings
 
 pytestmark = pytest.mark.skipif(not shutil.which("age"), reason="age is not installed")
 
@@ -201,3 +206,30 @@ def test_age_reads_what_was_written_without_it(site: Site, tmp_path: Path) -> No
         file.write_text(wrong)
         with pytest.raises(KubeopsError, match="must be a valid key"):
             age_writer.recipients(str(file))
+
+
+@FULL_ONLY
+def test_uploads_are_encrypted_pruned_and_readable_without_age(
+    site: Site, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(keys, "collect", lambda: {sealed.CONTROL_PLANE: FILES})
+    key, node_directory = site.key(), tmp_path / "node"
+    monkeypatch.setattr(Runner, "which", lambda *_: None)
+    with s3_server.running(tmp_path / "s3") as server:
+        own_key = {"recipients": [], "cluster_recipients": Path(f"{key}.pub").read_text().split()}
+        given = settings(site.etcd, node_directory, targets=[server.target()], **own_key)
+        for __ in range(2):
+            time.sleep(1)  # names have whole seconds
+            outcome = node_backup.run(given, RUNNER)
+            assert not outcome.failures
+        uploaded = {Path(name).name: server.get(name) for name in server.keys()}  # noqa: SIM118 - not a mapping
+    name = Path(outcome.snapshot).name
+    assert sorted(uploaded) == [f"{name}.age", f"{name}.age.json"]
+    assert sorted(path.name for path in node_directory.glob("*etcd*")) == [name, f"{name}.json", f"{name}.keys"]
+    for file, content in uploaded.items():
+        assert b"very secret" not in content and b"/registry/secrets" not in content
+        (tmp_path / file).write_bytes(content)
+    assert opened(str(tmp_path / f"{name}.age"), identity_file=key)["encryption_keys"] == ["secretbox:one"]
+    Path(f"{outcome.snapshot}.keys").unlink()
+    with pytest.raises(KubeopsError, match=r"db\.keys does not exist"):
+        opened(outcome.snapshot)

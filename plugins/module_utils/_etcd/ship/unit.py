@@ -38,6 +38,8 @@ IOSchedulingClass=idle
 CPUWeight=20
 NoNewPrivileges=true
 ProtectSystem=full
+# For the removal of kubeadm's expired backups.
+ReadWritePaths=-/etc/kubernetes/tmp
 PrivateTmp=true
 UMask=0077
 """

@@ -95,8 +95,12 @@ def _take(gateway: Gateway, chosen: choice.Choice, settings: Settings, runner: R
     ):
 
         def completion(source: Gateway, manifest: Mapping[str, Any]) -> dict[str, Any]:
-            uses_key = readers.cluster_key and (seals or (settings["encryption"] == "age" and not own_file))
-            return {**keys.complete(runner, for_keys, source, manifest), "cluster_key": uses_key}
+            for_readers = settings["encryption"] == "age" and not own_file
+            return {
+                **keys.complete(runner, for_keys, source, manifest),
+                "cluster_key": readers.cluster_key and (seals or for_readers),
+                "stored": {"recipients": sorted(readers.recipients)} if for_readers else {},
+            }
 
         packer = Packer(runner, for_snapshot if own_file else settings["encryption_file"] or for_snapshot)
         request = snapshot_store.Request.of(settings, completion)
