@@ -6,4 +6,3 @@
   roles:
     - role: kubeops.cluster.old_copies
       old_copies_days: 0
-      old_copies_keep_newest: false

@@ -121,7 +121,6 @@ from ..module_utils._core.plan import Plan, Refused, refuse
 from ..module_utils._core.runner import Runner
 from ..module_utils._health.api_probe import judge, unit
 from ..module_utils._kube import api
-from ..module_utils._kube.workload import APPS
 from ..module_utils._operations.ca_rotation import key_files, losses, model, operator_pods, publish, report, tokens
 
 WAS_UNREADY = (
@@ -202,7 +201,7 @@ def _check_restarts(params: dict[str, Any]) -> dict[str, Any]:
 def _refusals(client: api.ApiClient, scope: str, operated: list[operator_pods.Member]) -> list[Refused]:
     due, mark = publish.due_workloads(client, scope)
     pods = client.each(api.object_path("pods", ""))
-    replica_sets = client.items(api.object_path("replicasets", "", group=APPS))
+    replica_sets = publish.replica_set_owners(client)
     replaced = [*losses.restarted(due, mark, pods, replica_sets), *(member.pod for member in operated if member.old)]
     return [*publish.refusals([publish.restart_step(workload, mark) for workload in due]), *losses.refusals(replaced)]
 

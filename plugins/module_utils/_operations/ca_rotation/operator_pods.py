@@ -75,8 +75,8 @@ class Restart:
     def observe(self, namespaces: Collection[str] = ("",)) -> list[Member]:
         """Read the members in these namespaces, by default in all."""
 
-        def items(resource: str, group: str) -> list[Item]:
-            return [one for name in namespaces for one in self.client.items(object_path(resource, "", name, group))]
+        def items(resource: str, group: str) -> Iterable[Item]:
+            return (item for name in namespaces for item in self.client.each(object_path(resource, "", name, group)))
 
         if not self.published:
             return []

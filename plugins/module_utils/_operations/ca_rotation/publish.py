@@ -255,8 +255,13 @@ def left_behind(
     replaced = {
         (one.kind, one.namespace, one.name) for one in workloads(client, scope, _mark()) if not on_delete(one.item)
     }
-    pods = client.items("/api/v1/pods?fieldSelector=status.phase%3DRunning")
-    return owners(pods, client.items(object_path("replicasets", "", group=APPS)), {*replaced, *evicted}, published)
+    pods = client.each("/api/v1/pods?fieldSelector=status.phase%3DRunning")
+    return owners(pods, replica_set_owners(client), {*replaced, *evicted}, published)
+
+
+def replica_set_owners(client: ApiClient) -> Iterable[Item]:
+    """Return all ReplicaSets, with only their names and owners."""
+    return client.each(object_path("replicasets", "", group=APPS), ("metadata.ownerReferences",))
 
 
 def publication_times(client: ApiClient) -> dict[str, str]:
@@ -266,8 +271,8 @@ def publication_times(client: ApiClient) -> dict[str, str]:
 
 
 def owners(
-    pods: Sequence[Mapping[str, Any]],
-    replica_sets: Sequence[Mapping[str, Any]],
+    pods: Iterable[Item],
+    replica_sets: Iterable[Item],
     replaced: Collection[tuple[str, str, str]],
     published: Mapping[str, str],
 ) -> list[str]:

@@ -74,6 +74,8 @@ class Database:
         found = {"pods": self.pods.values(), "nodes": map(self.get, self.nodes)}
         return list(found.get(path.rpartition("/")[2], ()))
 
+    each = items
+
     def get(self, path: str) -> dict[str, Any]:
         name = path.rpartition("/")[2]
         fields = {"f:metadata": {"f:annotations": {f"f:{CORDONED_BY}": {}}}, "f:spec": {"f:unschedulable": {}}}
