@@ -26,16 +26,18 @@
     - name: Report the plan
       kubeops.cluster.submit_plan:
         playbook: rescue_etcd
+        destructive: "{{ etcd_rescue_ignore | default([]) is truthy }}"
         changes:
           - stage: rescue_etcd
             host: cluster
             change: >-
-              {{ 'replace the etcd member on ' ~ __rescue_named[0] if __rescue_named else 'restore every etcd member from the newest data' }}
+              {{ 'replace the etcd member on ' ~ __rescue_named[0] if __rescue_named else 'restore every etcd member from the newest data'
+              }}{{ ', and discard the data of ' ~ etcd_rescue_ignore | to_json if etcd_rescue_ignore | default([]) else '' }}
             reason: a rescue was requested
             seconds: 120
             drift: false
       run_once: true
-      when: kubeops_approval_scope | default('standard', true) != 'standard'
+      when: etcd_rescue_ignore | default([]) is truthy or kubeops_approval_scope | default('standard', true) != 'standard'
 
 - name: Lock
   ansible.builtin.import_playbook: common/lock.yml

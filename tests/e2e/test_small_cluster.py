@@ -76,7 +76,7 @@ def test_a_restore_straight_from_a_bucket(small: Cluster, tmp_path: Path) -> Non
 
 
 def test_approval_of_access_addons_and_rotations(small: Cluster, tmp_path: Path) -> None:
-    guarded = {**approvers(tmp_path), "kubeops_approval_scope": "all"}
+    guarded = approvers(tmp_path)
     kubeconfig = tmp_path / "jane.conf"
     access = {**guarded, "issue_kubeconfig_user": "jane", "issue_kubeconfig_dest": str(kubeconfig)}
     approved = signed(small, "issue_kubeconfig", tmp_path / "access.json", access)

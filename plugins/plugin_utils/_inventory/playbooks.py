@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 # The effect on the cluster. READS may write files and run temporary copies or pods. DESTROYS removes nodes or data.
 READS, CHANGES, DESTROYS = "reads", "changes", "destroys"
 # When kubeops_approvers requires a signed plan. UNSUPPORTED refuses to run with approvers.
+# WITH_SCOPE_ALL is for what ends an outage, and neither grants access nor discards data. A run that does is STANDARD.
 NEVER, STANDARD, WITH_SCOPE_ALL, UNSUPPORTED = "never", "standard", "with scope all", "unsupported"
 # What happens to a Windows worker.
 HANDLES, UNAFFECTED, REFUSES = "handles", "unaffected", "refuses"
@@ -98,7 +99,7 @@ class Playbook:
 
     @property
     def needs_approval_in_production(self) -> bool:
-        """A rescue does not: it keeps the newest data, and must work when no second person is available."""
+        """A rescue does only if it may lose the newest data: it must work when no second person is available."""
         return self.effect == DESTROYS and self.approval != WITH_SCOPE_ALL
 
 
@@ -253,13 +254,13 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         while_migrating=True,
     ),
     Playbook(
-        "install_addons", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
+        "install_addons", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("kubeops_extra_addons",),
         role="addons",
         advised=("addons_force_conflicts", "addons_timeout"),
     ),
     Playbook(
-        "issue_kubeconfig", CHANGES, WITH_SCOPE_ALL, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
+        "issue_kubeconfig", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=(
             "issue_kubeconfig_user", "issue_kubeconfig_bindings", "issue_kubeconfig_state", "issue_kubeconfig_lifetime",
             "issue_kubeconfig_namespace",
@@ -432,7 +433,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         while_migrating=True,
     ),
     Playbook(
-        "rotate_ca", CHANGES, WITH_SCOPE_ALL, windows=REFUSES, unmanaged_windows=REFUSES,
+        "rotate_ca", CHANGES, STANDARD, windows=REFUSES, unmanaged_windows=REFUSES,
         inputs=("rotate_ca_authorities", "rotate_ca_made_before", "rotate_ca_until", CONFIRM),
         advised=(
             "rotate_ca_ca_valid_for", "rotate_ca_ends_within", "rotate_ca_error_budget", "rotate_ca_restart_at_once",

@@ -32,7 +32,8 @@ SCOPE = "kubeops_approval_scope"
 def is_required(host: Host, playbook: str, *, destructive: bool = False) -> bool:
     """Whether a second person must approve. destructive: this run destroys data, though its playbook need not."""
     declared = playbook in BY_NAME and BY_NAME[playbook].needs_approval_in_production
-    if playbook in BY_NAME and BY_NAME[playbook].approval == WITH_SCOPE_ALL and host.setting(SCOPE) == "standard":
+    is_exempt = playbook in BY_NAME and BY_NAME[playbook].approval == WITH_SCOPE_ALL and not destructive
+    if is_exempt and host.setting(SCOPE) == "standard":
         return False
     if host.get(APPROVERS):
         return True

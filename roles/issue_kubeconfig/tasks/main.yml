@@ -17,7 +17,10 @@
   register: __issue_kubeconfig_due
   check_mode: true
   changed_when: false
-  when: kubeops_approval_scope | default('standard', true) != 'standard'
+  # Revoking access must not wait for a second person.
+  when: >-
+    (kubeops_approvers | default('') is truthy and issue_kubeconfig_state != 'absent')
+    or kubeops_approval_scope | default('standard', true) != 'standard'
 
 # The approver must see the groups: they grant rights without any new binding.
 - name: Report the plan

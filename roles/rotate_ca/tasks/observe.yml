@@ -101,7 +101,7 @@
         drift: false
   run_once: true
   when:
-    - kubeops_approval_scope | default('standard', true) != 'standard'
+    - kubeops_approvers | default('') is truthy or kubeops_approval_scope | default('standard', true) != 'standard'
     - __rotate_ca_started.authorities | length > 0
 
 - name: Start measuring API availability, or stop an earlier measurement

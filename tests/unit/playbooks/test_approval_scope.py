@@ -25,11 +25,13 @@ ANSWERS = {
     "etcd_rescue": CHANGES,
     "kubelet_client": CHANGES,
 }
+ALL = {"kubeops_approval_scope": "all"}
 # The request, and what the approver must be able to read.
 REQUESTS = {
-    "rescue_etcd": ({"node": "cp2"}, "member on cp2"),
-    "recover_certificates": ({"recover_certificates_before": "2d"}, "within 2d"),
-    "external_ca": ({}, "create something"),
+    "rescue_etcd": ({"node": "cp2", **ALL}, "member on cp2"),
+    "rescue_etcd with a loss": ({"node": "cp2", "etcd_rescue_ignore": "cp1"}, ", and discard the data of"),
+    "recover_certificates": ({"recover_certificates_before": "2d", **ALL}, "within 2d"),
+    "external_ca": (ALL, "create something"),
     "install_addons": ({"kubeops_extra_addons": ["dns-autoscaler"]}, "create something"),
     "issue_kubeconfig": ({"issue_kubeconfig_user": "jane", "issue_kubeconfig_groups": ["admins"]}, "admins"),
 }
@@ -39,7 +41,7 @@ def run(directory: Path, name: str, variables: dict[str, Any]) -> str:
     directory.mkdir()
     roles, real = ("addons", "external_ca", "issue_kubeconfig"), (*DECISIONS, "submit_plan")
     done = Rehearsal(directory, GROUPS, answers=ANSWERS, roles=roles, decisions=real).run_plays(
-        [playbook(name)], **variables
+        [playbook(name.split(maxsplit=1)[0])], **variables
     )
     return done.stdout + done.stderr
 
@@ -48,7 +50,7 @@ def run(directory: Path, name: str, variables: dict[str, Any]) -> str:
 @pytest.mark.parametrize("name", REQUESTS)
 def test_nothing_changes_until_the_plan_is_signed(tmp_path: Path, name: str) -> None:
     (request, words), plan = REQUESTS[name], tmp_path / "plan.json"
-    variables = {**request, **approvers(tmp_path), "kubeops_approval_scope": "all"}
+    variables = {**request, **approvers(tmp_path)}
     said = run(tmp_path / "unsigned", name, {**variables, "kubeops_plan_file": str(plan)})
     assert "approval.missing" in said and "CHANGED THE" not in said, said[-2000:]
     assert words in plan.read_text()

@@ -82,13 +82,18 @@ def test_approval_needs_a_plan_and_a_change_under_the_lock_needs_approval(playbo
         assert playbook.effect == playbooks.READS or "common/lock.yml" not in text
     else:
         assert "submit_plan:" in text
-        assert "kubeops_approval_scope" not in text or playbook.approval == playbooks.WITH_SCOPE_ALL
+        if playbook.approval != playbooks.WITH_SCOPE_ALL:
+            assert text.count("kubeops_approval_scope") <= text.count("kubeops_approvers | default('') is truthy")
 
 
 def test_approval_follows_the_declaration() -> None:
     approvers = {"kubeops_approvers": "/signers"}
     assert approval.is_required(Host(approvers), "create_cluster")
     assert not approval.is_required(Host(approvers), "repair_cluster")
+    assert all(
+        approval.is_required(Host(approvers), name) for name in ("issue_kubeconfig", "install_addons", "rotate_ca")
+    )
+    assert approval.is_required(Host(approvers), "rescue_etcd", destructive=True)
     assert approval.is_required(Host({**approvers, "kubeops_approval_scope": "all"}), "repair_cluster")
     with pytest.raises(Refusal, match="in production"):
         approval.is_required(Host({"kubeops_environment": "production"}), "rebuild_cluster")
