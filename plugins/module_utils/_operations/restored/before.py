@@ -62,7 +62,8 @@ def current() -> Before:
     """The cluster now. After an interrupted restore, the API may serve the snapshot, so the saved state counts."""
     live, stored = Before(), _stored()
     with suppress(KubeopsError), privileged() as api:
-        live = _read(api) if api.ready() else live
+        api.require_healthy()
+        live = _read(api)
     if not stored:
         return live
     joined = {name: node for name, node in live.nodes.items() if node["metadata"]["creationTimestamp"] > stored["time"]}

@@ -3,6 +3,11 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.packages import newest
 
 # apt 2.6 and dnf 4.14.
@@ -22,6 +27,14 @@ Obsoleting Packages
 glibc.x86_64            2.34-168.el9_6.23        baseos
     glibc32.x86_64      2.34-1.el9               @System
 """
+
+
+def test_a_failed_dnf_does_not_mean_that_all_is_up_to_date(monkeypatch: pytest.MonkeyPatch) -> None:
+    failed = SimpleNamespace(rc=1, stdout="", stderr="Error: Failed to download metadata for repo 'baseos'")
+    runner: Any = SimpleNamespace(which=lambda _name: None, run=lambda _argv, **_options: failed)
+    monkeypatch.setattr(newest, "_lines", lambda _runner, _names: [])
+    with pytest.raises(KubeopsError, match="baseos"):
+        newest.upgrade(runner, (), check_mode=True)
 
 
 def test_steps() -> None:
