@@ -19,6 +19,9 @@ RESOURCE = "nvidia.com/gpu"
 OPERATOR_LABEL = "nvidia.com/gpu.deploy.device-plugin"
 SOCKETS = "/var/lib/kubelet/device-plugins"
 _IMAGE = re.compile(r"(nvidia.*/k8s-device-plugin|nvidia[-\w]*device-plugin)[:@]")
+_PROGRAM = re.compile(r"nvidia[-\w]*device-plugin")
+# These make NVIDIA's container runtime give a container the GPUs.
+_VARIABLES = ("NVIDIA_VISIBLE_DEVICES", "NVIDIA_MIG_MONITOR_DEVICES")
 
 
 def daemon_set(runtime_class: str, node_labels: Mapping[str, str]) -> dict[str, Any]:
@@ -70,9 +73,20 @@ def _runs_plugin(pod: Mapping[str, Any]) -> bool:
     """The image also has other programs, such as gpu-feature-discovery. Only the plugin needs the kubelet's sockets."""
     paths = [(volume.get("hostPath") or {}).get("path", "").rstrip("/") for volume in pod.get("volumes") or ()]
     return (
-        any(_IMAGE.search(container.get("image", "")) for container in pod.get("containers") or ())
+        (pod.get("runtimeClassName", "").startswith("nvidia") or any(map(_is_for_gpus, pod.get("containers") or ())))
         and any(path.endswith("/device-plugins") for path in paths)
         and OPERATOR_LABEL not in (pod.get("nodeSelector") or {})
+    )
+
+
+def _is_for_gpus(container: Mapping[str, Any]) -> bool:
+    """Forks and mirrors have other images. NVIDIA also publishes plugins for network cards, which do not count."""
+    words = [container.get("name", ""), *(container.get("command") or ()), *(container.get("args") or ())]
+    variables = [entry for entry in container.get("env") or () if entry.get("value") not in ("void", "none")]
+    return (
+        bool(_IMAGE.search(container.get("image", "")))
+        or any(map(_PROGRAM.search, words))
+        or any(entry["name"] in _VARIABLES for entry in variables)
     )
 
 

@@ -215,3 +215,20 @@ def test_the_operators_edits_are_no_damage(monkeypatch: pytest.MonkeyPatch, oper
     monkeypatch.setattr(ownership.files, "read_text", lambda _path: f"# {MARKER}\n")
     assert (ownership.configured(), ownership.managed("docker")) == (not operator, not operator)
     assert ownership.managed("crio")
+
+
+@pytest.mark.parametrize(
+    ("container", "counts"),
+    [
+        ({"image": "docker.io/projecthami/hami:v2.7.1", "command": ["nvidia-device-plugin"]}, True),
+        ({"image": "mirror.example/k8s-device-plugin:v1", "name": "nvidia-device-plugin-ctr"}, True),
+        ({"image": "mirror.example/sharing:v1", "env": [{"name": "NVIDIA_VISIBLE_DEVICES", "value": "all"}]}, True),
+        ({"image": "mirror.example/other:v1", "env": [{"name": "NVIDIA_VISIBLE_DEVICES", "value": "void"}]}, False),
+        ({"image": "nvcr.io/nvidia/mellanox/k8s-rdma-shared-dev-plugin:v1.5.3"}, False),
+        ({"image": "docker.io/rocm/k8s-device-plugin:1.31"}, False),
+    ],
+)
+def test_a_plugin_for_nvidia_gpus_counts_whoever_built_it(container: dict[str, Any], counts: bool) -> None:
+    pod = {"containers": [container], "volumes": [{"hostPath": {"path": nvidia_plugin.SOCKETS}}]}
+    item = {"metadata": {"name": "plugin", "namespace": "gpu"}, "spec": {"template": {"spec": pod}}}
+    assert nvidia_plugin.installed([item]) == ["gpu/plugin"] * counts
