@@ -15,6 +15,7 @@ from collections.abc import Iterable
 from ..._core import paths
 from ..._host.runtime.files import CONTAINERD_CONFIG, DOCKER_CONFIG
 from ..._host.runtime.model import DROP_INS
+from . import containerd_handlers
 
 CONTAINERD, CRIO, DOCKER = "containerd", "crio", "docker"
 CGROUPFS, SYSTEMD = "cgroupfs", "systemd"
@@ -80,7 +81,7 @@ def runtime_with_driver(name: str, text: str, wanted: str) -> str:
     if name == DOCKER:
         return _docker_with_driver(text, wanted)
     if name == CONTAINERD:
-        return _with_toml(text, "SystemdCgroup", json.dumps(wanted == SYSTEMD))
+        return containerd_handlers.with_driver(text, systemd=wanted == SYSTEMD)
     text = _with_toml(text, "cgroup_manager", f'"{wanted}"')
     return _with_toml(text, "conmon_cgroup", '"system.slice"' if wanted == SYSTEMD else '"pod"')
 
@@ -103,6 +104,8 @@ def _docker_with_driver(text: str, wanted: str) -> str:
 
 def has_driver(name: str, texts: Iterable[str]) -> bool:
     """Whether runtime_with_driver finds a place for the driver in these files."""
+    if name == CONTAINERD:
+        return containerd_handlers.is_editable(texts)
     return any(runtime_with_driver(name, text, CGROUPFS) != runtime_with_driver(name, text, SYSTEMD) for text in texts)
 
 

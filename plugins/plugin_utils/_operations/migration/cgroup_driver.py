@@ -17,7 +17,10 @@ KIND, VARIABLE = "cgroup_driver", "kubeops_cgroup_driver"
 NODE_SECONDS = 60
 # How to give a runtime's configuration a setting that can be edited.
 PLACES = {
-    CONTAINERD: "add SystemdCgroup with its current value to the options of runc in /etc/containerd/config.toml",
+    CONTAINERD: (
+        "in /etc/containerd/config.toml, give runc and every other runtime handler a [table] of its own, with its "
+        "runtime_type, so that SystemdCgroup can be set there"
+    ),
     CRIO: "add cgroup_manager with its current value to a file in /etc/crio/crio.conf.d",
     DOCKER: "move --exec-opt from Docker's unit to exec-opts in /etc/docker/daemon.json, and restart it",
 }
