@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Sequence
+import tempfile
+from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
 from shlex import quote
-from typing import TypedDict
+from typing import Optional, TypedDict
 
 from ..._core.finding import URL_LOGIN
 from ..._core.runner import Runner
@@ -28,7 +29,12 @@ TIMEOUT_SECONDS = 60.0
 JOURNAL = "/var/lib/dpkg/updates"
 # apt-pkg/sourcelist.cc and apt-pkg/deb/debmetaindex.cc
 MALFORMED = re.compile(r"(?:line|entry|stanza) (\d+) in (?:source list|list file|sources file) (/\S+)")
+UNPARSED = re.compile(r"Unable to parse (?:package )?file (/\S+)")
 CONFLICT = re.compile(r"Conflicting values set for option \S+ regarding source (\S+) (\S*?):?(?:\s|$)")
+
+
+# A file with the lines to disable, or with None for all of it.
+Fault = tuple[str, Optional[range]]
 
 
 class Retired(TypedDict):
@@ -46,7 +52,7 @@ class Expired(TypedDict):
 
 
 class Survey(TypedDict):
-    """error: why apt cannot read its sources, or empty. command: disables the source at fault, if that is known.
+    """error: why apt cannot read its sources, or empty. command: disables the sources at fault, if they are known.
 
     interrupted: dpkg did not finish. unsigned: why the first repository of the upgrade has no valid key, or empty.
     """
@@ -67,7 +73,7 @@ def of_node(runner: Runner, moment: datetime, directory: str = sources.APT) -> S
     gone = retired.among(entries)
     removed = {one.file for one in repositories.superfluous(known)}
     error, command = (
-        _obstacle(runner, entries, [*gone, *(e for e in entries if e.file in removed)]) if deb else ("", "")
+        _obstacle(runner, directory, entries, [*gone, *(e for e in entries if e.file in removed)]) if deb else ("", "")
     )
     return Survey(
         retired=[Retired(file=entry.file, url=sources.location(entry.urls[0])) for entry in gone],
@@ -128,25 +134,59 @@ def _expired(known: Sequence[Repository], moment: datetime) -> list[Expired]:
     ]
 
 
-def _obstacle(runner: Runner, entries: Sequence[Entry], leaving: Sequence[Entry]) -> tuple[str, str]:
-    """apt's first error, and a command that disables its cause. leaving: the entries that the upgrade disables."""
-    done = runner.run(PARSE, env={"LC_ALL": "C"}, timeout=TIMEOUT_SECONDS, check=False)
-    if done.rc == 0:
+def _obstacle(runner: Runner, directory: str, entries: Sequence[Entry], leaving: Sequence[Entry]) -> tuple[str, str]:
+    """apt's first error, and a command that disables all causes. leaving: the entries that the upgrade disables."""
+    error = _error(runner)
+    malformed = MALFORMED.search(error)
+    line = (malformed[2], range(int(malformed[1]) - 1, int(malformed[1]))) if malformed else None
+    if not error or any((entry.file, entry.lines) == line or entry in _rivals(error, entries) for entry in leaving):
         return "", ""
-    error = next((line[3:] for line in done.stderr.splitlines() if line.startswith("E: ")), f"exit code {done.rc}")
-    if malformed := MALFORMED.search(error):
-        line, file = int(malformed[1]), malformed[2]
-        if any(entry.file == file and entry.lines == range(line - 1, line) for entry in leaving):
-            return "", ""
-        # In a deb822 file, the number counts stanzas.
-        return error, "" if file.endswith(".sources") else _disabling(file, range(line - 1, line))
-    conflict = CONFLICT.search(error)
-    rivals = [entry for entry in entries if conflict and entry.has(conflict[1], conflict[2])]
-    if any(entry in leaving for entry in rivals):
-        return "", ""
+    return error, " && ".join(_disabling(*fault) for fault in _all_faults(runner, directory, error, entries))
+
+
+def _error(runner: Runner, *options: str) -> str:
+    done = runner.run([*PARSE, *options], env={"LC_ALL": "C"}, timeout=TIMEOUT_SECONDS, check=False)
+    errors = (line[3:] for line in done.stderr.splitlines() if line.startswith("E: "))
+    return next(errors, f"exit code {done.rc}") if done.rc else ""
+
+
+def _all_faults(runner: Runner, directory: str, error: str, entries: Sequence[Entry]) -> list[Fault]:
+    """apt names only one fault at a time, so each is disabled in a copy of the sources, which apt then reads."""
+    found: list[Fault] = []
+    main = Path(directory).with_name("sources.list")
+    texts = {str(path): sources.lines_of(str(path)) for path in (main, *Path(directory).glob("*")) if path.is_file()}
+    with tempfile.TemporaryDirectory() as copy:
+        Path(copy + directory).mkdir(parents=True)
+        options = ("-o", f"Dir::Etc::SourceList={copy}{main}", "-o", f"Dir::Etc::SourceParts={copy}{directory}")
+        while faults := [fault for fault in _faults(error, entries, texts) if fault not in found]:
+            found += faults
+            for file, lines in texts.items():
+                disabled = {number for name, part in found if name == file for number in part or range(len(lines))}
+                text = "".join(f"#{line}" if number in disabled else line for number, line in enumerate(lines))
+                Path(copy + file).write_bytes(text.encode("utf-8", "surrogateescape"))
+            entries = [entry for entry in entries if (entry.file, entry.lines) not in found]
+            error = _error(runner, *options).replace(copy, "")
+    return found
+
+
+def _faults(error: str, entries: Sequence[Entry], texts: Mapping[str, Sequence[str]]) -> list[Fault]:
+    malformed, unparsed = MALFORMED.search(error), UNPARSED.search(error)
+    file = malformed[2] if malformed else unparsed[1] if unparsed else ""
+    if len(texts.get(file, ())) > 1 and all(entry.file != file for entry in entries):
+        return [(file, None)]
+    if malformed and file in texts and not file.endswith(".sources"):  # in a deb822 file, the number counts stanzas
+        return [(file, range(int(malformed[1]) - 1, int(malformed[1])))]
+    rivals = _rivals(error, entries)
     others = [entry for entry in rivals[1:] if entry.key != rivals[0].key and len(entry.urls) == len(entry.suites) == 1]
-    return error, " && ".join(_disabling(entry.file, entry.lines) for entry in others)
+    return [(entry.file, entry.lines) for entry in others]
 
 
-def _disabling(file: str, lines: range) -> str:
+def _rivals(error: str, entries: Sequence[Entry]) -> list[Entry]:
+    conflict = CONFLICT.search(error)
+    return [entry for entry in entries if conflict and entry.has(conflict[1], conflict[2])]
+
+
+def _disabling(file: str, lines: range | None) -> str:
+    if lines is None:  # apt ignores this suffix without a notice (Dir::Ignore-Files-Silently)
+        return f"mv --backup=numbered {quote(file)} {quote(file + '.disabled')}"
     return f"sed -i '{lines.start + 1},{lines.stop}s/^/#/' {quote(file)}"

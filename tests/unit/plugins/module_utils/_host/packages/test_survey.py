@@ -143,3 +143,28 @@ def test_a_conflict_with_the_managed_source_is_no_obstacle(parts: Path) -> None:
     (parts / "kubeops-kubernetes.sources").write_text(f"Types: deb\nURIs: {NEW}\nSuites: /\nSigned-By: /b.asc\n")
     assert subprocess.run(survey.PARSE, capture_output=True, check=False).returncode != 0
     assert gate(parts).status == "ok"
+
+
+PAGE = "<!doctype html>\n<html>\n<head><title>Not found</title></head>\n</html>\n"
+
+
+@NEEDS_APT
+@pytest.mark.parametrize(
+    "broken",
+    [
+        {"nvidia-container-toolkit.list": PAGE},
+        {"page.sources": PAGE},
+        {"../sources.list": PAGE, "b.list": "404: Not Found"},
+        {"a.list": PAGE, "b.list": f"deb [signed-by=/a.gpg] {NEW} /\ndeb [signed-by=/b.gpg] {NEW} /\n"},
+        {"good.list": f"echo\n{OTHER}deb https://example.invalid/short\nsudo tee\n"},
+    ],
+)
+def test_one_command_makes_apt_work_and_keeps_valid_sources(parts: Path, broken: dict[str, str]) -> None:
+    parts.with_name("apt.conf.d").mkdir()
+    for name, text in {"good.list": OTHER, **broken}.items():
+        (parts / name).write_text(text)
+    (finding,) = gate(parts).findings
+    subprocess.run(["sh", "-c", finding.fix.partition("on the node: ")[2]], check=True)
+    done = subprocess.run(survey.PARSE, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stderr) == (0, "")
+    assert "example.invalid/debian" in done.stdout
