@@ -192,9 +192,9 @@ def initial_flags_patch(generated: str, live: str) -> str:
 
 def with_join_flags(generated: str, live: str) -> str:
     """Return a worker's generated file of kubelet flags with those of the live one that only a join can know."""
-    born = [flag for flag in _flags(live) if _name(flag) in _KUBELET_JOIN_FLAGS]
-    wanted = [*born, *(flag for flag in _flags(generated) if _name(flag) not in _KUBELET_JOIN_FLAGS)]
-    return live if sorted(wanted) == sorted(_flags(live)) else f'KUBELET_KUBEADM_ARGS="{" ".join(wanted)}"\n'
+    born = [flag for flag in kubelet_flags.of_file(live) if _name(flag) in _KUBELET_JOIN_FLAGS]
+    wanted = [*born, *(flag for flag in kubelet_flags.of_file(generated) if _name(flag) not in _KUBELET_JOIN_FLAGS)]
+    return live if sorted(wanted) == sorted(kubelet_flags.of_file(live)) else kubelet_flags.as_file(wanted)
 
 
 def keep_kubelet_flags(
@@ -214,20 +214,25 @@ def keep_kubelet_flags(
 
 
 def _node_ips(text: str) -> list[str]:
-    return [ip for flag in _flags(text) if _name(flag) == "node-ip" for ip in flag.partition("=")[2].split(",")]
+    return [
+        ip
+        for flag in kubelet_flags.of_file(text)
+        if _name(flag) == "node-ip"
+        for ip in flag.partition("=")[2].split(",")
+    ]
 
 
 def without_running(generated: str, live: str, running: Collection[str]) -> str:
     """Return generated flags without those that the running kubelet gets from elsewhere, such as /etc/default."""
-    own = {*map(_name, _flags(live))}
-    kept = [flag for flag in _flags(generated) if flag not in running or _name(flag) in own]
-    return generated if not live or kept == _flags(generated) else f'KUBELET_KUBEADM_ARGS="{" ".join(kept)}"\n'
+    own = {*map(_name, kubelet_flags.of_file(live))}
+    kept = [flag for flag in kubelet_flags.of_file(generated) if flag not in running or _name(flag) in own]
+    return generated if not live or kept == kubelet_flags.of_file(generated) else kubelet_flags.as_file(kept)
 
 
 def without_found(generated: str, found: Collection[str]) -> str:
     """Return generated flags without the node's addresses where the kubelet has found the same ones by itself."""
-    kept = [flag for flag in _flags(generated) if _name(flag) != "node-ip" or not _has(found, flag)]
-    return generated if kept == _flags(generated) else f'KUBELET_KUBEADM_ARGS="{" ".join(kept)}"\n'
+    kept = [flag for flag in kubelet_flags.of_file(generated) if _name(flag) != "node-ip" or not _has(found, flag)]
+    return generated if kept == kubelet_flags.of_file(generated) else kubelet_flags.as_file(kept)
 
 
 def _has(found: Collection[str], flag: str) -> bool:
@@ -236,16 +241,12 @@ def _has(found: Collection[str], flag: str) -> bool:
 
 def with_more_flags(generated: str, live: str) -> str:
     """Return a generated file of kubelet flags with those of the live one that it does not name."""
-    names = {*map(_name, _flags(generated)), *kubelet_flags.WRITTEN_BY_KUBEADM}
-    more = [flag for flag in _flags(live) if _name(flag) not in names]
-    wanted = [*_flags(generated), *more]
-    if sorted(wanted) == sorted(_flags(live)):
+    names = {*map(_name, kubelet_flags.of_file(generated)), *kubelet_flags.WRITTEN_BY_KUBEADM}
+    more = [flag for flag in kubelet_flags.of_file(live) if _name(flag) not in names]
+    wanted = [*kubelet_flags.of_file(generated), *more]
+    if sorted(wanted) == sorted(kubelet_flags.of_file(live)):
         return live
-    return f'KUBELET_KUBEADM_ARGS="{" ".join(wanted)}"\n' if more else generated
-
-
-def _flags(text: str) -> list[str]:
-    return text.partition("=")[2].strip().strip('"').split()
+    return kubelet_flags.as_file(wanted) if more else generated
 
 
 def _name(flag: str) -> str:
@@ -257,9 +258,15 @@ def _same_after_upgrade(generated: str, live: str) -> bool:
 
     The sandbox image comes from the runtime. Since 1.34, kubeadm writes the runtime's socket to the configuration.
     """
-    unused = set(kubelet_flags.WRITTEN_BY_KUBEADM) & set(map(_name, _flags(generated))) & set(map(_name, _flags(live)))
-    unused |= {"container-runtime-endpoint"} - set(map(_name, _flags(generated)))
-    wanted, found = (sorted(flag for flag in _flags(text) if _name(flag) not in unused) for text in (generated, live))
+    unused = (
+        set(kubelet_flags.WRITTEN_BY_KUBEADM)
+        & set(map(_name, kubelet_flags.of_file(generated)))
+        & set(map(_name, kubelet_flags.of_file(live)))
+    )
+    unused |= {"container-runtime-endpoint"} - set(map(_name, kubelet_flags.of_file(generated)))
+    wanted, found = (
+        sorted(flag for flag in kubelet_flags.of_file(text) if _name(flag) not in unused) for text in (generated, live)
+    )
     return wanted == found
 
 

@@ -9,14 +9,14 @@ Kubespray, and the instructions for hosts without a package manager, install the
 from __future__ import annotations
 
 import re
-import shlex
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 from .._core import files, paths
 from .._core.runner import Runner
-from . import kubelet_settings
+from .._host.systemd import environment
+from . import kubelet_flags, kubelet_settings
 
 PROPERTIES = "LoadState,FragmentPath,DropInPaths,ExecStart,Environment,EnvironmentFiles"
 # The kubeadm package and a bundle install this drop-in. It also applies to a unit in /etc, and replaces its ExecStart.
@@ -27,8 +27,6 @@ TIMEOUT_SECONDS = 30.0
 # Commands that ask the package manager which package owns a path.
 OWNERS = (("dpkg-query", "--search"), ("rpm", "--query", "--file"))
 
-# EnvironmentFile= in systemd.exec(5): a value may be quoted, and may continue on the next line.
-_ASSIGNMENT = re.compile(r"""^[ \t]*(\w+)=((?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\n\\]|\\.)*)""", re.MULTILINE | re.DOTALL)
 _VARIABLE = re.compile(r"\$\{?(\w+)\}?")
 
 
@@ -39,7 +37,7 @@ def observe(runner: Runner) -> dict[str, Any]:
     unit = of_unit(shown, texts)
     if unit["program"] and Path(unit["program"]).name != "kubelet":
         # A wrapper script hides the flags, so only the running process can tell.
-        config = _flag(" ".join(kubelet_settings.running_flags()), "config") or paths.KUBELET_CONFIG
+        config = _flag(kubelet_settings.running_flags(), "config") or paths.KUBELET_CONFIG
         unit.update(program="", config=config, reads_flags=True, has_kubeconfig=True)
     own = bool(unit["config"]) and Path(unit["config"]).resolve() == Path(paths.KUBELET_CONFIG).resolve()
     read = {paths.KUBELET_CONFIG: own, paths.KUBELET_FLAGS: unit.pop("reads_flags")}
@@ -71,46 +69,60 @@ def environment_files(unit: str) -> list[str]:
     return re.findall(r"^EnvironmentFiles?=(\S+)", unit, re.MULTILINE)
 
 
+def next_flags(shown: str, texts: Mapping[str, str]) -> list[str]:
+    """The flags of the kubelet's next start (pure). The arguments are those of of_unit.
+
+    Those of variables that the command does not name come first, because a wrapper script may pass them on.
+    """
+    command, variables = _start(shown)[1], {name: value for name, (value, __) in _variables(shown, texts).items()}
+    unnamed = [value for name, value in variables.items() if name not in _VARIABLE.findall(command)]
+    parts = [*map(environment.words, unnamed), environment.expand(command, variables)]
+    return [flag for part in parts for flag in kubelet_flags.of_words(part)]
+
+
 def of_unit(shown: str, texts: Mapping[str, str]) -> dict[str, Any]:
     """The kubelet's next start (pure). shown: the output of systemctl show. texts: its environment files, in order."""
-    properties = dict(line.split("=", 1) for line in shown.splitlines() if "=" in line)
-    started = re.search(r"path=(\S+) ; argv\[\]=(.*?) ; ", properties.get("ExecStart", ""))
-    program, command = started.groups() if started else ("", "")
+    properties = _properties(shown)
+    program, command = _start(shown)
     unit = properties.get("FragmentPath", "") if properties.get("LoadState") == "loaded" else ""
-    variables = _variables(properties.get("Environment", ""), texts)
-    flags = _VARIABLE.sub(lambda match: variables.get(match[1], ("", ""))[0], command)
+    variables = _variables(shown, texts)
+    flags = kubelet_flags.of_words(
+        environment.expand(command, {name: value for name, (value, __) in variables.items()})
+    )
     used = [(command, ""), *(variables[name] for name in _VARIABLE.findall(command) if name in variables)]
-    addresses = [(_flag(value, "node-ip"), source) for value, source in used if _flag(value, "node-ip")]
+    given = [(_flag(kubelet_flags.of_words(environment.words(value)), "node-ip"), source) for value, source in used]
+    addresses = [(address, source) for address, source in given if address]
     address, source = addresses[-1] if addresses else ("", paths.KUBELET_FLAGS)
     return {
         "unit": unit,
         "program": program,
         "config": _flag(flags, "config"),
         "reads_flags": paths.KUBELET_FLAGS in texts and KUBEADM_ARGS in command,
-        "has_kubeconfig": "kubeconfig" in flags,
+        "has_kubeconfig": any("kubeconfig" in flag for flag in flags),
         "kubeadm_drop_in": KUBEADM_DROP_IN in properties.get("DropInPaths", ""),
         "node_ip": {} if source == paths.KUBELET_FLAGS else {"value": address, "source": source or "kubelet.service"},
     }
 
 
-def _variables(environment: str, texts: Mapping[str, str]) -> dict[str, tuple[str, str]]:
+def _properties(shown: str) -> dict[str, str]:
+    return dict(line.split("=", 1) for line in shown.splitlines() if "=" in line)
+
+
+def _start(shown: str) -> tuple[str, str]:
+    """The unit's program and command line."""
+    started = re.search(r"path=(\S+) ; argv\[\]=(.*?) (?:; |\})", _properties(shown).get("ExecStart", ""))
+    return (started[1], started[2]) if started else ("", "")
+
+
+def _variables(shown: str, texts: Mapping[str, str]) -> dict[str, tuple[str, str]]:
     """Each variable's value and file. Files override Environment=, and later files override earlier ones."""
-    try:
-        words = shlex.split(environment)
-    except ValueError:  # older systemd versions do not quote values
-        words = environment.split()
-    found = {word.partition("=")[0]: (word.partition("=")[2], "") for word in words}
+    own = environment.of_property(_properties(shown).get("Environment", ""))
+    found = {name: (value, "") for name, value in own.items()}
     for path, text in texts.items():
-        found.update({name: (value, path) for name, value in assignments(text).items()})
+        found.update({name: (value, path) for name, value in environment.assignments(text).items()})
     return found
 
 
-def assignments(text: str) -> dict[str, str]:
-    """The variables in an environment file, with their quotes (pure)."""
-    return {name: value.replace("\\\n", "") for name, value in _ASSIGNMENT.findall(text)}
-
-
-def _flag(flags: str, name: str) -> str:
+def _flag(flags: Sequence[str], name: str) -> str:
     """The last value, which is the one that counts."""
-    values = re.findall(rf"--{name}[=\s]+\\?[\"']?([^\s\"'\\]+)", flags)
-    return str(values[-1]) if values else ""
+    return kubelet_settings.Settings("", flags).flag(name)

@@ -5,13 +5,11 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from .._core import files, paths, processes
-
-_CONFIG = re.compile(r"--config[= ]([^\s\"']+)")
+from . import kubelet_flags
 
 
 @dataclass(frozen=True)
@@ -30,26 +28,17 @@ def with_files(texts: Mapping[str, str]) -> Settings:
     """What the kubelet would start with if kubeadm's files had these texts, by path."""
     now = {path: files.read_text(path) or "" for path in (paths.KUBELET_CONFIG, paths.KUBELET_FLAGS)}
     then = {**now, **texts}
-    old, new = (_joined(one[paths.KUBELET_FLAGS].partition("=")[2].strip().strip('"').split()) for one in (now, then))
+    old, new = (kubelet_flags.of_file(one[paths.KUBELET_FLAGS]) for one in (now, then))
     return Settings(then[paths.KUBELET_CONFIG], [*new, *(flag for flag in running_flags() if flag not in old)])
 
 
 def running_flags() -> list[str]:
     """The running kubelet's flags, each as --NAME=VALUE or --NAME; empty if it is not running."""
-    return _joined(word for pid in processes.running("kubelet")[:1] for word in processes.arguments(pid)[1:])
-
-
-def _joined(words: Iterable[str]) -> list[str]:
-    flags: list[str] = []
-    for word in words:
-        if word.startswith("-") or not flags:
-            flags.append(word)
-        else:
-            flags[-1] += f"={word}"
-    return flags
+    pids = processes.running("kubelet")[:1]
+    return kubelet_flags.of_words(word for pid in pids for word in processes.arguments(pid)[1:])
 
 
 def config() -> str:
     """The text of the kubelet's configuration file, which may not be kubeadm's if another tool installed it."""
-    found = _CONFIG.findall(" ".join(running_flags()) or files.read_text(paths.KUBESPRAY_KUBELET_FLAGS) or "")
-    return files.read_text(found[-1] if found else paths.KUBELET_CONFIG) or ""
+    flags = running_flags() or kubelet_flags.of_file(files.read_text(paths.KUBESPRAY_KUBELET_FLAGS) or "")
+    return files.read_text(Settings("", flags).flag("config") or paths.KUBELET_CONFIG) or ""

@@ -16,6 +16,7 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 from .._core import simple_yaml
+from .._host.systemd.environment import assignments
 from .expected_certificates import EtcdSettings
 from .read import read
 
@@ -79,7 +80,7 @@ def _environment(lines: Sequence[tuple[str, str]], text_of: Reader) -> dict[str,
     words = [word for name, value in lines if name == "Environment" for word in _words(value)]
     for name, value in lines:
         if name == "EnvironmentFile":
-            words += [word for line in text_of(value.lstrip("-")).splitlines() for word in _words(line)]
+            words += map("=".join, assignments(text_of(value.lstrip("-"))).items())
     return dict(word.split("=", 1) for word in words if "=" in word)
 
 

@@ -19,6 +19,7 @@ from .._core import paths, processes, simple_yaml
 from .._kube import kubeconfig, static_pod
 from .._kube.kubeconfig import ClusterAccess, Kubeconfig, User
 from .._kube.static_pod import StaticPod
+from .._kubeadm import kubelet_flags
 from . import etcd_unit, expected_certificates, load, pem
 from .expected_certificates import KEY, KEY_PAIR, KUBECONFIG, MANIFEST, Endpoint, Entry, EtcdSettings, Kubelet, Layout
 from .model import Certificate, File, Key, Unreadable
@@ -383,7 +384,8 @@ def _kubelet_flags() -> str:
     """The kubelet's command line, or the files that its unit reads if it is not running."""
     running = [" ".join(processes.arguments(pid)) for pid in processes.running(expected_certificates.KUBELET)]
     # A newer process only validates settings or prints its version.
-    return "\n".join(running[:1] or [read(path).data.decode("utf-8", "replace") for path in KUBELET_FLAGS])
+    texts = (read(path).data.decode("utf-8", "replace") for path in KUBELET_FLAGS)
+    return " ".join(running[:1] or [flag for text in texts for flag in kubelet_flags.of_file(text)])
 
 
 def kubelet_flag(text: str, name: str) -> str:

@@ -6,11 +6,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, TypedDict
 
-from ..._core import simple_yaml
-from ..._kubeadm import kubelet_flags
+from ..._core import paths, simple_yaml
+from ..._host.systemd import environment
+from ..._kubeadm import installation, kubelet_flags
 
 _FLAG = re.compile(r"--([a-z0-9-]+)")
 ADMISSION_FLAGS = ("enable-admission-plugins", "disable-admission-plugins", "admission-control")
@@ -64,14 +65,17 @@ def _by_name(arguments: Any) -> Mapping[str, Any]:
     return found
 
 
-def kubelet_options(own: str, others: Iterable[str]) -> str:
-    """All kubelet flags, except those that an upgrade removes from kubeadm-flags.env.
+def kubelet_options(own: str, others: Sequence[str]) -> str:
+    """All kubelet flags as a command line, except those that an upgrade removes from kubeadm-flags.env.
 
-    own: that file; others: the kubelet unit with its drop-ins, and its other environment files.
+    own: that file; others: what systemctl shows of the kubelet's unit, then its other environment files in order.
     """
+    unit, *texts = others
+    named = [path for path in installation.environment_files(unit) if path != paths.KUBELET_FLAGS]
     kept = kubelet_flags.without(own, kubelet_flags.WRITTEN_BY_KUBEADM)
-    lines = (line for text in (kept, *others) for line in text.splitlines())
-    return "\n".join(line for line in lines if not line.lstrip().startswith("#"))
+    return kubelet_flags.command_line(
+        installation.next_flags(unit, {paths.KUBELET_FLAGS: kept, **dict(zip(named, texts))})
+    )
 
 
 def flag_names(options: str) -> list[str]:
@@ -81,13 +85,13 @@ def flag_names(options: str) -> list[str]:
 
 def flag_value(options: str, name: str) -> str:
     """All values of a repeatable flag, joined by commas; empty if the flag is not set."""
-    return ",".join(re.findall(rf"--{name}[= ]([^\s\"']+)", options))
+    return ",".join(kubelet_flags.values(kubelet_flags.of_words(environment.words(options)), name))
 
 
 def feature_gates(value: str) -> dict[str, bool]:
     """From the value of --feature-gates: "A=true,B=false"."""
     pairs = (part.partition("=") for part in value.strip("\"'").split(",") if "=" in part)
-    return {name.strip(): text.strip().lower() == "true" for name, _equals, text in pairs}
+    return {name.strip(): text.strip().lower() in ("true", "t", "1") for name, _equals, text in pairs}
 
 
 def yaml_scalar(document: str, key: str) -> str:

@@ -19,7 +19,7 @@ from ..._health.upgrade.settings import yaml_scalar
 from ..._host.runtime import ownership, toml
 from ..._host.runtime.files import CERTS_DIR
 from ..._host.systemd.probe import read_units
-from ..._kubeadm import component, installation
+from ..._kubeadm import component, installation, kubelet_flags
 from ..._kubeadm.adoption_probe import RENEWAL_TIMER
 from ..reset.ownership import CNI_CONFIGURATION, LOCAL_KUBELET_UNIT
 from . import model, plan
@@ -85,7 +85,7 @@ def _plan_timer(request: Request) -> Plan:
 
 
 def _flags(path: str = paths.KUBESPRAY_KUBELET_FLAGS) -> list[str]:
-    return plan.flags_of(installation.assignments(files.read_text(path) or "").values())
+    return kubelet_flags.of_file(files.read_text(path) or "")
 
 
 @dataclass(frozen=True)

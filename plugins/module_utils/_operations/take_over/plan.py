@@ -55,18 +55,6 @@ POLICIES = {
 }
 
 
-def flags_of(values: Iterable[str]) -> list[str]:
-    """The flags in the values of an environment file, each as --NAME=VALUE or --NAME."""
-    flags: list[str] = []
-    for value in (one.strip().removeprefix('"').removesuffix('"') for one in values):
-        for word in value.split() if value.lstrip().startswith("-") else ():
-            if word.startswith("-"):
-                flags.append(word)
-            else:
-                flags[-1] += f"={word}"
-    return flags
-
-
 def is_bound(flags: Sequence[str], address: str) -> bool:
     """Whether the kubelet listens only on its node's first address, which no cluster-wide setting can express."""
     return address in [flag.partition("=")[2].partition(",")[0] for flag in flags if _name(flag) == "node-ip"]
@@ -78,7 +66,7 @@ def flags_file(theirs: Sequence[str], kubeadms: Sequence[str], address: str) -> 
     if is_bound(theirs, address) and "address" not in map(_name, kept):
         kept.append(f"--address={address}")
     replaced = {*map(_name, kept), *kubelet_flags.WRITTEN_BY_KUBEADM}
-    return f'KUBELET_KUBEADM_ARGS="{" ".join([*(one for one in kubeadms if _name(one) not in replaced), *kept])}"\n'
+    return kubelet_flags.as_file([*(one for one in kubeadms if _name(one) not in replaced), *kept])
 
 
 def kubelet_refusals(unit: str, flags: Sequence[str]) -> Iterator[Refused]:
