@@ -10,3 +10,5 @@ bugfixes:
   - diagnose_cluster - a pod that leaks processes is named, and the limit stays.
   - diagnose_cluster - the archive hides the value of every option in a logged command, also of one with a plain name such as
     ``--value``.
+  - diagnose_cluster - finds workloads that have lacked pods for minutes, a load balancer that cuts watches, a CoreDNS that
+    answers NXDOMAIN for the cluster's names, and a FlowSchema that starves a controller.

@@ -29,6 +29,7 @@ class Outage:
     """rules: the causes that must come first. names: text that the diagnosis must have.
 
     before_undo: a node and a script that let the printed Undo command succeed.
+    by_hand: if nothing can be proven, so that no repair may be printed: the script that ends the outage, by node.
     """
 
     name: str
@@ -36,16 +37,22 @@ class Outage:
     steps: Steps
     names: str = ""
     before_undo: tuple[str, str] = ("cp1", "true")
+    by_hand: Mapping[str, str] | None = None
 
 
 OUTAGES: dict[str, Outage] = {}
 
 
-def outage(*rules: str, names: str = "", before_undo: tuple[str, str] = ("cp1", "true")) -> Callable[[Steps], Steps]:
+def outage(
+    *rules: str,
+    names: str = "",
+    before_undo: tuple[str, str] = ("cp1", "true"),
+    by_hand: Mapping[str, str] | None = None,
+) -> Callable[[Steps], Steps]:
     """Add an outage to the table."""
 
     def added(steps: Steps) -> Steps:
-        OUTAGES[steps.__name__] = Outage(steps.__name__, rules, steps, names, before_undo)
+        OUTAGES[steps.__name__] = Outage(steps.__name__, rules, steps, names, before_undo, by_hand)
         return steps
 
     return added
@@ -368,6 +375,114 @@ def broken_load_balancer_configuration(cluster: Cluster) -> Iterator[float]:
         cluster, CONTROL_PLANES, "echo 'no such keyword' >> /etc/haproxy/haproxy.cfg; ! systemctl restart haproxy"
     )
     yield 5
+
+
+@outage("api.load_balancer", names="timeout client 2s")
+def load_balancer_cuts_watches(cluster: Cluster) -> Iterator[float]:
+    edit = r"sed -i -E 's/(timeout (client|server)) 4h/\1 2s/' /etc/haproxy/haproxy.cfg"
+    everywhere(cluster, CONTROL_PLANES, f"{edit}; systemctl restart haproxy")
+    yield 10
+    everywhere(cluster, CONTROL_PLANES, "grep -q 'timeout client 4h' /etc/haproxy/haproxy.cfg")
+
+
+# Controllers and workloads
+
+
+@outage("start.container", names="node=cp1,cp2,cp3")
+def flag_that_ends_each_leading_controller_manager(cluster: Cluster) -> Iterator[float]:
+    """Only a leader starts the controller that reads this key."""
+    edit = "s#--cluster-signing-key-file=.*#--cluster-signing-key-file=/etc/kubernetes/pki/gone.key#"
+    everywhere(cluster, CONTROL_PLANES, f"sed -i '{edit}' {MANIFESTS}/kube-controller-manager.yaml")
+    logs = "/var/log/pods/*kube-controller-manager*/*/*.log"
+    deadline = time.monotonic() + 120
+    while not any(cluster.sh(node, f"grep -s 'gone.key: no such' {logs} || true").strip() for node in CONTROL_PLANES):
+        assert time.monotonic() < deadline
+        time.sleep(2)
+    yield 5
+    everywhere(cluster, CONTROL_PLANES, f"! grep -q gone.key {MANIFESTS}/kube-controller-manager.yaml")
+
+
+@outage("job.flow_control", names="replicaset-controller")
+def flow_schema_starves_a_controller(cluster: Cluster) -> Iterator[float]:
+    head = {"apiVersion": "flowcontrol.apiserver.k8s.io/v1", "metadata": {"name": "jail"}}
+    response = {"type": "Queue", "queuing": {"queues": 1, "handSize": 1}}
+    limited = {"nominalConcurrencyShares": 0, "borrowingLimitPercent": 0, "limitResponse": response}
+    create(cluster, {**head, "kind": "PriorityLevelConfiguration", "spec": {"type": "Limited", "limited": limited}})
+    account = {"namespace": "kube-system", "name": "replicaset-controller"}
+    rule = {
+        "subjects": [{"kind": "ServiceAccount", "serviceAccount": account}],
+        "resourceRules": [{"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"], "namespaces": ["*"]}],
+    }
+    spec = {"matchingPrecedence": 50, "priorityLevelConfiguration": {"name": "jail"}, "rules": [rule]}
+    create(cluster, {**head, "kind": "FlowSchema", "spec": spec})
+    cluster.kubectl("cp1", f"create deployment starved --image={AGNHOST} -- /agnhost pause")
+    yield 5
+    until(cluster, "cp1", f"{KUBECTL} rollout status deployment starved", 180)
+    cluster.kubectl("cp1", "delete deployment/starved prioritylevelconfiguration/jail")
+
+
+@outage("pods.lacking", names="a LimitRange in limited", by_hand={"cp1": f"{KUBECTL} delete namespace limited"})
+def limit_range_makes_pods_unschedulable(cluster: Cluster) -> Iterator[float]:
+    cluster.kubectl("cp1", "create namespace limited")
+    spec = {"limits": [{"type": "Container", "defaultRequest": {"cpu": "900"}}]}
+    metadata = {"name": "defaults", "namespace": "limited"}
+    create(cluster, {"apiVersion": "v1", "kind": "LimitRange", "metadata": metadata, "spec": spec})
+    cluster.kubectl("cp1", f"-n limited create deployment web --image={AGNHOST} -- /agnhost pause")
+    yield 125
+
+
+DNS = f"{KUBECTL} {SYSTEM}"
+NEW_DNS_PODS = f"{DNS} rollout restart deployment coredns && {DNS} rollout status deployment coredns"
+SAVED_COREFILE = f"{DNS} patch configmap coredns --patch-file /root/corefile.json && {NEW_DNS_PODS}"
+
+
+@outage("dns.answers", names="answers NXDOMAIN", by_hand={"cp1": SAVED_COREFILE})
+def corefile_answers_nxdomain(cluster: Cluster) -> Iterator[float]:
+    old = json.loads(cluster.kubectl("cp1", f"{SYSTEM} get configmap coredns -o json"))["data"]["Corefile"]
+    new = old.replace("{\n", "{\n    template ANY ANY cluster.local {\n        rcode NXDOMAIN\n    }\n", 1)
+    before, after = (shlex.quote(json.dumps({"data": {"Corefile": text}})) for text in (old, new))
+    cluster.sh("cp1", f"printf %s {before} > /root/corefile.json")
+    cluster.sh("cp1", f"{DNS} patch configmap coredns -p {after} && {NEW_DNS_PODS}")
+    yield 10
+
+
+@outage("node.limit", names="default/leak", by_hand={"cp1": f"{KUBECTL} delete pod leak --now"})
+def pod_leaks_processes(cluster: Cluster) -> Iterator[float]:
+    """Its limit is lowered, because the lab's nodes share their memory."""
+    on_w1 = shlex.quote(json.dumps({"spec": {"nodeName": "w1"}}))
+    leak = shlex.quote("i=0; while [ $i -lt 60 ]; do sleep 900 & i=$((i + 1)); done; wait")
+    cluster.kubectl("cp1", f"run leak --image={AGNHOST} --overrides {on_w1} --command -- sh -c {leak}")
+    cluster.kubectl("cp1", "wait --for=condition=Ready pod/leak --timeout=90s")
+    time.sleep(5)
+    uid = cluster.kubectl("cp1", "get pod leak -o jsonpath={.metadata.uid}").strip().replace("-", "?")
+    limit = f"find /sys/fs/cgroup/ -path '*pod{uid}*' -name pids.max -printf '%d %p\\n' | sort -n | head -n 1"
+    cluster.sh("w1", f"echo 60 > $({limit} | cut -d ' ' -f 2)")
+    yield 0
+
+
+# A node's network
+
+# As a mesh VPN and Docker Compose leave them.
+UNUSUAL = (
+    "ip route {add} 10.0.0.0/8 dev lo table 52; ip rule {add} priority 5270 fwmark 0x52 lookup 52; "
+    "iptables -w -t nat -{A} POSTROUTING -s 172.18.0.0/16 ! -o br-1a2b -j MASQUERADE"
+)
+# The diagnosis cannot follow a packet through this match, so it stands for a firewall between the hosts.
+TUNNEL = "PREROUTING -t raw -p udp --dport 8472 -m length --length 1: -j DROP"
+
+
+@outage("unhealthy.network", names="pods on other nodes", by_hand=dict.fromkeys(EVERYBODY, f"iptables -w -D {TUNNEL}"))
+def flannel_blocked_among_unusual_nodes(cluster: Cluster) -> Iterator[float]:
+    everywhere(cluster, EVERYBODY, f"{UNUSUAL.format(add='add', A='A')}; iptables -w -A {TUNNEL}")
+    yield 0
+    everywhere(cluster, EVERYBODY, UNUSUAL.format(add="del", A="D"))
+
+
+@outage("pods.routes", names="kubeops.cluster.network_change")
+def route_to_pods_discards(cluster: Cluster) -> Iterator[float]:
+    cidr = cluster.kubectl("cp1", "get node w2 -o jsonpath={.spec.podCIDR}").strip()
+    cluster.sh("w1", f"ip route replace blackhole {cidr}")
+    yield 0
 
 
 # Two at once

@@ -74,7 +74,11 @@ def end(cluster: Cluster, outage: Outage, directory: Path) -> None:
     assert tuple(cause["rule"] for cause in roots)[: len(outage.rules)] == outage.rules
     assert outage.names in " ".join(shown.split())
     commands = printed(shown, "Run")
-    assert 0 < len(commands) <= MAX_COMMANDS
+    assert len(commands) <= MAX_COMMANDS and bool(commands) != bool(outage.by_hand)
+    if outage.by_hand:
+        pasted(cluster, printed(shown, "Inspect")[0], directory / "inspect.log")
+        for node, script in outage.by_hand.items():
+            cluster.sh(node, script)
     for number, command in enumerate(commands):
         pasted(cluster, command, directory / f"command-{number}.log")
     require_new_pod(cluster)

@@ -5,10 +5,14 @@ from __future__ import annotations
 
 import json
 import os
+import select
 import shlex
 import shutil
+import socket
 import subprocess
+import threading
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -17,7 +21,13 @@ import pytest
 import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock, paths
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
-from ansible_collections.kubeops.cluster.plugins.module_utils._health.job import admission, api_servers, controllers
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.diagnosis import lacking_pods, watches
+from ansible_collections.kubeops.cluster.plugins.module_utils._health.job import (
+    admission,
+    api_servers,
+    controllers,
+    flow_control,
+)
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.job import pods as pod_checks
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.system_objects import default_roles, probe, rbac
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.system_objects.model import Key
@@ -25,7 +35,11 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._kube import api a
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import MERGE_PATCH, ApiClient, object_path
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import api_service, config, privileged
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.repair import objects
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import rules_job, rules_objects
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import (
+    rules_job,
+    rules_objects,
+    rules_pods,
+)
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import Cause, Evidence
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.remedy import Command
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session import CA, IDENTITY
@@ -43,6 +57,7 @@ CHECKS = {
     "leases": controllers.leases,
     "ignored": controllers.ignored,
     "groups": api_servers.groups,
+    "flow_control": flow_control.starved,
 }
 
 
@@ -363,6 +378,72 @@ def test_a_namespace_that_waits_for_a_finalizer(cluster: Cluster, monkeypatch: p
     api.patch(f"{path}/status", {"status": {"conditions": conditions}})
     run(cluster.cause("namespaces").fix.command)
     assert len(api.items(f"{path}/configmaps")) == 2  # nothing proves that their controller is gone
+
+
+@FULL_ONLY
+@pytest.mark.parametrize("response", [{"type": "Reject"}, {"type": "Queue", "queuing": {"queues": 1, "handSize": 1}}])
+def test_a_flow_schema_that_starves_a_controller(cluster: Cluster, response: dict[str, Any]) -> None:
+    name = response["type"].lower()
+    limited = {"nominalConcurrencyShares": 0, "borrowingLimitPercent": 0, "limitResponse": response}
+    level = {"metadata": {"name": name}, "spec": {"type": "Limited", "limited": limited}}
+    cluster.api.create(flow_control.SCHEMAS.replace("flowschemas", "prioritylevelconfigurations"), level)
+    assert not cluster.causes("flow_control")
+    rule = {
+        "subjects": [
+            {"kind": "ServiceAccount", "serviceAccount": {"namespace": SYSTEM, "name": "replicaset-controller"}}
+        ],
+        "resourceRules": [{"verbs": ["create"], "apiGroups": ["*"], "resources": ["*"], "namespaces": ["*"]}],
+    }
+    spec = {"matchingPrecedence": 50, "priorityLevelConfiguration": {"name": name}, "rules": [rule]}
+    cluster.api.create(flow_control.SCHEMAS, {"metadata": {"name": name}, "spec": spec})
+    if name == "reject":  # such a level still serves one request at a time
+        assert not clock.until(lambda: bool(cluster.causes("flow_control")), 3, 0.2)
+        return
+    cause = cluster.cause("flow_control")
+    assert cause.what.endswith(f"{name} starves replicaset-controller")
+    cluster.ends("flow_control", cause.fix.command)
+    run(cause.fix.undo)
+    cluster.ends("flow_control", cluster.cause("flow_control").fix.command)
+
+
+def test_workloads_that_lack_pods_are_named_with_the_reason(cluster: Cluster) -> None:
+    api, long_ago = cluster.api, "2020-01-01T00:00:00Z"
+    api.create(object_path("namespaces", ""), {"metadata": {"name": "limited"}})
+    api.create(object_path("serviceaccounts", "", "limited"), {"metadata": {"name": "default"}})
+    limits = [{"type": "Container", "defaultRequest": {"cpu": "900"}}]
+    api.create(object_path("limitranges", "", "limited"), {"metadata": {"name": "big"}, "spec": {"limits": limits}})
+    for name, since in (("old", long_ago), ("new", f"{clock.now():%Y-%m-%dT%H:%M:%SZ}")):
+        state = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "Insufficient cpu"}
+        status = {"phase": "Pending", "conditions": [{**state, "lastTransitionTime": since}]}
+        api.patch(f"{cluster.pod('limited', name)}/status", {"status": status})
+    run(Command("kubectl", ("-n limited create deployment web --image=app",)))
+    failure = {"type": "ReplicaFailure", "status": "True", "message": "exceeded quota", "lastTransitionTime": long_ago}
+    api.patch(
+        f"{object_path('deployments', 'web', 'limited', 'apps/v1')}/status", {"status": {"conditions": [failure]}}
+    )
+    web, old = rules_pods.lacking(Evidence([], {"lacking": lacking_pods.collect(api)}))
+    assert ("Deployment limited/web" in web.what, web.evidence) == (True, ("controller: exceeded quota",))
+    assert ("limited/old" in old.what, old.evidence[0]) == (True, "scheduler: Insufficient cpu")
+    assert "LimitRange" in old.fix.text
+    run(old.fix.command)
+    run(Command("kubectl", ("-n limited delete pods,deployments --all --wait=false",)))
+
+
+@FULL_ONLY
+@pytest.mark.parametrize(("idle_seconds", "cuts"), [(1, True), (60, False)])
+def test_a_load_balancer_that_cuts_watches(cluster: Cluster, idle_seconds: int, cuts: bool) -> None:
+    def relay(listener: socket.socket) -> None:
+        while True:
+            client, port = listener.accept()[0], int(cluster.api.url.rpartition(":")[2])
+            with client, socket.create_connection((api_server.LOOPBACK, port)) as server, suppress(OSError):
+                while ready := select.select([client, server], [], [], idle_seconds)[0]:
+                    if not (data := ready[0].recv(65536)):
+                        break
+                    (server if ready[0] is client else client).sendall(data)
+
+    listener = socket.create_server((api_server.LOOPBACK, 0))
+    threading.Thread(target=relay, args=(listener,), daemon=True).start()
+    assert bool(watches.cut(cluster.api, f"{api_server.LOOPBACK}:{listener.getsockname()[1]}")) == cuts
 
 
 def test_tokens_and_kubelets_are_tested_through_each_api_server(cluster: Cluster) -> None:

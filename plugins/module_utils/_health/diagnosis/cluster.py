@@ -20,13 +20,13 @@ from ..._kubeadm.privileged import privileged
 from ..._kubeadm.probe import READY_SECONDS, own_node_name
 from ..._network import service_ranges
 from .. import state
+from ..job import controllers, sample
 from ..job import probe as job
-from ..job import sample
 from ..system_objects.addon_probe import ACTIVE
 from ..system_objects.probe import stored_configuration
 from ..verify import probe
 from ..verify.model import SeenNode, node_from_api, pod_condition
-from . import extensions, services, workloads
+from . import extensions, lacking_pods, services, watches, workloads
 from .containers import NAMESPACES
 from .model import NodeObject, SystemPod
 from .parts import Kubeadm, Place, Request, Targets
@@ -35,7 +35,7 @@ KUBELET_SIGNER = "kubernetes.io/kube-apiserver-client-kubelet"
 SIGNED_TOKEN = "jws-kubeconfig-"
 
 
-def collect(earlier: Sequence[str] = ()) -> dict[str, Any]:
+def collect(earlier: Sequence[str] = (), endpoint: str = "") -> dict[str, Any]:
     """Nodes, system pods, CSRs, Services and API extensions; empty on a host without an API server.
 
     If the API server is not ready, only ready and seen (the reason) are returned. A part that cannot be read is left
@@ -55,6 +55,9 @@ def collect(earlier: Sequence[str] = ()) -> dict[str, Any]:
             "nodes": _nodes,
             "pods": _pods,
             "workloads": workloads.collect,
+            "lacking": lacking_pods.collect,
+            "cut_watch": lambda api: watches.cut(api, endpoint) if _is_first(api, earlier) else "",
+            "steady_leader": controllers.steady_leader,
             "requests": _requests,
             "tokens": _tokens,
             "service_subnets": lambda api: service_ranges.extra(service_ranges.read(api)),
@@ -65,7 +68,7 @@ def collect(earlier: Sequence[str] = ()) -> dict[str, Any]:
             "targets": targets,
             "job": partial(_job, earlier=earlier),
         }
-        found, missing = side_by_side.read({name: partial(part, api) for name, part in parts.items()})
+        found, missing = side_by_side.read({name: partial(part, api) for name, part in parts.items()}, len(parts))
         notes = {name: logs.entry(0, text)["text"] for name, text in missing.items()}
         return {
             "ready": True,
@@ -77,7 +80,11 @@ def collect(earlier: Sequence[str] = ()) -> dict[str, Any]:
 
 
 def _job(api: ApiClient, earlier: Sequence[str]) -> dict[str, Any]:
-    return job.observe(api) if all(_why_not_ready(api.at(url)) for url in earlier) else {}
+    return job.observe(api) if _is_first(api, earlier) else {}
+
+
+def _is_first(api: ApiClient, earlier: Sequence[str]) -> bool:
+    return all(_why_not_ready(api.at(url)) for url in earlier)
 
 
 def _why_not_ready(api: ApiClient) -> str:

@@ -29,7 +29,7 @@ from ..._pki import check, load, policy
 from ..node_facts import probe_node
 from ..upgrade.node import CERTIFICATES
 from ..upgrade.settings import yaml_scalar
-from . import containers, disk, network
+from . import containers, disk, network, watches
 from .live import probe as live
 from .parts import Certificate, Etcd, Member
 
@@ -76,7 +76,8 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
         "memory": lambda: memory(files.read_text("/proc/meminfo") or ""),
         "peers": lambda: probe_reachability(peers, [], [], REACH_SECONDS)["peers"],
         "unfinished": lambda: {name: redact(text) for name, text in journal.unfinished().items()},
-        "cluster": lambda: _cluster(options.get("earlier", ())),
+        "cluster": lambda: _cluster(options.get("earlier", ()), options.get("endpoint", "")),
+        "short_timeouts": watches.short_timeouts,
     }
     found, notes = side_by_side.read(parts, len(parts))
     found["live"], unread = found["live"] or ({}, {})
@@ -89,13 +90,13 @@ def collect(runner: Runner, options: Mapping[str, Any], survey: Callable[[], Any
     }
 
 
-def _cluster(earlier: Sequence[str]) -> dict[str, Any]:
+def _cluster(earlier: Sequence[str], endpoint: str) -> dict[str, Any]:
     """A node compiles every import in each call, and workers do not need this one."""
     if files.read_text(API_SERVER_MANIFEST) is None:
         return {}
     from . import cluster  # noqa: PLC0415
 
-    return cluster.collect(earlier)
+    return cluster.collect(earlier, endpoint)
 
 
 def _logs(runner: Runner, now: float) -> dict[str, list[dict[str, Any]]]:

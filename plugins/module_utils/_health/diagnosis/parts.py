@@ -256,6 +256,17 @@ class Targets(TypedDict, total=False):
     sources: dict[str, Place]
 
 
+class Lacking(TypedDict):
+    """A workload that lacks pods. pod: one that is not scheduled, if any. defaults: what a LimitRange has set in it."""
+
+    namespace: str
+    workload: str
+    pods: int
+    reason: str
+    pod: str
+    defaults: str
+
+
 class Cluster(TypedDict, total=False):
     """What an API server reported. seen: why it is not ready. job: the results of _health/job/probe.py by check."""
 
@@ -266,6 +277,9 @@ class Cluster(TypedDict, total=False):
     nodes: dict[str, NodeObject]
     pods: list[SystemPod]
     workloads: list[Workload]
+    lacking: list[Lacking]
+    cut_watch: str
+    steady_leader: str
     requests: list[Request]
     tokens: int
     service_subnets: list[str]
@@ -291,6 +305,7 @@ class Observed(TypedDict, total=False):
     held: list[str]
     large_files: dict[str, list[LargeFile]]
     set_aside: list[str]
+    short_timeouts: list[str]
     cgroup_drivers: dict[str, str]
     network: NodeNetwork
     live: Live

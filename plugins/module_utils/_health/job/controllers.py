@@ -45,6 +45,13 @@ def leases(api: ApiClient) -> list[dict[str, Any]]:
     return [one for one in found if now[one["name"]].get("renewTime") == one["renewed"]]
 
 
+def steady_leader(api: ApiClient) -> str:
+    """The host name of the controller manager that has led for a while; empty if there is none."""
+    spec = (api.get(object_path("leases", MANAGER, NAMESPACE, COORDINATION)) or {}).get("spec", {})
+    steady = age(spec.get("acquireTime")) > IGNORED_SECONDS and age(spec.get("renewTime")) < 2 * RENEWAL_SECONDS
+    return str(spec.get("holderIdentity") or "").rpartition("_")[0].lower() if steady else ""
+
+
 def _should_lead(api: ApiClient, name: str) -> bool:
     """False if the component does not use this Lease, or if it has only just started."""
     pods = [pod for pod in api.items(STATIC_PODS) if pod["metadata"]["labels"].get("component") == name]

@@ -18,7 +18,7 @@ from ..._kubeadm import api_service, containers, lock_record
 from ..._kubeadm.local_health import API_SERVER
 from ..state import ClusterState
 from ..system_objects import probe as system_objects
-from . import admission, api_servers, controllers, pods, sample
+from . import admission, api_servers, controllers, flow_control, pods, sample
 
 # After the API server has started, controllers and kubelets get this long to catch up.
 SETTLE_SECONDS = 60
@@ -30,6 +30,7 @@ def observe(client: ApiClient) -> dict[str, Any]:
     checks: dict[str, Callable[[ApiClient], Any]] = {
         "objects": _objects,
         "admission": admission.check,
+        "flow_control": flow_control.starved,
         "groups": api_servers.groups,
         "kubelets": api_servers.kubelets,
         "tokens": api_servers.tokens,

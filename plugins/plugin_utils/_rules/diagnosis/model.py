@@ -17,6 +17,7 @@ from ....module_utils._core.ip import bracket
 from ....module_utils._health.diagnosis import parts
 from ....module_utils._health.diagnosis.live.model import Live
 from ....module_utils._health.diagnosis.model import LargeFile, NodeNetwork, NodeObject, Peer, SystemPod
+from ....module_utils._health.verify import dns
 from ....module_utils._health.verify.paths import Probe
 from ....module_utils._kube.apply.differences import Difference
 from ....module_utils._kubeadm import logs
@@ -45,6 +46,7 @@ ENDPOINT = "endpoint"
 # The systemd units of each container runtime.
 RUNTIME_UNITS = {"containerd": ("containerd",), "crio": ("crio",), "docker": ("docker", "cri-docker")}
 NOT_STARTED = "its manifest exists, but the kubelet has not started its container"
+_ANSWER = re.compile(rf"HTTP \d+|no record|code \d+|{'|'.join(dns.CODES.values())}")
 Row = Mapping[str, Any]
 
 
@@ -225,7 +227,10 @@ class Node:
         lines = [line for line in (self.observed.get("logs") or {}).get(source) or () if line["age"] <= within]
         lines = [line for line in lines if not self._outdated(line)]
         lines += self.container(source)["crash"] if self.restarting(source) else ()
-        return [line["text"] for line in (*lines, *(self.container(source).get("log") or ()))]
+        own = self.container(source).get("log") or []
+        if within < RECENT_SECONDS and self.container(source).get("running"):  # it may have logged an earlier outage
+            own = [line for line in own if line["age"] <= within]
+        return [line["text"] for line in (*lines, *own)]
 
     def _outdated(self, line: parts.LogLine) -> bool:
         """Whether a log line is about a file that has been written since."""
@@ -416,9 +421,18 @@ class Evidence:
         every = ((host, path) for host, paths in self.paths.items() for path in paths)
         return [(host, path) for host, path in every if path["kind"] in kinds and path["seen"]]
 
+    def unanswered_paths(self, *kinds: str) -> list[tuple[str, Probe]]:
+        """Those of failed_paths that say something about the network."""
+        return [(host, path) for host, path in self.failed_paths(*kinds) if is_unanswered(path)]
+
     def path_works(self, host: str, kind: str) -> bool:
         """Whether any probe of this kind succeeded from the host."""
         return any(path["kind"] == kind and not path["seen"] for path in self.paths.get(host, ()))
+
+
+def is_unanswered(path: Probe) -> bool:
+    """Whether the probe has failed without an answer. Even an error proves that its server is reachable."""
+    return bool(path["seen"]) and not _ANSWER.match(path["seen"])
 
 
 def _is_starting(reason: str) -> bool:

@@ -61,6 +61,7 @@ RULES: tuple[Callable[[Evidence], Iterator[Cause]], ...] = (
     rules_start.failing_container,
     rules_objects.causes,
     rules_api.load_balancer,
+    rules_api.cut_watches,
     rules_start.network,
     rules_extensions.webhooks,
     rules_job.causes,
@@ -84,8 +85,10 @@ RULES: tuple[Callable[[Evidence], Iterator[Cause]], ...] = (
     rules_dns.loop,
     rules_dns.failing,
     rules_dns.missing,
+    rules_dns.wrong_answers,
     rules_pods.service_proxy,
     rules_extensions.aggregated_apis,
+    rules_pods.lacking,
     rules_pods.endpoints,
     rules_pods.unreachable,
     rules_start.no_cluster,
@@ -139,7 +142,7 @@ def is_application(cause: Cause) -> bool:
     """Whether the finding is about one application, which says nothing about the cluster."""
     if cause.kind in (APPLICATION, rules_devices.UNPROVEN):
         return True
-    return cause.rule == "pods.endpoints" and " kube-system/" not in cause.what
+    return cause.rule in ("pods.endpoints", "pods.lacking") and " kube-system/" not in cause.what
 
 
 def summary(seen: Evidence, causes: Sequence[Cause]) -> list[str]:

@@ -9,6 +9,7 @@ import shlex
 from collections.abc import Iterator
 
 from ....module_utils._core.paths import MANIFESTS, STATE
+from ....module_utils._network.load_balancer.model import HAPROXY_CONFIG
 from ....module_utils._operations.rehearsal import refused
 from . import known_errors, rules_etcd
 from .model import (
@@ -25,7 +26,7 @@ from .model import (
     quote_path,
     quote_peer,
 )
-from .remedy import CREATE_CLUSTER, Fix, container_log, inspect, limited, playbook, shell
+from .remedy import CREATE_CLUSTER, FIREWALL, Fix, container_log, inspect, limited, playbook, shell
 from .rules_join import unjoined
 
 BALANCER_UNITS = ("haproxy", "keepalived")
@@ -114,6 +115,21 @@ def load_balancer(seen: Evidence) -> Iterator[Cause]:
     what = f"API servers are ready, but the control plane endpoint {seen.endpoint} is not responding"
     certainty = CERTAIN if stopped else LIKELY
     yield Cause("api.load_balancer", hosts or (CLUSTER,), what, (*lines[:3], *probes[:2]), fix, certainty)
+
+
+def cut_watches(seen: Evidence) -> Iterator[Cause]:
+    """Kubelets and controllers learn of changes through watches, and list everything again when one is cut."""
+    tested, ours = seen.cluster.get("cut_watch", ""), seen.load_balancer in ("haproxy", "local")
+    nodes = [node for node in seen.reachable if ours and node.observed.get("short_timeouts")]
+    if not (tested or nodes):
+        return
+    lines = [node.quote(HAPROXY_CONFIG, ", ".join(node.observed["short_timeouts"])) for node in nodes]
+    fix = Fix("raise the idle timeouts of the load balancer, and of firewalls before it, to an hour or more", FIREWALL)
+    if nodes:
+        fix = Fix("create_cluster restores the configuration of haproxy", CREATE_CLUSTER)
+    what = "the load balancer answers requests, but cuts watches"
+    hosts, evidence = tuple(node.host for node in nodes), (tested and f"through {seen.endpoint}, {tested}", *lines)
+    yield Cause("api.load_balancer", hosts or (CLUSTER,), what, evidence, fix, CERTAIN if nodes and tested else LIKELY)
 
 
 def _suspect_units(failures: set[str]) -> tuple[str, ...]:

@@ -12,7 +12,7 @@ from ....module_utils._core.ip import as_address
 from ....module_utils._health.diagnosis.model import SystemPod
 from ..commands import kubectl_on_node
 from . import known_errors
-from .model import CLUSTER, LIKELY, Cause, Evidence, quote_pod
+from .model import CLUSTER, LIKELY, Cause, Evidence, is_unanswered, quote_path, quote_pod
 from .remedy import Command, Fix, kubectl, query
 
 DNS, CONTAINER = "kube-dns", "coredns"
@@ -102,6 +102,26 @@ def failing(seen: Evidence) -> Iterator[Cause]:
             default = Fix("check its log and events", query(f"-n kube-system describe pods -l k8s-app={DNS}"))
             fix = known_errors.fix_for(line, known_errors.COREDNS, default)
             yield Cause("dns.failing", (node.host,), what, (line, quote_pod(pods[0])), fix, LIKELY)
+
+
+def wrong_answers(seen: Evidence) -> Iterator[Cause]:
+    """CoreDNS is reachable, but does not know the Service kubernetes."""
+    wrong = [(host, path) for host, path in seen.failed_paths("dns_pod") if not is_unanswered(path)]
+    if not wrong:
+        return
+    answers = ", ".join(sorted({path["seen"] for __, path in wrong}))
+    text = (
+        "correct the Corefile with kubectl -n kube-system edit configmap coredns. Its plugin kubernetes must serve the "
+        "cluster's DNS domain, and no template, rewrite or other server block may take those names. "
+        "Then restart CoreDNS"
+    )
+    fix = Fix(text, COREFILE)
+    if any(seen.path_works(host, "dns_pod") for host in seen.paths):
+        text = "its pods answer differently, so some have another Corefile, or cannot watch the API. Read their logs"
+        fix = Fix(text, query(f"-n kube-system logs -l k8s-app={DNS} --prefix", *COREFILE.words))
+    lines = tuple({path["target"]: quote_path(host, path) for host, path in wrong}.values())
+    what = f"CoreDNS is reachable, but answers {answers} for the cluster's names"
+    yield Cause("dns.answers", (CLUSTER,), what, lines, fix, LIKELY)
 
 
 def missing(seen: Evidence) -> Iterator[Cause]:

@@ -14,7 +14,7 @@ from typing import Any
 from ....module_utils._core.finding import counted, some
 from ....module_utils._health.job.admission import APPLICATION, DELETION, ENFORCE, TEST_POD
 from ....module_utils._kubeadm.api_service import NAME as MAINTENANCE
-from .model import API_SERVER, CLUSTER, LIKELY, POSSIBLE, Cause, Evidence, Row
+from .model import API_SERVER, CLUSTER, LIKELY, POSSIBLE, RETRY_SECONDS, Cause, Evidence, Row
 from .remedy import (
     CREATE_CLUSTER,
     FIREWALL,
@@ -142,9 +142,25 @@ def controllers(seen: Evidence) -> Iterator[Cause]:
         yield _idle(seen, "job.controller", hosts, one["name"], f"{one['name']} does not process new objects", lines)
 
 
+def flow_control(seen: Evidence) -> Iterator[Cause]:
+    """API Priority and Fairness rejects the requests of a controller."""
+    for one in _result(seen, "flow_control"):
+        names = [user.rpartition(":")[2] for user in one["users"]]
+        shown = query(
+            shlex.join(("get", f"flowschema/{one['schema']}", f"prioritylevelconfiguration/{one['level']}", "-oyaml"))
+        )
+        fix = Fix("give its priority level more shares, or take these clients out of the FlowSchema", shown)
+        if one["only_system"]:
+            risk = "these clients get their default share of the API server again"
+            fix = removal("delete it", risk, "flowschema", one["schema"])
+        what = f"a FlowSchema rejects the requests of controllers: {one['schema']} starves {some(names)}"
+        line = f"requests as {some(one['users'])}: HTTP 429 from the priority level {one['level']}"
+        yield Cause("job.flow_control", (CLUSTER,), what, (line,), fix)
+
+
 def _idle(seen: Evidence, rule: str, hosts: tuple[str, ...], name: str, what: str, lines: Sequence[str]) -> Cause:
     fix = Fix("read its log. repair_cluster restores its files and permissions", container_log(name), REPAIR)
-    logged = (node.last_error(name) for node in seen.control_planes)
+    logged = (node.last_error(name, RETRY_SECONDS) for node in seen.control_planes)
     return Cause(rule, hosts, what, (*lines, *logged), fix, LIKELY, f"{name}.idle")
 
 
@@ -236,7 +252,10 @@ def maintenance(seen: Evidence) -> Iterator[Cause]:
 
 def causes(seen: Evidence) -> Iterator[Cause]:
     """The findings of all these rules."""
-    rules = (admission, tokens, controllers, scheduling, kubelets, groups, starting, deletion, namespaces, maintenance)
+    rules = (
+        admission, tokens, flow_control, controllers, scheduling, kubelets, groups, starting, deletion, namespaces,
+        maintenance,
+    )  # fmt: skip
     for rule in rules:
         yield from rule(seen)
 
@@ -254,6 +273,7 @@ def tested(seen: Evidence) -> list[str]:
         "starting": "pods that do not start",
         "deletion": "pods that stay Terminating",
         "leases": "the Leases of the controller manager and the scheduler",
+        "flow_control": "FlowSchemas that starve controllers",
         "objects": "kubeadm's objects and the default RBAC roles",
         "maintenance": "leftover maintenance policies",
     }

@@ -19,6 +19,7 @@ from .model import (
     Cause,
     Evidence,
     Node,
+    is_unanswered,
     quote_path,
     quote_pod,
 )
@@ -70,7 +71,7 @@ BRIDGES = ("cni0", "cbr0", "kubeops0")
 
 def _failed_pod_paths(seen: Evidence) -> dict[str, str]:
     """By host, the first failed probe of a pod's own address."""
-    return {host: quote_path(host, path) for host, path in reversed(seen.failed_paths("dns_pod"))}
+    return {host: quote_path(host, path) for host, path in reversed(seen.unanswered_paths("dns_pod"))}
 
 
 def _plugin_traffic(seen: Evidence) -> str:
@@ -177,7 +178,7 @@ def routes(seen: Evidence) -> Iterator[Cause]:
         if path.get("routed") and not path["target"].endswith(f" on {node.name}")  # its own node always has a route
     }
     for node in seen.reachable:
-        failed = (path for path in seen.paths.get(node.host, ()) if path["seen"] and path["target"] in routed)
+        failed = (path for path in seen.paths.get(node.host, ()) if is_unanswered(path) and path["target"] in routed)
         lost = [path for path in failed if path.get("routed") is False]
         agents = [pod for pod in seen.pods_on(node) if pod["app"] in AGENTS and pod["ready"]]
         if lost and agents:
@@ -224,7 +225,7 @@ def service_proxy(seen: Evidence) -> Iterator[Cause]:
     for node, found in seen.registered():
         # A Service without ready pods refuses connections by design.
         kinds = SERVICE_PATHS if seen.path_works(node.host, "dns_pod") else SERVICE_PATHS[1:]
-        failed = [path for path in seen.paths.get(node.host, ()) if path["kind"] in kinds and path["seen"]]
+        failed = [path for path in seen.paths.get(node.host, ()) if path["kind"] in kinds and is_unanswered(path)]
         probes = [quote_path(node.host, path) for path in failed[:2]]
         proxies = seen.pods_on(node, PROXY)
         down = [quote_pod(pod) for pod in proxies if not pod["ready"]]
@@ -286,3 +287,21 @@ def endpoints(seen: Evidence) -> Iterator[Cause]:
         yield Cause(
             "pods.endpoints", (CLUSTER,), f"the Service {name} has no endpoints: {why}", tuple(lines), fix, LIKELY
         )
+
+
+def lacking(seen: Evidence) -> Iterator[Cause]:
+    """A workload has lacked pods for minutes. Nothing shows whether its settings or the cluster's limits are wrong."""
+    for one in seen.cluster.get("lacking") or ():
+        namespace, (kind, name) = one["namespace"], one["workload"].split()
+        source = "scheduler" if one["pod"] else "controller"
+        shown = [f"-n {namespace} describe {'pod' if one['pod'] else kind.lower()} {one['pod'] or name}"]
+        text = f"fix what the {source} reports"
+        if one["defaults"]:
+            text = (
+                f"a LimitRange in {namespace} has set the pods' resources. If they do not fit, correct it, and delete "
+            )
+            text += "the pending pods. Otherwise fix what the scheduler reports"
+            shown.append(f"-n {namespace} describe limitranges")
+        what = f"a workload has lacked pods for minutes: the {kind} {namespace}/{name} lacks {one['pods']}"
+        lines = (f"{source}: {one['reason']}", one["defaults"])
+        yield Cause("pods.lacking", (CLUSTER,), what, lines, Fix(text, query(*shown)), LIKELY)

@@ -20,6 +20,7 @@ from ..model import (
     Cause,
     Evidence,
     Node,
+    is_unanswered,
     quote_path,
     quote_peer,
     quote_pod,
@@ -133,7 +134,7 @@ def _pod_paths(seen: Evidence, node: Node) -> Iterator[Flow]:
     servers = {f"{one['name']} on {one['node']}": one for one in targets.get("dns_pods") or ()}
     for path in seen.paths.get(node.host, ()):
         source = address(node) if path["source"] == "node" else pod
-        symptom = quote_path(node.host, path) if path["seen"] else ""
+        symptom = quote_path(node.host, path) if is_unanswered(path) else ""
         if path["kind"] in ("api_service", "api_server") and source == pod:
             yield from _pod_to_api(seen, node, pod, symptom)
         elif path["kind"] == "dns_pod" and (server := servers.get(path["target"])):

@@ -34,6 +34,12 @@ def shared(scene: Scene) -> Iterator[Cause]:
     for node, __ in scene.networks:
         if others := _sharing(scene, node):
             address = scene.addresses(node)[0]
+            if address == node.address and not _registers(scene, others, address):
+                what = f"the host also has the address {address} of {node.host}"
+                fix = Fix("move the network that uses it there to other addresses", FIREWALL)
+                line = f"Node {node.name}: InternalIP {address}, as in the inventory"
+                yield Cause(RULE, tuple(others), what, (line,), fix, LIKELY, "live.node_network")
+                continue
             right = node.address if node.address != address and node.address in _held(node) else "ADDRESS"
             text = (
                 f"give its kubelet an address that only this host has: set --node-ip={right} in {paths.KUBELET_FLAGS}, "
@@ -43,6 +49,10 @@ def shared(scene: Scene) -> Iterator[Cause]:
             lines = (f"Node {node.name}: InternalIP {address}", f"{some(others)}: the same address is on an interface")
             what = f"the Node is registered with the address {address}, which other hosts have too"
             yield Cause(RULE, (node.host,), what, lines, fix, kind="live.node_network")
+
+
+def _registers(scene: Scene, hosts: list[str], address: str) -> bool:
+    return any(node.host in hosts and address in scene.addresses(node) for node in scene.nodes)
 
 
 def _held(node: Node) -> set[str]:

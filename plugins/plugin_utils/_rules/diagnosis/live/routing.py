@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from ..model import Node
 from . import steps
-from .scene import subnet, within
+from .scene import Subnet, subnet, within
 from .steps import Step
 
 DISCARDING = ("blackhole", "unreachable", "prohibit")
@@ -89,8 +89,8 @@ def ways(node: Node, source: str, target: str) -> Iterator[Way]:
     """The way of a packet without a mark, and then those that it would take if the earlier ones did not exist."""
     version = "6" if ":" in target else "4"
     text = node.live["network"]["rules"].get(version) if "network" in node.live else None
-    fitting = [route for route in routes(node) if route.version == version and within(target, route.to)]
-    fitting.sort(key=lambda route: (-subnet(route.to).prefixlen, int(route.get("metric") or 0)))
+    known = _by_length(version, node.live["network"]["routes"].get(version) or "") if "network" in node.live else {}
+    fitting = [route for length, own in known.items() for route in own.get(subnet(f"{target}/{length}"), ())]
     for line in (text or DEFAULT_RULES).splitlines():
         rule = selector(version, line)
         if not _applies(rule, source, target):
@@ -101,6 +101,16 @@ def ways(node: Node, source: str, target: str) -> Iterator[Way]:
             if route.type == "throw" or subnet(route.to).prefixlen <= int(rule.get("suppress_prefixlength") or -1):
                 break
             yield Way(line, route)
+
+
+@lru_cache(maxsize=8)
+def _by_length(version: str, text: str) -> dict[int, dict[Subnet, list[Route]]]:
+    """Routes by their destination, in the kernel's order: the longest prefix, then the lowest metric."""
+    found: dict[int, dict[Subnet, list[Route]]] = {}
+    every = (parse(version, line) for line in text.splitlines())
+    for route in sorted(every, key=lambda route: (-subnet(route.to).prefixlen, int(route.get("metric") or 0))):
+        found.setdefault(subnet(route.to).prefixlen, {}).setdefault(subnet(route.to), []).append(route)
+    return found
 
 
 def selector(version: str, line: str) -> Route:

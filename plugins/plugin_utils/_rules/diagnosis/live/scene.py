@@ -87,7 +87,7 @@ class Scene:
     def failing(self) -> Mapping[str, frozenset[str]]:
         """The failing layers by host. Without a failed test from pods, the other probes stand in."""
         found = {host: set(layers) for host, layers in located.broken(self.seen).items() if layers}
-        for host, path in () if found else self.seen.failed_paths(*PROBED):
+        for host, path in () if found else self.seen.unanswered_paths(*PROBED):
             found.setdefault(host, set()).add(PROBED[path["kind"]])
         serving = {node.host for node in self.seen.control_planes if node.api_ready}
         for node in self.nodes:
@@ -119,7 +119,7 @@ class Scene:
     def failures(self) -> frozenset[frozenset[str]]:
         """The hosts at the ends of each path that has failed."""
         found = {ends for one in located.breaks(self.seen) for ends in one.ends}
-        for host, path in () if found else self.seen.failed_paths(*PROBED):
+        for host, path in () if found else self.seen.unanswered_paths(*PROBED):
             target = self.seen.by_name.get(path.get("node", ""))
             found.add(frozenset((host, target.host if target else host)))
         serving = {ENDPOINT, *(node.host for node in self.seen.control_planes if node.api_ready)}

@@ -39,7 +39,7 @@ def causes(scene: Scene) -> Iterator[Cause]:
         yield from (cause for __, cause in hiding)
         yield from _unmounted(scene, node, storage)
         mounts = {mount["point"]: mount for mount in storage["mounts"]}
-        reported = {(point, check) for point, __ in hiding for check in (_flags, _space)}
+        reported = {(point, check) for point, cause in hiding if cause.kind == KIND for check in (_flags, _space)}
         for path, directory in storage["directories"].items():
             if not _is_used(node, path) or not (mount := mounts.get(directory["mount"])):
                 continue

@@ -1,0 +1,84 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The workloads of any namespace whose pods have not been created or scheduled for minutes. Read-only."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ..._kube.api import ApiClient, object_path
+from ..._kube.fields import below
+from ..._kubeadm.addons import APPS
+from ..job import sample
+from ..job.sample import Item, age
+from .parts import Lacking
+from .workloads import lacking
+
+LASTING_SECONDS = 120
+MAX_NAMED = 20
+# The admission plugin records here what it has set: plugin/pkg/admission/limitranger.
+LIMIT_RANGER = "kubernetes.io/limit-ranger"
+FIELDS = (
+    "metadata.creationTimestamp",
+    "spec.replicas",
+    *below("status", "replicas", "conditions", "desiredNumberScheduled", "currentNumberScheduled"),
+)
+
+
+def collect(api: ApiClient) -> list[Lacking]:
+    """Those of each namespace come in turn, so that one namespace does not hide the others."""
+    found: dict[str, list[Lacking]] = {}
+    for one in (*_not_created(api), *_not_scheduled(api)):
+        found.setdefault(one["namespace"], []).append(one)
+    return [own[turn] for turn in range(MAX_NAMED) for own in found.values() if turn < len(own)][:MAX_NAMED]
+
+
+def _not_scheduled(api: ApiClient) -> Iterator[Lacking]:
+    waiting: dict[tuple[str, str], list[tuple[Item, str]]] = {}
+    for pod in sample.pods(api):
+        metadata = pod["metadata"]
+        for state in pod["status"].get("conditions", ()):
+            refused = (state["type"], state.get("reason")) == ("PodScheduled", "Unschedulable")
+            if refused and age(state.get("lastTransitionTime")) > LASTING_SECONDS:
+                owner = next((one["kind"] for one in metadata.get("ownerReferences", ())), "pod")
+                name = metadata.get("generateName", "").rstrip("-") or metadata["name"]
+                waiting.setdefault((metadata["namespace"], f"{owner} {name}"), []).append(
+                    (pod, state.get("message", ""))
+                )
+    for (namespace, workload), own in waiting.items():
+        pod, reason = own[0]
+        yield Lacking(
+            namespace=namespace,
+            workload=workload,
+            pods=len(own),
+            reason=sample.short(reason),
+            pod=pod["metadata"]["name"],
+            defaults=sample.short((pod["metadata"].get("annotations") or {}).get(LIMIT_RANGER, "")),
+        )
+
+
+def _not_created(api: ApiClient) -> Iterator[Lacking]:
+    """Only a ReplicaSet keeps the reason in its status. The other controllers repeat an event, ever less often."""
+    events = api.items(f"{object_path('events', '')}?limit={sample.LIMIT}&fieldSelector=reason%3DFailedCreate")
+    failures = {
+        (about.get("kind"), about.get("namespace"), about.get("name")): event
+        for event in sorted(events, key=lambda one: one.get("lastTimestamp") or "")
+        if (about := event["involvedObject"])
+    }
+    for kind in ("Deployment", "StatefulSet", "DaemonSet"):
+        for item in api.items(object_path(f"{kind.lower()}s", "", group=APPS), FIELDS):
+            namespace, name = item["metadata"]["namespace"], item["metadata"]["name"]
+            states = (one for one in item.get("status", {}).get("conditions", ()) if one["type"] == "ReplicaFailure")
+            missing = lacking(kind, {"spec": {}, **item})
+            failure = next(states, None) or (failures.get((kind, namespace, name)) if missing else None) or {}
+            if age(failure.get("lastTransitionTime") or failure.get("firstTimestamp")) > LASTING_SECONDS:
+                reason = sample.short(failure.get("message", ""))
+                yield Lacking(
+                    namespace=namespace,
+                    workload=f"{kind} {name}",
+                    pods=missing or 1,
+                    reason=reason,
+                    pod="",
+                    defaults="",
+                )
