@@ -9,10 +9,11 @@ https://docs.tigera.io/calico/latest/networking/ipam/migrate-pools
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from ipaddress import ip_network
 from typing import Any
 
+from ..._core.errors import KubeopsError
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
 from ..._network.cni.calico_probe import custom
 from ..._network.cni.calico_settings import API, MANAGED
@@ -28,6 +29,24 @@ def reservation(ranges: Collection[str]) -> dict[str, Any]:
     return {"apiVersion": API, "kind": "IPReservation", "metadata": metadata, "spec": {"reservedCIDRs": sorted(ranges)}}
 
 
+def serves_pods(spec: Mapping[str, Any]) -> bool:
+    """Whether any pod may get an address from this pool by default (pure). See IPPoolSpec in Calico's API."""
+    return (
+        not spec.get("disabled")
+        and spec.get("assignmentMode") != "Manual"
+        and spec.get("namespaceSelector") in (None, "", ALL)
+        and "Workload" in (spec.get("allowedUses") or ("Workload",))
+    )
+
+
+def model(specs: Iterable[Mapping[str, Any]], old: Iterable[str], cidr: str) -> Mapping[str, Any] | None:
+    """The pool in the old subnets whose settings a new pool with this CIDR gets (pure)."""
+    subnets = [ip_network(subnet) for subnet in old if (":" in subnet) == (":" in cidr)]
+    return next(
+        (spec for spec in specs if serves_pods(spec) and any(map(ip_network(spec["cidr"]).overlaps, subnets))), None
+    )
+
+
 def release(api: ApiClient) -> None:
     """Delete the reservation."""
     api.delete(object_path("ipreservations", RESERVATION, group=API))
@@ -37,9 +56,15 @@ def accept_both(api: ApiClient, move: Move) -> None:
     """Add the new pools, with the settings of an old one. Calico masquerades nothing between its pools."""
     pools = _by_cidr(api)
     for cidr in set(move.entry["added_pools"]) - set(pools):
-        old = next(subnet for subnet in move.entry["old"]["subnets"] if (":" in subnet) == (":" in cidr))
-        model = next(pool["spec"] for known, pool in pools.items() if ip_network(known).overlaps(ip_network(old)))
-        spec = {**model, "cidr": cidr, "nodeSelector": f"has({LABEL})" if move.entry["retired_pools"] else ALL}
+        old = model((pool["spec"] for pool in pools.values()), move.entry["old"]["subnets"], cidr)
+        if old is None and not move.forward:
+            continue
+        if old is None:
+            fix = "put the old pod subnet back into the inventory, and run migrate_cluster again"
+            raise KubeopsError(
+                f"no IP pool in the old pod subnet gives out addresses, so {cidr} cannot copy it", fix=fix
+            )
+        spec = {**old, "cidr": cidr, "nodeSelector": f"has({LABEL})" if move.entry["retired_pools"] else ALL}
         metadata = {"name": f"kubeops-{re.sub('[^0-9a-f]+', '-', cidr)}", "labels": MANAGED}
         api.create(_path("ippools", ""), {"apiVersion": API, "kind": "IPPool", "metadata": metadata, "spec": spec})
     _select(api, move.entry["retired_pools"], f"!has({LABEL})")

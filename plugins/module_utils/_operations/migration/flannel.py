@@ -13,11 +13,12 @@ from ..._kube import api_object
 from ..._kube.api import MERGE_PATCH, ApiClient, object_path
 from ..._kube.daemon_set import DaemonSet, revision_of
 from ..._kube.workload import APPS
+from . import flannel_settings
+from .flannel_settings import NETWORK
 
 Object = Mapping[str, Any]
 
 NAMESPACE, CONFIG, CONTAINER = "kube-flannel", "kube-flannel-cfg", "kube-flannel"
-NETWORK = "net-conf.json"
 RBAC = "rbac.authorization.k8s.io/v1"
 DAEMON_SET = object_path("daemonsets", "kube-flannel-ds", NAMESPACE, APPS)
 CONFIG_MAP = object_path("configmaps", CONFIG, NAMESPACE)
@@ -85,13 +86,13 @@ def _key(node: str) -> str:
     return f"node-{node}"
 
 
-def backend(api: ApiClient, daemon_set: Object) -> dict[str, Any]:
-    """The section Backend of its network configuration."""
+def settings(api: ApiClient, daemon_set: Object) -> dict[str, str]:
+    """Those that another manifest or pod network may lack."""
     found = (
         api.get(object_path("configmaps", name, daemon_set["metadata"]["namespace"])) for name in _maps(daemon_set)
     )
-    text = next((item["data"][NETWORK] for item in found if item and NETWORK in item.get("data", ())), "{}")
-    return dict(json.loads(text).get("Backend") or {})
+    data = next((item["data"] for item in found if item and NETWORK in item.get("data", ())), {})
+    return flannel_settings.unusual(daemon_set, data)
 
 
 def objects(api: ApiClient, daemon_set: Object) -> list[dict[str, Any]]:

@@ -34,25 +34,19 @@ PROXY_KEY = "config.conf"
 PROXY_SETTINGS = "kubeops.io/pod-subnet"
 # What the agents write to their Node: its annotations, and the reasons of the condition NetworkUnavailable.
 ANNOTATIONS = {FLANNEL: "flannel.alpha.coreos.com/", CALICO: "projectcalico.org/"}
+TUNNEL_ENDS = (f"{ANNOTATIONS[FLANNEL]}public-ip", f"{ANNOTATIONS[FLANNEL]}public-ipv6")
 UNAVAILABLE = "NetworkUnavailable"
 ROLLOUT_SECONDS, SECONDS_PER_NODE = 180.0, 30.0
 
 
 class Node(TypedDict):
-    """labelled: it has LABEL."""
+    """labelled: it has LABEL. tunnel_ends: the addresses to which flannel sends the traffic for its pods."""
 
     addresses: list[str]
     pod_cidrs: list[str]
     labelled: bool
     finalizers: list[str]
-
-
-class Pool(TypedDict):
-    """One of Calico's IP pools."""
-
-    cidr: str
-    selector: str
-    block_size: int
+    tunnel_ends: list[str]
 
 
 class Policy(TypedDict):
@@ -67,6 +61,7 @@ class State(TypedDict):
     """networks: those that run. subnet, flags: as kubeadm has stored them for the controller manager.
 
     flannel: its API objects. enforced: whether the collection's NetworkPolicy controller is installed.
+    pools: the spec of each of Calico's IP pools.
     absent: those of the new network's objects that do not exist.
     """
 
@@ -75,11 +70,11 @@ class State(TypedDict):
     flags: dict[str, str]
     detect_local: str
     nodes: dict[str, Node]
-    pools: list[Pool]
+    pools: list[dict[str, Any]]
     policies: list[Policy]
     enforced: bool
     flannel: list[dict[str, Any]]
-    flannel_backend: dict[str, Any]
+    flannel_settings: dict[str, str]
     absent: list[dict[str, Any]]
 
 
@@ -98,22 +93,24 @@ def observe(runner: Runner, api: ApiClient, settings: Settings) -> State:
             config_map_data(api, "kube-proxy").get(PROXY_KEY, ""), "detectLocalMode"
         ),
         "nodes": {item["metadata"]["name"]: _node(item) for item in api.items(object_path("nodes", ""))},
-        "pools": [_pool(item["spec"]) for item in calico_probe.custom(api, "ippools")],
+        "pools": [item["spec"] for item in calico_probe.custom(api, "ippools")],
         "policies": list(map(policy, api.items(object_path("networkpolicies", "", group="networking.k8s.io/v1")))),
         "enforced": policies.is_installed(api),
         "flannel": flannel.objects(api, agents) if agents else [],
-        "flannel_backend": flannel.backend(api, agents) if agents else {},
+        "flannel_settings": flannel.settings(api, agents) if agents else {},
         "absent": [item for item in wanted if key(item) not in existing],
     }
 
 
 def _node(item: Object) -> Node:
     (found,) = bridge.from_api({"items": [item]})
+    annotations = item["metadata"].get("annotations") or {}
     return {
         "addresses": list(found.addresses),
         "pod_cidrs": list(found.pod_cidrs),
         "labelled": LABEL in item["metadata"].get("labels", ()),
         "finalizers": item["metadata"].get("finalizers", []),
+        "tunnel_ends": [annotations[name] for name in TUNNEL_ENDS if annotations.get(name)],
     }
 
 
@@ -128,11 +125,6 @@ def policy(item: Object) -> Policy:
         "blocks": [peer["ipBlock"]["cidr"] for peer in peers if "ipBlock" in peer],
         "dns": {direction: bool(own) for direction, own in rules.items() if dns},
     }
-
-
-def _pool(spec: Object) -> Pool:
-    selector = spec.get("nodeSelector") or calico_pools.ALL
-    return {"cidr": spec["cidr"], "selector": selector, "block_size": spec.get("blockSize", 0)}
 
 
 def _network_of(item: Object) -> str:

@@ -11,9 +11,10 @@ from ipaddress import ip_network
 from ....module_utils._core.finding import ERROR, WARNING, Finding, counted, some
 from ....module_utils._network.cni import calico, vxlan
 from ....module_utils._operations.migration.calico_pools import ALL
+from ....module_utils._operations.migration.flannel_settings import PORT
 from ....module_utils._operations.migration.network_cluster import State
 from ....module_utils._operations.migration.network_model import BRIDGE, CALICO, FLANNEL, SUPPORTED, Entry, Move, Side
-from . import pod_ranges
+from . import pod_ranges, replaced_settings
 from .model import Scene
 
 CNI, SUBNET = "kubeops_cni", "kubeops_pod_subnet"
@@ -67,6 +68,7 @@ def no_room(new: Side, nodes: int) -> Finding:
 
 def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
     """Why this cluster cannot begin the change."""
+    yield from replaced_settings.findings(scene.host, state, entry)
     if entry["old"]["plugin"] != entry["new"]["plugin"]:
         yield from _configurations(scene, entry["old"]["plugin"])
         if entry["new"]["plugin"] == CALICO:
@@ -145,7 +147,7 @@ def _calico(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
         message = "BGP would also announce the routes of the old pod network"
         fix = "remove kubeops_calico_encapsulation and kubeops_calico_bgp_peers until the migration has finished"
         yield Finding("migration.calico", ERROR, message, fix, CLUSTER)
-    if state["flannel_backend"].get("Port") == vxlan.PORT:
+    if state["flannel_settings"].get(PORT) == str(vxlan.PORT):
         message = f"flannel uses the UDP port {vxlan.PORT}, which Calico needs beside it"
         fix = f"set {CNI} to flannel and kubeops_flannel_vxlan to linux, and run create_cluster first"
         yield Finding("migration.calico", ERROR, message, fix, CLUSTER)
@@ -184,10 +186,10 @@ def _pools(state: State, entry: Entry) -> Iterator[Finding]:
         own = any(map(cidr.overlaps, before))
         if (retired or not own) and any(map(cidr.overlaps, after)):
             message = f"overlaps Calico's IP pool {cidr}"
-            fix = "choose a subnet that contains the current one, or that overlaps no IP pool"
+            fix = f"choose a subnet that {'contains the current one, or that ' if own else ''}overlaps no IP pool"
             yield Finding("migration.calico", ERROR, message, fix, variable=SUBNET, value=",".join(map(str, after)))
-        elif own and pool["selector"] != ALL:
-            message = f"the IP pool {cidr} has the node selector {pool['selector']}, which new pools would not have"
+        elif own and (pool.get("nodeSelector") or ALL) != ALL:
+            message = f"the IP pool {cidr} has the node selector {pool['nodeSelector']}, which new pools would not have"
             fix = f"set its nodeSelector to {ALL} with kubectl edit ippools"
             yield Finding("migration.calico", ERROR, message, fix, CLUSTER)
 

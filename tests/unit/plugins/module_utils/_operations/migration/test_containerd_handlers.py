@@ -3,9 +3,15 @@
 
 from __future__ import annotations
 
+import sys
+
 import pytest
-import tomllib
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.migration import runtime_settings
+
+if sys.version_info >= (3, 11):
+    import tomllib
+else:
+    import tomli as tomllib
 
 CRI = "io.containerd.grpc.v1.cri"
 AT = f'plugins."{CRI}".containerd.runtimes'

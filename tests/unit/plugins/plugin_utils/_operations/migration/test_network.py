@@ -6,7 +6,11 @@ from __future__ import annotations
 import json
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.module_utils._operations.migration import network_cluster, record
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.migration import (
+    flannel_settings,
+    network_cluster,
+    record,
+)
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.migration import network, plan, steps
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.migration.model import Scene
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
@@ -16,7 +20,7 @@ SUBNET = "10.244.0.0/16"
 FLANNEL = [
     {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "kube-flannel-ds", "namespace": "kube-flannel"}}
 ]
-POOL = {"cidr": SUBNET, "selector": "all()", "block_size": 26}
+POOL = {"cidr": SUBNET, "nodeSelector": "all()", "blockSize": 26}
 MASK = {"kubeops_controller_manager_extra_args": {"node-cidr-mask-size": 25}}
 
 
@@ -26,12 +30,12 @@ def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=H
     given = {"kubeops_cni": running, "kubeops_pod_subnet": SUBNET, **inventory}
     roles = {"cni_plugin": given["kubeops_cni"] or "flannel", "cni_pod_subnet": given["kubeops_pod_subnet"]}
     host = Host({**given, **roles, "inventory_hostname": "cp1", "hostvars": dict.fromkeys(HOSTS, given)})
-    node = {"addresses": [], "labelled": False, "finalizers": []}
+    node = {"addresses": [], "labelled": False, "finalizers": [], "tunnel_ends": []}
     state = {
         "networks": [running], "subnet": SUBNET, "flags": {}, "detect_local": "", "policies": [], "absent": [],
         "enforced": False,
         "nodes": {name: {**node, "pod_cidrs": [f"10.244.{at}.0/24"], **own[name]} for at, name in enumerate(HOSTS)},
-        "pools": [POOL] if running == "calico" else [], "flannel": FLANNEL, "flannel_backend": {}, **(cluster or {}),
+        "pools": [POOL] if running == "calico" else [], "flannel": FLANNEL, "flannel_settings": {}, **(cluster or {}),
     }  # fmt: skip
     seen = {"active": running, "routes": {}, "editable": True}
     states = {
@@ -126,10 +130,14 @@ CALICO, OTHER = {"kubeops_cni": "calico"}, {"kubeops_pod_subnet": "172.20.0.0/16
         ("layout", "kube-controller-manager", {"nodes": {"cp1": {"editable": False}}, **OTHER}),
         ("cni_configuration", "Multus", {"nodes": {"w1": {"active": "/etc/cni/net.d/00-multus.conf"}}, **CALICO}),
         ("calico", "BGP", {"kubeops_calico_encapsulation": "ipip", **CALICO}),
-        ("calico", "4789", {"cluster": {"flannel_backend": {"Port": 4789}}, **CALICO}),
+        ("calico", "4789", {"cluster": {"flannel_settings": {"backend.port": "4789"}}, **CALICO}),
         ("calico", "earlier installation", {"cluster": {"pools": [POOL]}, **CALICO}),
         ("calico", "overlaps Calico's IP pool", {"running": "calico", "kubeops_pod_subnet": "10.244.0.0/17"}),
-        ("calico", "rack", {"running": "calico", "cluster": {"pools": [{**POOL, "selector": "rack == 'a'"}]}, **OTHER}),
+        (
+            "calico",
+            "rack",
+            {"running": "calico", "cluster": {"pools": [{**POOL, "nodeSelector": "rack == 'a'"}]}, **OTHER},
+        ),
         ("left_out", "w2", {"hosts": HOSTS[:2], **CALICO}),
     ],
 )
@@ -239,3 +247,88 @@ def test_the_latest_phase_of_any_control_plane_node_counts():
 )
 def test_a_node_is_tested_with_its_neighbours_in_the_order(name, busy, expected):
     assert steps.peers(name, "abcd", busy) == expected
+
+
+ARGUMENTS = ["--ip-masq", "--kube-subnet-mgr", "--iface=$(KUBEOPS_NODE_IP)"]
+WIREGUARD = {"Type": "wireguard", "PersistentKeepaliveInterval": 25, "PSK": "s3cret"}
+
+
+def flannel_objects(backend, args=ARGUMENTS, env=(), plugins=(), **settings):
+    container = {"name": "kube-flannel", "command": ["/opt/bin/flanneld"], "args": args, "env": list(env)}
+    chain = [{"type": "flannel", "delegate": {"hairpinMode": True}}, {"type": "portmap"}, *plugins]
+    data = {
+        "net-conf.json": json.dumps({"Network": SUBNET, "EnableNFTables": False, "Backend": backend, **settings}),
+        "cni-conf.json": json.dumps({"name": "cbr0", "plugins": chain}),
+    }
+    return {**FLANNEL[0], "spec": {"template": {"spec": {"containers": [container]}}}}, data
+
+
+def flannel_with(backend, **more):
+    return {"flannel_settings": flannel_settings.unusual(*flannel_objects(backend, **more))}
+
+
+def test_the_usual_flannel_loses_nothing():
+    nodes = {"w1": {"addresses": ["10.0.0.2"], "tunnel_ends": ["10.0.0.2"]}}
+    assert planned(cluster=flannel_with({"Type": "vxlan"}), nodes=nodes, **CALICO)["findings"] == []
+
+
+@pytest.mark.parametrize("backend", [WIREGUARD, {"type": "ipsec", "psk": "s3cret"}, {"Type": "extension"}, None])
+def test_encryption_is_dropped_only_with_consent(backend):
+    state = flannel_with(backend)
+    assert "s3cret" not in json.dumps(state)
+    for skip in ({}, {"migration": "another rule"}):
+        assert errors(planned(cluster=state, plan_upgrade_skip=skip, **CALICO)) == ["migration.encryption"]
+    found = planned(cluster=state, plan_upgrade_skip={"migration.encryption": "one rack now"}, **CALICO)
+    assert errors(found) == [] and "one rack now" in json.dumps(found["findings"])
+
+
+@pytest.mark.parametrize(("backend", "refused"), [({"Type": "vxlan"}, ["migration.encryption"]), (WIREGUARD, [])])
+def test_another_subnet_keeps_encryption_only_if_the_manifest_has_it(monkeypatch, backend, refused):
+    agents, data = flannel_objects(backend)
+    items = [agents, {"kind": "ConfigMap", "metadata": {"name": "kube-flannel-cfg"}, "data": data}]
+    monkeypatch.setattr(network.cluster, "pod_network", lambda _host: {"content": json.dumps({"items": items})})
+    assert errors(planned(cluster=flannel_with(WIREGUARD), **OTHER)) == refused
+
+
+def test_pod_traffic_does_not_leave_a_vpn():
+    nodes = {"w1": {"addresses": ["10.0.0.2"], "tunnel_ends": ["100.64.0.2"]}}
+    state = flannel_with({"Type": "vxlan"}, args=["--ip-masq", "--iface", "tailscale0"])
+    assert errors(planned(cluster=state, nodes=nodes, **CALICO)) == ["migration.interface"]
+
+
+def test_other_and_unknown_settings_of_flannel_are_named():
+    more = {"args": ["-new-flag", "1"], "env": [{"name": "FLANNELD_IPTABLES_RESYNC", "value": "9"}], "NewKey": 1}
+    state = flannel_with({"Type": "host-gw", "MTU": 1300}, plugins=[{"type": "bandwidth"}], **more)
+    (finding,) = planned(cluster=state, **CALICO)["findings"]
+    assert finding["message"].partition(": ")[2] == (
+        "--ip-masq=false, --iptables-resync, --new-flag, backend.mtu=1300, backend.type=host-gw, cni.bandwidth, newkey"
+    )
+
+
+OUTSIDE = {**POOL, "cidr": "192.168.0.0/16"}
+
+
+@pytest.mark.parametrize("subnet", ["172.20.0.0/16", "192.168.0.0/16", "10.244.0.0/15"])
+@pytest.mark.parametrize("unusable", [None, {"disabled": True}, {"allowedUses": ["LoadBalancer"]}])
+def test_a_pool_in_use_outside_the_pod_subnet_is_named_and_refused(subnet, unusable):
+    pools = [OUTSIDE, *([{**POOL, **unusable}] if unusable else [])]
+    found = planned("calico", cluster={"pools": pools}, kubeops_pod_subnet=subnet)
+    assert set(errors(found)) == {"migration.calico"}
+    assert "pools in use: 192.168.0.0/16" in json.dumps(found["findings"])
+    assert "contains the current one" not in json.dumps(found["findings"])
+
+
+@pytest.mark.parametrize(
+    ("fields", "expected"),
+    [
+        ({"disabled": True, "natOutgoing": True}, []),
+        ({"ipipMode": "Never", "natOutgoing": False}, []),
+        ({"blockSize": 28}, [("migration.settings", "warning")]),
+        ({"namespaceSelector": "team == 'a'"}, [("migration.pool_settings", "error")]),
+        ({"newField": 1}, [("migration.pool_settings", "error")]),
+    ],
+)
+def test_what_only_a_deleted_pool_has(fields, expected):
+    pools = [{**POOL, "cidr": "10.244.0.0/17"}, {**POOL, "cidr": "10.244.128.0/17", **fields}]
+    found = planned("calico", cluster={"pools": pools}, **OTHER)["findings"]
+    assert [(one["rule"], one["level"]) for one in found if "settings" in one["rule"]] == expected
