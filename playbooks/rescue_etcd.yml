@@ -82,6 +82,10 @@
         __etcd_restore_older: true
       when: __etcd_rescue_snapshot is defined
 
+    - name: Replace the snapshots from disks with a complete backup
+      ansible.builtin.include_role: {name: kubeops.cluster.etcd_rescue, tasks_from: replace_salvaged}
+      when: __etcd_rescue_choice.from_disks | default(false)
+
 - name: Rescue - find stale nodes and phantom pods
   hosts: "{{ [] if __rescue_named else groups['control_plane'] | default([]) + groups['workers'] | default([]) }}"
   vars: *request

@@ -323,20 +323,19 @@
         __take_over_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
       run_once: true
 
-    - name: Take, verify and test a snapshot
-      kubeops.cluster.etcd_snapshot:
-        state: "{{ __take_over_options.state }}"
-        cluster_name: "{{ __take_over_options.cluster_name }}"
-        prove: "{{ __take_over_options.prove }}"
-        endpoints: "{{ __take_over_options.endpoints }}"
-        ca_file: "{{ __take_over_options.ca_file }}"
-        cert_file: "{{ __take_over_options.cert_file }}"
-        key_file: "{{ __take_over_options.key_file }}"
+    - name: Find a member that is still a service
+      kubeops.cluster.role_plan:
+        function: adopt/take_over.py:backup
+        per_host: {read: __take_over_found}
+      register: __take_over_backup
+      run_once: true
+
+    - name: Take a backup
+      ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: take}
       vars:
-        __take_over_options: >-
-          {{ lookup('kubeops.cluster.module_options', 'adopt/take_over.py:snapshot',
-                    per_host={'read': '__take_over_found'}) }}
-      when: __take_over_options | length > 0
+        __etcd_backup_hosts: "{{ __take_over_backup.hosts }}"
+        __etcd_backup_connection: "{{ __take_over_backup.connection }}"
+      when: __take_over_backup.hosts | length > 0
 
 - name: Members of etcd - become static pods, one at a time
   hosts: *control_planes

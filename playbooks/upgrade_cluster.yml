@@ -18,15 +18,6 @@
   gather_facts: false
   roles:
     - kubeops.cluster.upgrade_cluster
-  post_tasks:
-    # kubeadm has renewed admin.conf.
-    - name: Update the controller's copy of admin.conf
-      kubeops.cluster.kubeconfig:
-        dest: "{{ __upgrade_kubeconfig }}"
-      vars:
-        __upgrade_kubeconfig: "{{ control_plane_kubeconfig_dest | default(lookup('kubeops.cluster.output_path', 'kubeconfig')) }}"
-      run_once: true
-      when: __upgrade_kubeconfig is truthy
 
 - name: Backup
   ansible.builtin.import_playbook: common/backup.yml
@@ -34,3 +25,16 @@
     playbook_backup: "{{ upgrade_cluster_snapshot | default(true) }}"
     # The upgrade's job may lack the credentials of the backup targets.
     playbook_backup_strict: false
+
+# kubeadm has renewed admin.conf.
+- name: Upgrade - update the controller's kubeconfig
+  hosts: "{{ ['control_plane'] | kubeops.cluster.group_pattern(groups) }}"
+  gather_facts: false
+  tasks:
+    - name: Save the admin kubeconfig
+      kubeops.cluster.kubeconfig:
+        dest: "{{ __upgrade_kubeconfig }}"
+      vars:
+        __upgrade_kubeconfig: "{{ control_plane_kubeconfig_dest | default(lookup('kubeops.cluster.output_path', 'kubeconfig')) }}"
+      run_once: true
+      when: __upgrade_kubeconfig is truthy

@@ -154,7 +154,8 @@ def test_the_restore_of_a_snapshot_from_before_the_upgrade(old: Cluster, tmp_pat
     for name in NAMES:
         for file in old.sh(name, "find /var/lib/kubeops/etcd-snapshots -name '*.db*'", check=False).split():
             (tmp_path / Path(file).name).write_bytes(base64.b64decode(old.sh(name, f"base64 {file}")))
-    restore = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(max(tmp_path.glob("*.db")))}
+    before = max(path for path in tmp_path.glob("*.db") if f'"v{OLD}"' in Path(f"{path}.json").read_text())
+    restore = {"kubeops_confirm": "kubernetes", "etcd_restore_snapshot": str(before), "etcd_restore_older": True}
     run = old.run(playbook="restore_etcd", extra=restore, log=tmp_path / "restore.log")
     assert run.rc == 0 and f"The snapshot is from Kubernetes {OLD}" in run.output, run.tail()
     assert proxy_version(old) == NEW

@@ -138,7 +138,7 @@ TO_PLAN = ("kubeops_package_source", "plan_upgrade_available", "plan_upgrade_rel
 TO_UPGRADE = (
     "upgrade_cluster_mode", "upgrade_cluster_unpin_etcd", "upgrade_cluster_etcd", "upgrade_cluster_hops",
     "upgrade_cluster_runtime", "upgrade_cluster_manifests_timeout", "plan_upgrade_workers", *TO_PLAN, *TO_DRAIN,
-    *TO_PACE,
+    *TO_PACE, "upgrade_cluster_snapshot_prove",
 )  # fmt: skip
 
 PLAYBOOKS: tuple[Playbook, ...] = (

@@ -23,7 +23,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs, Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import stored_snapshot
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import argspec, s3, s3_client, unattended
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import argspec, s3, s3_client
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.check import offsite
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_fetch
 
@@ -31,7 +31,7 @@ from tests import ansible_module, s3_server
 from tests.backup_files import backup, controller, fetched, uploaded
 from tests.e2e.cluster import FULL_ONLY
 from tests.embedded_etcd import EtcdCluster
-from tests.integration.etcd.test_unattended import settings
+from tests.integration.etcd import test_unattended
 from tests.ports import free_port
 from tests.rehearsal import STAND_IN, Rehearsal, role
 from tests.s3_server import BUCKET, DOMAIN, SECRET_KEY, S3Server
@@ -201,7 +201,10 @@ def test_the_health_check_sees_keys_and_a_truncated_file(server: S3Server, targe
     path = uploaded(backup(tmp_path, 2, rebuild={**keys, "sealed": {}}), target, "cp2")
     options = {"targets": [argspec.with_defaults(target)], "cluster_name": "prod"}
     newest = offsite.look(Runner(Programs()), options)["newest"]
-    assert (newest["rebuild"], newest["intact_on"]) == (keys, [f"s3://{BUCKET}/{target['prefix']}/cp2"])
+    assert (newest["rebuild"]["kubernetes_cas"], newest["intact_on"]) == (
+        ["ab"],
+        [f"s3://{BUCKET}/{target['prefix']}/cp2"],
+    )
     server.put(f"{target['prefix']}/cp2/{path.name}", b"short")
     assert offsite.look(Runner(Programs()), options)["newest"]["intact_on"] == []
 
@@ -278,7 +281,7 @@ def test_the_machines_proxy(
 
 @FULL_ONLY
 def test_the_timer_uses_the_proxy(single: EtcdCluster, proxy: Tinyproxy, target: Target, tmp_path: Path) -> None:
-    unattended.run(settings(single, tmp_path / "node", targets=[target], https_proxy=proxy.url))
+    test_unattended.run(test_unattended.settings(single, tmp_path / "node", targets=[target], https_proxy=proxy.url))
     assert proxy.tunnels
     assert stored_snapshot.check(str(fetched(tmp_path, [target])))
 

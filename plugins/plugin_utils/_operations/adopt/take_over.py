@@ -261,15 +261,14 @@ def due(host: Host, *, decided: Result, read: PerHost, parts: PerHost) -> dict[s
     }
 
 
-def snapshot(host: Host, *, read: PerHost) -> dict[str, Any] | None:
-    """On one host that still has the service, with Kubespray's client certificate and binaries."""
-    services = {name: one["etcd"] for name, one in _found(host, read).items() if one.get("etcd")}
-    if list(services)[:1] != [host.name]:
-        return None
-    urls = [url for member in services[host.name]["members"] for url in member["client_urls"]]
-    name = host.setting("kubeops_cluster_name")
-    client = {file: services[host.name]["client"][file] for file in ("ca_file", "cert_file", "key_file")}
-    return {"state": "taken", "cluster_name": name, "prove": True, "endpoints": urls, **client}
+def backup(host: Host, *, read: PerHost) -> dict[str, Any]:
+    """The backup is taken on a host that still has the service, with Kubespray's client certificate and binaries."""
+    for name, found in _found(host, read).items():
+        if service := found.get("etcd"):
+            urls = [url for member in service["members"] for url in member["client_urls"]]
+            client = {file: service["client"][file] for file in ("ca_file", "cert_file", "key_file")}
+            return {"hosts": [name], "connection": {"endpoints": urls, **client}}
+    return {"hosts": [], "connection": {}}
 
 
 def member_disruption(_host: Host, dry_run: DryRun) -> Disruption | None:

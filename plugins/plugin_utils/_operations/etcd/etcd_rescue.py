@@ -284,7 +284,8 @@ def choose(host: Host, *, running: PerHost, salvaged: PerHost, disks: PerHost) -
         f"{found['host']} has the newest data, at revision {found['revision']}; ignored because they bootstrapped a "
         f"new cluster: {bootstrapped}; not readable: {json.dumps(found['failed']) if found['failed'] else 'none'}"
     )
-    return {"host": found["host"], "snapshot": found["snapshot"], "line": line}
+    from_disks = any(salvaged[name].get("snapshot") for name in hosts(host))
+    return {"host": found["host"], "snapshot": found["snapshot"], "line": line, "from_disks": from_disks}
 
 
 def _revision(running: Result, salvaged: Result, stored: Result) -> int:
