@@ -55,7 +55,7 @@ from ..module_utils._host import reboot
 from ..module_utils._host.kernel import probe, swap
 from ..module_utils._host.packages import lists, newest, repositories
 from ..module_utils._host.packages.fetch import through
-from ..module_utils._kubeadm import kubelet_flags
+from ..module_utils._host.systemd import environment
 
 KUBELET_ENVIRONMENT = ("/etc/default/kubelet", "/etc/sysconfig/kubelet")
 
@@ -73,7 +73,7 @@ def run(module: AnsibleModule) -> dict[str, Any]:
 def swap_after_reboot() -> list[str]:
     """Swap that would keep the kubelet from starting."""
     texts = (files.read_text(path) or "" for path in (paths.KUBELET_FLAGS, *KUBELET_ENVIRONMENT))
-    flags = [flag for text in texts for flag in kubelet_flags.of_file(text)]
+    flags = [flag for text in texts for flag in environment.flags_in(text)]
     return list(swap.stops_kubelet(probe.read_swap(), "\n".join([files.read_text(paths.KUBELET_CONFIG) or "", *flags])))
 
 

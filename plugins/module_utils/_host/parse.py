@@ -12,6 +12,8 @@ from collections.abc import Mapping
 from ipaddress import ip_address
 from typing import Any
 
+from .systemd.environment import flags_in
+
 # Kubernetes' names for what `uname -m` says.
 ARCHITECTURES = {
     "x86_64": "amd64",
@@ -166,7 +168,7 @@ def program_version(name: str, output: str) -> str | None:
 
 def runtime_endpoint(kubelet_config: str, kubeadm_flags: str) -> str | None:
     """The path of the kubelet's container runtime socket. The configuration takes precedence over flags."""
-    for text in (kubelet_config, kubeadm_flags):
+    for text in (kubelet_config, " ".join(flags_in(kubeadm_flags))):
         match = re.search(r"container-?[rR]untime-?[eE]ndpoint[\"']?[=:]\s*[\"']?(?:unix://)?(/[^\s\"']+)", text)
         if match:
             return match[1]

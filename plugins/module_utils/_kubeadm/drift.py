@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from .._core import paths
 from .._core.plan import Plan, Refused, Step, named_diff
 from .._etcd import initial_flags
+from .._host.systemd import environment
 from .._kube import kubeconfig, static_pod, upgrade_trial
 from . import by_hand, cluster_configuration, kubelet_flags, made_with
 from .generate import FLAGS_FILE, Generated, without_added_mode, without_found_resolver
@@ -192,9 +193,9 @@ def initial_flags_patch(generated: str, live: str) -> str:
 
 def with_join_flags(generated: str, live: str) -> str:
     """Return a worker's generated file of kubelet flags with those of the live one that only a join can know."""
-    born = [flag for flag in kubelet_flags.of_file(live) if _name(flag) in _KUBELET_JOIN_FLAGS]
-    wanted = [*born, *(flag for flag in kubelet_flags.of_file(generated) if _name(flag) not in _KUBELET_JOIN_FLAGS)]
-    return live if sorted(wanted) == sorted(kubelet_flags.of_file(live)) else kubelet_flags.as_file(wanted)
+    born = [flag for flag in environment.flags_in(live) if _name(flag) in _KUBELET_JOIN_FLAGS]
+    wanted = [*born, *(flag for flag in environment.flags_in(generated) if _name(flag) not in _KUBELET_JOIN_FLAGS)]
+    return live if sorted(wanted) == sorted(environment.flags_in(live)) else kubelet_flags.as_file(wanted)
 
 
 def keep_kubelet_flags(
@@ -216,7 +217,7 @@ def keep_kubelet_flags(
 def _node_ips(text: str) -> list[str]:
     return [
         ip
-        for flag in kubelet_flags.of_file(text)
+        for flag in environment.flags_in(text)
         if _name(flag) == "node-ip"
         for ip in flag.partition("=")[2].split(",")
     ]
@@ -224,15 +225,15 @@ def _node_ips(text: str) -> list[str]:
 
 def without_running(generated: str, live: str, running: Collection[str]) -> str:
     """Return generated flags without those that the running kubelet gets from elsewhere, such as /etc/default."""
-    own = {*map(_name, kubelet_flags.of_file(live))}
-    kept = [flag for flag in kubelet_flags.of_file(generated) if flag not in running or _name(flag) in own]
-    return generated if not live or kept == kubelet_flags.of_file(generated) else kubelet_flags.as_file(kept)
+    own = {*map(_name, environment.flags_in(live))}
+    kept = [flag for flag in environment.flags_in(generated) if flag not in running or _name(flag) in own]
+    return generated if not live or kept == environment.flags_in(generated) else kubelet_flags.as_file(kept)
 
 
 def without_found(generated: str, found: Collection[str]) -> str:
     """Return generated flags without the node's addresses where the kubelet has found the same ones by itself."""
-    kept = [flag for flag in kubelet_flags.of_file(generated) if _name(flag) != "node-ip" or not _has(found, flag)]
-    return generated if kept == kubelet_flags.of_file(generated) else kubelet_flags.as_file(kept)
+    kept = [flag for flag in environment.flags_in(generated) if _name(flag) != "node-ip" or not _has(found, flag)]
+    return generated if kept == environment.flags_in(generated) else kubelet_flags.as_file(kept)
 
 
 def _has(found: Collection[str], flag: str) -> bool:
@@ -241,10 +242,10 @@ def _has(found: Collection[str], flag: str) -> bool:
 
 def with_more_flags(generated: str, live: str) -> str:
     """Return a generated file of kubelet flags with those of the live one that it does not name."""
-    names = {*map(_name, kubelet_flags.of_file(generated)), *kubelet_flags.WRITTEN_BY_KUBEADM}
-    more = [flag for flag in kubelet_flags.of_file(live) if _name(flag) not in names]
-    wanted = [*kubelet_flags.of_file(generated), *more]
-    if sorted(wanted) == sorted(kubelet_flags.of_file(live)):
+    names = {*map(_name, environment.flags_in(generated)), *kubelet_flags.WRITTEN_BY_KUBEADM}
+    more = [flag for flag in environment.flags_in(live) if _name(flag) not in names]
+    wanted = [*environment.flags_in(generated), *more]
+    if sorted(wanted) == sorted(environment.flags_in(live)):
         return live
     return kubelet_flags.as_file(wanted) if more else generated
 
@@ -260,12 +261,12 @@ def _same_after_upgrade(generated: str, live: str) -> bool:
     """
     unused = (
         set(kubelet_flags.WRITTEN_BY_KUBEADM)
-        & set(map(_name, kubelet_flags.of_file(generated)))
-        & set(map(_name, kubelet_flags.of_file(live)))
+        & set(map(_name, environment.flags_in(generated)))
+        & set(map(_name, environment.flags_in(live)))
     )
-    unused |= {"container-runtime-endpoint"} - set(map(_name, kubelet_flags.of_file(generated)))
+    unused |= {"container-runtime-endpoint"} - set(map(_name, environment.flags_in(generated)))
     wanted, found = (
-        sorted(flag for flag in kubelet_flags.of_file(text) if _name(flag) not in unused) for text in (generated, live)
+        sorted(flag for flag in environment.flags_in(text) if _name(flag) not in unused) for text in (generated, live)
     )
     return wanted == found
 

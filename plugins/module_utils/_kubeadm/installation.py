@@ -16,7 +16,7 @@ from typing import Any
 from .._core import files, paths
 from .._core.runner import Runner
 from .._host.systemd import environment
-from . import kubelet_flags, kubelet_settings
+from . import kubelet_settings
 
 PROPERTIES = "LoadState,FragmentPath,DropInPaths,ExecStart,Environment,EnvironmentFiles"
 # The kubeadm package and a bundle install this drop-in. It also applies to a unit in /etc, and replaces its ExecStart.
@@ -77,7 +77,7 @@ def next_flags(shown: str, texts: Mapping[str, str]) -> list[str]:
     command, variables = _start(shown)[1], {name: value for name, (value, __) in _variables(shown, texts).items()}
     unnamed = [value for name, value in variables.items() if name not in _VARIABLE.findall(command)]
     parts = [*map(environment.words, unnamed), environment.expand(command, variables)]
-    return [flag for part in parts for flag in kubelet_flags.of_words(part)]
+    return [flag for part in parts for flag in environment.flags_of(part)]
 
 
 def of_unit(shown: str, texts: Mapping[str, str]) -> dict[str, Any]:
@@ -86,11 +86,9 @@ def of_unit(shown: str, texts: Mapping[str, str]) -> dict[str, Any]:
     program, command = _start(shown)
     unit = properties.get("FragmentPath", "") if properties.get("LoadState") == "loaded" else ""
     variables = _variables(shown, texts)
-    flags = kubelet_flags.of_words(
-        environment.expand(command, {name: value for name, (value, __) in variables.items()})
-    )
+    flags = environment.flags_of(environment.expand(command, {name: value for name, (value, __) in variables.items()}))
     used = [(command, ""), *(variables[name] for name in _VARIABLE.findall(command) if name in variables)]
-    given = [(_flag(kubelet_flags.of_words(environment.words(value)), "node-ip"), source) for value, source in used]
+    given = [(_flag(environment.flags_of(environment.words(value)), "node-ip"), source) for value, source in used]
     addresses = [(address, source) for address, source in given if address]
     address, source = addresses[-1] if addresses else ("", paths.KUBELET_FLAGS)
     return {

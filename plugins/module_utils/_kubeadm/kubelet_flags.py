@@ -1,37 +1,19 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Reads and writes the kubelet's flags in environment files and command lines (pure)."""
+"""Writes and removes the kubelet's flags in kubeadm-flags.env (pure)."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable
 
-from .._host.systemd import environment
 from .._version.removals import REMOVED_FLAGS
 from .._version.version import Minor
 
 # kubeadm wrote them by itself, and only kubeadm 1.35 takes them out again: a node that goes from 1.34 to 1.36 in one
 # step never meets that one (https://github.com/kubernetes/kubernetes/pull/135807).
 WRITTEN_BY_KUBEADM = ("pod-infra-container-image",)
-
-
-def of_words(words: Iterable[str]) -> list[str]:
-    """The flags among these arguments, each as --NAME=VALUE or --NAME. The kubelet reads _ in a name as -."""
-    flags: list[str] = []
-    for word in words:
-        name, equals, value = word.partition("=")
-        if word.startswith("-"):
-            flags.append(name.replace("_", "-") + equals + value)
-        elif flags and "=" not in flags[-1]:
-            flags[-1] += f"={word}"
-    return flags
-
-
-def of_file(text: str) -> list[str]:
-    """The flags in all variables of an environment file."""
-    return [flag for value in environment.assignments(text).values() for flag in of_words(environment.words(value))]
 
 
 def values(flags: Iterable[str], name: str) -> list[str]:

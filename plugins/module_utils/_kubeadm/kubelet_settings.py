@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from .._core import files, paths, processes
-from . import kubelet_flags
+from .._host.systemd import environment
 
 
 @dataclass(frozen=True)
@@ -28,17 +28,17 @@ def with_files(texts: Mapping[str, str]) -> Settings:
     """What the kubelet would start with if kubeadm's files had these texts, by path."""
     now = {path: files.read_text(path) or "" for path in (paths.KUBELET_CONFIG, paths.KUBELET_FLAGS)}
     then = {**now, **texts}
-    old, new = (kubelet_flags.of_file(one[paths.KUBELET_FLAGS]) for one in (now, then))
+    old, new = (environment.flags_in(one[paths.KUBELET_FLAGS]) for one in (now, then))
     return Settings(then[paths.KUBELET_CONFIG], [*new, *(flag for flag in running_flags() if flag not in old)])
 
 
 def running_flags() -> list[str]:
     """The running kubelet's flags, each as --NAME=VALUE or --NAME; empty if it is not running."""
     pids = processes.running("kubelet")[:1]
-    return kubelet_flags.of_words(word for pid in pids for word in processes.arguments(pid)[1:])
+    return environment.flags_of(word for pid in pids for word in processes.arguments(pid)[1:])
 
 
 def config() -> str:
     """The text of the kubelet's configuration file, which may not be kubeadm's if another tool installed it."""
-    flags = running_flags() or kubelet_flags.of_file(files.read_text(paths.KUBESPRAY_KUBELET_FLAGS) or "")
+    flags = running_flags() or environment.flags_in(files.read_text(paths.KUBESPRAY_KUBELET_FLAGS) or "")
     return files.read_text(Settings("", flags).flag("config") or paths.KUBELET_CONFIG) or ""

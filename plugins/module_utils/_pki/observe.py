@@ -16,10 +16,10 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .._core import paths, processes, simple_yaml
+from .._host.systemd import environment
 from .._kube import kubeconfig, static_pod
 from .._kube.kubeconfig import ClusterAccess, Kubeconfig, User
 from .._kube.static_pod import StaticPod
-from .._kubeadm import kubelet_flags
 from . import etcd_unit, expected_certificates, load, pem
 from .expected_certificates import KEY, KEY_PAIR, KUBECONFIG, MANIFEST, Endpoint, Entry, EtcdSettings, Kubelet, Layout
 from .model import Certificate, File, Key, Unreadable
@@ -385,7 +385,7 @@ def _kubelet_flags() -> str:
     running = [" ".join(processes.arguments(pid)) for pid in processes.running(expected_certificates.KUBELET)]
     # A newer process only validates settings or prints its version.
     texts = (read(path).data.decode("utf-8", "replace") for path in KUBELET_FLAGS)
-    return " ".join(running[:1] or [flag for text in texts for flag in kubelet_flags.of_file(text)])
+    return " ".join(running[:1] or [flag for text in texts for flag in environment.flags_in(text)])
 
 
 def kubelet_flag(text: str, name: str) -> str:

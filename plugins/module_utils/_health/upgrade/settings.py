@@ -85,7 +85,7 @@ def flag_names(options: str) -> list[str]:
 
 def flag_value(options: str, name: str) -> str:
     """All values of a repeatable flag, joined by commas; empty if the flag is not set."""
-    return ",".join(kubelet_flags.values(kubelet_flags.of_words(environment.words(options)), name))
+    return ",".join(kubelet_flags.values(environment.flags_of(environment.words(options)), name))
 
 
 def feature_gates(value: str) -> dict[str, bool]:

@@ -9,7 +9,7 @@ See parse_env_file_internal in src/basic/env-file.c, replace_env_argv in env-uti
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 # Quotes count only at the start of a value, or directly after another quoted part.
 _QUOTED = r"""[ \t]*(?:'([^']*)'?|"((?:[^"\\]|\\.)*)"?)"""
@@ -66,3 +66,20 @@ def of_property(shown: str) -> dict[str, str]:
         elif name:
             found[name] += f" {word}"
     return found
+
+
+def flags_of(arguments: Iterable[str]) -> list[str]:
+    """The flags among these arguments, each as --NAME=VALUE or --NAME. The kubelet reads _ in a name as -."""
+    flags: list[str] = []
+    for word in arguments:
+        name, equals, value = word.partition("=")
+        if word.startswith("-"):
+            flags.append(name.replace("_", "-") + equals + value)
+        elif flags and "=" not in flags[-1]:
+            flags[-1] += f"={word}"
+    return flags
+
+
+def flags_in(text: str) -> list[str]:
+    """The flags in all variables of an environment file."""
+    return [flag for value in assignments(text).values() for flag in flags_of(words(value))]

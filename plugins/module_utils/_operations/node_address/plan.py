@@ -20,7 +20,9 @@ from urllib.parse import urlsplit
 from ..._core import paths
 from ..._core.ip import as_address, bracket
 from ..._core.plan import Plan, Refused, Step
+from ..._host.systemd import environment
 from ..._kube import static_pod
+from ..._kubeadm import kubelet_flags
 
 CERTIFICATE = "certificate"
 MEMBER = "member"
@@ -34,8 +36,6 @@ ETCD, API_SERVER = "etcd", "kube-apiserver"
 FLANNEL = "flannel"
 # Matches a complete address, not part of a longer one: IPv4, IPv6.
 _WHOLE = (r"(?<![0-9.]){}(?![0-9]|\.[0-9])", r"(?<![0-9A-Fa-f:]){}(?![0-9A-Fa-f:])")
-_NODE_IP = re.compile(r"--node-ip=[^\s\"]*")
-_FLAGS = re.compile(r'^(KUBELET_KUBEADM_ARGS=")(.*)"', re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -96,11 +96,12 @@ def moved(text: str, old: str, new: str) -> str:
 
 def with_node_ip(flags: str, addresses: Sequence[str]) -> str:
     """Return the file of kubelet flags with these addresses. A kubelet that listens on the old one follows."""
-    wanted = f"--node-ip={','.join(addresses)}"
-    if found := _NODE_IP.search(flags):
-        old = re.escape(found[0].partition("=")[2].partition(",")[0])
-        return re.sub(rf'--address={old}(?=[\s"])', f"--address={addresses[0]}", _NODE_IP.sub(wanted, flags))
-    return _FLAGS.sub(lambda match: f'{match[1]}{" ".join([*match[2].split(), wanted])}"', flags)
+    wanted, live = f"--node-ip={','.join(addresses)}", environment.flags_in(flags)
+    old = kubelet_flags.values(live, "node-ip")
+    changes = {f"--node-ip={value}": wanted for value in old}
+    changes.update({f"--address={value.partition(',')[0]}": f"--address={addresses[0]}" for value in old})
+    changed = [changes.get(flag, flag) for flag in live] if old else [*live, wanted]
+    return kubelet_flags.as_file(changed) if flags and changed != live else flags
 
 
 def own_addresses(manifests: Mapping[str, str]) -> dict[str, str]:

@@ -18,8 +18,9 @@ from ..._core.runner import Runner
 from ..._health.upgrade.settings import yaml_scalar
 from ..._host.runtime import ownership, toml
 from ..._host.runtime.files import CERTS_DIR
+from ..._host.systemd import environment
 from ..._host.systemd.probe import read_units
-from ..._kubeadm import component, installation, kubelet_flags
+from ..._kubeadm import component, installation
 from ..._kubeadm.adoption_probe import RENEWAL_TIMER
 from ..reset.ownership import CNI_CONFIGURATION, LOCAL_KUBELET_UNIT
 from . import model, plan
@@ -85,7 +86,7 @@ def _plan_timer(request: Request) -> Plan:
 
 
 def _flags(path: str = paths.KUBESPRAY_KUBELET_FLAGS) -> list[str]:
-    return kubelet_flags.of_file(files.read_text(path) or "")
+    return environment.flags_in(files.read_text(path) or "")
 
 
 @dataclass(frozen=True)

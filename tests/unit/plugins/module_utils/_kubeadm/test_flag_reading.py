@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade import settings
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.systemd import environment
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import kubelet_flags
 
 UNIT = """ExecStart={ path=/usr/bin/kubelet ; argv[]=/usr/bin/kubelet $KUBELET_KUBEADM_ARGS $EXTRA ; pid=1 }
@@ -32,7 +33,7 @@ def test_gates_however_they_are_written(text):
 
 def test_written_flags_are_read_back():
     flags = ["--node-labels=a=b c", '--x="it\'s"', "--y=back\\slash $HOME", "--switch"]
-    assert kubelet_flags.of_file(kubelet_flags.as_file(flags)) == flags
+    assert environment.flags_in(kubelet_flags.as_file(flags)) == flags
 
 
 @pytest.mark.parametrize("value", ["=pause:3", '=\\"pause:3\\"', " 'pause:3'"])

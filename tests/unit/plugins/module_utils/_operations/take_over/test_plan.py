@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.runtime import toml
-from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import kubelet_flags
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.systemd import environment
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.node_address.plan import with_node_ip
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.take_over import plan
 
@@ -27,11 +27,11 @@ UNIT = "[Unit]\nWants=containerd.service\n[Service]\nExecStart=/usr/local/bin/ku
 
 @pytest.mark.parametrize(("address", "bound"), [("192.0.2.1", " --address=192.0.2.1"), ("::", ""), ("", "")])
 def test_the_flags_file_has_kubesprays_flags_and_stays_the_same(address: str, bound: str) -> None:
-    flags = kubelet_flags.of_file(ENVIRONMENT)
+    flags = environment.flags_in(ENVIRONMENT)
     text = plan.flags_file(flags, KUBEADMS, address)
     own = "--node-ip=192.0.2.1,2001:db8::1 --root-dir=/data/kubelet"
     assert text == f'KUBELET_KUBEADM_ARGS="{KUBEADMS[0]} {own}{bound}"\n'
-    assert plan.flags_file(flags, kubelet_flags.of_file(text), address) == text
+    assert plan.flags_file(flags, environment.flags_in(text), address) == text
 
 
 @pytest.mark.parametrize(("old", "new"), [("192.0.2.1", "192.0.2.7"), ("192.0.2.11", "192.0.2.11")])
