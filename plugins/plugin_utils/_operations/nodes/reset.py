@@ -233,5 +233,5 @@ def summary(host: Host, *, saved: PerHost) -> dict[str, Any]:
         lines.append("Run the same playbook again for them.")
     if skipped := host.group(LEFT_ALONE):
         lines.append(f"Not reset, because they have no connection variables: {', '.join(skipped)}.")
-    way_back = next((saved[name]["lines"] for name in etcd.hosts(host) if "lines" in saved[name]), [])
+    way_back: list[str] = next((saved[name]["lines"] for name in etcd.hosts(host) if "lines" in saved[name]), [])
     return {SHOWN: [" ".join(lines) or "All machines have been reset.", *way_back]}
