@@ -91,7 +91,7 @@ def settings(api: ApiClient, daemon_set: Object) -> dict[str, str]:
     found = (
         api.get(object_path("configmaps", name, daemon_set["metadata"]["namespace"])) for name in _maps(daemon_set)
     )
-    data = next((item["data"] for item in found if item and NETWORK in item.get("data", ())), {})
+    data: dict[str, str] = next((item["data"] for item in found if item and NETWORK in item.get("data", ())), {})
     return flannel_settings.unusual(daemon_set, data)
 
 

@@ -80,7 +80,7 @@ def _of_manifest(host: Host) -> dict[str, str]:
     """The run applies it after the last node."""
     manifest = cluster.pod_network(host)
     items = json.loads(manifest["content"])["items"] if manifest else []
-    data = next((item["data"] for item in items if item["metadata"]["name"] == flannel.CONFIG), {})
+    data: dict[str, str] = next((item["data"] for item in items if item["metadata"]["name"] == flannel.CONFIG), {})
     agents = (item for item in items if item["kind"] == "DaemonSet" and item["metadata"]["name"] == "kube-flannel-ds")
     return next((flannel_settings.unusual(item, data) for item in agents), {})
 
