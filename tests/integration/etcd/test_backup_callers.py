@@ -59,8 +59,8 @@ def test_a_reset_saves_the_backup_of_a_cluster_without_data(site: Site) -> None:
 
 def test_a_removal_keeps_the_newest_backup(site: Site) -> None:
     assert site.run("take", __etcd_backup_hosts=["cp1"])[0] == 0
-    keep = on_all(role("reset_node", "keep_backup"))
-    leaving = {"__reset_node_wiped": ["cp1"], "kubeops_leaving": "cp1"}
+    keep = on_all({**role("reset_node", "keep_backup"), "vars": {"__reset_node_wiped": ["cp1"]}})
+    leaving = {"kubeops_leaving": "cp1"}
     for __ in range(2):
         code, said = run(site, keep, **leaving)
         assert code == 0 and len(site.backups("cp2")) == 1, said
