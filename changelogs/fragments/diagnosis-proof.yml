@@ -12,3 +12,5 @@ bugfixes:
     ``--value``.
   - diagnose_cluster - finds workloads that have lacked pods for minutes, a load balancer that cuts watches, a CoreDNS that
     answers NXDOMAIN for the cluster's names, and a FlowSchema that starves a controller.
+  - repair_cluster - a flag that ends each leading controller manager is removed from all of them in one run, and the diagnosis
+    no longer waits a minute for test pods that nothing creates or schedules.

@@ -47,14 +47,14 @@ def _not_scheduled(api: ApiClient) -> Iterator[Lacking]:
                     (pod, state.get("message", ""))
                 )
     for (namespace, workload), own in waiting.items():
-        pod, reason = own[0]
+        first, reason = own[0]
         yield Lacking(
             namespace=namespace,
             workload=workload,
             pods=len(own),
             reason=sample.short(reason),
-            pod=pod["metadata"]["name"],
-            defaults=sample.short((pod["metadata"].get("annotations") or {}).get(LIMIT_RANGER, "")),
+            pod=first["metadata"]["name"],
+            defaults=sample.short((first["metadata"].get("annotations") or {}).get(LIMIT_RANGER, "")),
         )
 
 

@@ -113,7 +113,10 @@ def _wait(api: ApiClient, found: Started, wanted: Sequence[str], timeout: float)
         verdicts.update(judge(waiting, listed, events, timeout))
         # An error may pass, such as a ServiceAccount that does not exist yet.
         long_enough = clock.monotonic() - began > ERROR_SECONDS
-        return not waiting or (long_enough and all(verdict["error"] for verdict in verdicts.values()))
+        # This is longer than an election of a new controller manager or scheduler.
+        overdue = clock.monotonic() - began > ACCEPT_SHARE * timeout
+        idle = overdue and not any(pod["spec"].get("nodeName") for pod in listed)
+        return not waiting or idle or (long_enough and all(verdict["error"] for verdict in verdicts.values()))
 
     verdicts: dict[str, Verdict] = {}
     clock.until(settled, timeout, pods.POLL_SECONDS * (1 + len(wanted) // 100))

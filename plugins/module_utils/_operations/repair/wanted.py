@@ -38,7 +38,17 @@ from ..._kubeadm import (
 )
 from ..._pki import load
 from .credentials import PHASES, SHARED
-from .model import API_SERVER, ETCD, GENERATE, KUBELET, STATIC_PODS, Difference, data_directory, lost
+from .model import (
+    API_SERVER,
+    CONTROLLER_MANAGER,
+    ETCD,
+    GENERATE,
+    KUBELET,
+    STATIC_PODS,
+    Difference,
+    data_directory,
+    lost,
+)
 
 LINES_SHOWN, LINE_WIDTH = 2, 160
 _SETTINGS = {"cluster": {"type": "dict", "options": argspec.CLUSTER}, "node": {"type": "dict", "options": argspec.NODE}}
@@ -87,7 +97,11 @@ class Wanted:
     def manifests(self) -> dict[str, str]:
         """By component."""
         found = generate.static_pods(self.runner, self.configuration())
-        found = {name: like_peer(name, text, self.peer, self.node) for name, text in found.items()}
+        like = {name: like_peer(name, text, self.peer, self.node) for name, text in found.items()}
+        # A standby looks healthy with the manifest that ends a leader, so it is no model.
+        if self.peer.get("manifests", {}).get(CONTROLLER_MANAGER) == static_pods.manifest_text(CONTROLLER_MANAGER):
+            like.pop(CONTROLLER_MANAGER, None)
+        found = {**found, **like}
         found = upgrade_trial.continued(found, _own_manifests())
         if ETCD in found:
             live = static_pods.manifest_text(ETCD)

@@ -14,7 +14,7 @@ from ....module_utils._core.ip import bracket
 from ....module_utils._etcd import access
 from ....module_utils._health.diagnosis import parts
 from ....module_utils._network.load_balancer.model import LOOPBACK
-from ....module_utils._operations.repair.model import KUBELET, RUNTIME
+from ....module_utils._operations.repair.model import CONTROLLER_MANAGER, KUBELET, RUNTIME, SCHEDULER
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._rules.diagnosis import migrating, rank
 from ..._rules.diagnosis.model import ENDPOINT, Evidence, NetworkObjects, Node
@@ -73,9 +73,23 @@ def start_pods(
     working = (name for name in host.group("control_plane") if "nodes" in _api(collected[name]))
     api_host = next(working, "")
     skipped = "" if api_host else "no control plane node of this run has an API server that works"
+    if api_host and not options.get("after_outage"):
+        skipped = _without_leader(host, collected)
     # A Node stays Ready for most of a minute after its kubelet has stopped.
     down = [name for name in host["ansible_play_hosts"] if not _runs_pods(collected[name])]
     return pod_test.start(control_planes, host, {**options, "without": down}, skipped=skipped, api_host=api_host)
+
+
+def _without_leader(host: Host, collected: PerHost) -> str:
+    """Why it is no use to wait for test pods; empty if they may start."""
+    evidence = [_observed(collected[name]) for name in host.group("control_plane")]
+    stale = {
+        lease["name"] for one in evidence for lease in ((one.get("cluster") or {}).get("job") or {}).get("leases", ())
+    }
+    for name in (CONTROLLER_MANAGER, SCHEDULER):
+        if name in stale or all(name in (one.get("survey") or {}).get("failing", ()) for one in evidence):
+            return f"no {name} works"
+    return ""
 
 
 def _runs_pods(answer: Result) -> bool:

@@ -29,16 +29,21 @@ from .rules_etcd import has_quorum
 
 # An older change has not kept its component from working, as far as anyone can tell without a healthy peer.
 RECENT_SECONDS = 24 * 3600
+MANAGER_MANIFEST = f"{paths.MANIFESTS}/{model.CONTROLLER_MANAGER}.yaml"
 CHECKPOINT = re.compile(rf"{paths.KUBELET}/\w+_(state|checkpoint)\b")
 
 
 @dataclass(frozen=True)
 class Case:
-    """A node, and the other rules' findings about it and about the whole cluster."""
+    """A node, and the other rules' findings about it and about the whole cluster.
+
+    manager_is_next: its controller manager has the manifest of one that fails, and has yet to lead with it.
+    """
 
     seen: Evidence
     node: Node
     findings: Sequence[Cause]
+    manager_is_next: bool = False
 
     def symptoms(self, component: str) -> list[Cause]:
         """The findings that a fault of this component would explain."""
@@ -60,7 +65,8 @@ class Case:
     def failing(self) -> list[str]:
         """The components that have a symptom."""
         found = (name for name in NEEDS if name in self.node.survey["failing"] or self.symptoms(name))
-        return list(filter(self.is_ours, found))
+        standby = [model.CONTROLLER_MANAGER] if self.manager_is_next else []
+        return list(filter(self.is_ours, dict.fromkeys((*found, *standby))))
 
     @cached_property
     def surveyed(self) -> list[Difference]:
@@ -157,6 +163,8 @@ class Case:
         """A file that a healthy peer has too is not why this node fails."""
         others, own = peers.healthy(self.seen, self.node, drift.component), peers.checksum(self.node, drift.path)
         down = drift.component in self.node.survey["failing"]
+        if drift.path == MANAGER_MANIFEST and (down or self.manager_is_next) and not _leader_has(self.seen, own):
+            others = [peer for peer in others if peers.checksum(peer, drift.path) != own]
         if own and any(peers.checksum(peer, drift.path) == own for peer in others):
             return not down and drift.age < RECENT_SECONDS and self._everywhere(drift.component)
         return drift.age < RECENT_SECONDS or bool(down and others and drift.remedy in (GENERATE, model.INSTALL))
@@ -179,7 +187,8 @@ class Case:
                     lines.append(f"{component} works on {some([peer.host for peer in working])}")
                 what = f"{component}: {own[0].path} {own[0].problem}".removeprefix(f"{own[0].path}: ")
                 what += f", and {len(own) - 1} more" if len(own) > 1 else ""
-                rule = symptoms[0].rule if symptoms else "node.files"
+                next_to_exit = self.manager_is_next and component == model.CONTROLLER_MANAGER
+                rule = symptoms[0].rule if symptoms else "start.container" if next_to_exit else "node.files"
                 certainty = CERTAIN if all(map(self._is_proven, own)) else LIKELY
                 yield Cause(
                     rule, (self.node.host,), what, tuple(lines), self._fix(own), certainty, f"files.{component}"
@@ -245,6 +254,14 @@ class Case:
         return replace(finding, evidence=(*finding.evidence, line))
 
 
+def _leader_has(seen: Evidence, checksum: str) -> bool:
+    """Only a leader starts its controllers, so a standby passes its health check with flags that would end it."""
+    name = seen.cluster.get("steady_leader", "")
+    leaders = [node for node in seen.control_planes if node.name.partition(".")[0] == name.partition(".")[0]]
+    working = (node for node in leaders if model.CONTROLLER_MANAGER not in node.survey.get("failing", ()))
+    return any(peers.checksum(node, MANAGER_MANIFEST) == checksum for node in working)
+
+
 def _latest(drift: Sequence[Difference]) -> list[Difference]:
     """If something has changed recently, older differences are not to blame."""
     return sorted([one for one in drift if one.age < RECENT_SECONDS] or drift, key=lambda one: one.age)
@@ -264,10 +281,17 @@ def cases(seen: Evidence, findings: Sequence[Cause]) -> Mapping[str, Case]:
     for finding in findings:
         for host in finding.hosts:
             by_host.setdefault(host, []).append(finding)
-    return {
+    found = {
         node.host: Case(seen, node, [*by_host.get(node.host, ()), *by_host.get(CLUSTER, ())])
         for node in seen.reachable
         if node.survey and not node.held and (node.name in seen.node_objects or not seen.node_objects)
+    }
+    failing = (case.node for case in found.values() if model.CONTROLLER_MANAGER in case.unexplained)
+    manifests = {peers.checksum(node, MANAGER_MANIFEST) for node in failing}
+    suspects = {checksum for checksum in manifests if checksum and not _leader_has(seen, checksum)}
+    return {
+        host: replace(case, manager_is_next=True) if peers.checksum(case.node, MANAGER_MANIFEST) in suspects else case
+        for host, case in found.items()
     }
 
 

@@ -136,9 +136,9 @@ def diverting(scene: Scene) -> Iterator[Cause]:
     for node in (node for node, __ in scene.networks if scene.fails(node, *TRAFFIC)):
         found: dict[Way, Packet] = {}
         for packet in _lost(scene, node):
-            first, *later = [*ways(node, packet.source, packet.target)] or [None]
-            if first and _is_obstacle(scene, node, packet, first, later):
-                found.setdefault(first, packet)
+            every = list(islice(ways(node, packet.source, packet.target), 2))
+            if every and _is_obstacle(scene, node, packet, every[0], every[1:]):
+                found.setdefault(every[0], packet)
         yield from (_obstacle(scene, node, way, packet) for way, packet in found.items())
 
 

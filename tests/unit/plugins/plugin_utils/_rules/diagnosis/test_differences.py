@@ -154,3 +154,17 @@ def test_an_api_server_without_a_quorum_is_not_compared(working: int, compared: 
     members = [{"name": f"cp{n}", "id": str(n), "works": n <= working, "is_learner": False} for n in (1, 2, 3)]
     host.observed.update(containers={"etcd": {"running": True}}, etcd={"members": members})
     assert case(host).to_compare == compared
+
+
+@pytest.mark.parametrize(("leader", "repaired"), [("", ["cp1", "cp2"]), ("cp3", ["cp1", "cp2"]), ("cp2", [])])
+def test_standby_controller_managers_with_the_same_manifest_are_repaired_in_one_round(leader, repaired):
+    path, manager = differences.MANAGER_MANIFEST, model.CONTROLLER_MANAGER
+    drift = [Difference(path, "differs", manager, model.GENERATE, damaged=False, age=60)]
+    nodes = [
+        node("cp1", compared=drift, sums={path: "edited"}, failing=[manager]),
+        node("cp2", compared=drift, sums={path: "edited"}),
+        node("cp3", sums={path: "same"}),
+    ]
+    found = differences.cases(Evidence(nodes, {"steady_leader": leader}), [])
+    assert [host for host, one in found.items() if one.repairable] == repaired
+    assert [host for host, one in found.items() if one.to_compare] == (repaired or ["cp1"])
