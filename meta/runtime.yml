@@ -59,8 +59,8 @@ action_groups:
     - load_balancer_server
     - managed_files
     - migration
-    - network_policies
     - network_change
+    - network_policies
     - network_rollout
     - newest_packages
     - node_address
