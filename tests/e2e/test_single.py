@@ -111,7 +111,7 @@ def test_retention_with_a_null_name_leaves_other_clusters_alone(made: Cluster, t
     back_up("other", 2)
     assert back_up("other", 2) == ["other", "other"]
     assert back_up(None, 1) == ["kubernetes", "other", "other"]
-    assert len(list(tmp_path.glob("copies/*.db"))) == 3
+    assert len(list(tmp_path.glob("copies/*.db.age"))) == 3
 
 
 @pytest.fixture(scope="module")

@@ -41,7 +41,7 @@ def test_a_restore_brings_back_the_state_of_the_snapshot(small: Cluster, tmp_pat
     assert run.rc == 0, run.tail()
     small.kubectl("cp1", "delete configmap before-the-snapshot")
     small.kubectl("cp1", "create configmap after-the-snapshot")
-    (snapshot,) = tmp_path.glob("*.db")
+    (snapshot,) = tmp_path.glob("*.db.age")
     run = small.run(playbook="restore_etcd", extra={"etcd_restore_snapshot": str(snapshot), **CONFIRMED})
     assert run.rc == 0, run.tail()
     found = small.kubectl("cp1", "get configmaps -o name").split()

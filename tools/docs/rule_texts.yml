@@ -11,10 +11,12 @@ kubelet.*: the kubelet reports this condition (diskpressure, memorypressure or p
 login.*: in check_fleet, the client certificate has expired, or expires soon
 network.*: in check_cluster, this network path fails
 node.*: the node has too few `cpus`, or too little `memory`
+protection.*: in check_cluster, the cluster lacks this protection, which a new cluster has by default
 rebuild.*: >-
-  in check_cluster, the newest off-site backup is `missing`, `damaged`, `old` or `outdated`, or lacks `keys` or a `ca`
+  in check_cluster, the newest backup is `missing`, `damaged`, `unverified`, `old` or `outdated`, or lacks `keys` or a
+  `ca`; its copies are all `on_nodes`, or its only `key` is
 rehearsal.*: >-
-  the new version rejects `flags` or `admission` settings, does not `start`, cannot read objects of
+  the new version rejects `flags`, `feature_gates` or `admission` settings, does not `start`, cannot read objects of
   `stored_apis`, or has other `data` than the source
 resources.*: in check_cluster, the use of this resource is above its limit
 skew.*: >-
@@ -112,8 +114,8 @@ partial_join: the node did not finish joining a cluster
 partial_node: Kubernetes is only partly installed on the node
 pods.forwarding: IP forwarding is disabled, so pod traffic is dropped
 read_only: the directory for the restored data is not writable
+rebuild.timer: the backup timer is missing, stopped or failing
 rehearsal.etcd_version: a member is too old for the new Kubernetes or etcd version
-rehearsal.feature_gates: the new version rejects or ignores a feature gate
 report.file: the file of kubeops_report cannot be used for this cluster's report
 role_missing: the role to bind does not exist
 service_unreachable: a Service cannot be reached from this node

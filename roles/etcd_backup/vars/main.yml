@@ -18,3 +18,5 @@ __etcd_backup_strict: true
 __etcd_backup_required: true
 # Whether to also encrypt for a key that lasts until this run ends, so that the run can restore its own copy.
 __etcd_backup_for_this_run: false
+# For to_controller.yml: the snapshot on this host.
+__etcd_backup_source: ""

@@ -24,7 +24,7 @@ HOSTNAME = "kubernetes.io/hostname"
 REPELLING_EFFECTS = ("NoSchedule", "NoExecute")
 # A cordon does not apply to pods that tolerate this: pkg/scheduler/framework/plugins/nodeunschedulable.
 CORDON_TAINT = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
-_CONTAINER = ("restartPolicy", "resources.requests")
+_CONTAINER = ("restartPolicy", *below("resources", "requests"))
 # What pod() reads.
 POD_FIELDS = (
     *below("metadata", "uid", "labels", "annotations", "ownerReferences", "creationTimestamp", "deletionTimestamp"),

@@ -36,7 +36,9 @@ _SAME = ("directory", "canary", "bin_dir", "compression", "encryption", "encrypt
 # The variable of each setting that a timer keeps until that variable is set.
 VARIABLES = {
     **{name: f"etcd_backup_{name}" for name in (*_SAME, "targets", "metric_directory")},
-    **{name: f"etcd_backup_timer_{name}" for name in ("schedule", "interval", "delay")},
+    "schedule": "etcd_backup_timer_schedule",
+    "interval": "etcd_backup_timer_interval",
+    "delay": "etcd_backup_timer_delay",
     **{name: f"kubeops_{name}" for name in ("https_proxy", "no_proxy")},
 }
 # Time span units from https://www.freedesktop.org/software/systemd/man/latest/systemd.time.html, seconds and larger. M

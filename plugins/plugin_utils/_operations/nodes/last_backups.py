@@ -55,12 +55,16 @@ def _newest(nodes: ControlPlanes, host: Host, name: str) -> Backup | None:
     }
     result = nodes.run_on(name, f"{COLLECTION}etcd_data_facts", options)
     if result.get("failed"):
-        raise KubeopsError(f"the backups on {name} cannot be listed", result.get("msg", ""), "correct that, and run again")
+        raise KubeopsError(
+            f"the backups on {name} cannot be listed", result.get("msg", ""), "correct that, and run again"
+        )
     newest = result.get("newest_snapshot")
     return _backup(newest["path"], newest["manifest"]) if newest else None
 
 
-def compare(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, wiped: Sequence[str]) -> Mapping[str, Any]:
+def compare(
+    nodes: ControlPlanes, host: Host, _options: Mapping[str, Any], *, wiped: Sequence[str]
+) -> Mapping[str, Any]:
     """only: by host, the backups that would be lost. takers: the remaining hosts that respond."""
     members = unique(host["groups"].get("control_plane", []), host["groups"].get("etcd", []))
     only = {name: backup for name in wiped if name in members and (backup := _newest(nodes, host, name))}

@@ -117,10 +117,11 @@ def backup_due(host: Host, *, described: PerHost) -> dict[str, Any]:
     manifests = sorted((one["newest"] for one in seen if one["newest"]), key=lambda one: one.get("taken_at", ""))
     changed = backup_traits.changed(_traits(manifests[-1]) if manifests else {}, (one["traits"] for one in seen))
     taken_at = manifests[-1].get("taken_at", "") if manifests else ""
+    verifies = boolean(host.get("etcd_backup_prove", True))
     reasons = {
         f"lacks the current {', '.join(changed)}": changed,
         "is from before the end of a migration": any(one["migrated_at"] > taken_at for one in seen),
-        "was not verified": manifests and not manifests[-1].get("proof") and boolean(host.get("etcd_backup_prove", True)),
+        "was not verified": verifies and manifests and not manifests[-1].get("proof"),
         "did not finish": any(one["pending"] for one in seen),
     }
     reason = next((text for text, applies in reasons.items() if applies), "")

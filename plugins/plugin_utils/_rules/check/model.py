@@ -54,8 +54,8 @@ class Seen:
         not_reached: unreachable hosts.
         etcd_hosts: the hosts of the etcd members; none if etcd is externally managed.
         kubespray: Kubespray manages the cluster with this inventory, so drift was not checked.
-        backup_settings: targets and recipients, if the inventory sets these variables of etcd_backup.
-        controller: the backups and the backup keys that the controller has, see health/backups.py.
+        backup_settings: those of targets, production and no_timer that apply to the inventory.
+        controller: the backups and the backup keys that the controller has, see health/check.py.
         declined: by host, the protections that the inventory turns off.
         migration: an unfinished one, so drift was not checked. half_changed: the hosts at which it was interrupted.
     """

@@ -26,7 +26,7 @@ OF_OTHERS = ("ansible_", "awx_", "tower_", "_")
 TYPO, TYPO_IN_PREFIX, SIMILAR = 0.88, 0.85, 0.75
 # Suggestions that name similarity would not find, by playbook and by the variable's name or last word.
 INSTEAD = {
-    ("backup_etcd", "kubeops_backup_key"): "etcd_backup_recipients=PUBLIC_KEY -e etcd_backup_encryption=age to encrypt",
+    ("backup_etcd", "kubeops_backup_key"): "etcd_backup_recipients=PUBLIC_KEY to encrypt copies for your own key",
     ("backup_etcd", "kubeops_snapshot"): "etcd_backup_controller_directory=DIRECTORY to get a copy on the controller",
     ("check_certificates", "kubeops_metrics"): "check_certificates_metric_directory=DIRECTORY, which is on each node",
     ("renew_certificates", "force"): "renew_certificates_select=all",

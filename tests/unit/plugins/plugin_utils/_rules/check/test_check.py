@@ -284,5 +284,3 @@ def test_a_member_that_cannot_restore_is_a_finding_despite_good_backups() -> Non
 def test_the_end_of_life_is_one_finding(days: int) -> None:
     end = datetime.fromisoformat(judge.versions(healthy(), DEFAULTS).summary[-10:]).replace(tzinfo=timezone.utc)
     assert len(judge.versions(replace(healthy(), now=end - timedelta(days=days)), DEFAULTS).findings) == 1
-
-
