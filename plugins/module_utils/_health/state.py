@@ -80,12 +80,12 @@ class ClusterState(ApiClient):
         key = ("request", path, (headers or {}).get("Accept"))
         return self._once(key, lambda: uncached(self).request(path, headers=headers))
 
-    def _persistently(
+    def persistently(
         self, method: str, path: str, body: Mapping[str, Any] | None, headers: Mapping[str, str]
     ) -> http.Response:
         """Only the outcome of the last attempt is kept. Pages and metrics are too large to keep."""
         _require_read(method, path, body)
-        read = partial(ApiClient._persistently, uncached(self), method, path, None, headers)
+        read = partial(ApiClient.persistently, uncached(self), method, path, None, headers)
         return read() if "Accept" in headers else self._once(("get", path), read)
 
     def _once(self, key: tuple[object, ...], read: Callable[[], Outcome]) -> Outcome:

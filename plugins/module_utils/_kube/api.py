@@ -91,7 +91,7 @@ class ApiClient:
 
     def text(self, path: str, accept: str = "*/*") -> str:
         """Return a document that is not an object, such as /metrics. Raises KubeopsError for every error."""
-        answer = self._persistently("GET", path, None, {"Accept": accept})
+        answer = self.persistently("GET", path, None, {"Accept": accept})
         _require_success(answer, "GET", path)
         return answer.text
 
@@ -122,7 +122,7 @@ class ApiClient:
         first = path if is_sample else f"{path}{'&' if '?' in path else '?'}limit={page}"
         following, expired = first, False
         while following:
-            answer = self._persistently("GET", following, None, {"Accept": accept})
+            answer = self.persistently("GET", following, None, {"Accept": accept})
             if answer.status == NOT_FOUND and following == first and self._may_lack(path):
                 return
             expired = answer.status == GONE and not expired and b'"continue"' in answer.body
@@ -204,7 +204,7 @@ class ApiClient:
     def _recovers(self) -> bool:
         """/readyz fails during an etcd election too."""
         try:
-            return self._persistently("GET", "/readyz", None, {}).status == 200
+            return self.persistently("GET", "/readyz", None, {}).status == 200
         except KubeopsError:
             return False
 
@@ -246,9 +246,9 @@ class ApiClient:
         After a server error or an interrupted response, a request is repeated if that is safe. A server that is down or
         hangs gets no second attempt.
         """
-        return decoded(self._persistently(method, path, body, headers or {}), method, path)
+        return decoded(self.persistently(method, path, body, headers or {}), method, path)
 
-    def _persistently(
+    def persistently(
         self, method: str, path: str, body: Mapping[str, Any] | None, headers: Mapping[str, str]
     ) -> http.Response:
         """No attempt begins later than one timeout after the first."""

@@ -91,7 +91,7 @@ def to_copy(host: Host, *, only: Mapping[str, Backup], taken: Result) -> dict[st
             f"The newest backup is only on {', '.join(only)}, so nothing was deleted",
             f"no other node could take one ({taken.get('failed_with') or 'none is left in this cluster'}), and a copy "
             f"would be lost with this job's container: {'; '.join(lost)}",
-            "repair the cluster and run backup_etcd, or set kubeops_output_directory to a mounted directory (docs/awx.md)",
+            "repair the cluster and run backup_etcd, or set kubeops_output_directory to a mount (docs/awx.md)",
             rule="reset.snapshot",
         )
     return {

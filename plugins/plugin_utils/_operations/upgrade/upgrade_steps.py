@@ -15,8 +15,6 @@ from ansible.errors import AnsibleActionFail
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.mappings import merge
-from ....module_utils._etcd.access import EXTERNAL
-from ....module_utils._etcd.choice import taker
 from ....module_utils._host.runtime.model import PAUSE, RUNTIMES, sandbox_image
 from ....module_utils._host.runtime.ownership import WRITTEN
 from ....module_utils._kube.static_pod import KUBERNETES
@@ -29,7 +27,7 @@ from ..._run.maintenance import ETCD, Disruption, DryRun
 from ..._run.output_path import as_json, output_path
 from ..._run.run_result import reported
 from ..._run.step import Steps, cluster_step_on_demand, on_demand
-from ..create.control_plane import client_files, patches, patches_directory
+from ..create.control_plane import patches, patches_directory
 from ..create.images import configuration
 from .upgrade import hops, mode, order, skipped, unpins_etcd
 
