@@ -181,6 +181,7 @@ ansible_facts:
               that the node has the collection's drop-in for logind.
             - C(pod_limits) has the collection's default limits of pods that the kubelet has, and
               C(serving_certificates) says that it requests its serving certificate from the cluster.
+            - C(encryption_keys) says that the node has the collection's keys for encryption at rest.
           type: dict
           returned: always
         proxy:

@@ -111,6 +111,7 @@ def _automation(runner: Runner) -> dict[str, Any]:
         "graceful_shutdown": graceful_shutdown.in_file(kubelet),
         "pod_limits": pod_limits.in_file(kubelet),
         "serving_certificates": "serverTLSBootstrap: true" in kubelet.splitlines(),
+        "encryption_keys": Path(paths.ENCRYPTION).exists(),
         "logind": Path(paths.LOGIND).exists(),
     }
 

@@ -53,9 +53,16 @@ def of_kubelets(host: Host, name: str) -> Any:
 
 def encrypts(host: Host) -> bool:
     """Whether the API servers encrypt Secrets with the collection's key file, or will do so in a new cluster."""
-    nodes = (host.node_of(name).get("kubernetes") or {} for name in host.group("control_plane"))
-    on_a_node = any(node.get("made_with", {}).get("encryption") == paths.ENCRYPTION for node in nodes)
-    return on_a_node or bool(host.live.get("as_stored", {}).get("encryption")) or is_new_cluster(host)
+    nodes = [host.node_of(name) for name in host.group("control_plane")]
+    manifests = [(node.get("kubernetes") or {}).get("made_with") or {} for node in nodes]
+    if any(manifest.get("encryption") == paths.ENCRYPTION for manifest in manifests):
+        return True
+    if "as_stored" in host.live:
+        return bool(host.live["as_stored"].get("encryption"))
+    if any(any(manifest.values()) for manifest in manifests):
+        return is_new_cluster(host)
+    # No API server's manifest is left to tell.
+    return any((node.get("automation") or {}).get("encryption_keys") for node in nodes) or is_new_cluster(host)
 
 
 def signs_kubelets(host: Host) -> bool:

@@ -444,6 +444,8 @@ def immutable_settings(observed: Observed, __: Thresholds) -> Iterator[Finding]:
             continue
         own = next((ip for ip in observed.inventory.node_ips(host) if as_address(ip)), "")
         wanted_here = replace(_wanted(observed.inventory), address=own)
+        if live.get("encryption") == paths.ENCRYPTION and not observed.inventory.is_given(made_with.ENCRYPTION):
+            wanted_here = replace(wanted_here, encryption=paths.ENCRYPTION)
         if observed.taking_over:
             wanted_here = replace(wanted_here, etcd="", endpoint="", cgroup_driver="")
         if observed.migrating:

@@ -20,6 +20,7 @@ OURS = {
     "kubernetes": {"state": "complete", "made_with": {"encryption": ENCRYPTION}},
     "automation": {"pod_limits": DEFAULTS},
 }
+KEYS = {"automation": {"encryption_keys": True}}
 STATIC = {"memoryManagerPolicy": "Static", "reservedMemory": [{"numaNode": 0, "limits": {"memory": "100Mi"}}]}
 
 
@@ -38,6 +39,8 @@ def limits(node, given):
         (OURS, {}, True),
         (OLD, {}, False),
         ({}, {}, False),
+        ({**OLD, **KEYS}, {}, True),
+        ({"kubernetes": {"state": "complete", "made_with": {"etcd": "external"}}, **KEYS}, {}, False),
         (NEW, {"__preflight_live": {"as_stored": {}}}, False),
         (NEW, {"__preflight_live": {"as_stored": {"encryption": True}}}, True),
         (NEW, {ENCRYPTED: False}, False),
