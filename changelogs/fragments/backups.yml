@@ -12,6 +12,8 @@ breaking_changes:
   - Backups - ``etcd_backup_timer`` defaults to ``present``. To go without, set ``absent`` in the inventory.
   - Backups - a timer keeps each setting until its variable is set. To remove its targets, set ``etcd_backup_targets``
     to an empty list.
+  - Backups - on the nodes, the timer removes backups of the class ``manual`` after 90 days, because they may have retired
+    keys. To keep them longer, set ``days`` for that class in ``etcd_backup_retention``.
 minor_changes:
   - Backups - neither the nodes nor the controller need the binary ``age``, except for SSH keys and plugins.
   - Backups - the timer takes no backup during a restore or a rebuild, or while the cluster is stopped.

@@ -137,12 +137,16 @@ class Gateway:
 
     def append_entries(self, count: int) -> None:
         """Add entries without effect to the Raft log. Listing alarms adds one (Alarm in etcdserver/v3_server.go)."""
+        self.repeat(ALARM, {"action": "GET"}, count)
+
+    def repeat(self, path: str, body: Mapping[str, Any], count: int) -> None:
+        """Send one request many times, on one connection."""
         context = http.tls_context(self.ca_file, self.cert_file, self.key_file, insecure=False)
         with closing(http.KeptConnection(self.url, context, TIMEOUT_SECONDS)) as connection:
             for __ in range(count):
-                answer = connection.request("POST", ALARM, {}, json.dumps({"action": "GET"}))
+                answer = connection.request("POST", path, {}, json.dumps(body))
                 if answer.status != 200:
-                    raise KubeopsError(f"{self.url}{ALARM} returned HTTP {answer.status}", seen=answer.text[:500])
+                    raise KubeopsError(f"{self.url}{path} returned HTTP {answer.status}", seen=answer.text[:500])
 
     def disarm(self, member_id: str, alarm: str) -> None:
         """Disarm one alarm of a member."""

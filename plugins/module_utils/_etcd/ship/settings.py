@@ -58,8 +58,8 @@ def merged(wanted: Settings, present: Settings, kept: Collection[str]) -> dict[s
 
 def needs_cluster_key(settings: Settings) -> bool:
     """Whether something is encrypted, but the user has no key for it."""
-    for_age = settings.get("encryption") == "age" and not settings.get("encryption_file")
-    return not settings["recipients"] and bool(settings.get("targets") or settings["external"] or for_age)
+    encrypted = settings.get("encryption", "none") != "none"
+    return not settings["recipients"] and bool(settings.get("targets") or settings["external"] or encrypted)
 
 
 def credentials(settings: Settings) -> list[str]:

@@ -11,18 +11,17 @@ It has no request for either, so the log is lengthened with entries that change 
 from __future__ import annotations
 
 import base64
-import json
 import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TypedDict
 
-from ..._core import clock, files, http
+from ..._core import clock, files
 from ..._core.errors import KubeopsError
-from ..._etcd.gateway import TIMEOUT_SECONDS, Gateway
+from ..._etcd.gateway import Gateway
 from ..._kube.static_pod import StaticPod
 from ..old_copies import probe
 
@@ -33,7 +32,7 @@ KEY, KEY_DISTANCE = b"/secrets/", 512
 SEGMENT, MAX_WALS, SNAPSHOT_COUNT, CATCH_UP_ENTRIES = 64 * 10**6, 5, 100_000, 5000
 # Every member keeps the entries since its last Raft snapshot in memory, so they are small.
 ENTRY_BYTES, CLIENTS, ENTRIES_PER_CLIENT = 8192, 4, 100
-PADDING = base64.b64encode(b"/kubeops/padding/".ljust(ENTRY_BYTES, b"-")).decode()
+PADDING = base64.b64encode(b"/kubeops/padding/" + b"-" * ENTRY_BYTES).decode()
 SECONDS = 1200.0
 
 
@@ -167,10 +166,4 @@ def rotate(etcd: Gateway, member: Member, last: Path) -> None:
 
 def _pad(etcd: Gateway) -> None:
     """Delete a long key that does not exist. That makes no revision and no event, and the quota does not count it."""
-    context = http.tls_context(etcd.ca_file, etcd.cert_file, etcd.key_file, insecure=False)
-    with closing(http.KeptConnection(etcd.url, context, TIMEOUT_SECONDS)) as connection:
-        for __ in range(ENTRIES_PER_CLIENT):
-            answer = connection.request("POST", "/v3/kv/deleterange", {}, json.dumps({"key": PADDING}))
-            if answer.status != 200:
-                fix = "check etcd's health, and run encrypt_secrets again"
-                raise KubeopsError(f"{etcd.url} returned HTTP {answer.status}", answer.text[:500], fix)
+    etcd.repeat("/v3/kv/deleterange", {"key": PADDING}, ENTRIES_PER_CLIENT)

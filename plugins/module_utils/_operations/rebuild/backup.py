@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -21,7 +21,7 @@ from ..._etcd.ship import export, ship, status, unit
 from ..._etcd.ship.argspec import with_defaults
 from ..._etcd.ship.proxy import Proxy
 from ..._etcd.ship.settings import Settings, lines
-from . import keys
+from . import keys, stored
 
 
 @dataclass
@@ -52,6 +52,8 @@ def run(settings: Settings, runner: Runner) -> Outcome:
     ):
         gateway, chosen = choose(gateways, settings["member"], only=settings.get("only_member", False))
         outcome.source = described(chosen)
+        with suppress(KubeopsError):  # only a backup from before a migration can rebuild the cluster
+            settings = {**settings, "prune": False} if gateway.get(stored.MIGRATION) else settings
         with _recording(stayed):  # frees space if the retention was lowered because the disk is full
             _prune(settings)
         try:
@@ -87,7 +89,7 @@ def described(chosen: choice.Choice) -> dict[str, Any]:
 
 def _take(gateway: Gateway, chosen: choice.Choice, settings: Settings, runner: Runner) -> tuple[str, dict[str, Any]]:
     readers = audience(settings)
-    seals = bool(settings["recipients"] or settings["external"])
+    seals = bool(settings["recipients"] or settings["external"] or settings["encryption"] != "none")
     own_file = lines(files.read_text(settings["encryption_file"])) if _has_age_file(settings) else []
     with (
         sealed.recipients_in_file(readers.recipients if seals else ()) as for_keys,

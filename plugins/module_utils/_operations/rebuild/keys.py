@@ -104,6 +104,8 @@ def _fields(runner: Runner, recipients_file: str, gateway: Gateway, manifest: Ma
     main, used = records[CONTROL_PLANE], manifest.get("encryption_keys", ())
     configuration = stored.text(gateway.get, stored.CLUSTER)
     missing = list(needs.missing(main, configuration, stored.authorities(gateway.get), used))
+    if gateway.get(stored.MIGRATION):
+        missing.append("it was taken in the middle of a migration of the pod network")
     if recipients_file and any(record["recipients"] != _recipients(recipients_file) for record in records.values()):
         missing.append("another host has encrypted its keys for other recipients")
     part = {

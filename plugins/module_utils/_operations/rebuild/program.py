@@ -11,6 +11,7 @@ import sys
 import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import Any
 
 from ..._core import clock, files, paths
 from ..._core.errors import KubeopsError
@@ -30,6 +31,8 @@ from .probe import MARK as REBUILD
 
 # Where restore_etcd keeps its snapshot until it ends.
 RESTORE = f"{paths.STATE}/etcd-restore"
+RESTORE_SECONDS = 24 * 3600
+MANUAL = "manual"
 # Less than an API server needs to restart with a new key.
 POLL_SECONDS = 2.0
 # A restore of etcd brings older keys back.
@@ -54,18 +57,29 @@ def scheduled(settings: Settings, runner: Runner) -> str:
     """Take the timer's backup, and return its summary. Raises KubeopsError at the end if any step has failed."""
     if reason := _interruption():
         return f"etcd {settings['cluster_name']}: skipped, because {reason}"
-    outcome = backup.run(settings, runner)
+    outcome = backup.run({**settings, "retention": own_retention(settings)}, runner)
     if outcome.failures:
         raise KubeopsError(" ".join(outcome.failures))
     removed = old_copies.on_timer(settings["old_copies"]).splitlines() if "old_copies" in settings else []
     return "\n".join([status.line(outcome.snapshot, outcome.manifest, len(outcome.shipped)), *outcome.notes, *removed])
 
 
+def own_retention(settings: Settings) -> dict[str, Any]:
+    """The timer's class, and that of playbooks, whose backups may have retired keys. A job prunes the other classes."""
+    rules = {name: rule for name, rule in settings["retention"].items() if name in (MANUAL, settings["schedule"])}
+    manual, days = rules.get(MANUAL), settings.get("old_copies", {}).get("days")
+    if manual is not None and manual.get("days") is None and days and settings["schedule"] != MANUAL:
+        rules[MANUAL] = {**manual, "days": days}
+    return rules
+
+
 def _interruption() -> str:
     """A backup of such a state would count as the newest, and displace the one that is being restored."""
+    # A restore that was abandoned before it stopped anything leaves its directory.
+    begun = Path(RESTORE).exists() and clock.now().timestamp() - Path(RESTORE).stat().st_mtime < RESTORE_SECONDS
     reasons = {
         "a rebuild is unfinished": Path(REBUILD).exists(),
-        "a restore is unfinished": Path(RESTORE).exists() or static_pods.set_aside(["kube-apiserver", "etcd"]),
+        "a restore is unfinished": begun or static_pods.set_aside(["kube-apiserver", "etcd"]),
         "the cluster is stopped": any(Path(hold.DROP_IN.format(name)).exists() for name in ("kubelet", "etcd")),
     }
     return next((reason for reason, applies in reasons.items() if applies), "")

@@ -183,16 +183,21 @@ def _share(nodes: ControlPlanes, host: Host) -> dict[str, Any]:
     recipients = unique(*(found["recipients"] for found in effective.values()))
     copies = not for_timer and host.passed("etcd_backup_controller_directory") and not recipients
     needs_key = bool(copies) or any(map(settings.needs_cluster_key, effective.values()))
-    keys = _identities(seen) or ([age_reader.generate()] if needs_key and seen else [])
+    # Hosts of an external etcd have only the public key, which must stay while no control plane node responds.
+    has_node = any("node" in found.traits for found in seen.values())
+    public = [] if has_node else unique(*(settings.lines(found.text(unit.PUBLIC_KEY)) for found in seen.values()))
+    keys = _identities(seen) or ([age_reader.generate()] if needs_key and seen and not public else [])
     due = _timer_files(nodes, host, seen, effective) if for_timer else {}
     for name, contents in _key_files(host, seen, keys).items():
         due.setdefault(name, {}).update(
             {path: data for path, data in contents.items() if seen[name].files.get(path) != data}
         )
     due = {name: contents for name, contents in due.items() if contents}
-    errors = [] if nodes.check_mode else [error for name in due if (error := _write(nodes, name, due[name]))]
-    if errors and (for_timer or not _identities(seen)):
-        raise KubeopsError("The backup key or credentials could not be written", "; ".join(errors), "fix that error")
+    errors = {} if nodes.check_mode else {name: error for name in due if (error := _write(nodes, name, due[name]))}
+    has_key = _identities(seen) or any(unit.KEY in due[name] for name in due if name not in errors)
+    if errors and (for_timer or not has_key):
+        what = "The backup key or credentials could not be written"
+        raise KubeopsError(what, "; ".join(errors.values()), "fix that error")
     tools = {"age"} if any(not re.fullmatch(r"age1\w{58}", key) for key in recipients) else {"age", "cryptography"}
     return {
         "changed": bool(due),
@@ -203,7 +208,7 @@ def _share(nodes: ControlPlanes, host: Host) -> dict[str, Any]:
         "timer_has_targets": bool(of_peer.get("targets")),
         "recipients": recipients,
         "own_key": needs_key,
-        "cluster_recipients": sorted(map(age_reader.recipient, keys)),
+        "cluster_recipients": sorted(map(age_reader.recipient, keys)) or sorted(public),
         "guests": _guests(host),
         "key_files": _save(host, keys) if needs_key and keys and not nodes.check_mode else [],
     }

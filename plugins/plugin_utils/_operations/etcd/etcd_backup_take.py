@@ -77,10 +77,12 @@ def _call(nodes: ControlPlanes, name: str, state: str, arguments: Mapping[str, A
 def _arguments(host: Host, name: str, shared: Result, **changes: Any) -> dict[str, Any]:
     """The timer's settings, with what differs for a playbook."""
     other = etcd_backup.as_host(host, name)
+    # A caller's value was templated for the first host of the play.
+    passed = host.passed("etcd_backup_directory")
     options = {
         **etcd_backup.settings(other, shared["installed"]),
         **{key: shared[key] for key in ("recipients", "cluster_recipients", "guests")},
-        "directory": other.passed("etcd_backup_directory"),
+        "directory": other["etcd_backup_directory"] if passed == host["etcd_backup_directory"] else passed,
         "schedule": other.passed("etcd_backup_schedule"),
         "prove": other.yes("etcd_backup_prove"),
         "prune": bool(host["__etcd_backup_prune"]),

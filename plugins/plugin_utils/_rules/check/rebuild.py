@@ -74,8 +74,9 @@ def _after_a_loss(copies: Sequence[Copy], age: str, seen: Seen, limits: Limits) 
     safe = [copy for copy in usable if _has_key(copy, seen)]
     if safe and safe[0].hours <= limits.backup_hours:
         return Check(NAME, TITLE, f"yes: the newest off-site backup is {safe[0].hours:g} hours old ({safe[0].place})")
-    if usable and not _has_key(usable[0], seen):
-        message = f"the only known key to the backup on {usable[0].place} is on the cluster's own machines"
+    sound = [copy for copy in copies if not _flaw(copy, seen)]
+    if locked := [] if any(_has_key(copy, seen) for copy in usable or sound) else usable or sound:
+        message = f"the only known key to the backup on {locked[0].place} is on the cluster's own machines"
         fix = f"{_again(seen)} saves the key on this controller. In AWX, set kubeops_output_directory first"
         return _warning("key", "yes", message, fix)
     if _unread_offsite(seen):

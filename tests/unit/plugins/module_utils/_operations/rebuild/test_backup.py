@@ -99,7 +99,7 @@ def test_no_step_depends_on_another_and_all_that_failed_is_told(
     monkeypatch.setattr(snapshot_store, "turn", lambda *_: held("turn"))
     monkeypatch.setattr(snapshot_store, "reachable", lambda *_: held("reach"))
     chosen = Choice(Status(Member("1", "m1", (), ())), "any", quorum_lost=False)
-    monkeypatch.setattr(backup, "choose", step("choose", ("gateway", chosen)))
+    monkeypatch.setattr(backup, "choose", step("choose", ({}, chosen)))
     monkeypatch.setattr(snapshot_store, "take", step("take", ("/s/a.db", MANIFEST)))
     monkeypatch.setattr(snapshot_store, "prune", step("prune"))
     monkeypatch.setattr(backup.ship, "ship", step("ship", [{}]))
