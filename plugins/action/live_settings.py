@@ -52,6 +52,7 @@ LIVE_FACTS = (
     "own_autodetection",
     "proxy_server",
     "networks",
+    "network_policies",
     "service_subnets",
     "nvidia_plugins",
     "nvidia_nodes",

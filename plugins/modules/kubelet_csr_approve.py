@@ -49,6 +49,10 @@ options:
         description: The first of O(nodes[].addresses), as the filter P(kubeops.cluster.cluster_nodes#filter) has it.
         type: str
         default: ''
+      reported:
+        description: The addresses are from the Node, not from the inventory. They do not replace those listed before.
+        type: bool
+        default: false
   extra_names:
     description:
       - Additional DNS names and IP addresses that a kubelet may request, by Node name, for example those assigned by a

@@ -53,6 +53,16 @@ def request_as_kubelet(api, directory, name, *addresses):
     ApiClient(api.url, api.ca_file, str(directory / name)).create(REQUESTS, {"metadata": {"name": name}, "spec": spec})
 
 
+def test_a_kubelet_cannot_list_an_address_of_its_own_choice(api):
+    kubelet_names.publish(api, [Wanted("known", ("127.0.0.1",), ("alias",))], verify=False, act=True)
+    claimed = [Wanted(name, ("127.96.0.1",), ("alias",)) for name in ("known", "moved")]
+    assert [node.addresses for node in kubelet_names.trusted(api, claimed, {"known"})] == [
+        ("127.0.0.1",),
+        ("127.96.0.1",),
+    ]
+    kubelet_names.forget(api, "known")
+
+
 def test_only_what_the_inventory_lists_is_approved(api, tmp_path):
     nodes = [Wanted(name, ("127.0.0.1",)) for name in ("good", "greedy", "removed")]
     assert [len(kubelet_names.publish(api, nodes, verify=False, act=True)) for _again in range(2)] == [1, 0]

@@ -8,7 +8,8 @@ A kubelet cannot write it, unlike the addresses of its Node.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from .._core.plan import Step
@@ -25,6 +26,17 @@ VERIFY = "kubeops.io/verify-kubelets"
 def read(api: ApiClient) -> dict[str, Wanted]:
     """The listed nodes by name."""
     return {name: Wanted(name, tuple(text.split())) for name, text in config_map_data(api, NAME).items()}
+
+
+def trusted(api: ApiClient, nodes: Sequence[Wanted], reported: Collection[str]) -> list[Wanted]:
+    """An address that only the kubelet has reported never replaces a listed one: it could be the API server's."""
+    listed = read(api) if reported else {}
+    return [
+        replace(node, addresses=tuple(text for text in listed[node.name].addresses if text not in node.extra_names))
+        if node.name in reported and node.name in listed
+        else node
+        for node in nodes
+    ]
 
 
 def publish(api: ApiClient, nodes: Sequence[Wanted], *, verify: bool, act: bool) -> list[Step]:

@@ -15,6 +15,8 @@ from typing import Any
 from .._core import simple_yaml
 
 PIDS, RESERVED = "podPidsLimit", "systemReserved"
+# The Static memory manager needs this field to equal the sum of all reservations, which the user has calculated.
+MEMORY_MANAGER = "reservedMemory"
 # The reservation is for the kubelet, the container runtime with a dozen threads for each pod, and the system.
 DEFAULTS: Mapping[str, Any] = {PIDS: 4096, RESERVED: {"memory": "512Mi", "pid": "2000"}}
 
@@ -23,13 +25,15 @@ def in_document(kubelet: Mapping[str, Any]) -> dict[str, Any]:
     """The defaults that a KubeletConfiguration has."""
     reserved = kubelet.get(RESERVED) or {}
     amounts = {name: amount for name, amount in DEFAULTS[RESERVED].items() if str(reserved.get(name)) == amount}
+    if kubelet.get(MEMORY_MANAGER):
+        amounts.pop("memory", None)
     limit = {PIDS: DEFAULTS[PIDS]} if str(kubelet.get(PIDS)) == str(DEFAULTS[PIDS]) else {}
     return {**limit, **({RESERVED: amounts} if amounts else {})}
 
 
 def in_file(text: str) -> dict[str, Any]:
     """The same for the config.yaml that kubeadm has written."""
-    return in_document({name: simple_yaml.top_level(text, name) for name in DEFAULTS})
+    return in_document({name: simple_yaml.top_level(text, name) for name in (*DEFAULTS, MEMORY_MANAGER)})
 
 
 def without(kubelet: Mapping[str, Any], defaults: Mapping[str, Any]) -> dict[str, Any]:

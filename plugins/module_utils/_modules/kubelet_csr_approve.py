@@ -18,6 +18,7 @@ NODE: dict[str, Any] = {
     "addresses": {"type": "list", "elements": "str", "required": True},
     "host": {"type": "str", "default": ""},
     "address": {"type": "str", "default": ""},
+    "reported": {"type": "bool", "default": False},
 }
 OPTIONS: dict[str, Any] = {
     "nodes": {"type": "list", "elements": "dict", "required": True, "options": NODE},
@@ -39,6 +40,7 @@ def run(module: Call) -> dict[str, Any]:
     act, announce = not module.check_mode, params["announce"]
     with admin() as api:
         api.require_healthy()
+        nodes = kubelet_names.trusted(api, nodes, {entry["name"] for entry in params["nodes"] if entry["reported"]})
         steps = kubelet_names.publish(api, nodes, verify=announce, act=act)
         outcomes = [] if announce else kubelet_approve.run(api, nodes, params["timeout"], act=act)
         verification = {} if announce else _verification(api)

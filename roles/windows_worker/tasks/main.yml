@@ -13,3 +13,8 @@
     inputs:
       verified_later: "{{ __cluster_verify_follows | default(false) }}"
   run_once: true
+
+# create_cluster approves them for all nodes at once.
+- name: Approve the kubelet's serving certificate
+  ansible.builtin.include_role: {name: kubeops.cluster.kubelet_serving}
+  when: not __cluster_verify_follows | default(false)

@@ -98,9 +98,9 @@ def wait_for_volumes(api: ApiClient, name: str, timeout: float) -> Registration:
 
 def carry_out(api: ApiClient, name: str, planned: Plan) -> None:
     """Do what was planned."""
+    kubelet_names.forget(api, name)  # also if someone has deleted the Node before
     for step in planned.steps:
         if step.action == DELETE:
-            kubelet_names.forget(api, name)
             api.delete(object_path("nodes", name))
         else:
             api.patch(CONFIG, {"data": {CONFIG_KEY: step.data["text"]}}, MERGE_PATCH)

@@ -30,6 +30,7 @@ from . import hardening, new_nodes
 from .pod_network_manifest import fitted, only_for_windows
 
 # Their nodes get pods of one range each.
+ROLE_OF = {"control_plane": "control_plane", WINDOWS: "windows_worker"}
 BY_RANGE = ("bridge", "flannel")
 
 
@@ -103,10 +104,22 @@ def kubelet_requests(host: Host) -> dict[str, Any] | None:
     if not _approves(host):
         return None
     return {
-        "nodes": cluster_nodes(in_run(host), host.hostvars),
+        "nodes": [_kubelet(host, name) for name in in_run(host)],
         "extra_names": host["kubelet_serving_extra_names"],
         "timeout": host["kubelet_serving_timeout"],
     }
+
+
+def _kubelet(host: Host, name: str) -> dict[str, Any]:
+    """A node, as its role has configured it. reported: its addresses are from its Node, which the kubelet writes."""
+    variables = host.hostvars[name]
+    role = next((role for group, role in ROLE_OF.items() if name in host.group(group)), "worker")
+    given = {
+        f"kubeops_{part}": variables.get(f"{role}_{part}") or variables.get(f"kubeops_{part}")
+        for part in ("node_name", "node_ip")
+    }
+    (node,) = cluster_nodes([name], {name: {**given, "ansible_host": variables.get("ansible_host")}})
+    return {**node, "reported": "kubeops_node_ip" in (host.live.get("kept") or {}).get(name, {})}
 
 
 def manifest_source(host: Host, plugin: str = "") -> tuple[str, str]:

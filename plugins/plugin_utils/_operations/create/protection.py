@@ -18,9 +18,6 @@ from ....module_utils._kubeadm.state import COMPLETE
 from ..._inventory.schema import NODE_KUBELET
 from ..._run.host import Host
 
-# The Static memory manager needs reservedMemory to equal the sum of all reservations, which the user has calculated.
-MEMORY_MANAGER = "reservedMemory"
-
 
 def is_new_cluster(host: Host) -> bool:
     """Whether this run creates the cluster."""
@@ -67,13 +64,19 @@ def encrypts(host: Host) -> bool:
 
 def signs_kubelets(host: Host) -> bool:
     """Whether kubelets request their serving certificates from the cluster, or will do so in a new cluster."""
-    return bool(of_kubelets(host, "serving_certificates")) or is_new_cluster(host)
+    nodes = (host.node_of(name).get("kubernetes") or {} for name in host.group("control_plane"))
+    # Without the API and the kubelet's file, only the API server's manifest is left to tell.
+    is_verified = "as_stored" not in host.live and any(
+        (node.get("made_with") or {}).get("kubelet_ca") == paths.CA_CERT and not node["markers"]["kubelet_config"]
+        for node in nodes
+    )
+    return bool(of_kubelets(host, "serving_certificates")) or is_verified or is_new_cluster(host)
 
 
 def limits_of_pods(host: Host) -> dict[str, Any]:
     """Fields of the cluster's KubeletConfiguration. Those of the inventory are merged over them."""
     found = dict(of_kubelets(host, "pod_limits") or (pod_limits.DEFAULTS if is_new_cluster(host) else {}))
-    if MEMORY_MANAGER in _cluster_kubelet(host):
+    if pod_limits.MEMORY_MANAGER in _cluster_kubelet(host):
         return pod_limits.without(found, {pod_limits.RESERVED: {"memory": ""}})
     return found
 
@@ -81,9 +84,9 @@ def limits_of_pods(host: Host) -> dict[str, Any]:
 def node_kubelet(host: Host) -> Mapping[str, Any]:
     """The node's own kubelet settings. With the memory manager, they remove the default reservation of memory."""
     fields: Mapping[str, Any] = host.get(NODE_KUBELET) or {}
-    if not fields.get(MEMORY_MANAGER) or "memory" in (_cluster_kubelet(host).get(pod_limits.RESERVED) or {}):
+    if not fields.get(pod_limits.MEMORY_MANAGER) or "memory" in (_cluster_kubelet(host).get(pod_limits.RESERVED) or {}):
         return fields
-    is_reserved = "memory" in limits_of_pods(host).get(pod_limits.RESERVED, {})
+    is_reserved = limits_of_pods(host).get(pod_limits.RESERVED) == pod_limits.DEFAULTS[pod_limits.RESERVED]
     return merge({pod_limits.RESERVED: {"memory": None}}, fields) if is_reserved else fields
 
 

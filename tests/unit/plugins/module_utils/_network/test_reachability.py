@@ -22,6 +22,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.preflight.t
 from tools import paths
 
 KUBERNETES, DOCKER = ["https://pkgs.k8s.io", "registry.k8s.io"], "https://download.docker.com"
+HUB = "registry-1.docker.io"
 
 
 def inventory(**variables: Any) -> Inventory:
@@ -173,9 +174,9 @@ def test_hosts_of_etcd_reach_its_releases(own: dict[str, str], expected: list[st
     ("variables", "expected"),
     [
         ({}, [*KUBERNETES, DOCKER]),
-        ({"kubeops_cni": "flannel"}, [*KUBERNETES, DOCKER, "ghcr.io"]),
+        ({"kubeops_cni": "flannel"}, [*KUBERNETES, DOCKER, "ghcr.io", HUB]),
         ({"kubeops_cni": "calico", "container_runtime_source": "preinstalled"}, [*KUBERNETES, "quay.io"]),
-        ({"kubeops_cni": "flannel", "cni_manifest": "own.yml"}, [*KUBERNETES, DOCKER]),
+        ({"kubeops_cni": "flannel", "cni_manifest": "own.yml"}, [*KUBERNETES, DOCKER, HUB]),
         (
             {"kubeops_cni": "flannel", "kubeops_registry_mirrors": {"*": ["https://mirror.example"]}},
             ["https://pkgs.k8s.io", "https://mirror.example", DOCKER],

@@ -212,7 +212,7 @@ def test_a_link_stays_and_the_mode_is_corrected(dest: Path, own: Kubeadm) -> Non
         (b"$ANSIBLE_VAULT;1.1;AES256\n3132\n", "not a kubeconfig"),
         (b"all:\n  hosts: {cp1: null}\n", "not a kubeconfig"),
         (b"apiVersion: v1\nkind: Secret\n", "not a kubeconfig"),
-        (b"\xff\x00\x80", "not valid YAML"),
+        (b"\xff\x00\x80", "not valid UTF-8"),
         (b"users: {ann: secret-token}\n", "users is not a list"),
         (b"users: [{name: a}, {name: a}]\n", "two users have the same name"),
     ],

@@ -37,7 +37,7 @@ def test_the_flags_file_has_kubesprays_flags_and_stays_the_same(address: str, bo
 @pytest.mark.parametrize(("old", "new"), [("192.0.2.1", "192.0.2.7"), ("192.0.2.11", "192.0.2.11")])
 def test_a_kubelet_that_listens_on_its_nodes_address_follows_a_new_one(old: str, new: str) -> None:
     flags = f'KUBELET_KUBEADM_ARGS="--node-ip=192.0.2.1 --address={old}"'
-    assert with_node_ip(flags, ["192.0.2.7"]) == f'KUBELET_KUBEADM_ARGS="--node-ip=192.0.2.7 --address={new}"'
+    assert with_node_ip(flags, ["192.0.2.7"]) == f'KUBELET_KUBEADM_ARGS="--node-ip=192.0.2.7 --address={new}"\n'
 
 
 @pytest.mark.parametrize(

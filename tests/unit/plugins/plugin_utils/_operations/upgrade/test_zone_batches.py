@@ -92,7 +92,7 @@ def test_batches(running: list[Item], options: Item, batches: str) -> None:
 
 
 def test_the_plan_shows_batches_before_its_conclusion() -> None:
-    made: Any = SimpleNamespace(errors=[], path=UpgradePath(), as_dict=lambda: {"table": "Rules\n\nGo."})
+    made: Any = SimpleNamespace(errors=[], verdicts=[], path=UpgradePath(), as_dict=lambda: {"table": "Rules\n\nGo."})
     assert upgrade_plan.concluded({"order": order(pods("a1 a2 a3"), 2)}, made, True)["table"].splitlines() == [
         "Rules",
         "",

@@ -445,6 +445,7 @@ def test_another_role() -> None:
     assert found(given) == {("node.role", "error", "w1")}
 
 
+OUR_KEYS = "/etc/kubernetes/kubeops/api-server/encryption.json"
 MADE_WITH = {
     "etcd": "on the control planes",
     "service_subnet": "10.96.0.0/12",
@@ -462,6 +463,8 @@ MADE_WITH = {
         pytest.param({}, {"endpoint": "192.0.2.99:8443"}, True, id="another endpoint"),
         pytest.param({"kubeops_external_etcd": {"endpoints": ["https://e1:2379"]}}, {}, True, id="another etcd"),
         pytest.param({}, {"encryption": "/e.json"}, True, id="encryption would end"),
+        pytest.param({}, {"encryption": OUR_KEYS}, False, id="the default encryption stays"),
+        pytest.param({"kubeops_encryption_at_rest": False}, {"encryption": OUR_KEYS}, True, id="it is turned off"),
         pytest.param({"kubeops_encryption_at_rest": "true"}, {"encryption": "/e.json"}, False, id="encryption stays"),
         pytest.param(
             {"kubeops_api_server_extra_args": {"encryption-provider-config": "/e.json"}}, {"encryption": "/e.json"},
