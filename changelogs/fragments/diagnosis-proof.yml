@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
 ---
 minor_changes:
   - diagnose_cluster - a printed change to a node's network undoes itself unless SSH and the node's peers still respond.
