@@ -18,7 +18,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import restore, snapshot, snapshot_store
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.packing import Packer
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.programs import Source, can_bump
-from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import unattended
+from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rebuild import backup
 
 from tests import ansible_module
 from tests.e2e.cluster import FULL_ONLY
@@ -127,8 +127,8 @@ def test_backups_skip_members_that_a_restore_left_out(taken, make_cluster, tmp_p
     saved = ansible_module.run("etcd_snapshot", {**where, "prove": False})
     assert saved["manifest"]["revision"] == saved["revision"] > 10**9 and not saved["quorum_lost"], saved
     with pytest.raises(Refusal, match="has left out m3"):
-        unattended.choose(gateways, "m3")
-    __, chosen = unattended.choose(gateways, "a host without a member")
+        backup.choose(gateways, "m3")
+    __, chosen = backup.choose(gateways, "a host without a member")
     assert set(chosen.outdated) == {member.url for member in cluster.members[size:running]}
 
 
