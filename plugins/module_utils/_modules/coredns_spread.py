@@ -80,4 +80,5 @@ def run(module: Call) -> dict[str, Any]:
         wanted, timeout = set(module.params["nodes"]), module.params["timeout"]
         # A node that is not Ready by then is reported by the verification.
         clock.until(lambda: wanted <= dns_spread.started_nodes(nodes(client)), timeout, POLL_SECONDS)
+        clock.until(lambda: dns_spread.have_settled(nodes(client)), min(timeout, SCHEDULING_SECONDS), POLL_SECONDS)
         return spread(client, deployment, min(timeout, SCHEDULING_SECONDS)).as_result()

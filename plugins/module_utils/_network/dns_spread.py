@@ -14,6 +14,7 @@ from typing import Any
 
 from .._core.plan import Plan, Step
 from .._kube import api_object
+from .._kube.drain.model import CORDON_TAINT
 
 EVICT = "evict"
 # A Node keeps these for some seconds after it became Ready, until the controller manager removes them:
@@ -28,6 +29,16 @@ def started_nodes(nodes: Sequence[Mapping[str, Any]]) -> set[str]:
         for node in nodes
         if api_object.is_ready(node) and not any(taint["key"] in STARTUP_TAINTS for taint in _taints(node))
     }
+
+
+def have_settled(nodes: Sequence[Mapping[str, Any]]) -> bool:
+    """Whether no Node that is Ready and uncordoned still has the taint of a reboot or a cordon."""
+    return not any(
+        taint["key"] in (*STARTUP_TAINTS, CORDON_TAINT["key"])
+        for node in nodes
+        if api_object.is_ready(node) and not node.get("spec", {}).get("unschedulable")
+        for taint in _taints(node)
+    )
 
 
 def usable_nodes(nodes: Sequence[Mapping[str, Any]], pod_spec: Mapping[str, Any]) -> list[str]:

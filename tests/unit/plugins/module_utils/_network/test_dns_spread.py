@@ -123,3 +123,19 @@ def test_a_run_leaves_nothing_for_the_next(
     api = Api(*placements)
     done = coredns_spread.spread(api, {"spec": {"replicas": 2, "template": {"spec": POD_SPEC}}}, 30)
     assert (api.evictions, len(done.steps), bool(done.warnings)) == (evictions, evictions, warned)
+
+
+@pytest.mark.parametrize(
+    ("ready", "cordoned", "key", "settled"),
+    [
+        ("True", False, "node.kubernetes.io/not-ready", False),
+        ("True", False, "node.kubernetes.io/unschedulable", False),
+        ("True", True, "node.kubernetes.io/unschedulable", True),
+        ("False", False, "node.kubernetes.io/not-ready", True),
+        ("True", False, "example.com/pool", True),
+    ],
+)
+def test_only_a_taint_that_is_about_to_go_is_waited_for(ready, cordoned, key, settled):
+    spec = {"unschedulable": cordoned, "taints": [{"key": key, "effect": "NoSchedule"}]}
+    found = {"spec": spec, "status": {"conditions": [{"type": "Ready", "status": ready}]}}
+    assert dns_spread.have_settled([found]) is settled
