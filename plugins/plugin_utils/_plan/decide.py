@@ -11,6 +11,7 @@ from typing import Any
 
 from ...module_utils._core import paths
 from ...module_utils._core.finding import some
+from ...module_utils._etcd.ship import unit
 from ...module_utils._host.files.plan import DAEMON_RELOAD, MISSING
 from ...module_utils._network.cni.bridge import ADDS_RETRY
 from . import typical
@@ -19,6 +20,7 @@ COMPLETE = "complete"
 # The host column of a cluster-wide change.
 CLUSTER = "cluster"
 VERIFY = "cluster_verify"
+BACKUPS = "etcd_backup"
 NOT_CHECKED = "drift could not be checked"
 # Rules of kubeadm_reconfigure and of the container runtime that no earlier step of the run can satisfy.
 REFUSED_SETTINGS = (
@@ -49,7 +51,7 @@ MEMBERSHIP_RULES = ("node_unknown", "node_missing")
 # that an interrupted run did not restart.
 FINDINGS = ("findings", "pods", "unverified", "restarts_due")
 # Stages that configure a node of the cluster. No role before them depends on what they change.
-AFTER_SETUP = ("control_plane", "worker", "cni", VERIFY, "etcd_backup", *HOUSEKEEPING)
+AFTER_SETUP = ("control_plane", "worker", "cni", VERIFY, BACKUPS, *HOUSEKEEPING)
 
 
 @dataclass(frozen=True)
@@ -202,10 +204,16 @@ def _of_part(host: str, role: str, part: Mapping[str, Any], *, is_policy: bool =
     elif part.get("plan"):
         for step in part["plan"]:
             planned = _change(role, host, f"{step['action']} {step['target']}", step["reason"])
-            reason = _addition(step, is_policy)
+            reason = _timer_update(step) if role == BACKUPS else _addition(step, is_policy)
             yield replace(planned, reason=reason, drift=False) if reason else planned
     elif part["changed"] or any(_found_in(part, name) for name in FINDINGS):
         yield _change(role, host, "update to match the inventory", _found(part))
+
+
+def _timer_update(step: Mapping[str, str]) -> str:
+    """The reason of a step that is no drift, such as a new release's program. check_cluster reports a missing timer."""
+    differs = step["target"] in (unit.SETTINGS, unit.TIMER) and step["reason"] != MISSING
+    return "" if differs else step["reason"]
 
 
 def _addition(step: Mapping[str, str], is_policy: bool) -> str:
