@@ -190,18 +190,3 @@ def test_drop_ins_reach_a_running_host_without_a_restart(found: FileState, drift
         "daemon-reload keepalived": False,
     }
     assert planned.setup == ("cp1",)
-
-
-@pytest.mark.parametrize(
-    ("target", "reason", "drift"),
-    [
-        ("/usr/local/lib/kubeops/etcd-backup", "missing or outdated", False),
-        ("/etc/systemd/system/kubeops-etcd-backup.service", "content differs", False),
-        ("/etc/systemd/system/kubeops-etcd-backup.timer", "content differs", True),
-    ],
-)
-def test_only_other_settings_of_the_backup_timer_are_drift(target, reason, drift):
-    part = {"changed": True, "plan": [{"action": "write", "target": target, "reason": reason}]}
-    node = decide.Node("cp1", "control_plane", "complete", parts={"backup_timer": part})
-    plan = decide.decide([node], {}, {"backup_timer": "etcd_backup"})
-    assert (plan.due, plan.setup, plan.changes[0].drift) == (("cp1",), (), drift)

@@ -132,3 +132,18 @@ def test_a_part(part: dict[str, Any], reason: str) -> None:
 def test_only_a_fully_compared_node_skips_the_setup(changed: Node, setup: bool) -> None:
     plan = decide([changed, node("w1")], {}, ROLES)
     assert (plan.due, plan.setup) == (("cp1",), ("cp1",) if setup else ())
+
+
+@pytest.mark.parametrize(
+    ("target", "reason", "drift"),
+    [
+        ("/usr/local/lib/kubeops/etcd-backup", "missing or outdated", False),
+        ("/etc/systemd/system/kubeops-etcd-backup.service", "content differs", False),
+        ("/etc/systemd/system/kubeops-etcd-backup.timer", "content differs", True),
+    ],
+)
+def test_only_other_settings_of_the_backup_timer_are_drift(target, reason, drift):
+    part = {"changed": True, "plan": [{"action": "write", "target": target, "reason": reason}]}
+    node = Node("cp1", "control_plane", "complete", parts={"backup_timer": part})
+    plan = decide([node], {}, {"backup_timer": "etcd_backup"})
+    assert (plan.due, plan.setup, plan.changes[0].drift) == (("cp1",), (), drift)
