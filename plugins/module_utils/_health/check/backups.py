@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any, TypedDict
 
 from ..._core import clock
+from ..._core.errors import KubeopsError
 from ..._etcd import backup_age, retention, sealed, snapshot, snapshot_store
 
 
@@ -32,14 +33,24 @@ def keys(manifest: Mapping[str, Any], path: str = "") -> Keys | None:
     part, stored = manifest.get(sealed.FIELD), manifest.get("stored") or {}
     if not part:
         return None
-    lost = part.get("keys_file") and not (path and Path(path + snapshot.KEYS_SUFFIX).is_file())
+    lost = part.get("keys_file") and not (path and _has_keys(path))
     recipients = stored.get("recipients") or ([] if part.get("keys_file") else part.get("recipients")) or []
     return {
-        "missing": [*part.get("missing", ()), *([f"its file *{snapshot.KEYS_SUFFIX} is missing"] if lost else [])],
+        "missing": [
+            *part.get("missing", ()),
+            *([f"its {snapshot.KEYS_SUFFIX} file is unusable"] if lost else []),
+        ],
         "kubernetes_cas": part.get("kubernetes_cas", []),
         "traits": part.get("traits", {}),
         "cluster_keys": recipients if manifest.get("cluster_key") else [],
     }
+
+
+def _has_keys(path: str) -> bool:
+    try:
+        return bool(sealed.beside(path).get(sealed.CONTROL_PLANE))
+    except KubeopsError:
+        return False
 
 
 def in_directory(directory: str, cluster_name: str) -> list[dict[str, Any]]:

@@ -17,7 +17,7 @@ import yaml
 from ansible.errors import AnsibleError, AnsibleFilterError
 
 from ....module_utils._core.errors import KubeopsError, Refusal
-from ....module_utils._etcd import choice, unmanaged
+from ....module_utils._etcd import bech32, choice, unmanaged
 from ....module_utils._operations.etcd_instance.unit import SETTINGS
 from ..._run import node_program, observed
 from ..._run.host import ROLES, Host, named, unique
@@ -201,6 +201,12 @@ def timer(host: Host, *, shared: Result | None = None) -> dict[str, Any] | None:
     }
 
 
+def _is_recipient(text: str) -> bool:
+    """A key of age-keygen has a checksum. Those of plugins are longer."""
+    is_native = re.fullmatch(r"age1\w{58}", text)
+    return bool(bech32.decoded("age", text) if is_native else RECIPIENT.fullmatch(text))
+
+
 def refuse(host: Host) -> None:
     """Validate the cluster's name, the timer's time spans, the recipients and the controller directory.
 
@@ -220,10 +226,10 @@ def refuse(host: Host) -> None:
             "use time spans with units, such as 12h, 1h 30min or 30s; the interval needs a component of at least 5min",
         )
     given = named(host.get("etcd_backup_recipients"))
-    if wrong := [str(at) for at, one in enumerate(given, 1) if not RECIPIENT.fullmatch(one.strip())]:
+    if wrong := [str(at) for at, one in enumerate(given, 1) if not _is_recipient(one.strip())]:
         raise Refusal(
             "etcd_backup_recipients must list public keys",
-            f"entry {', '.join(wrong)} is not one. It is not shown, because it may be a private key",
+            f"entry {', '.join(wrong)} is not one, or has a typing error. It is not shown: it may be a private key",
             "use the line that age-keygen -y FILE prints, which starts with age1",
         )
     directory = str(host.passed("etcd_backup_controller_directory") or "")

@@ -49,10 +49,11 @@ def _ignored(found: Enforcement, seen: Seen) -> Iterator[Finding]:
 def _gaps(found: Enforcement, seen: Seen) -> Iterator[Finding]:
     hosts = {node: host for host, node in seen.names.items()}
     for node, reason in found["down"].items():
-        message = f"the NetworkPolicy controller is not running, so new pods are not isolated: {reason}"
+        affected = f" in {some(found['namespaces'], 10)}" if found["namespaces"] else ""
+        message = f"the NetworkPolicy controller is not running, so new pods{affected} are not isolated: {reason}"
         fix = (
             f"see why with kubectl -n {NAMESPACE} describe pods -l {LABEL}={NAME}. If its DaemonSet was changed or "
-            "deleted, run create_cluster"
+            f"deleted, run {seen.commands.playbook('create_cluster')}"
         )
         level = ERROR if found["namespaces"] else WARNING
         yield Finding("network.policy_controller", level, message, fix, (hosts.get(node, node),))

@@ -8,6 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._etcd import bech32
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.rebuild import first_node
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_backup
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.rebuild import options, plan
@@ -128,10 +129,12 @@ def test_addresses_that_other_machines_have_now_are_not_probed() -> None:
     assert {peer["host"] for peer in asked["old"]} == {"old2"}
 
 
-def test_a_private_key_is_no_recipient() -> None:
+def test_a_private_or_mistyped_key_is_no_recipient() -> None:
+    valid = bech32.encoded("age", bytes(range(32)))
     timer = dict.fromkeys(("etcd_backup_timer", "etcd_backup_timer_interval", "etcd_backup_timer_delay"), "")
-    with pytest.raises(Refusal, match="entry 2 is not") as refused:
-        etcd_backup.refuse(Host({**timer, "etcd_backup_recipients": ["age1" + "q" * 58, "AGE-SECRET-KEY-1QQ"]}))
+    recipients = [valid, "AGE-SECRET-KEY-1QQ", valid.replace("q", "p", 1)]
+    with pytest.raises(Refusal, match="entry 2, 3 is not") as refused:
+        etcd_backup.refuse(Host({**timer, "etcd_backup_recipients": recipients}))
     assert "1QQ" not in str(refused.value)
 
 

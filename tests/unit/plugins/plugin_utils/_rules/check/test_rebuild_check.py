@@ -101,6 +101,9 @@ def test_a_backup_on_a_node_needs_its_file_of_keys(tmp_path: Path) -> None:
     part = {"missing": [], "keys_file": True, "recipients": ["age1ours"]}
     Path(f"{path}.json").write_text(json.dumps({"size": 0, "cluster_key": True, "rebuild": part}))
     assert backups.in_directory(str(tmp_path), "prod")[0]["rebuild"]["missing"]
-    Path(f"{path}.keys").touch()
+    for damaged in ("", '{"control_plane": {"/ca'):
+        Path(f"{path}.keys").write_text(damaged)
+        assert backups.in_directory(str(tmp_path), "prod")[0]["rebuild"]["missing"]
+    Path(f"{path}.keys").write_text(json.dumps({backups.sealed.CONTROL_PLANE: {"/ca.key": "key"}}))
     keys = backups.in_directory(str(tmp_path), "prod")[0]["rebuild"]
     assert (keys["missing"], keys["cluster_keys"]) == ([], [])
