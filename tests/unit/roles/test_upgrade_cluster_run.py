@@ -177,8 +177,7 @@ cp1: upgrade_cluster_facts, upgrade_plan, submit_plan, node_drain schedulable, a
   api_probe started, nodes_ready, node_drain drainable
 cp1 w1: hook before_hop of a hop, bundle_install, container_runtime download
 cp1: nodes_ready
-cp1 cp1: etcd_snapshot taken
-cp1 w1: hook before_group control_plane
+cp1 w1: etcd_backup, hook before_group control_plane
 cp1: api_probe asked, nodes_ready, bundle_install, kubeadm_upgrade, hook before_node control_plane,
   static_pods prepared, static_pods withdrawn, kubeadm_upgrade, static_pods verified,
   hook after_node control_plane, api_probe asked, nodes_ready,
@@ -222,7 +221,6 @@ def test_the_order_of_an_upgrade_step(tmp_path: Path) -> None:
     (tmp_path / "manifest.json").write_text("{}")
     facts = {"kubeops_upgrade": {"name": "cp1", "binaries": {"kubeadm": "1.35.6"}}, "pkg_mgr": "none"}
     answers = planned(upgrade_node_facts={"ansible_facts": facts}, kubeadm_upgrade={"plan": ["upgrade"]})
-    answers.update(etcd_snapshot={"member": {"name": "cp1"}})
     stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w1"]}, answers=answers)
     run = stage.run(
         [{"include_role": {"name": ROLE}}],
