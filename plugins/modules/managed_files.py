@@ -84,6 +84,18 @@ options:
         description: Whether to keep a backup of a replaced or removed file in C(/var/lib/kubeops/backups).
         type: bool
         default: true
+  program:
+    description: An executable that is installed before the files. Check mode does not compare it.
+    type: dict
+    suboptions:
+      path:
+        description: Its absolute path.
+        type: path
+        required: true
+      content:
+        description: Its content in Base64.
+        type: str
+        default: ""
   prune:
     description:
       - Absolute glob patterns. Matching files that are not in O(files) and whose first line carries

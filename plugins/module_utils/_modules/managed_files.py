@@ -10,6 +10,7 @@ from typing import Any
 
 from .._core.module_call import Call
 from .._core.runner import Runner
+from .._host.files import program
 from .._host.files.model import ABSENT, secret_texts
 from .._host.files.transaction import Transaction
 from .._host.runtime import trial
@@ -47,10 +48,19 @@ OPTIONS: dict[str, Any] = {
     "prune": {"type": "list", "elements": "str", "default": []},
     "services": {"type": "list", "elements": "dict", "default": [], "options": SERVICE_OPTIONS},
     "runtime": {"type": "dict", "options": RUNTIME_OPTIONS},
+    "program": {"type": "dict", "options": {name: FILE_OPTIONS[name] for name in ("path", "content")}},
 }
 
 
 def run(module: Call) -> dict[str, Any]:
+    """Install the program, which the units run, and then the files."""
+    given = module.params.get("program")
+    installed = bool(given) and not module.check_mode and program.install(given["path"], given["content"])
+    result = _converge(module)
+    return {**result, "changed": result["changed"] or installed}
+
+
+def _converge(module: Call) -> dict[str, Any]:
     """Observe, plan, act, verify; the result in the shape of RETURN."""
     # Public content may be shown in the diff. No error may quote a line of secret content.
     module.no_log_values.update(secret_texts(module.params["files"]))

@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import io
 import zipfile
+from functools import cache
 from pathlib import Path
 
 PACKAGE = "kubeops"
@@ -37,6 +39,13 @@ def build(module_utils: Path, module: str) -> bytes:
     return buffer.getvalue()
 
 
+@cache
+def encoded(module_utils: Path, module: str) -> str:
+    """The same in Base64, as the option of a module."""
+    return base64.b64encode(build(module_utils, module)).decode()
+
+
+@cache
 def digest(module_utils: Path) -> str:
     """The SHA-256 of the code in such a program, without the time that packing it takes."""
     return hashlib.sha256(b"".join(path.read_bytes() for path in sorted(module_utils.rglob("*.py")))).hexdigest()

@@ -8,31 +8,17 @@
   ansible.builtin.include_role: {name: kubeops.cluster.check_certificates, tasks_from: variables, public: true}
   when: check_certificates_metric_directory | default('', true) | length > 0
 
-- name: Install the program
-  when: renew_certificates_timer == 'present'
-  block:
-    - name: Create the renewal program's directory
-      ansible.builtin.file:
-        path: "{{ __renew_certificates_timer.program | dirname }}"
-        state: directory
-        mode: "0755"
-
-    - name: Install the renewal program
-      ansible.builtin.copy:
-        src: "{{ lookup('kubeops.cluster.node_program', '_operations.renewal.unattended') }}"
-        dest: "{{ __renew_certificates_timer.program }}"
-        mode: "0755"
-
 - name: Stop the timer and the approval of CSRs
   ansible.builtin.include_tasks: timer_stop.yml
   when: renew_certificates_timer == 'absent'
 
-- name: Write or remove the timer's units and settings
+- name: Write or remove the timer's program, units and settings
   kubeops.cluster.managed_files:
     files: "{{ __renew_certificates_options.files }}"
+    program: "{{ __renew_certificates_options.program | default(omit) }}"
     services: "{{ __renew_certificates_options.services | default(omit) }}"
   vars:
     __renew_certificates_options: >-
-      {{ lookup('kubeops.cluster.module_options', 'certificates/renewal_timer.py:timer') }}
+      {{ lookup('kubeops.cluster.module_options', 'certificates/renewal_timer.py:timer', with_program=true) }}
   register: __renew_certificates_timer_files
   when: __renew_certificates_options | length > 0

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import base64
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -16,6 +15,7 @@ from ..._core.runner import Runner
 from ..._etcd import identity, sealed, snapshot_store
 from ..._etcd.ship import settings, unit
 from ..._etcd.ship.settings import Settings
+from ..._host.files import program as programs
 from ..._host.files.model import FileRequest, ServiceRequest
 from ..._host.files.transaction import Transaction
 from ..._kube.api import API_SERVER_MANIFEST
@@ -54,8 +54,7 @@ def install(wanted: Settings, version: str, program: str, runner: Runner, *, che
             Path(wanted["metric_directory"]).mkdir(mode=0o755, parents=True, exist_ok=True)
         # Before the units, which record its version.
         if outdated:
-            Path(unit.PROGRAM).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
-            files.write_atomic(unit.PROGRAM, base64.b64decode(program), mode=0o755)
+            programs.install(unit.PROGRAM, program)
         transaction.apply(plan)
         transaction.verify()
     steps = [Step("install", unit.PROGRAM, "missing or outdated")] if outdated else []

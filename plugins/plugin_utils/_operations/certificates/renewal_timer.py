@@ -129,7 +129,7 @@ def request(host: Host) -> dict[str, Any]:
         raise Refusal("renew_certificates_timer is invalid", repr(state), f"use one of {', '.join(STATES)}")
     if state == "present":
         schedule(host)
-    return {"program": PROGRAM, "units": [TIMER, APPROVER]}
+    return {"units": [TIMER, APPROVER]}
 
 
 def settings(host: Host) -> dict[str, Any]:
@@ -169,8 +169,8 @@ def _for_metrics(host: Host) -> dict[str, Any]:
     }
 
 
-def timer(host: Host) -> dict[str, Any] | None:
-    """The units and settings, or their removal; None if they are to stay as they are."""
+def timer(host: Host, *, with_program: bool = False) -> dict[str, Any] | None:
+    """The units and settings, or their removal; None if they are to stay as they are. The plan needs no program."""
     request(host)
     if host["renew_certificates_timer"] == "unchanged":
         return None
@@ -187,7 +187,9 @@ def timer(host: Host) -> dict[str, Any] | None:
         # With the digest, a new program is a change of this unit, which the plan shows and which restarts the service.
         APPROVER: _APPROVER.format(digest=node_program.digest(MODULE_UTILS)),
     }
+    program = node_program.encoded(MODULE_UTILS, "_operations.renewal.unattended") if with_program else ""
     return {
+        **({"program": {"path": PROGRAM, "content": program}} if program else {}),
         "files": [{"path": path, "content": text} for path, text in texts.items()],
         "services": [{"name": Path(unit).name, "enabled": True, "when_changed": [unit]} for unit in (TIMER, APPROVER)],
     }

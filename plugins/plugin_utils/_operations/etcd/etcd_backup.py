@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import base64
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping
@@ -169,16 +168,6 @@ def timer_state(host: Host) -> str:
     return "unchanged" if on_request and not host.in_inventory("etcd_backup_timer") else state
 
 
-@cache
-def _program_version() -> str:
-    return node_program.digest(MODULE_UTILS)
-
-
-@cache
-def _program() -> str:
-    return base64.b64encode(node_program.build(MODULE_UTILS, "_operations.rebuild.program")).decode()
-
-
 def timer(host: Host, *, shared: Result | None = None) -> dict[str, Any] | None:
     """Options of etcd_backup for the timer. shared: see etcd_backup_share.share; None for the plan."""
     state = timer_state(host)
@@ -196,8 +185,8 @@ def timer(host: Host, *, shared: Result | None = None) -> dict[str, Any] | None:
         "state": state,
         "options": wanted,
         "kept": kept(host, VARIABLES),
-        "program_version": _program_version(),
-        "program_content": _program() if shared else "",
+        "program_version": node_program.digest(MODULE_UTILS),
+        "program_content": node_program.encoded(MODULE_UTILS, "_operations.rebuild.program") if shared else "",
     }
 
 
