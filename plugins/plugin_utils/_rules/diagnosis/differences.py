@@ -127,7 +127,7 @@ class Case:
             known = self.symptoms(name) or any(one.component == name for one in found)
             if name in (model.RUNTIME, *model.BALANCERS) and self.is_ours(name) and not (known or self.explained):
                 found.append(Difference(name, why, name, RESTART))
-        usable = migrating.differences(self.seen, self.node, found)
+        usable = migrating.differences(self.seen, self.node, _without_effects(found))
         return [peers.with_donors(self.seen, self.node, one) for one in usable]
 
     @cached_property
@@ -269,6 +269,13 @@ def _latest(drift: Sequence[Difference]) -> list[Difference]:
 
 def _ago(seconds: int) -> str:
     return f"{duration.describe(timedelta(seconds=seconds))} ago"
+
+
+def _without_effects(found: Sequence[Difference]) -> list[Difference]:
+    """A file is not lost if only a recent edit of another file names it."""
+    edits = (edit for edit in found if not edit.damaged and edit.age < RECENT_SECONDS)
+    added = " ".join(line for edit in edits for line in edit.lines if line.startswith("it has"))
+    return [kept for kept in found if kept.problem != model.MISSING or f"={kept.path}'" not in added]
 
 
 def _describe(one: Difference) -> str:

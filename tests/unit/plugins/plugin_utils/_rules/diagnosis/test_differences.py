@@ -168,3 +168,14 @@ def test_standby_controller_managers_with_the_same_manifest_are_repaired_in_one_
     found = differences.cases(Evidence(nodes, {"steady_leader": leader}), [])
     assert [host for host, one in found.items() if one.repairable] == repaired
     assert [host for host, one in found.items() if one.to_compare] == (repaired or ["cp1"])
+
+
+@pytest.mark.parametrize(("age", "lost"), [(60, []), (10**6, ["/pki/gone.key"])])
+def test_a_file_that_only_a_recent_edit_names_is_not_lost(age, lost):
+    lines = ["it has '- --key-file=/pki/gone.key'", "it lacks '- --key-file=/pki/ca.key'"]
+    edit = Difference("/m.yaml", "differs", model.CONTROLLER_MANAGER, model.GENERATE, False, lines=lines, age=age)
+    missing = [
+        Difference(path, model.MISSING, model.TOOLS, model.GENERATE) for path in ("/pki/gone.key", "/pki/ca.key")
+    ]
+    kept = [found.path for found in differences._without_effects([edit, *missing])]
+    assert kept == ["/m.yaml", *lost, "/pki/ca.key"]
