@@ -179,7 +179,9 @@ def unjoined_hosts(hosts: Iterable[str]) -> Iterator[Change]:
 
 
 def _change(stage: str, host: str, change: str, reason: str) -> Change:
-    return Change(stage, host, change, reason, typical.seconds(stage), drift=stage not in HOUSEKEEPING)
+    if stage in HOUSEKEEPING:  # files, not a renewal
+        return Change(stage, host, change, reason, 1, drift=False)
+    return Change(stage, host, change, reason, typical.seconds(stage))
 
 
 def _of_node(node: Node, roles: Mapping[str, str]) -> Iterator[Change]:

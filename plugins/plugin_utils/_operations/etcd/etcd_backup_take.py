@@ -248,7 +248,7 @@ def send(nodes: ControlPlanes, host: Host, _options: Result, *, shared: Result, 
 def first(nodes: ControlPlanes, host: Host, _options: Result, *, shared: Result, timers: PerHost) -> Result:
     """If a new timer has no backup and no other host has one, take it now. Only a missing snapshot fails the run."""
     due = [name for name in host["ansible_play_hosts"] if timers[name].get("backup_due")]
-    if not due or nodes.check_mode:
+    if not due:
         return {}
 
     def arguments(name: str) -> dict[str, Any]:
@@ -257,8 +257,12 @@ def first(nodes: ControlPlanes, host: Host, _options: Result, *, shared: Result,
         return {"options": options, "kept": etcd_backup.kept(other, VARIABLES)}
 
     peers = [name for name in etcd.hosts(host) if name in shared["reached"] and name not in due]
+    listed = (nodes.run_on(name, MODULE, {"state": "listed", **arguments(name)}) for name in peers)
+    is_first = not any(answer.get("has_backup") for answer in listed)
+    if nodes.check_mode:
+        return {"changed": is_first}
     result: dict[str, Any] = {}
-    if not any(nodes.run_on(name, MODULE, {"state": "listed", **arguments(name)}).get("has_backup") for name in peers):
+    if is_first:
         _store_keys(nodes, host, shared)
         result.update(_backup(due[-1], _call(nodes, due[-1], "taken", arguments(due[-1]))))
         display.display(status.line(result["snapshot"], result["manifest"], len(result["shipped"])))
