@@ -43,6 +43,10 @@ options:
     default: false
 """
 
+EXAMPLES = r"""
+# Internal: see the roles and playbooks of this collection.
+"""
+
 from pathlib import Path
 from typing import Any
 

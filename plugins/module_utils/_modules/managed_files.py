@@ -54,7 +54,7 @@ OPTIONS: dict[str, Any] = {
 
 def run(module: Call) -> dict[str, Any]:
     """Install the program, which the units run, and then the files."""
-    given = module.params.get("program")
+    given = module.params.get("program") or {}
     installed = bool(given) and not module.check_mode and program.install(given["path"], given["content"])
     result = _converge(module)
     return {**result, "changed": result["changed"] or installed}
