@@ -59,7 +59,7 @@ def leak(cluster: Cluster, script: str) -> None:
 
 
 def test_a_pod_that_leaks_memory_is_killed_before_the_node_runs_out(node: Cluster) -> None:
-    leak(node, "tail /dev/zero")
+    leak(node, "while true; do (dd if=/dev/zero bs=400M count=1 | sleep 9999 &); sleep 2; done")
     eventually(lambda: node.kubectl("cp1", "get pod leak -o jsonpath={.status.phase}") == "Failed", BOOT_SECONDS)
     reasons = node.kubectl("cp1", "get pod leak -o jsonpath={..reason}").split()
     assert {"OOMKilled", "Evicted"} & {*reasons}, reasons
