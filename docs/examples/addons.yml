@@ -5,4 +5,4 @@
   gather_facts: false
   roles:
     - role: kubeops.cluster.addons
-      addons_wanted: [metrics-server, dns-autoscaler]
+      kubeops_extra_addons: [metrics-server, dns-autoscaler]

@@ -5,5 +5,5 @@
   gather_facts: false
   roles:
     - role: kubeops.cluster.container_runtime
-      container_runtime_registry_mirrors:
+      kubeops_registry_mirrors:
         docker.io: [https://mirror.example.com]

@@ -7,4 +7,4 @@
     node: w1
   roles:
     - role: kubeops.cluster.drill_node_failure
-      drill_node_failure_confirm: test
+      kubeops_confirm: test

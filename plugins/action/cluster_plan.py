@@ -41,7 +41,7 @@ class ActionModule(ActionBase):
         cluster = None
         if whole:
             cluster = cluster_parts.answered(here, options["compared"]) or self._cluster(here, task_vars or {})
-        if cluster is not None and here.get("cni_plugin") == cilium.NAME:
+        if cluster is not None and here["kubeops_cni"] == cilium.NAME:
             cluster = {**cluster, **cilium_rollout.compared(ControlPlanes(self, task_vars or {}), here)}
         beside = add_nodes.beside(here)
         plan = decide.decide(nodes, cluster, ROLES, add_nodes.changes(here, beside), add_nodes.drift(here))

@@ -127,8 +127,8 @@ class ActionModule(ActionBase):
 
     def _warn_of_rename(self, name: str, variables: Mapping[str, Any]) -> None:
         """Another name can also mean that the inventory points at the wrong cluster."""
-        names = ("kubeops_cluster_name", "control_plane_cluster_name", live_settings.EXTRA)
-        given = {one: variables[one] for one in names if one in variables and not _is_default(one, variables[one])}
+        names = ("kubeops_cluster_name", live_settings.EXTRA)
+        given = {one: variables[one] for one in names if one in variables}
         try:
             wanted = live_settings.wanted_name(self._templar.template(given))
         except AnsibleError:
@@ -198,11 +198,8 @@ def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:
 
 
 def facts(kept: Mapping[str, Any], extra: Mapping[str, Any]) -> dict[str, Any]:
-    """Name the facts so that they take effect. An extra variable overrides a fact, so the role's name is used then."""
-    return {
-        f"control_plane_{name.removeprefix('kubeops_')}" if name in extra else name: value
-        for name, value in kept.items()
-    }
+    """Name the facts so that they take effect: an extra variable overrides a fact, but Host prefers __NAME."""
+    return {f"__{name}" if name in extra else name: value for name, value in kept.items()}
 
 
 def _is_default(name: str, value: Any) -> bool:

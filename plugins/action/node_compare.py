@@ -13,7 +13,7 @@ from ansible.plugins.action import ActionBase
 from ..plugin_utils._operations import cluster_parts, comparison
 from ..plugin_utils._operations.create.bundle_files import selected
 from ..plugin_utils._operations.windows import windows_worker
-from ..plugin_utils._run import host, role_defaults
+from ..plugin_utils._run import host
 
 MODULE = "kubeops.cluster.node_compare"
 
@@ -25,7 +25,7 @@ class ActionModule(ActionBase):
         """Run the module with options from the roles' variables."""
         result: dict[str, Any] = super().run(tmp, task_vars)
         variables = task_vars or {}
-        here = host.of_task(self, {**variables, **role_defaults.resolved(variables)})
+        here = host.of_task(self, variables)
         given = self._task.args.get("parts")
         if here.windows:
             return {**result, "changed": False, "differs": [], **windows_worker.compared(here)}

@@ -16,7 +16,7 @@ from ..module_utils._core.module_call import failure
 from ..module_utils._operations.repair.model import BY_KUBEADM, COPY, GENERATE, INSTALL, ISSUE, RUNTIME
 from ..plugin_utils._operations.adopt import live_cluster
 from ..plugin_utils._operations.health import diagnosis, repair
-from ..plugin_utils._run import host, observed, role_defaults, several_lines
+from ..plugin_utils._run import host, observed, several_lines
 from ..plugin_utils._run.control_plane import GROUP, ControlPlanes
 from . import live_settings
 
@@ -38,7 +38,7 @@ class ActionModule(live_settings.ActionModule):
         variables, options = task_vars or {}, {**DEFAULTS, **self._task.args}
         if options["stage"] == "settings":
             return self._settings(options["peer"], variables)
-        here = host.of_task(self, {**variables, **role_defaults.resolved(variables)})
+        here = host.of_task(self, variables)
         stage = self._compare if options["stage"] == "compare" else self._change
         try:
             return several_lines.shown(stage(here, options, variables))

@@ -91,13 +91,11 @@ OTHER_VARIABLES = (
     "etcd_source",
     "etcd_download_url",
     "kubernetes_packages_bin_dir",
-    "kubernetes_packages_source",
     "load_balancer_monitor_port",
     "node_prep_modules",
     "node_prep_nvidia_repository",
     "windows_worker_containerd_version",
     "windows_worker_kubelet_config",
-    "windows_worker_node_ip",
     "windows_worker_sandbox_image",
     "windows_worker_source",
     "worker_kubelet_extra_args",
@@ -209,7 +207,7 @@ class ActionModule(OnceForAllHosts):
         if not variables["groups"].get("all"):
             found = [*not_plain(inventories(), self._loader)] or found
         declared, here = BY_NAME.get(options["playbook"]) if run.selected else None, of_task(self, variables)
-        found += dict.fromkeys(run_inputs.findings(declared, here, variables)) if declared and declared.shared else []
+        found += dict.fromkeys(run_inputs.findings(declared, here, variables)) if declared else []
         result["refuses_stopped"] = run.selected and (declared is None or declared.refuses_stopped)
         result["refuses_too_old"] = run.selected and (declared is None or declared.refuses_too_old)
         own_page = declared and REPORT in declared.shared and run_inputs.is_given(variables, REPORT)

@@ -28,8 +28,8 @@ def main(lab: Lab) -> None:
             cluster,
             "rebuild_cluster",
             kubeops_confirm="kubernetes",
-            rebuild_cluster_snapshot=str(next(Path(directory).glob("*.db.age"))),
-            rebuild_cluster_identity_file=str(disaster.identity(cluster)),
+            kubeops_snapshot=str(next(Path(directory).glob("*.db.age"))),
+            kubeops_backup_key=str(disaster.identity(cluster)),
         )
     print("rebuild_cluster.yml:", rebuilt.profile(), sep="\n")
     rows = [

@@ -321,7 +321,7 @@ def test_all_data_lost_restored_from_the_shipped_copy(stacked: Cluster, tmp_path
     wrong = stacked.run(playbook="restore_etcd", extra=asked)
     assert wrong.rc != 0 and "kubeops_backup_key" in wrong.refusals and not wrong.changed_hosts, wrong.tail()
 
-    asked["etcd_restore_decryption_file"] = os.path.relpath(passphrase, REPO)
+    asked["kubeops_backup_key"] = os.path.relpath(passphrase, REPO)
     run = stacked.run("--diff", playbook="restore_etcd", extra=asked)
     assert "battery staple" not in run.output
     for node in CONTROL_PLANES:

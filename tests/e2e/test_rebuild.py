@@ -105,7 +105,7 @@ def assert_rebuilt(cluster: Cluster, nodes: Sequence[str]) -> None:
 
 
 def newest(cluster: Cluster) -> dict[str, object]:
-    return {**CONFIRMED, "rebuild_cluster_snapshot": "newest", "rebuild_cluster_identity_file": str(identity(cluster))}
+    return {**CONFIRMED, "kubeops_snapshot": "newest", "kubeops_backup_key": str(identity(cluster))}
 
 
 def assert_refusals(cluster: Cluster, server: s3_server.S3Server, directory: Path) -> None:
@@ -114,8 +114,8 @@ def assert_refusals(cluster: Cluster, server: s3_server.S3Server, directory: Pat
     truncated.write_bytes(server.get(key)[:-1000])
     Path(f"{truncated}.json").write_bytes(server.get(f"{key}.json"))
     cases: dict[str, dict[str, object]] = {
-        "cannot be decrypted": {"rebuild_cluster_identity_file": str(identity(cluster, "wrong"))},
-        "does not match its manifest": {"rebuild_cluster_snapshot": str(truncated)},
+        "cannot be decrypted": {"kubeops_backup_key": str(identity(cluster, "wrong"))},
+        "does not match its manifest": {"kubeops_snapshot": str(truncated)},
         f"cp3 at {cluster.address('cp3')}:2379 responds": {},
     }
     for message, variables in cases.items():
@@ -150,9 +150,9 @@ def rebuild_from_an_archive(cluster: Cluster, directory: Path) -> None:
     keys.write_text(cluster.sh("new1", "cat /etc/kubernetes/kubeops/api-server/encryption.json"))
     variables = {
         **CONFIRMED,
-        "rebuild_cluster_snapshot": str(next(directory.glob("*.db"))),
+        "kubeops_snapshot": str(next(directory.glob("*.db"))),
         "rebuild_cluster_keys_archive": str(archive),
-        "rebuild_cluster_encryption_file": str(keys),
+        "kubeops_encryption_config": str(keys),
     }
     before = cluster.containers("w1", "traffic")
     destroy(cluster, *NEW)
@@ -207,7 +207,7 @@ def test_external_etcd(make_cluster: MakeCluster, tmp_path: Path) -> None:
         cluster.kubectl("cp1", "create configmap later")
         replace_only_node(cluster)
         cluster.kubectl("cp1", "get configmap later")
-        key = {"etcd_restore_decryption_file": str(identity(cluster)), "etcd_fetch_directory": str(tmp_path / "got")}
+        key = {"kubeops_backup_key": str(identity(cluster)), "etcd_fetch_directory": str(tmp_path / "got")}
         restored = run(cluster, "restore_etcd", etcd_restore_snapshot="newest", **key, **CONFIRMED)
         assert not [task for task, __ in restored.changed_tasks if "Copy the decryption key" in task]
         assert not cluster.kubectl("cp1", "get configmap later --ignore-not-found")

@@ -77,8 +77,8 @@ def restore(cluster: Cluster, *options: str, refusal: str = "", **given: object)
 def test_a_deleted_namespace_returns_with_approval(one: Cluster, backup: Path, tmp_path: Path) -> None:
     plan = tmp_path / "plan.json"
     given: dict[str, Any] = {
-        "snapshot": backup.with_name("shop.age"),
-        "decryption_file": backup.with_name("identity"),
+        "kubeops_snapshot": backup.with_name("shop.age"),
+        "kubeops_backup_key": backup.with_name("identity"),
         "namespaces": "shop",
         **signed_plans.approvers(tmp_path),
     }
@@ -113,7 +113,7 @@ def test_the_controller_queries_and_exports_50000_objects(one: Cluster, backup: 
             samples.append(memory_mib(str(dest)))
 
     with in_background(sample):
-        run = restore(one, snapshot=large, dest=dest, query="starts_with(metadata.name, 'bulk-')")
+        run = restore(one, kubeops_snapshot=large, dest=dest, query="starts_with(metadata.name, 'bulk-')")
     print(
         f"{OBJECTS} objects in {run.seconds:.0f} s: {max(samples):.0f} MiB, {max(samples) / GOAL_MIB:.2f} of the goal"
     )
@@ -124,9 +124,9 @@ def test_the_controller_queries_and_exports_50000_objects(one: Cluster, backup: 
 
 def test_a_run_continues_after_a_kill(one: Cluster, backup: Path) -> None:
     one.kubectl("cp1", "-n shop delete widget blue")
-    extra = {"restore_objects_snapshot": str(backup), "restore_objects_kinds": "Widget"}
+    extra = {"kubeops_snapshot": str(backup), "restore_objects_kinds": "Widget"}
     assert one.run_killed_in("Start an API server on the snapshot", 2, "restore_objects", extra) is None
-    assert "Restored 1 object." in restore(one, snapshot=backup, kinds="Widget").output
+    assert "Restored 1 object." in restore(one, kubeops_snapshot=backup, kinds="Widget").output
 
 
 def test_a_complete_backup_has_the_key_that_the_cluster_has_removed(one: Cluster, backup: Path) -> None:
@@ -136,9 +136,9 @@ def test_a_complete_backup_has_the_key_that_the_cluster_has_removed(one: Cluster
     rotation = {"encrypt_secrets_key_created_before": f"{clock.now():%FT%TZ}", "encrypt_secrets_remove_old_keys": True}
     run = one.run(playbook="encrypt_secrets", extra={**rotation, "kubeops_confirm": name})
     assert run.rc == 0, run.tail()
-    given: dict[str, Any] = {"snapshot": backup, "kinds": "secret,cm", "names": "login"}
+    given: dict[str, Any] = {"kubeops_snapshot": backup, "kinds": "secret,cm", "names": "login"}
     restore(one, refusal="a key that the cluster does not have", **given)
-    restore(one, decryption_file=backup.with_name("identity"), **given)
+    restore(one, kubeops_backup_key=backup.with_name("identity"), **given)
     assert shop.ENCODED in one.kubectl("cp1", "-n shop get secret login -o json")
 
 

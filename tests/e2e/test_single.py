@@ -24,7 +24,6 @@ NOT_DEFAULT = {"kubeops_cluster_name": "single", "kubeops_audit_policy": "defaul
 OF_ROLES = (
     "container_runtime_cni_bin_dir",
     "container_runtime_cni_conf_dir",
-    "control_plane_image_repository",
     "kubernetes_packages_bin_dir",
     "kubernetes_packages_cni_bin_dir",
 )
@@ -64,7 +63,11 @@ def test_a_blank_image_repository_is_refused(made: Cluster, playbook: str) -> No
         ("remove_node", {"kubeops_cluster_name": "", "node": "cp1"}, "name has no value"),
         ("backup_etcd", {"kubeops_cluster_name": ""}, "name has no value"),
         ("backup_etcd", {"etcd_backup_directory": ""}, "snapshots has no value"),
-        ("install_addons", {"addons_image_repository": "", "kubeops_extra_addons": ["metrics-server"]}, "has no value"),
+        (
+            "install_addons",
+            {"kubeops_image_repository": "", "kubeops_extra_addons": ["metrics-server"]},
+            "has no value",
+        ),
     ],
 )
 def test_an_empty_string_is_refused(made: Cluster, playbook: str, given: dict[str, object], refusal: str) -> None:

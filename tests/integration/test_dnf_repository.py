@@ -180,16 +180,16 @@ def test_a_program_comes_without_its_package(site: Site) -> None:
 @FULL_ONLY
 def test_crio_comes_from_its_own_project(site: Site) -> None:
     """dnf itself fetches the key of that repository."""
-    done = site.run(play="runtime.yml", container_runtime_name="crio")
+    done = site.run(play="runtime.yml", kubeops_container_runtime="crio")
     assert done.returncode == 0, done.stdout
     assert "cri-o-1.36.1" in site.system.run("rpm --query cri-o").stdout
-    again = site.run(play="runtime.yml", container_runtime_name="crio")
+    again = site.run(play="runtime.yml", kubeops_container_runtime="crio")
     assert again.returncode == 0 and changed(again) == 0, again.stdout
 
 
 @FULL_ONLY
 def test_docker_needs_a_repository_of_the_users(site: Site) -> None:
-    done = site.run(play="runtime.yml", container_runtime_name="docker")
+    done = site.run(play="runtime.yml", kubeops_container_runtime="docker")
     assert done.returncode != 0 and "no repository of this node has cri-dockerd" in " ".join(done.stdout.split())
 
 

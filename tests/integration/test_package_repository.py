@@ -537,7 +537,7 @@ def test_a_neglected_node_gets_packages_of_its_distribution(node: Node, neglecte
 
 def runtime_installed(node: Node, name: str, *words: str) -> subprocess.CompletedProcess[str]:
     """The packages of a container runtime, with default settings."""
-    return node.tasks("container_runtime", "install", "", "-e", json.dumps({"container_runtime_name": name}), *words)
+    return node.tasks("container_runtime", "install", "", "-e", json.dumps({"kubeops_container_runtime": name}), *words)
 
 
 @FULL_ONLY

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tools import paths, roles
+from tools import collection_data, paths, roles
 from tools.checks.role_variables import schema_default
 from tools.docs import markdown, options, role_steps
 
@@ -39,6 +39,8 @@ def example(role: roles.Role) -> str:
 
 def default_of(role: roles.Role, name: str) -> str:
     """Default for the table: the literal, and the collection-wide variable that it follows."""
+    if shared := [variable for variable in collection_data.variables() if variable.name == name]:
+        return markdown.value(shared[0].default)
     default = role.defaults.get(name)
     read = schema_default(default)
     if read is None or not str(default).endswith("}}"):  # the variable may be only the start of the value

@@ -95,8 +95,7 @@ first two rows are only warnings, and the next four and the last are not checked
 ## Variable precedence
 
 - Each role has additional variables, such as `etcd_backup_retention`. They are in the role's README; the
-  [reference](reference.md#roles) links to all of them. A role variable overrides the collection-wide one,
-  except that two names for [one input](commands.md#inputs) must agree.
+  [reference](reference.md#roles) links to all of them.
 - Extra variables (`-e name=value`, or an AWX survey) override everything for one run. Use them for decisions such as
   `kubeops_confirm`, and keep settings in the inventory. Strings are converted to the variable's type: `a,b`, one item
   per line, JSON, `a=b` or `365d`.

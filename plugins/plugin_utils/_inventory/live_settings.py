@@ -222,7 +222,7 @@ def wanted_name(given: Given) -> str:
     extra = given.get(EXTRA)
     overlay = extra.get("ClusterConfiguration") if isinstance(extra, Mapping) else None
     own = overlay.get("clusterName") if isinstance(overlay, Mapping) else None
-    return str(own or given.get("control_plane_cluster_name") or given.get("kubeops_cluster_name") or "")
+    return str(own or given.get("kubeops_cluster_name") or "")
 
 
 def differences(document: Mapping[str, Any], default: Mapping[str, Any]) -> Document:

@@ -8,6 +8,7 @@ The sources are the declarations and the roles' argument specs. If in doubt, a v
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from fnmatch import fnmatchcase
 from functools import cache
@@ -43,6 +44,20 @@ BORROWED = {
     "rotate_ca": ("renew_certificates_kubeconfig_dest", "renew_certificates_kubeconfigs"),
     "stop_cluster": ("upgrade_cluster_wait_for",),
 }  # fmt: skip
+# Other terms for parts of our variable names.
+OTHER_WORDS = {
+    "pods_?": "pod_",
+    "services_?": "service_",
+    "cidrs?$|network$|addresses$": "subnet",
+    "control_plane_endpoint|api_endpoint|apiserver_endpoint": "endpoint",
+    "network_plugin": "cni",
+    "container_manager": "container_runtime",
+    "(decryption|identity)_file": "backup_key",
+    "encryption_file": "encryption_config",
+    "handlers": "node_runtimes",
+}
+# After the name of a role, these words stand for its main setting.
+MAIN_SETTING = ("name", "plugin", "type", "wanted")
 
 
 @cache
@@ -74,6 +89,25 @@ def known() -> frozenset[str]:
     """All variables that users can set."""
     of_roles = {name for role in roles() for name in role_variables(role)}
     return frozenset({*schema.BY_NAME, *playbook_variables.BY_NAME, *playbook_variables.PASSED_ON, *of_roles})
+
+
+def in_our_words(name: str) -> str:
+    """The name with our terms instead of those of other tools."""
+    for theirs, ours in OTHER_WORDS.items():
+        name = re.sub(theirs, ours, name)
+    return name
+
+
+def collection_name(name: str) -> str:
+    """The kubeops_ variable that a role reads for a name with that role's prefix, such as cni_pod_subnet; or ""."""
+    role = prefix_of(name)
+    if role not in roles() or name in role_variables(role) or name in playbook_variables.BY_NAME:
+        return ""
+    ending = name.removeprefix(f"{role}_")
+    words = (role,) if ending in MAIN_SETTING else (name, ending, f"package_{ending}")
+    words = (*words, *map(in_our_words, words), *(f"extra_{word}" for word in words))
+    candidates = (f"{schema.PREFIX}{word}" for word in words)
+    return next((candidate for candidate in candidates if candidate in role_variables(role)), "")
 
 
 def reads(playbook: str, name: str) -> bool:

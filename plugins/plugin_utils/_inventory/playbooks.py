@@ -29,7 +29,7 @@ class Playbook:
     windows, unmanaged_windows: for a Windows worker that this collection installed, or another tool.
     inputs: the usual variables of a single run, in the order of the AWX survey. required: those that need an answer.
     advised: what its refusals and guides advise for a single run. The survey asks for these last.
-    shared: this playbook's own name for each shared input.
+    shared: this playbook's own name for a shared input, if it has one.
     role: the prefix of its own variables, if that is not its name.
     roles: other roles whose variables it reads, apart from playbook_inputs.SETTINGS.
     ignores: patterns for variables of those roles that have no effect on it. awx: it has a job template.
@@ -72,6 +72,11 @@ class Playbook:
     def all_inputs(self) -> tuple[str, ...]:
         """The inputs under all their names."""
         return (*self.inputs, *self.shared.values())
+
+    @property
+    def shared_inputs(self) -> dict[str, str]:
+        """The inputs that other playbooks have too, each with its name in this playbook."""
+        return {**{name: name for name in BACKUP if name in self.inputs}, **self.shared}
 
     def shared_name(self, name: str) -> str:
         """The name that messages use for one of its variables."""
@@ -236,10 +241,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
     Playbook(
         "drill_restore", READS, NEVER, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=(NODE, *BACKUP, "etcd_backup_controller_directory"),
-        shared={
-            NODE: "drill_restore_host", SNAPSHOT: "drill_restore_snapshot", BACKUP_KEY: "drill_restore_decryption_file",
-            ENCRYPTION_CONFIG: "drill_restore_encryption_file",
-        },
+        shared={NODE: "drill_restore_host"},
         roles=("etcd_fetch",),
         advised=(*TO_FETCH, "drill_restore_directory", "drill_restore_memory", "drill_restore_target"),
     ),
@@ -310,10 +312,6 @@ PLAYBOOKS: tuple[Playbook, ...] = (
     Playbook(
         "rebuild_cluster", DESTROYS, STANDARD, windows=HANDLES, unmanaged_windows=UNAFFECTED,
         inputs=(CONFIRM, *BACKUP, "rebuild_cluster_keys_archive"),
-        shared={
-            SNAPSHOT: "rebuild_cluster_snapshot", BACKUP_KEY: "rebuild_cluster_identity_file",
-            ENCRYPTION_CONFIG: "rebuild_cluster_encryption_file",
-        },
         roles=(*CREATION, "etcd_fetch"),
         while_stopped=True,
         advised=(
@@ -350,7 +348,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
     Playbook(
         "renew_certificates", CHANGES, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=("renew_certificates_select", "renew_certificates_timer"),
-        ignores=(*COMPONENT_SETTINGS, "node_prep_*", "control_plane_api_server_extra_sans"),
+        ignores=(*COMPONENT_SETTINGS, "node_prep_*"),
         roles=RENEWAL,
         advised=(
             "kubelet_client_server", "renew_certificates_api_required", "renew_certificates_before",
@@ -407,7 +405,7 @@ PLAYBOOKS: tuple[Playbook, ...] = (
         "restore_etcd", DESTROYS, STANDARD, windows=UNAFFECTED, unmanaged_windows=UNAFFECTED,
         inputs=(CONFIRM, SNAPSHOT, BACKUP_KEY, "etcd_restore_older"),
         role="etcd_restore",
-        shared={SNAPSHOT: "etcd_restore_snapshot", BACKUP_KEY: "etcd_restore_decryption_file"},
+        shared={SNAPSHOT: "etcd_restore_snapshot"},
         roles=RESTORE,
         while_restoring=True,
         advised=(
@@ -424,10 +422,6 @@ PLAYBOOKS: tuple[Playbook, ...] = (
             "restore_objects_labels", "restore_objects_query", "restore_objects_dest", "restore_objects_overwrite",
             CONFIRM,
         ),
-        shared={
-            SNAPSHOT: "restore_objects_snapshot", BACKUP_KEY: "restore_objects_decryption_file",
-            ENCRYPTION_CONFIG: "restore_objects_encryption_file",
-        },
         roles=("etcd_fetch",),
         advised=(*TO_FETCH, "restore_objects_other_cluster", "restore_objects_memory"),
         while_migrating=True,

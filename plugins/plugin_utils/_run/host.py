@@ -5,7 +5,9 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from copy import deepcopy
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -17,7 +19,7 @@ from ansible.plugins.action import ActionBase
 from ...module_utils._core import saved_text
 from .._ansible import actions, required
 from .._ansible.variables import HostVars
-from .._inventory import reading
+from .._inventory import playbook_inputs, reading
 from .._inventory.schema import BY_NAME, LEFT_ALONE
 from . import observed
 
@@ -28,6 +30,12 @@ AS_THEY_ARE = ("hostvars", "groups", "ansible_facts", observed.INVENTORY, observ
 # Hosts that this play removes from the cluster. They stay in the inventory until the user deletes them.
 LEAVING = "kubeops_leaving"
 WINDOWS = "windows_workers"
+# Defaults of collection-wide variables that the schema cannot have.
+COMPUTED: Mapping[str, Callable[[Host], str | None]] = {
+    "kubeops_bundle": lambda __: os.environ.get("KUBEOPS_BUNDLE"),
+    "kubeops_node_ip": lambda host: str(host.get("ansible_host") or host.name),
+    "kubeops_node_name": lambda host: host.name.lower(),
+}
 
 
 def _as_it_is(path: str) -> str:
@@ -51,11 +59,23 @@ class Host:
     read: Callable[[str], str] = field(default=_text, repr=False)
 
     def __getitem__(self, name: str) -> Any:
-        return self.variables[name]
+        """A variable. A collection-wide one that is unset or null has its default."""
+        if name not in BY_NAME:
+            return self.variables[name]
+        value = self.get(name)
+        if BY_NAME[name].required and value is None:
+            raise AnsibleError(f"{name} is not set. Fix: set it in the inventory; see docs/variables.md.")
+        return value if value is not None and (value or name not in COMPUTED) else self._default(name)
+
+    def _default(self, name: str) -> Any:
+        return (COMPUTED[name](self) if name in COMPUTED else None) or deepcopy(BY_NAME[name].default)
 
     def get(self, name: str, default: Any = None) -> Any:
-        """The variable, or the default if it is not set."""
-        return self.variables.get(name, default)
+        """The variable, or the default if it is not set.
+
+        A task overrides a collection-wide variable with __NAME, because an extra variable outranks what it passes.
+        """
+        return self.variables.get(f"__{name}" if name in BY_NAME and f"__{name}" in self.variables else name, default)
 
     def passed(self, name: str) -> Any:
         """A role's variable, unless its caller passes __NAME, which the user's extra variable cannot override."""
@@ -63,11 +83,11 @@ class Host:
 
     def setting(self, name: str) -> Any:
         """A collection-wide variable, or its default if it is empty or not set."""
-        return self.variables.get(name) or BY_NAME[name].default
+        return self.get(name) or self._default(name)
 
     def yes(self, name: str) -> bool:
         """A Boolean variable, which may be a string."""
-        return bool(boolean(self.variables[name]))
+        return bool(boolean(self[name]))
 
     @property
     def name(self) -> str:
@@ -180,7 +200,20 @@ def of_plugin(action: ActionBase, variables: Mapping[str, Any], search: Callable
         finally:
             loader.cleanup_tmp_file(plain)
 
-    return Host(Templated(action, variables), find, read)
+    host = Host(Templated(action, variables), find, read)
+    _refuse_ignored_names(host)
+    return host
+
+
+def _refuse_ignored_names(host: Host) -> None:
+    """A role in a user's playbook runs without preflight's check of the variables."""
+    if host.get("ansible_collection_name") != "kubeops.cluster" or observed.INVENTORY in host.variables:
+        return
+    prefix = f"{Path(host.get('role_path', '')).name}_"
+    for name in (name for name in host.variables if name.startswith(prefix)):
+        meant = playbook_inputs.collection_name(name)
+        if meant and host[name] != host.setting(meant):
+            raise AnsibleError(f"{name}: the collection has no such variable. Fix: rename it to {meant}.")
 
 
 def without_sudo(action: ActionBase) -> None:

@@ -29,7 +29,7 @@ def is_given(variables: Mapping[str, Any], name: str) -> bool:
 
 def findings(playbook: Playbook, host: Host, variables: Mapping[str, Any]) -> Iterator[Finding]:
     """Check the shared inputs on every host of the play, because any of them may be the one that reads them."""
-    names = {name: shared for shared, own in playbook.shared.items() for name in (shared, own)}
+    names = {name: shared for shared, own in playbook.shared_inputs.items() for name in (shared, own)}
     given = {name for name in names if is_given(variables, name)}
     for one in variables["ansible_play_hosts_all"]:
         present = given | (names.keys() & observed.raw(host.hostvars, one).keys())

@@ -4,7 +4,7 @@ argument_specs:
   main:
     short_description: Add-ons from manifests and Helm charts
     description:
-      - Installs the add-ons in O(addons_wanted) in their order, and waits until their pods are ready. Charts need
+      - Installs the add-ons in O(kubeops_extra_addons) in their order, and waits until their pods are ready. Charts need
         C(helm) on the controller.
       - C(metrics-server) serves C(kubectl top) and the HorizontalPodAutoscaler. It verifies kubelets if the
         cluster CA signs their certificates, as in new clusters.
@@ -19,10 +19,9 @@ argument_specs:
       - An add-on that is no longer in the list stays in the cluster. To remove it, set its C(state) to C(absent).
     author: kubeops.cluster contributors
     options:
-      addons_wanted:
+      kubeops_extra_addons:
         type: list
         elements: raw
-        default: []
         description:
           - Names of add-ons, C([metrics-server, dns-autoscaler]). The default is C(kubeops_extra_addons).
           - For a manifest of your own, a mapping of C(name), C(manifest) (an C(https) URL, a path on the controller, or
@@ -30,13 +29,11 @@ argument_specs:
             Kubernetes objects.
           - For a Helm chart, a mapping of C(name), C(namespace), C(chart), C(repository), C(version), C(sha256) and
             C(values). C(docs/addons.md) describes all keys.
-      addons_bundle:
+      kubeops_bundle:
         type: path
-        default: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
         description: Bundle directory on the controller, for charts, and for manifests named C(bundle:NAME).
-      addons_image_repository:
+      kubeops_image_repository:
         type: str
-        default: "{{ kubeops_image_repository | default('registry.k8s.io') }}"
         description: Registry of the images.
       addons_image_digests:
         type: bool

@@ -6,7 +6,7 @@
 - name: Read whether metrics-server can verify kubelets
   ansible.builtin.include_role: {name: kubeops.cluster.preflight, tasks_from: read_live}
   vars: {__preflight_live_quiet: true}
-  when: "'metrics-server' in addons_wanted | string"
+  when: "'metrics-server' in kubeops_extra_addons | default([], true) | string"
 
 - name: Load and verify the add-ons
   kubeops.cluster.role_plan: {function: "create/addons.py:plan"}

@@ -5,8 +5,5 @@ cluster_verify_image: "{{ kubeops_image_repository | default('registry.k8s.io') 
 cluster_verify_timeout: 180
 cluster_verify_peers: 10
 cluster_verify_version: "{{ kubeops_version | default('') }}"
-cluster_verify_endpoint: "{{ kubeops_endpoint | default('') }}"
-cluster_verify_api_port: "{{ kubeops_api_port | default(6443) }}"
 cluster_verify_dns: "{{ kubeops_addons is undefined or kubeops_addons is none or 'coredns' in kubeops_addons }}"
-cluster_verify_dns_domain: "{{ kubeops_dns_domain | default('cluster.local') }}"
 cluster_verify_stacked_etcd: "{{ not (groups['etcd'] | default([]) or kubeops_external_etcd | default({})) }}"

@@ -39,20 +39,17 @@ argument_specs:
         type: str
         default: "{{ kubeops_version | default('') }}"
         description: Kubernetes version that every kubelet and API server has to have. Empty for any.
-      cluster_verify_endpoint:
+      kubeops_endpoint:
         type: str
-        default: "{{ kubeops_endpoint | default('') }}"
         description: C(host:port) of the cluster's API. Empty skips this check.
-      cluster_verify_api_port:
+      kubeops_api_port:
         type: int
-        default: 6443
         description: Port of every API server on its own address.
       cluster_verify_dns:
         type: bool
         description: Whether CoreDNS must be running and respond.
-      cluster_verify_dns_domain:
+      kubeops_dns_domain:
         type: str
-        default: "{{ kubeops_dns_domain | default('cluster.local') }}"
         description: DNS domain of services.
       cluster_verify_stacked_etcd:
         type: bool

@@ -26,30 +26,25 @@ argument_specs:
       - Switching plugins on a running cluster does not remove the previous one.
     author: kubeops.cluster contributors
     options:
-      cni_plugin:
+      kubeops_cni:
         type: str
         choices: [flannel, calico, cilium, manifest, bridge, none]
-        default: "{{ kubeops_cni | default('flannel') }}"
         description: Pod network.
-      cni_pod_subnet:
+      kubeops_pod_subnet:
         type: str
-        default: "{{ kubeops_pod_subnet | default('10.244.0.0/16') }}"
         description: Pod CIDR. For dual-stack, two CIDRs separated by a comma.
-      cni_service_subnet:
+      kubeops_service_subnet:
         type: str
-        default: "{{ kubeops_service_subnet | default('10.96.0.0/12') }}"
         description: Service CIDR. Only flannel on Windows workers reads it.
-      cni_flannel_vxlan:
+      kubeops_flannel_vxlan:
         type: str
         choices: ["", linux, windows]
-        default: "{{ kubeops_flannel_vxlan | default('') }}"
         description:
           - VXLAN settings of flannel. C(windows) uses VNI 4096 and port 4789, which Windows nodes require. C(linux)
             keeps the manifest's values. If empty, it is C(windows) if the inventory has C(windows_workers).
           - A change on a live cluster interrupts the traffic between nodes until flannel has restarted on all of them.
-      cni_bundle:
+      kubeops_bundle:
         type: path
-        default: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
         description: Bundle directory on the controller, for manifests named C(bundle:NAME).
       cni_manifest:
         type: str

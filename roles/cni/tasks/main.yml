@@ -43,7 +43,7 @@
     function: charts/cilium_rollout.py:apply
   register: __cni_chart
   run_once: true
-  when: cni_plugin == 'cilium'
+  when: kubeops_cni | default('flannel', true) == 'cilium'
 
 - name: Apply network manifests for joining Windows workers
   kubeops.cluster.node_step:
@@ -57,7 +57,7 @@
 
 - name: Configure the bridge network
   ansible.builtin.include_tasks: bridge.yml
-  when: cni_plugin == 'bridge'
+  when: kubeops_cni | default('flannel', true) == 'bridge'
 
 # A deleted Node gets a new pod CIDR when it registers again, but its pods keep their old addresses.
 - name: Find pods with an address outside their node's pod CIDR

@@ -15,4 +15,4 @@
   kubeops.cluster.role_plan:
     function: charts/cilium.py:validate
   run_once: true
-  when: cni_plugin == 'cilium'
+  when: kubeops_cni | default('flannel', true) == 'cilium'

@@ -23,10 +23,9 @@ argument_specs:
       - CRI-O and Docker Engine are tested only on workers that already had their packages.
     author: kubeops.cluster contributors
     options:
-      container_runtime_name:
+      kubeops_container_runtime:
         type: str
         choices: [containerd, crio, docker]
-        default: "{{ kubeops_container_runtime | default('containerd') }}"
         description: The runtime. C(docker) is Docker Engine behind cri-dockerd.
       container_runtime_source:
         type: str
@@ -41,9 +40,8 @@ argument_specs:
           - Without a bundle, nodes without containerd install it from Docker's repository. The first available version
             is used, in this order - the running cluster's version, its minor version, 2.3 (long-term support), and the
             newest. If C(kubeops_repository_url) is a mirror, the distribution's package is used.
-      container_runtime_version:
+      kubeops_container_runtime_version:
         type: str
-        default: "{{ kubeops_container_runtime_version | default('') }}"
         description: Version wanted, such as C(2.3.4). Empty keeps the version of a live cluster, and gives new clusters the
           one that O(container_runtime_source) describes.
       container_runtime_packages:
@@ -51,15 +49,13 @@ argument_specs:
         elements: str
         default: []
         description: Names of packages. A version may follow, after C(=) for apt or C(-) for dnf. Without one,
-          C(containerd), C(containerd.io) and C(cri-o) get O(container_runtime_version). Empty means what
+          C(containerd), C(containerd.io) and C(cri-o) get O(kubeops_container_runtime_version). Empty means what
           O(container_runtime_source) describes.
-      container_runtime_bundle:
+      kubeops_bundle:
         type: str
-        default: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
         description: Bundle directory on the controller.
-      container_runtime_bundle_on_node:
+      kubeops_bundle_on_node:
         type: str
-        default: "{{ kubeops_bundle_on_node | default('') }}"
         description: Directory where the node sees the same bundle.
       container_runtime_repository:
         type: dict
@@ -78,18 +74,16 @@ argument_specs:
         type: str
         default: !unsafe "{{ kubeops_version }}"
         description: Kubernetes version whose sandbox (pause) image is used.
-      container_runtime_image_repository:
+      kubeops_image_repository:
         type: str
-        default: "{{ kubeops_image_repository | default('registry.k8s.io') }}"
         description: Registry and path of the sandbox image.
       container_runtime_sandbox_image:
         type: str
         default: ""
         description: Full sandbox image reference. Empty for the one that this version's kubeadm lists.
-      container_runtime_cgroup_driver:
+      kubeops_cgroup_driver:
         type: str
         choices: [systemd, cgroupfs]
-        default: "{{ kubeops_cgroup_driver | default('systemd') }}"
         description: cgroup driver. The kubelet must use the same one.
       container_runtime_cni_bin_dir:
         type: str
@@ -99,9 +93,8 @@ argument_specs:
         type: str
         default: /etc/cni/net.d
         description: Directory of CNI configurations.
-      container_runtime_registry_mirrors:
+      kubeops_registry_mirrors:
         type: dict
-        default: {}
         description:
           - Registry host to the list of its mirrors, best first. C(*) stands for every registry without mirrors of its
             own, with containerd. Docker supports mirrors only for C(docker.io).
@@ -110,22 +103,18 @@ argument_specs:
             mirror.
           - A path that begins with C(/v2/) says where in the mirror the images are, as in
             C(https://harbor.example.com/v2/docker-hub). Below any other path a whole registry is expected.
-      container_runtime_http_proxy:
+      kubeops_http_proxy:
         type: str
-        default: "{{ kubeops_http_proxy | default('') }}"
         description: Proxy URL for plain HTTP.
-      container_runtime_https_proxy:
+      kubeops_https_proxy:
         type: str
-        default: "{{ kubeops_https_proxy | default('') }}"
         description: Proxy URL for HTTPS.
-      container_runtime_no_proxy:
+      kubeops_no_proxy:
         type: str
-        default: "{{ kubeops_no_proxy | default('') }}"
         description: Comma-separated hosts and networks that bypass the proxy.
-      container_runtime_handlers:
+      kubeops_node_runtimes:
         type: list
         elements: raw
-        default: []
         version_added: 1.3.0
         description:
           - Extra runtime handlers of containerd or CRI-O, each C(crun), C(runsc), C(kata) or C(nvidia). This role does
@@ -138,9 +127,8 @@ argument_specs:
         description: >-
           Settings that are deep-merged into the configuration, in the structure of containerd's C(config.toml), a CRI-O
           drop-in, or Docker's C(daemon.json). Settings that the runtime rejects or ignores are refused.
-      container_runtime_api_port:
+      kubeops_api_port:
         type: int
-        default: 6443
         description: Port of the local API server that a control plane waits for after a restart.
       container_runtime_parallel_restarts:
         type: int

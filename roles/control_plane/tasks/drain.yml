@@ -3,7 +3,7 @@
 ---
 - name: Drain the node for its kubelet settings
   kubeops.cluster.node_drain:
-    batches: [["{{ control_plane_node_name }}"]]
+    batches: [["{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"]]
     reason: kubelet settings
     timeout: "{{ upgrade_cluster_drain_timeout | default(omit) }}"
     delete_empty_dir: "{{ upgrade_cluster_delete_empty_dir | default(omit) }}"
@@ -22,7 +22,7 @@
 
 - name: Uncordon the node after its kubelet settings
   kubeops.cluster.node_drain:
-    batches: [["{{ control_plane_node_name }}"]]
+    batches: [["{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"]]
     reason: kubelet settings
     state: schedulable
     wait_timeout: "{{ upgrade_cluster_wait_timeout | default(omit) }}"

@@ -11,6 +11,6 @@
 
 - name: Report the images that would be pulled
   ansible.builtin.debug:
-    msg: "would pull the images of Kubernetes {{ control_plane_version }} from {{ control_plane_image_repository }}"
+    msg: "would pull the images of Kubernetes {{ kubeops_version }} from {{ kubeops_image_repository | default('registry.k8s.io', true) }}"
   changed_when: true
   when: ansible_check_mode

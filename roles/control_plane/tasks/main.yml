@@ -33,7 +33,7 @@
 - name: Images
   ansible.builtin.include_tasks: images.yml
   when:
-    - control_plane_package_source == 'repository'
+    - kubeops_package_source | default('repository', true) == 'repository'
     - ansible_facts.kubeops_node.kubernetes.state == 'absent'
 
 - name: Record the hardening profile
@@ -49,9 +49,9 @@
     cluster: "{{ __control_plane_options.cluster }}"
     node: "{{ __control_plane_options.node }}"
     settle_etcd: "{{ inventory_hostname in __control_plane.unsettled }}"
-    on_partial: "{{ control_plane_on_partial }}"
+    on_partial: "{{ kubeops_on_partial | default('fail', true) }}"
     confirm: "{{ kubeops_confirm | default('', true) }}"
-    cluster_name: "{{ control_plane_cluster_name }}"
+    cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
   vars:
     __control_plane_options: "{{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:documents') }}"
   when: inventory_hostname == __control_plane.init_host
@@ -76,10 +76,10 @@
     node: "{{ __control_plane_options.node }}"
     encryption_file: "{{ __control_plane_options.encryption_file }}"
     after: "{{ __control_plane_options.after }}"
-    extra: "{{ control_plane_kubeadm_extra }}"
-    on_partial: "{{ control_plane_on_partial }}"
+    extra: "{{ kubeops_kubeadm_extra | default({}, true) }}"
+    on_partial: "{{ kubeops_on_partial | default('fail', true) }}"
     confirm: "{{ kubeops_confirm | default('', true) }}"
-    cluster_name: "{{ control_plane_cluster_name }}"
+    cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
   vars:
     __control_plane_options: >-
       {{ lookup('kubeops.cluster.module_options', 'create/control_plane.py:join',

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 drill_node_failure_node: "{{ node | default('') }}"
-drill_node_failure_cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
-drill_node_failure_confirm: "{{ kubeops_confirm | default('') }}"
 # Targets in seconds.
 drill_node_failure_restart_target: 60
 drill_node_failure_move_target: 300

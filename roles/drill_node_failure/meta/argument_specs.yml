@@ -14,13 +14,11 @@ argument_specs:
         type: str
         default: "{{ node | default('') }}"
         description: Inventory name of the node, a worker or a control plane.
-      drill_node_failure_cluster_name:
+      kubeops_cluster_name:
         type: str
-        default: "{{ kubeops_cluster_name | default('kubernetes') }}"
-        description: Name of the cluster. O(drill_node_failure_confirm) must have the same value.
-      drill_node_failure_confirm:
+        description: Name of the cluster. O(kubeops_confirm) must have the same value.
+      kubeops_confirm:
         type: str
-        default: "{{ kubeops_confirm | default('') }}"
         description: The cluster's name, to confirm that the pods on this node may be disrupted.
       drill_node_failure_restart_target:
         type: int

@@ -5,7 +5,7 @@
 
 - name: Show which cluster this is
   kubeops.cluster.cluster_identity:
-    name: "{{ drill_node_failure_cluster_name }}"
+    name: "{{ kubeops_cluster_name | default('kubernetes') }}"
   run_once: true
 
 - name: Select the node and an observing control plane

@@ -16,26 +16,22 @@ argument_specs:
         type: str
         default: ""
         description: An inventory host that is in none of the cluster's groups. Empty means C(node).
-      drill_restore_cluster_name:
+      kubeops_cluster_name:
         type: str
-        default: "{{ kubeops_cluster_name | default('kubernetes') }}"
         description: Name of the cluster whose newest snapshot is restored.
       drill_restore_directory:
         type: str
         default: ""
         description: >-
           Directory on the controller with the snapshots. By default, the one that C(backup_etcd) copies them to.
-      drill_restore_snapshot:
+      kubeops_snapshot:
         type: str
-        default: ""
         description: A file on the controller, or V(newest), V(before:TIME) or a name on the backup targets.
-      drill_restore_decryption_file:
+      kubeops_backup_key:
         type: str
-        default: ""
         description: File on the controller that decrypts an encrypted snapshot, see M(kubeops.cluster.etcd_restore).
-      drill_restore_encryption_file:
+      kubeops_encryption_config:
         type: str
-        default: ""
         description: >-
           File on the controller with the key of C(kubeops_encryption_at_rest), as saved from a control plane. Empty means
           the one in a complete backup.

@@ -7,7 +7,7 @@
   kubeops.cluster.etcd_data_facts:
     data_dir: ""
     directory: "{{ drill_restore_directory }}"
-    cluster_name: "{{ drill_restore_cluster_name }}"
+    cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
   delegate_to: localhost
   become: false
   vars: {ansible_become: false}
@@ -17,9 +17,9 @@
 - name: Get the snapshot from the backup targets
   ansible.builtin.include_role: {name: kubeops.cluster.etcd_fetch}
   vars:
-    __etcd_fetch_snapshot: "{{ drill_restore_snapshot }}"
+    __etcd_fetch_snapshot: "{{ kubeops_snapshot }}"
   register: __drill_restore_fetch
-  when: drill_restore_snapshot is truthy and '/' not in drill_restore_snapshot and drill_restore_snapshot is not file
+  when: kubeops_snapshot | default('', true) is truthy and '/' not in kubeops_snapshot and kubeops_snapshot is not file
 
 - name: Choose the hosts and the snapshot
   kubeops.cluster.role_plan:

@@ -4,8 +4,6 @@ etcd_name: "{{ inventory_hostname }}"
 etcd_address: "{{ kubeops_node_ip | default(ansible_host | default(inventory_hostname), true) }}"
 etcd_kubernetes_version: "{{ kubeops_version }}"
 etcd_source: "{{ kubeops_package_source | default('repository') }}"
-etcd_bundle: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
-etcd_bundle_on_node: "{{ kubeops_bundle_on_node | default('') }}"
 # Used with the source "repository". A bundle has the etcd version that matches its Kubernetes version.
 etcd_version: 3.6.8
 etcd_download_url: "https://github.com/etcd-io/etcd/releases/download"

@@ -34,13 +34,11 @@ argument_specs:
         choices: [repository, bundle, preinstalled]
         default: "{{ kubeops_package_source | default('repository') }}"
         description: Source of the binaries, either an upstream etcd release or a bundle.
-      etcd_bundle:
+      kubeops_bundle:
         type: path
-        default: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
         description: Bundle directory on the controller.
-      etcd_bundle_on_node:
+      kubeops_bundle_on_node:
         type: str
-        default: "{{ kubeops_bundle_on_node | default('') }}"
         description: Path of the same bundle on the host, if it is available there. Empty means that it is not.
       etcd_version:
         type: str

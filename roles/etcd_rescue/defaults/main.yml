@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-etcd_rescue_cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
-etcd_rescue_confirm: "{{ kubeops_confirm | default('') }}"
 etcd_rescue_directory: "{{ lookup('kubeops.cluster.output_path', 'rescued-snapshots', default='~/kubeops-etcd-rescue') }}"
 etcd_rescue_snapshot_directory: "{{ etcd_backup_directory | default('/var/lib/kubeops/etcd-snapshots') }}"
 etcd_rescue_ignore: []

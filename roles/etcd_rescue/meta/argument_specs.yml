@@ -12,13 +12,11 @@ argument_specs:
         cannot be determined, the run is refused (C(etcd_content)).
     author: kubeops.cluster contributors
     options:
-      etcd_rescue_cluster_name:
+      kubeops_cluster_name:
         type: str
-        default: "{{ kubeops_cluster_name | default('kubernetes') }}"
-        description: Name of the cluster. O(etcd_rescue_confirm) must have the same value.
-      etcd_rescue_confirm:
+        description: Name of the cluster. O(kubeops_confirm) must have the same value.
+      kubeops_confirm:
         type: str
-        default: "{{ kubeops_confirm | default('') }}"
         description: The cluster's name, to confirm that the member's data is discarded.
       etcd_rescue_directory:
         type: str
@@ -58,13 +56,11 @@ argument_specs:
       - The playbook rescue_etcd then restores every member from it.
     author: kubeops.cluster contributors
     options:
-      etcd_rescue_cluster_name:
+      kubeops_cluster_name:
         type: str
-        default: "{{ kubeops_cluster_name | default('kubernetes') }}"
-        description: Name of the cluster. O(etcd_rescue_confirm) must have the same value.
-      etcd_rescue_confirm:
+        description: Name of the cluster. O(kubeops_confirm) must have the same value.
+      kubeops_confirm:
         type: str
-        default: "{{ kubeops_confirm | default('') }}"
         description: The cluster's name, to confirm that the members' data is discarded.
       etcd_rescue_directory:
         type: str

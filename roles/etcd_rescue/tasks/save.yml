@@ -22,7 +22,7 @@
 - name: Back up the members that respond
   ansible.builtin.include_role: {name: kubeops.cluster.etcd_backup, tasks_from: take_own}
   vars: &backup
-    etcd_backup_cluster_name: "{{ etcd_rescue_cluster_name }}"
+    etcd_backup_cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
     __etcd_backup_directory: "{{ etcd_rescue_snapshot_directory }}"
     __etcd_backup_for_this_run: true
     # The cluster is down, so a running backup is reported, not waited for.
@@ -76,7 +76,7 @@
     name: "{{ __etcd_rescue_options.name }}"
     data_dir: "{{ __etcd_rescue_options.data_dir }}"
     directory: "{{ etcd_rescue_snapshot_directory }}"
-    cluster_name: "{{ etcd_rescue_cluster_name }}"
+    cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
     bin_dir: "{{ __etcd_restore.bin_dir }}"
   vars:
     __etcd_rescue_options: >-

@@ -9,7 +9,7 @@
 
 - name: Show which cluster this is
   kubeops.cluster.cluster_identity:
-    name: "{{ etcd_rescue_cluster_name }}"
+    name: "{{ kubeops_cluster_name | default('kubernetes') }}"
   register: __etcd_rescue_identity
   run_once: true
 

@@ -1,17 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-etcd_restore_cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
-etcd_restore_confirm: "{{ kubeops_confirm | default('') }}"
 etcd_restore_snapshot: "{{ kubeops_snapshot | default('') }}"
-etcd_restore_decryption_file: "{{ kubeops_backup_key | default('') }}"
 etcd_restore_without_hash: false
 etcd_restore_other_cluster: false
 etcd_restore_older: false
 etcd_restore_snapshot_directory: "{{ etcd_backup_directory | default('/var/lib/kubeops/etcd-snapshots') }}"
 etcd_restore_source: "{{ etcd_source | default(kubeops_package_source | default('repository')) }}"
 etcd_restore_kubernetes_version: "{{ etcd_kubernetes_version | default(kubeops_version) }}"
-etcd_restore_bundle: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
-etcd_restore_bundle_on_node: "{{ kubeops_bundle_on_node | default('') }}"
 etcd_restore_bin_dir: "{{ __etcd_restore_bin if __etcd_restore_external else '' }}"
 # The manifest of stacked etcd names its data directory.
 etcd_restore_data_dir: >-
@@ -20,5 +15,4 @@ etcd_restore_data_dir: >-
 etcd_restore_bump_revision: 1000000000
 etcd_restore_certificates: true
 etcd_restore_encryption_keys: true
-etcd_restore_api_port: "{{ kubeops_api_port | default(6443) }}"
 etcd_restore_timeout: 300

@@ -16,13 +16,11 @@ argument_specs:
       - If a run was interrupted, run it again with the same snapshot.
     author: kubeops.cluster contributors
     options:
-      etcd_restore_cluster_name:
+      kubeops_cluster_name:
         type: str
-        default: "{{ kubeops_cluster_name | default('kubernetes') }}"
-        description: Name of the cluster. O(etcd_restore_confirm) must have the same value.
-      etcd_restore_confirm:
+        description: Name of the cluster. O(kubeops_confirm) must have the same value.
+      kubeops_confirm:
         type: str
-        default: "{{ kubeops_confirm | default('') }}"
         description: The cluster's name, to confirm that its current data will be replaced.
       etcd_restore_snapshot:
         type: path
@@ -30,9 +28,8 @@ argument_specs:
         description: >-
           Path of a snapshot on the controller. For one on the backup targets,
           V(newest), V(before:2026-11-21T10:00Z) or its file name.
-      etcd_restore_decryption_file:
+      kubeops_backup_key:
         type: str
-        default: ""
         description: File on the controller that decrypts an encrypted snapshot, see M(kubeops.cluster.etcd_restore).
       etcd_restore_without_hash:
         type: bool
@@ -68,13 +65,11 @@ argument_specs:
         # !unsafe, or Ansible would require kubeops_version even if this variable is set.
         default: !unsafe "{{ etcd_kubernetes_version | default(kubeops_version) }}"
         description: With a bundle, the Kubernetes version whose etcdutl is used.
-      etcd_restore_bundle:
+      kubeops_bundle:
         type: path
-        default: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
         description: Bundle directory on the controller.
-      etcd_restore_bundle_on_node:
+      kubeops_bundle_on_node:
         type: str
-        default: "{{ kubeops_bundle_on_node | default('') }}"
         description: Path of the same bundle on the host, if it is available there. Empty means that it is not.
       etcd_restore_bin_dir:
         type: str
@@ -111,9 +106,8 @@ argument_specs:
         description:
           - Whether to refuse the restore, before anything is stopped, if an API server lacks a key that the snapshot's
             Secrets are encrypted with.
-      etcd_restore_api_port:
+      kubeops_api_port:
         type: int
-        default: 6443
         description: Port on which each API server is checked for readiness at its own address.
       etcd_restore_timeout:
         type: int

@@ -144,7 +144,7 @@
     - name: Print the result
       ansible.builtin.debug:
         msg: >-
-          etcd {{ etcd_restore_cluster_name }}: restored from {{ etcd_fetch_result.path | basename }}, taken at
+          etcd {{ kubeops_cluster_name | default('kubernetes') }}: restored from {{ etcd_fetch_result.path | basename }}, taken at
           {{ __etcd_restore_snapshot.taken_at }}; {{ __etcd_restore.members }} members agree at revision
           {{ __etcd_restore_cluster.cluster.revision | default('unknown') }}
       when: not ansible_check_mode and __etcd_restore.first

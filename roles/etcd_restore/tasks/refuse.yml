@@ -7,7 +7,7 @@
 
 - name: Show which cluster this is
   kubeops.cluster.cluster_identity:
-    name: "{{ etcd_restore_cluster_name }}"
+    name: "{{ kubeops_cluster_name | default('kubernetes') }}"
   register: __etcd_restore_identity
   run_once: true
 
@@ -23,7 +23,7 @@
     data_dir: "{{ __etcd_restore_options.data_dir }}"
     static_pod: "{{ __etcd_restore_options.static_pod }}"
     directory: "{{ etcd_restore_snapshot_directory }}"
-    cluster_name: "{{ etcd_restore_cluster_name }}"
+    cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
   vars:
     __etcd_restore_options: "{{ lookup('kubeops.cluster.module_options', 'etcd/etcd_restore.py:disk') }}"
   register: __etcd_restore_disk
@@ -64,7 +64,7 @@
   kubeops.cluster.etcd_data_facts:
     data_dir: ""
     directory: "{{ item }}"
-    cluster_name: "{{ etcd_restore_cluster_name }}"
+    cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
   loop: >-
     {{ [etcd_fetch_result.path | dirname,
         etcd_backup_controller_directory | default(lookup('kubeops.cluster.output_path', 'snapshots'))] | select | unique }}

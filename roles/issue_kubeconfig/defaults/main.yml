@@ -11,5 +11,4 @@ issue_kubeconfig_bindings: []
 issue_kubeconfig_oidc: {}
 issue_kubeconfig_namespace: ""
 issue_kubeconfig_server: ""
-issue_kubeconfig_cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
 issue_kubeconfig_allow_system: false

@@ -59,9 +59,8 @@ argument_specs:
         default: ""
         description: >-
           API server URL. Empty means the cluster's endpoint, or one control plane node if that is a loopback address.
-      issue_kubeconfig_cluster_name:
+      kubeops_cluster_name:
         type: str
-        default: "{{ kubeops_cluster_name | default('kubernetes') }}"
         description: >-
           Name of the cluster in the kubeconfig.
       issue_kubeconfig_allow_system:

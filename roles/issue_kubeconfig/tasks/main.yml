@@ -11,7 +11,7 @@
     oidc: "{{ issue_kubeconfig_oidc or omit }}"
     namespace: "{{ issue_kubeconfig_namespace }}"
     server: "{{ issue_kubeconfig_server }}"
-    cluster_name: "{{ issue_kubeconfig_cluster_name }}"
+    cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
     allow_system: "{{ issue_kubeconfig_allow_system }}"
   run_once: true
   register: __issue_kubeconfig_due

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-kubelet_client_node_name: "{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"
 kubelet_client_server: "{{ 'https://' ~ kubeops_endpoint if kubeops_endpoint | default('') else '' }}"
 kubelet_client_renew_before: 1d,5%
 kubelet_client_serving_renew_before: 30d,10%

@@ -8,9 +8,8 @@ argument_specs:
       - Needs no API server, only one control plane node that has the cluster CA key.
     author: kubeops.cluster contributors
     options:
-      kubelet_client_node_name:
+      kubeops_node_name:
         type: str
-        default: "{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"
         description: >-
           Name of the host's Node.
       kubelet_client_server:

@@ -2,7 +2,7 @@
 ---
 - name: Repair the kubelet's client certificate if necessary
   kubeops.cluster.kubelet_client:
-    node_name: "{{ kubelet_client_node_name }}"
+    node_name: "{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"
     server: "{{ kubelet_client_server }}"
     renew_before: "{{ kubelet_client_renew_before }}"
     serving_renew_before: "{{ kubelet_client_serving_renew_before }}"

@@ -3,7 +3,7 @@
 ---
 - name: Renew the self-signed kubelet serving certificate, one node at a time
   kubeops.cluster.kubelet_client:
-    node_name: "{{ kubelet_client_node_name }}"
+    node_name: "{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"
     serving_only: true
     serving_renew_before: "{{ kubelet_client_serving_renew_before }}"
     wait_ready: "{{ kubelet_client_wait_ready }}"

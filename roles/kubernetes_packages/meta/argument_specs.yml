@@ -14,36 +14,30 @@ argument_specs:
         default network from C(/etc/cni/net.d) and keeps a backup.
     author: kubeops.cluster contributors
     options:
-      kubernetes_packages_source:
+      kubeops_package_source:
         type: str
         choices: [repository, bundle, preinstalled]
-        default: "{{ kubeops_package_source | default('repository') }}"
         description: Where Kubernetes comes from.
       kubernetes_packages_version:
         type: str
         default: !unsafe "{{ kubeops_version }}"
         description: Exact version, such as C(1.36.3).
-      kubernetes_packages_repository_url:
+      kubeops_repository_url:
         type: str
-        default: "{{ kubeops_repository_url | default('https://pkgs.k8s.io/core:/stable:') }}"
         description: Base of the per-minor repositories; C(/v1.36/deb/) or C(/v1.36/rpm/) is appended.
-      kubernetes_packages_repository_key:
+      kubeops_repository_key:
         type: str
-        default: "{{ kubeops_repository_key | default('') }}"
         description: Signing key as a file on the controller or a URL. Empty for the repository's own. A binary key's
           name must end in C(.gpg).
-      kubernetes_packages_bundle:
+      kubeops_bundle:
         type: str
-        default: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
         description: Bundle directory on the controller.
-      kubernetes_packages_bundle_on_node:
+      kubeops_bundle_on_node:
         type: str
-        default: "{{ kubeops_bundle_on_node | default('') }}"
         description: Directory where the node sees the same bundle; nothing is copied then.
-      kubernetes_packages_container_runtime:
+      kubeops_container_runtime:
         type: str
         choices: [containerd, crio, docker]
-        default: "{{ kubeops_container_runtime | default('containerd') }}"
         description: Container runtime that a bundle's images are imported into.
       kubernetes_packages_bin_dir:
         type: str

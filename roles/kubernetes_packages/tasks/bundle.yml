@@ -10,7 +10,7 @@
     proxies: "{{ __kubernetes_packages_options.proxies }}"
   vars:
     __kubernetes_packages_options: "{{ lookup('kubeops.cluster.module_options', 'create/repositories.py:access') }}"
-  when: kubernetes_packages_container_runtime == 'crio'
+  when: __kubeops_container_runtime | default(kubeops_container_runtime | default('')) == 'crio'
 
 - name: Keep CRI-O from using podman's network for pods
   kubeops.cluster.managed_files:
@@ -19,7 +19,7 @@
     __kubernetes_packages_options: >-
       {{ lookup('kubeops.cluster.module_options', 'create/kubernetes_packages.py:image_importer_network') }}
   when:
-    - kubernetes_packages_container_runtime == 'crio'
+    - __kubeops_container_runtime | default(kubeops_container_runtime | default('')) == 'crio'
     - __kubernetes_packages_options | length > 0
 
 - name: Binaries, CNI plugins and images

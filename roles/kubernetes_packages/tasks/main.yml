@@ -2,11 +2,11 @@
 ---
 - name: Install from the bundle
   ansible.builtin.include_tasks: bundle.yml
-  when: kubernetes_packages_source == 'bundle'
+  when: kubeops_package_source | default('repository', true) == 'bundle'
 
 - name: Install from the package repository
   ansible.builtin.include_tasks: repository.yml
-  when: kubernetes_packages_source == 'repository'
+  when: kubeops_package_source | default('repository', true) == 'repository'
 
 - name: Start the stopped kubelet of a node that has joined
   kubeops.cluster.managed_files:

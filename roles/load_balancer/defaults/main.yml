@@ -1,10 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-load_balancer_type: "{{ kubeops_load_balancer | default('haproxy') }}"
-load_balancer_endpoint: "{{ kubeops_endpoint | default('') }}"
-load_balancer_api_port: "{{ kubeops_api_port | default(6443) }}"
-load_balancer_vip: "{{ kubeops_vip | default('') }}"
-load_balancer_vip_interface: "{{ kubeops_vip_interface | default('') }}"
 load_balancer_packages:
   - haproxy
   - keepalived

@@ -6,7 +6,7 @@ argument_specs:
     description:
       - Runs on the hosts of the group C(load_balancers), or on the control planes where that group is empty. The
         endpoint's port must then differ from the port of the API servers.
-      - With O(load_balancer_type=local), it runs on every node instead, and listens only on C(127.0.0.1), without
+      - With O(kubeops_load_balancer=local), it runs on every node instead, and listens only on C(127.0.0.1), without
         keepalived. Maintenance then drains an API server on all nodes, also outside C(--limit). An unreachable node
         is a warning.
       - Every host of the group C(control_plane) is a backend, checked with C(GET /livez) and C(GET /readyz) over TLS.
@@ -21,32 +21,27 @@ argument_specs:
         alphabetical order of the host names, and keeps it.
       - Refuses a new virtual address that another machine uses, if all load balancers have been observed. Afterwards it
         verifies that exactly one host holds the address.
-      - Does nothing if O(load_balancer_type) is C(external) or C(none). It also does nothing for a single control plane
+      - Does nothing if O(kubeops_load_balancer) is C(external) or C(none). It also does nothing for a single control plane
         without a virtual address and without hosts in C(load_balancers).
       - Opens firewalld or ufw for haproxy and VRRP, unless C(kubeops_firewall) is C(ignore). With SELinux, turns on the
         boolean C(haproxy_connect_any), which haproxy needs for its ports.
     author: kubeops.cluster contributors
     options:
-      load_balancer_type:
+      kubeops_load_balancer:
         type: str
         choices: [haproxy, local, external, none]
-        default: "{{ kubeops_load_balancer | default('haproxy') }}"
         description: Load balancer in front of the API servers.
-      load_balancer_endpoint:
+      kubeops_endpoint:
         type: str
-        default: "{{ kubeops_endpoint | default('') }}"
         description: The control plane endpoint, C(host:port). haproxy listens on this port.
-      load_balancer_api_port:
+      kubeops_api_port:
         type: int
-        default: 6443
         description: Port of every API server on its own address.
-      load_balancer_vip:
+      kubeops_vip:
         type: str
-        default: "{{ kubeops_vip | default('') }}"
         description: Virtual address that keepalived moves between the load balancers. Empty for haproxy alone.
-      load_balancer_vip_interface:
+      kubeops_vip_interface:
         type: str
-        default: "{{ kubeops_vip_interface | default('') }}"
         description: Interface of the virtual address. Empty for the one that carries the node's address.
       load_balancer_packages:
         type: list

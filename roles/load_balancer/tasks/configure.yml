@@ -32,7 +32,7 @@
   vars:
     __load_balancer_options: "{{ lookup('kubeops.cluster.module_options', 'create/firewall.py:rules') }}"
   when:
-    - load_balancer_type != 'local'
+    - kubeops_load_balancer | default('haproxy', true) != 'local'
     - __load_balancer_options | length > 0
 
 - name: Configure needrestart and systemd for haproxy and keepalived

@@ -4,4 +4,4 @@
 - name: Point the kubelet at the local load balancer
   kubeops.cluster.node_step:
     function: create/load_balancer.py:after_join
-  when: load_balancer_type == 'local'
+  when: kubeops_load_balancer | default('haproxy', true) == 'local'

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-node_prep_swap: "{{ kubeops_swap | default('off') }}"
 node_prep_modules:
   - overlay
   - br_netfilter
@@ -11,7 +10,6 @@ node_prep_sysctls:
   net.bridge.bridge-nf-call-ip6tables: 1
 node_prep_sysctls_extra: {}
 node_prep_sysctls_optional: []
-node_prep_pod_subnet: "{{ kubeops_pod_subnet | default('10.244.0.0/16') }}"
 node_prep_time_sync: enable
 node_prep_time_sync_package: chrony
 node_prep_python_cryptography: true

@@ -11,10 +11,9 @@ argument_specs:
       - Enables a time service, and installs C(cryptography) for the modules that read certificates.
     author: kubeops.cluster contributors
     options:
-      node_prep_swap:
+      kubeops_swap:
         type: str
         choices: ["off", tolerate]
-        default: "{{ kubeops_swap | default('off') }}"
         description: Turn swap off, also after a reboot, or leave it on for a kubelet that tolerates it.
       node_prep_modules:
         type: list
@@ -42,9 +41,8 @@ argument_specs:
         elements: str
         default: []
         description: Sysctls that are skipped, with a warning, if this kernel cannot set them.
-      node_prep_pod_subnet:
+      kubeops_pod_subnet:
         type: str
-        default: "{{ kubeops_pod_subnet | default('10.244.0.0/16') }}"
         description: Pod subnet. For dual-stack, two subnets separated by a comma.
       node_prep_time_sync:
         type: str

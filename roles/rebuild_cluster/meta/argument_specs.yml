@@ -9,14 +9,12 @@ argument_specs:
       - The playbook C(rebuild_cluster) carries out the plan, with the other task files of this role.
     author: kubeops.cluster contributors
     options:
-      rebuild_cluster_snapshot:
+      kubeops_snapshot:
         type: str
-        default: ""
         description: The backup. V(newest), V(before:TIME) or a file name on C(etcd_backup_targets), or a path on the
           controller.
-      rebuild_cluster_identity_file:
+      kubeops_backup_key:
         type: str
-        default: ""
         description: File on the controller with the private age key of one of C(etcd_backup_recipients).
       rebuild_cluster_decryption_file:
         type: str
@@ -27,9 +25,8 @@ argument_specs:
         type: str
         default: ""
         description: For a backup without keys, a tar archive of C(/etc/kubernetes/pki) on the controller.
-      rebuild_cluster_encryption_file:
+      kubeops_encryption_config:
         type: str
-        default: ""
         description: For a backup without keys, the API server's EncryptionConfiguration on the controller.
       rebuild_cluster_without_hash:
         type: bool

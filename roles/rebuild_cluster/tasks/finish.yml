@@ -4,7 +4,7 @@
 - name: Start the waiting pods of the first node
   when:
     - inventory_hostname == __rebuild_cluster.first
-    - cni_plugin | default(kubeops_cni | default('')) == 'bridge'
+    - kubeops_cni | default('') == 'bridge'
   block:
     - name: Restart the kubelet
       kubeops.cluster.runtime_restart:

@@ -17,7 +17,7 @@
     staying: "{{ __rebuild_cluster_options.staying }}"
     wait_for_network: "{{ __rebuild_cluster_options.wait_for_network }}"
     proxy_variables: "{{ __rebuild_cluster_backup.proxy_variables }}"
-    extra: "{{ control_plane_kubeadm_extra }}"
+    extra: "{{ kubeops_kubeadm_extra | default({}, true) }}"
   vars:
     __rebuild_cluster_options: >-
       {{ lookup('kubeops.cluster.module_options', 'rebuild/options.py:first_node',

@@ -7,7 +7,7 @@
 - name: Get the backup
   ansible.builtin.include_role: {name: kubeops.cluster.etcd_fetch, public: true}
   vars:
-    __etcd_fetch_snapshot: "{{ rebuild_cluster_snapshot }}"
+    __etcd_fetch_snapshot: "{{ kubeops_snapshot | default('', true) }}"
 
 - name: Verify the backup and its keys
   kubeops.cluster.role_plan:

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-remove_node_cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
-remove_node_confirm: "{{ kubeops_confirm | default('') }}"
 remove_node_returning: []
 remove_node_single_control_plane: false
 remove_node_delete_empty_dir: false

@@ -14,13 +14,11 @@ argument_specs:
         after the Node is deleted, or seven minutes if it has an attached volume.
     author: kubeops.cluster contributors
     options:
-      remove_node_cluster_name:
+      kubeops_cluster_name:
         type: str
-        default: "{{ kubeops_cluster_name | default('kubernetes') }}"
-        description: Name of the cluster. O(remove_node_confirm) must have the same value.
-      remove_node_confirm:
+        description: Name of the cluster. O(kubeops_confirm) must have the same value.
+      kubeops_confirm:
         type: str
-        default: "{{ kubeops_confirm | default('') }}"
         description: The cluster's name, to confirm that the nodes leave it.
       remove_node_returning:
         type: list

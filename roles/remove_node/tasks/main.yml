@@ -6,7 +6,7 @@
 
 - name: Show which cluster this is
   kubeops.cluster.cluster_identity:
-    name: "{{ remove_node_cluster_name }}"
+    name: "{{ kubeops_cluster_name | default('kubernetes') }}"
   register: __remove_node_identity
   run_once: true
 

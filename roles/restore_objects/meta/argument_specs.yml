@@ -10,9 +10,8 @@ argument_specs:
       - An object must match all selectors that are set. The contents of volumes are not in etcd, and are not restored.
     author: kubeops.cluster contributors
     options:
-      restore_objects_snapshot:
+      kubeops_snapshot:
         type: str
-        default: ""
         description: >-
           Path of a snapshot on the controller. From a backup target, C(newest), C(before:2026-11-21T10:00Z),
           or a name that C(list_backups) prints.
@@ -49,13 +48,11 @@ argument_specs:
         type: str
         default: ""
         description: A YAML file on the controller to export the objects to, instead of changing the cluster.
-      restore_objects_decryption_file:
+      kubeops_backup_key:
         type: str
-        default: ""
         description: The backup's age identity or passphrase file. It stays on the controller.
-      restore_objects_encryption_file:
+      kubeops_encryption_config:
         type: str
-        default: ""
         description: >-
           An EncryptionConfiguration on the controller, if neither the cluster nor the backup has the key of the
           snapshot's Secrets.

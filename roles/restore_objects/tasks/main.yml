@@ -8,7 +8,7 @@
   ansible.builtin.include_role:
     name: kubeops.cluster.etcd_fetch
   vars:
-    __etcd_fetch_snapshot: "{{ restore_objects_snapshot }}"
+    __etcd_fetch_snapshot: "{{ kubeops_snapshot | default('', true) }}"
 
 - name: Get the cluster's backup key from a control plane node, for this run
   kubeops.cluster.node_step: {function: "etcd/etcd_backup_share.py:borrow"}

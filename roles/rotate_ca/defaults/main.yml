@@ -15,7 +15,4 @@ rotate_ca_kubeconfigs: "{{ renew_certificates_kubeconfigs | default([]) }}"
 rotate_ca_kubeconfig_dest: >-
   {{ renew_certificates_kubeconfig_dest
      | default(control_plane_kubeconfig_dest | default(lookup('kubeops.cluster.output_path', 'kubeconfig'))) }}
-rotate_ca_endpoint: "{{ kubeops_endpoint | default('') }}"
 rotate_ca_error_budget: "{{ 10 if groups['control_plane'] | length > 1 else -1 }}"
-rotate_ca_cluster_name: "{{ kubeops_cluster_name | default('kubernetes') }}"
-rotate_ca_confirm: "{{ kubeops_confirm | default('') }}"

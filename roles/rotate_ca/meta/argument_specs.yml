@@ -89,9 +89,8 @@ argument_specs:
         description: >-
           Copy of C(admin.conf) on the controller to bring up to date in the stages C(published), C(signed) and C(withdrawn).
           Empty means none.
-      rotate_ca_endpoint:
+      kubeops_endpoint:
         type: str
-        default: "{{ kubeops_endpoint | default('') }}"
         description: >-
           Control plane endpoint (C(host:port)) at which API availability is measured.
       rotate_ca_error_budget:
@@ -99,13 +98,11 @@ argument_specs:
         description: >-
           Number of failed API requests after which the run stops. The test client sends ten a second. A negative value
           only counts them.
-      rotate_ca_cluster_name:
+      kubeops_cluster_name:
         type: str
-        default: "{{ kubeops_cluster_name | default('kubernetes') }}"
         description: >-
-          Name of the cluster. C(rotate_ca_confirm) must have the same value.
-      rotate_ca_confirm:
+          Name of the cluster. C(kubeops_confirm) must have the same value.
+      kubeops_confirm:
         type: str
-        default: "{{ kubeops_confirm | default('') }}"
         description: >-
           The cluster's name, to confirm the rotation.

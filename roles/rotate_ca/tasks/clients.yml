@@ -4,7 +4,7 @@
 - name: Continue the measurement with the new admin certificate
   kubeops.cluster.api_probe:
     state: running
-    server: "{{ rotate_ca_endpoint }}"
+    server: "{{ kubeops_endpoint | default('', true) }}"
     hours: 72
   delegate_to: "{{ __rotate_ca_probe_host }}"
   when: rotate_ca_stage == 'moved' and inventory_hostname == ansible_play_hosts_all[0]

@@ -73,7 +73,7 @@
 
 - name: Show which cluster this is
   kubeops.cluster.cluster_identity:
-    name: "{{ rotate_ca_cluster_name }}"
+    name: "{{ kubeops_cluster_name | default('kubernetes') }}"
   register: __rotate_ca_identity
   run_once: true
   when: __rotate_ca_started.authorities | length > 0
@@ -81,11 +81,12 @@
 - name: Require the cluster's name
   ansible.builtin.assert:
     that:
-      - ansible_check_mode or __rotate_ca_started.authorities | length == 0 or rotate_ca_confirm == rotate_ca_cluster_name
+      - ansible_check_mode or __rotate_ca_started.authorities | length == 0
+        or kubeops_confirm | default('', true) == kubeops_cluster_name | default('kubernetes')
     fail_msg: >-
       The keys of {{ __rotate_ca_started.authorities | join(', ') }} would be replaced, and pods restarted.
-      Seen: this is {{ __rotate_ca_identity.text | default('') }}; kubeops_confirm is {{ rotate_ca_confirm | to_json }}.
-      Fix: add -e kubeops_confirm={{ rotate_ca_cluster_name }}, or --check for the stages.
+      Seen: this is {{ __rotate_ca_identity.text | default('') }}; kubeops_confirm is {{ kubeops_confirm | default('', true) | to_json }}.
+      Fix: add -e kubeops_confirm={{ kubeops_cluster_name | default('kubernetes') }}, or --check for the stages.
     quiet: true
   run_once: true
 
@@ -107,7 +108,7 @@
 - name: Start measuring API availability, or stop an earlier measurement
   kubeops.cluster.api_probe:
     state: "{{ 'started' if __rotate_ca_started.authorities | length > 0 else 'stopped' }}"
-    server: "{{ rotate_ca_endpoint }}"
+    server: "{{ kubeops_endpoint | default('', true) }}"
     hours: 72
   delegate_to: "{{ __rotate_ca_probe_host }}"
   run_once: true

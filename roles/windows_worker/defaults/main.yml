@@ -1,10 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-windows_worker_node_name: "{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"
-windows_worker_node_ip: "{{ kubeops_node_ip | default(ansible_host | default(inventory_hostname), true) }}"
 windows_worker_version: "{{ kubeops_version }}"
 windows_worker_source: "{{ kubeops_package_source | default('repository') }}"
-windows_worker_bundle: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
 windows_worker_bundle_on_node: ""
 # Set by upgrades, which download the binaries before they drain the node.
 windows_worker_step: ""

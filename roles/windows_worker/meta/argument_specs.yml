@@ -17,13 +17,11 @@ argument_specs:
       - Tested against a simulated server. It has not run on Windows yet.
     author: kubeops.cluster contributors
     options:
-      windows_worker_node_name:
+      kubeops_node_name:
         type: str
-        default: "{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"
         description: Name of the Node object. It may differ from the computer's name.
-      windows_worker_node_ip:
+      kubeops_node_ip:
         type: str
-        default: "{{ kubeops_node_ip | default(ansible_host | default(inventory_hostname), true) }}"
         description: IPv4 address of the node in the cluster network.
       windows_worker_version:
         type: str
@@ -34,9 +32,8 @@ argument_specs:
         choices: [repository, bundle, preinstalled]
         default: "{{ kubeops_package_source | default('repository') }}"
         description: Source of the binaries. With C(repository), the server downloads the upstream releases.
-      windows_worker_bundle:
+      kubeops_bundle:
         type: str
-        default: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
         description: Bundle directory on the controller. Copies over winrm and psrp are slow.
       windows_worker_bundle_on_node:
         type: str

@@ -9,20 +9,17 @@ argument_specs:
       - With C(--limit) set to a new worker, no other host is changed, and no facts of other hosts are needed.
     author: kubeops.cluster contributors
     options:
-      worker_node_name:
+      kubeops_node_name:
         type: str
-        default: "{{ kubeops_node_name | default(inventory_hostname | lower, true) }}"
         description: >-
           Name of the Node object.
-      worker_node_ip:
+      kubeops_node_ip:
         type: str
-        default: "{{ kubeops_node_ip | default(ansible_host | default(inventory_hostname), true) }}"
         description: >-
           Node IP address; two separated by a comma for dual stack.
-      worker_container_runtime:
+      kubeops_container_runtime:
         type: str
         choices: [containerd, crio, docker]
-        default: "{{ kubeops_container_runtime | default('containerd') }}"
         description: >-
           Container runtime, which determines the CRI socket.
       worker_kubelet_extra_args:
@@ -32,25 +29,21 @@ argument_specs:
           Kubelet flags by name, without leading dashes. On a worker that has joined, changed flags restart the kubelet,
           and are rolled back if it does not become healthy. If the variable is not set, a running kubelet keeps its
           flags.
-      worker_patches:
+      kubeops_patches:
         type: str
-        default: "{{ kubeops_patches | default('') }}"
         description: >-
           Directory of kubeadm patches on the controller. Empty means none.
-      worker_kubeadm_extra:
+      kubeops_kubeadm_extra:
         type: dict
-        default: {}
         description: >-
           Additional fields for the kubeadm configuration, by document kind, merged last.
-      worker_ignore_preflight:
+      kubeops_ignore_preflight:
         type: list
         elements: str
-        default: []
         description: >-
           Names of kubeadm's preflight errors to treat as warnings.
-      worker_on_partial:
+      kubeops_on_partial:
         type: str
         choices: [fail, resume, reset]
-        default: "{{ kubeops_on_partial | default('fail') }}"
         description: >-
           What to do with a node on which an earlier join did not finish.

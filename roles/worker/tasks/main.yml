@@ -15,8 +15,8 @@
   kubeops.cluster.kubeadm_join:
     role: worker
     node: "{{ __worker_options.node }}"
-    extra: "{{ worker_kubeadm_extra }}"
-    on_partial: "{{ worker_on_partial }}"
+    extra: "{{ kubeops_kubeadm_extra | default({}, true) }}"
+    on_partial: "{{ kubeops_on_partial | default('fail', true) }}"
     confirm: "{{ kubeops_confirm | default('', true) }}"
     cluster_name: "{{ kubeops_cluster_name | default('kubernetes', true) }}"
   vars:

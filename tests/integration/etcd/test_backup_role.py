@@ -243,7 +243,7 @@ def test_a_rescue_can_open_its_own_copy_without_the_key_of_the_recipients(site: 
         external=True,
         then=[copy, borrow, key],
         __etcd_backup_for_this_run=True,
-        etcd_restore_decryption_file="",
+        kubeops_backup_key="",
         etcd_backup_encryption="age",
         etcd_backup_recipients=[age_reader.recipient(age_reader.generate())],
         etcd_backup_controller_directory=str(site.folder / "copies"),

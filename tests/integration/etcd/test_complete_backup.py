@@ -98,8 +98,9 @@ def site(make_cluster: Callable[..., EtcdCluster], tmp_path: Path, monkeypatch: 
 
 
 def opened(path: str, **given: str) -> dict[str, Any]:
-    names = ("identity_file", "decryption_file", "keys_archive", "encryption_file")
-    variables = {f"rebuild_cluster_{name}": given.get(name, "") for name in names}
+    variables = {f"rebuild_cluster_{name}": given.get(name, "") for name in ("decryption_file", "keys_archive")}
+    variables["kubeops_backup_key"] = given.get("identity_file", "")
+    variables["kubeops_encryption_config"] = given.get("encryption_file", "")
     host = Host({**variables, "rebuild_cluster_without_hash": False, "ansible_check_mode": False})
     return backup.verified(host, path=path)
 

@@ -63,7 +63,7 @@ def test_inputs_and_roles_exist(playbook: Playbook) -> None:
     assert {*playbook.roles} <= inputs.roles()
     assert playbook.creates_nodes == (plays("create_cluster") in plays(playbook.name))
     exempt = playbook.while_restoring or playbook.while_too_old or playbook.while_migrating
-    named = bool(playbook.shared) or not playbook.refuses_stopped or exempt
+    named = bool(playbook.shared_inputs) or not playbook.refuses_stopped or exempt
     assert playbook.refuses_stopped or playbook.refuses_too_old or not playbook.refuses_migration  # or nothing probes
     assert named == (f"playbook_id: {playbook.name}\n" in plays(playbook.name))
 

@@ -24,8 +24,8 @@ def stage(directory: Path, *roles: str, **inventory: str) -> Rehearsal:
 
 
 def test_bad_inputs_stop_the_run_at_its_first_task(tmp_path: Path) -> None:
-    scene = stage(tmp_path, kubeops_encryption_config="/c", restore_objects_decryption_file="/a")
-    plays = [playbook("restore_objects", kubeops_backup_key="/b")]
+    scene = stage(tmp_path, kubeops_encryption_config="/c", drill_restore_host="cp1")
+    plays = [playbook("drill_restore", node="cp2")]
     done = scene.run_plays(plays, "-e", "kubeops_snapshot=before:2026-11-21 16:30")
     assert all(f"variables.{rule}" in done.stdout for rule in ("split", "conflict", "one_run")), done.stdout
     assert done.returncode and not (tmp_path / "calls").exists()

@@ -172,7 +172,7 @@ def test_drop_ins_reach_a_running_host_without_a_restart(found: FileState, drift
         "load_balancer": "central",
         "automation": {"graceful_shutdown": True},
     }
-    here = host("load_balancer", "cp1", ansible_facts={"kubeops_node": stamped(joined)}, load_balancer_vip="10.0.0.9")
+    here = host("load_balancer", "cp1", ansible_facts={"kubeops_node": stamped(joined)}, kubeops_vip="10.0.0.9")
     running, parts = UnitState("unit", loaded=True, active_state="active"), {}
     for name in decide.POLICIES:
         options = service_policy.STEPS[name].options(here)

@@ -76,11 +76,11 @@ def test_settings_may_complete_each_other() -> None:
     ("own", "fix"),
     [
         ({"w1": {KUBELET: {"maxPods": 50}}}, NODE_KUBELET),
-        ({"w1": {"control_plane_kubelet_config": {"maxPods": 50}}}, NODE_KUBELET),
-        ({"w1": {"cni_plugin": "calico"}}, "set it once"),
+        ({"w1": {"kubeops_kubelet_config": {"maxPods": 50}}}, NODE_KUBELET),
+        ({"w1": {"cni_manifest": "own.yml"}}, "set it once"),
         ({"w1": {"control_plane_scheduler_extra_volumes": [{"name": "a"}]}}, "set it once"),
-        ({"w1": {"cni_plugin": "flannel"}}, ""),
-        ({"cp1": {"control_plane_kubelet_config": {"maxPods": 50}}}, ""),
+        ({"w1": {"kubeops_cni": "flannel"}}, ""),
+        ({"cp1": {"kubeops_kubelet_config": {"maxPods": 50}}}, ""),
     ],
 )
 def test_a_cluster_wide_variable_on_one_host(own: Any, fix: str) -> None:

@@ -15,7 +15,7 @@ from tests.rehearsal import Rehearsal, play, role
 GROUPS = {"control_plane": ["cp1"], "workers": ["w1"]}
 PATCH = '{"kind": "KubeletConfiguration", "providerID": "{{ 6 * 7 }}"}'
 VARIABLES = """
-worker_patches: patches
+kubeops_patches: patches
 worker_kubelet_extra_args:
   text: !unsafe "{{{{ 6 * 7 }}}}"
   template: "{{{{ 6 * 7 }}}}x"

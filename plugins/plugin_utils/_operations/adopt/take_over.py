@@ -181,7 +181,7 @@ def _seen(host: Host, found: Mapping[str, Mapping[str, Any]], own_names: Sequenc
 def _calico(host: Host) -> Manifest:
     source, digest = manifest_source(host, "calico")
     try:
-        content = pod_network_manifest.load(source, digest, Path(host["cni_bundle"]).expanduser())
+        content = pod_network_manifest.load(source, digest, Path(host["kubeops_bundle"]).expanduser())
         image = calico_kubespray.node_image(pod_network_manifest.parse(content, source))
     except KubeopsError as error:
         return Manifest(problem=error.what)
@@ -217,7 +217,7 @@ def kubelet(_host: Host) -> dict[str, Any]:
 
 def binaries(host: Host) -> dict[str, Any]:
     """Where the package source installs them."""
-    from_bundle = host.get("kubernetes_packages_source", host.setting("kubeops_package_source")) == "bundle"
+    from_bundle = host.setting("kubeops_package_source") == "bundle"
     return {"bin_dir": (from_bundle and host.get("kubernetes_packages_bin_dir")) or PACKAGES_BIN_DIR}
 
 

@@ -17,7 +17,7 @@ from ....module_utils._core.errors import Refusal
 from ..._run import node_program
 from ..._run.host import Host, named
 from ..._run.step import RoleStep, Steps
-from ..create import old_copies, protection
+from ..create import old_copies
 
 ROLE = "renew_certificates"
 NAME = "kubeops-renew-certificates"
@@ -94,7 +94,7 @@ def _span(host: Host, name: str) -> timedelta:
 
 def _kubeadm_validity(host: Host) -> timedelta:
     """kubeadm's certificateValidityPeriod, such as 8760h0m0s, up to a year."""
-    cluster = protection.setting(host, "kubeadm_extra").get("ClusterConfiguration") or {}
+    cluster = host.setting("kubeops_kubeadm_extra").get("ClusterConfiguration") or {}
     text = duration.for_go(str(cluster.get("certificateValidityPeriod") or ""))
     parts = [duration.parse(part, "certificateValidityPeriod") for part in re.findall(r"[\d.]*\d[hms](?!s)", text)]
     return min(sum(parts, timedelta()) or VALID_FOR, VALID_FOR)

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -19,7 +18,7 @@ def plan(host: Host) -> dict[str, Any]:
     """Download the inventory's charts, and render them for each Kubernetes version. Returns archives and images."""
     archives = []
     images = network_policies.bundled_images(host)
-    directory = host.get("kubeops_bundle") or os.environ.get("KUBEOPS_BUNDLE") or host.setting("kubeops_bundle")
+    directory = host["kubeops_bundle"]
     for chart in _charts(host):
         package = source.package(chart, directory, host.find)
         if package.path.suffix == ".tgz" and not chart.chart.startswith(BUNDLE):

@@ -56,9 +56,9 @@ VALUES = {
 
 def from_chart(host: Host) -> bool:
     """Whether the pod network is Cilium's chart. A manifest in cni_manifest or in the bundle takes precedence."""
-    if host["cni_plugin"] != NAME or host["cni_manifest"]:
+    if host["kubeops_cni"] != NAME or host["cni_manifest"]:
         return False
-    files = bundle_files.manifest(host["cni_bundle"]).get("files", ()) if _offline(host) else ()
+    files = bundle_files.manifest(host["kubeops_bundle"]).get("files", ()) if _offline(host) else ()
     return not any((one.get("kind"), one.get("name")) == ("manifest", NAME) for one in files)
 
 
@@ -83,7 +83,7 @@ def chart(given: Any, values: Mapping[str, Any], default: str = PUBLISHED["versi
 
 def cluster_values(host: Host) -> dict[str, Any]:
     """The values that follow from the inventory."""
-    families = {network.version for network in networks_or_none(host["cni_pod_subnet"])}
+    families = {network.version for network in networks_or_none(host["kubeops_pod_subnet"])}
     replaces_proxy = "kube-proxy" not in host.get("kubeops_addons", ["kube-proxy"])
     return {
         "ipv4": {"enabled": 4 in families},
@@ -116,7 +116,7 @@ def default_version(host: Host, live: Release | None) -> str:
     upgraded = live and charts.numbers(live.version) > charts.numbers(PREVIOUS)
     if upgraded or any(cilium_exits(PREVIOUS, host.node_of(name)) for name in nodes):
         return PUBLISHED["version"]
-    files = bundle_files.manifest(host["cni_bundle"]).get("files", ()) if _offline(host) else ()
+    files = bundle_files.manifest(host["kubeops_bundle"]).get("files", ()) if _offline(host) else ()
     bundled = [version for version, digest in DIGESTS.items() if any(one.get("sha256") == digest for one in files)]
     if len(bundled) == 1:
         return bundled[0]
@@ -141,7 +141,7 @@ def load(host: Host, live: Release | None = None) -> tuple[Chart, Package]:
     """The inventory's chart, and its verified archive. live: the installed release."""
     described = with_host_ports(chart(host.get(VARIABLE), cluster_values(host), default_version(host, live)), live)
     helm.major()
-    return described, source.package(described, host["cni_bundle"], host.find, _offline(host))
+    return described, source.package(described, host["kubeops_bundle"], host.find, _offline(host))
 
 
 def validate(host: Host) -> None:

@@ -121,7 +121,7 @@ def _batch(wanted: Any) -> Batch:
 
 def plan(host: Host) -> dict[str, Any]:
     """Load and verify every add-on before the first change. Return the batches, with the workloads to wait for."""
-    found, wanted = [], batches(host["addons_wanted"])
+    found, wanted = [], batches(host["kubeops_extra_addons"])
     _verify_charts(host, [batch.chart for batch in wanted if batch.chart])
     for batch in wanted:
         items = objects(host, batch)
@@ -176,7 +176,7 @@ def require_rolled_out(host: Host, found: Mapping[str, Any]) -> None:
 def apply(planes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> dict[str, Any]:
     """Apply or remove the batch whose index is in the options."""
     index = int(options["batch"])
-    batch = batches(host["addons_wanted"])[index]
+    batch = batches(host["kubeops_extra_addons"])[index]
     if batch.chart:
         settings = deploy.Options(int(host["addons_timeout"]), host.yes("addons_force_conflicts"), planes.check_mode)
         return deploy.ensure(planes, batch.chart, _package(host, batch.chart), settings).as_result()
@@ -208,7 +208,7 @@ def _apply_objects(
 
 def _package(host: Host, chart: Chart) -> Package | None:
     offline = host.get("kubeops_package_source") == "bundle"
-    return None if chart.state == ABSENT else source.package(chart, host["addons_bundle"], host.find, offline)
+    return None if chart.state == ABSENT else source.package(chart, host["kubeops_bundle"], host.find, offline)
 
 
 def objects(host: Host, batch: Batch) -> list[dict[str, Any]]:
@@ -222,7 +222,7 @@ def _of(host: Host, given: Mapping[str, Any]) -> Iterable[dict[str, Any]]:
     if not given.get("manifest"):
         return pinned(host, yaml.safe_load((FILES / f"{given['name']}.yml").read_text(encoding="utf-8"))["items"])
     origin = str(given["manifest"])
-    bundle = Path(host["addons_bundle"]).expanduser()
+    bundle = Path(host["kubeops_bundle"]).expanduser()
     try:
         return parse(load(origin, str(given.get("sha256") or ""), bundle), origin)
     except KubeopsError as error:
@@ -263,10 +263,10 @@ def pinned(host: Host, found: Iterable[dict[str, Any]]) -> Iterator[dict[str, An
 def image(host: Host, name: str) -> str:
     """The full image reference."""
     path, digest = IMAGES[name]
-    if not host["addons_image_repository"]:
-        fix = "set kubeops_image_repository or addons_image_repository to your mirror, or remove its line"
+    if not host["kubeops_image_repository"]:
+        fix = "set kubeops_image_repository to your mirror, or remove its line"
         raise Refusal(f"The image repository of {name} has no value", fix=fix, rule="addons")
-    reference = f"{host['addons_image_repository']}/{path}"
+    reference = f"{host['kubeops_image_repository']}/{path}"
     return f"{reference}@{digest}" if host.yes("addons_image_digests") else reference
 
 

@@ -30,7 +30,6 @@ from . import hardening, new_nodes
 from .pod_network_manifest import fitted, only_for_windows
 
 # Their nodes get pods of one range each.
-ROLE_OF = {"control_plane": "control_plane", WINDOWS: "windows_worker"}
 BY_RANGE = ("bridge", "flannel")
 
 
@@ -82,10 +81,8 @@ def metadata(host: Host, *, verified_later: bool = False) -> dict[str, Any] | No
 
 def _approves(host: Host) -> bool:
     """An inventory may leave the approval to others."""
-    own = "kubelet_serving_enabled"
-    if own not in host.variables:  # outside of the role
-        return hardening.serving_certificates(host)
-    return host.yes(own) if host.in_inventory(own) else hardening.serving_certificates(host, own)
+    name = "kubelet_serving_enabled"
+    return host.yes(name) if host.in_inventory(name) else hardening.serving_certificates(host)
 
 
 def refuse_self_signed(host: Host) -> None:
@@ -111,20 +108,14 @@ def kubelet_requests(host: Host) -> dict[str, Any] | None:
 
 
 def _kubelet(host: Host, name: str) -> dict[str, Any]:
-    """A node, as its role has configured it. reported: its addresses are from its Node, which the kubelet writes."""
-    variables = host.hostvars[name]
-    role = next((role for group, role in ROLE_OF.items() if name in host.group(group)), "worker")
-    given = {
-        f"kubeops_{part}": variables.get(f"{role}_{part}") or variables.get(f"kubeops_{part}")
-        for part in ("node_name", "node_ip")
-    }
-    (node,) = cluster_nodes([name], {name: {**given, "ansible_host": variables.get("ansible_host")}})
+    """A node, as the inventory has it. reported: its addresses are from its Node, which the kubelet writes."""
+    (node,) = cluster_nodes([name], host.hostvars)
     return {**node, "reported": "kubeops_node_ip" in (host.live.get("kept") or {}).get(name, {})}
 
 
 def manifest_source(host: Host, plugin: str = "") -> tuple[str, str]:
     """Where the pod network's manifest comes from, and the SHA-256 that it has to have. plugin: if not the role's."""
-    plugin = plugin or host["cni_plugin"]
+    plugin = plugin or host["kubeops_cni"]
     own = host["cni_manifest"]
     if own:
         return own, host["cni_manifest_sha256"]
@@ -136,11 +127,11 @@ def manifest_source(host: Host, plugin: str = "") -> tuple[str, str]:
 
 def windows(host: Host) -> dict[str, Any]:
     """What flannel gets for Windows nodes: those of the inventory, and those that may come."""
-    if host["cni_plugin"] != "flannel":
+    if host["kubeops_cni"] != "flannel":
         return {}
     workers = bool(host.group(WINDOWS))
     return {
-        "windows": vxlan.for_windows(host["cni_flannel_vxlan"], workers),
+        "windows": vxlan.for_windows(host["kubeops_flannel_vxlan"], workers),
         "service_subnet": _service_subnets(host) if workers else "",
         "also_on": windows_worker.also_on(host) if workers else [],
     }
@@ -148,7 +139,7 @@ def windows(host: Host) -> dict[str, Any]:
 
 def _service_subnets(host: Host) -> str:
     extra = listed_networks(host.get(EXTRA_SERVICE_SUBNETS))
-    return ",".join([host["cni_service_subnet"], *sorted(map(str, extra))])
+    return ",".join([host["kubeops_service_subnet"], *sorted(map(str, extra))])
 
 
 def pod_network(host: Host, subnet: str = "") -> dict[str, Any] | None:
@@ -156,17 +147,17 @@ def pod_network(host: Host, subnet: str = "") -> dict[str, Any] | None:
 
     subnet: instead of the inventory's pod subnet.
     """
-    if host["cni_plugin"] in ("bridge", "none") or host.joining is not None or not has_control_plane(host):
+    if host["kubeops_cni"] in ("bridge", "none") or host.joining is not None or not has_control_plane(host):
         return None
     if cilium.from_chart(host):
         return None
     source, digest = manifest_source(host)
     options = {
-        "plugin": host["cni_plugin"],
+        "plugin": host["kubeops_cni"],
         "source": source,
         "sha256": digest,
-        "bundle": host["cni_bundle"],
-        "pod_subnet": subnet or host["cni_pod_subnet"],
+        "bundle": host["kubeops_bundle"],
+        "pod_subnet": subnet or host["kubeops_pod_subnet"],
         "node_ip": uses_node_ip(host),
         **windows(host),
     }
@@ -175,7 +166,7 @@ def pod_network(host: Host, subnet: str = "") -> dict[str, Any] | None:
 
 def uses_node_ip(host: Host) -> bool:
     """Whether the pod network is told each node's address. If not, it keeps detecting one itself."""
-    if host["cni_plugin"] == "flannel":
+    if host["kubeops_cni"] == "flannel":
         return not other_family_first(host.live.get("pod_subnets") or ())
     return not host.live.get("own_autodetection")
 
@@ -188,9 +179,9 @@ def check_manifest(host: Host) -> None:
 def windows_pods(host: Host) -> dict[str, Any] | None:
     """What Windows workers need that join by themselves, as add_nodes leaves the rest of the network as it is."""
     joining = set(host.joining or ()) & set(host.group(WINDOWS))
-    if not joining or host["cni_plugin"] != "flannel":
+    if not joining or host["kubeops_cni"] != "flannel":
         return None
-    content = only_for_windows(host["cni_pod_subnet"], _service_subnets(host), windows_worker.also_on(host))
+    content = only_for_windows(host["kubeops_pod_subnet"], _service_subnets(host), windows_worker.also_on(host))
     return {"content": content, "force_conflicts": host["cni_force_conflicts"]}
 
 
@@ -208,12 +199,12 @@ def unreachable_pods(host: Host) -> dict[str, Any] | None:
 
 
 def _node_ranges(host: Host) -> dict[str, Any]:
-    return {"node_ranges": True} if host["cni_plugin"] in BY_RANGE else {}
+    return {"node_ranges": True} if host["kubeops_cni"] in BY_RANGE else {}
 
 
 def dns(host: Host) -> dict[str, Any] | None:
     """Replicas of the cluster's DNS on more than one node."""
-    if host["cni_plugin"] == "none" or not has_control_plane(host):
+    if host["kubeops_cni"] == "none" or not has_control_plane(host):
         return None
     if not _routed(host, _linux_nodes(host)):
         return None
@@ -227,7 +218,7 @@ def dns_after_drains(host: Host) -> dict[str, Any] | None:
 
 def network(host: Host) -> str:
     """The pod network in which nodes are remembered to have passed the verification."""
-    names = ("cni_plugin", "cni_pod_subnet", "cni_manifest", "cni_manifest_sha256", "cni_bridge_mtu")
+    names = ("kubeops_cni", "kubeops_pod_subnet", "cni_manifest", "cni_manifest_sha256", "cni_bridge_mtu")
     return " ".join(str(host[name]) for name in names if host[name])
 
 
@@ -237,7 +228,7 @@ def verification(host: Host) -> dict[str, Any]:
     return {
         "nodes": nodes(host),
         "whole": host.joining is None,
-        "pod_network": host["cni_plugin"] != "none",
+        "pod_network": host["kubeops_cni"] != "none",
         "network": network(host),
         **_node_ranges(host),
         **{name: host[f"cluster_verify_{name}"] for name in same},
@@ -254,7 +245,7 @@ def bridge(host: Host, *, subnets: PerHost = NO_RESULTS) -> dict[str, Any] | Non
 
     subnets: the result of pod_cidr_info. The plan has only the pod CIDRs that preflight has read.
     """
-    if host["cni_plugin"] != "bridge":
+    if host["kubeops_cni"] != "bridge":
         return None
     read = subnets[host.name]
     nodes = read["nodes"] if read else host.live["pod_subnets"]
@@ -303,7 +294,7 @@ def test_pods(host: Host) -> dict[str, Any]:
 
 def _routed(host: Host, names: Sequence[str]) -> bool:
     """Whether these nodes have routes to all pods. With the pod network bridge, only nodes in this run get them."""
-    if host["cni_plugin"] != "bridge":
+    if host["kubeops_cni"] != "bridge":
         return True
     updated = Registered(host.hostvars, observed.ROUTES)
     return all("plan" in updated[name] for name in set(names) - set(host["ansible_play_hosts"]))
@@ -322,7 +313,7 @@ def _linux_nodes(host: Host) -> list[str]:
 def _egress(host: Host) -> list[str]:
     """Ports on other nodes that this node needs in any case: API servers, or kubelets for the only control plane."""
     others = [name for name in host.group("control_plane") if name != host.name]
-    port = host["cluster_verify_api_port"] if others else KUBELET_PORT
+    port = host["kubeops_api_port"] if others else KUBELET_PORT
     others = others or [name for name in linux(host, in_run(host)) if name != host.name][:3]
     return [f"{bracket(node['address'])}:{port}" for node in cluster_nodes(others, host.hostvars)]
 
@@ -372,7 +363,7 @@ def view_from_node(host: Host, *, verified: PerHost, started: PerHost) -> dict[s
         "pod_to_pod": _routed(host, _linux_nodes(host)),
         "egress": _egress(host),
         "dns_address": verified[host.name]["dns_address"] if host.yes("cluster_verify_dns") else "",
-        "dns_name": f"kubernetes.default.svc.{host['cluster_verify_dns_domain'] or host.setting('kubeops_dns_domain')}",
+        "dns_name": f"kubernetes.default.svc.{host.setting('kubeops_dns_domain')}",
     }
 
 

@@ -27,17 +27,17 @@ NUMBERS = re.compile(r"\d+[.]\d+[.]\d+")
 BUNDLED = "/usr/local/bin/"
 # Variables that only work if this role manages the configuration.
 SETTINGS = (
-    "container_runtime_registry_mirrors",
+    "kubeops_registry_mirrors",
     "kubeops_registry_auth",
-    "container_runtime_http_proxy",
-    "container_runtime_https_proxy",
+    "kubeops_http_proxy",
+    "kubeops_https_proxy",
     "container_runtime_config_overrides",
 )
 
 
 def program(host: Host) -> dict[str, Any]:
     """Path and version of the runtime's binary; empty if it is not installed."""
-    return dict((host.node.get("binaries") or {}).get(RUNTIMES[host["container_runtime_name"]].binary) or {})
+    return dict((host.node.get("binaries") or {}).get(RUNTIMES[host["kubeops_container_runtime"]].binary) or {})
 
 
 def found_version(host: Host) -> str:
@@ -52,7 +52,7 @@ def wanted_version(host: Host) -> str:
 
 
 def _asked(host: Host) -> str:
-    return str(host["container_runtime_version"] or "").removeprefix("v")
+    return str(host["kubeops_container_runtime_version"] or "").removeprefix("v")
 
 
 def source(host: Host) -> str:
@@ -69,14 +69,14 @@ def _bundled(host: Host) -> str:
     new = not host.member or (replaces(host) and (replaceable or not program(host)))
     if not new and not (replaceable and asked not in ("", found_version(host))):
         return ""
-    ours = host["container_runtime_name"] == "containerd" and host.get("kubeops_package_source") == "bundle"
+    ours = host["kubeops_container_runtime"] == "containerd" and host.get("kubeops_package_source") == "bundle"
     if (
         not ours
         or any(map(host.in_inventory, bundled_runtime.SOURCES))
         or host["container_runtime_source"] != "package"
     ):
         return ""
-    versions = bundled_runtime.offered(manifest(host["container_runtime_bundle"]), str(host.node.get("arch")))
+    versions = bundled_runtime.offered(manifest(host["kubeops_bundle"]), str(host.node.get("arch")))
     running = live(host, "runtime_version")
     running = "" if replaces(host) and not running.startswith("containerd:") else running
     return bundled_runtime.choose(versions, found_version(host), asked, running)
@@ -99,7 +99,7 @@ def missing(host: Host) -> bool:
 
 def lacks_cri_dockerd(host: Host) -> bool:
     """Whether a new node has Docker Engine, but not the adapter that the kubelet needs for it."""
-    new = host["container_runtime_name"] == "docker" and not host.member
+    new = host["kubeops_container_runtime"] == "docker" and not host.member
     return new and bool(program(host)) and "cri-dockerd" not in host.node["binaries"]
 
 
@@ -158,21 +158,20 @@ def extra_handlers(host: Host) -> tuple[handlers.Handler, ...]:
     """The node's extra runtime handlers, except the one that NVIDIA's GPU Operator writes."""
     theirs = handlers.NVIDIA if (host.node.get("nvidia") or {}).get("operator") else ""
     try:
-        return tuple(one for one in handlers.parse(host.get("container_runtime_handlers")) if one.name != theirs)
+        return tuple(one for one in handlers.parse(host.get("kubeops_node_runtimes")) if one.name != theirs)
     except ValueError as error:
         raise KubeopsError(f"kubeops_node_runtimes {error}", fix="write a list such as [crun, runsc]") from None
 
 
 def configuration(host: Host) -> dict[str, Any]:
     """Files, units and the socket."""
-    same = ("cgroup_driver", "cni_bin_dir", "cni_conf_dir", "http_proxy", "https_proxy", "no_proxy", "sandbox_image")
     return container_runtime_files(
         {
-            "name": host["container_runtime_name"],
+            "name": host["kubeops_container_runtime"],
             "version": version(host),
             "kubernetes_version": host["container_runtime_kubernetes_version"],
-            "image_repository": host["container_runtime_image_repository"],
-            "mirrors": host["container_runtime_registry_mirrors"],
+            "image_repository": host["kubeops_image_repository"],
+            "mirrors": host["kubeops_registry_mirrors"],
             "auth": host.get("kubeops_registry_auth") or {},
             "unit": unit(host),
             "drop_ins": imports_drop_ins(host),
@@ -182,7 +181,8 @@ def configuration(host: Host) -> dict[str, Any]:
             "handlers": extra_handlers(host),
             "programs": (host.node.get("runtime") or {}).get("programs") or {},
             "overrides": host["container_runtime_config_overrides"],
-            **{name: host[f"container_runtime_{name}"] for name in same},
+            **{name: host[f"container_runtime_{name}"] for name in ("cni_bin_dir", "cni_conf_dir", "sandbox_image")},
+            **{name: host[f"kubeops_{name}"] for name in ("cgroup_driver", "http_proxy", "https_proxy", "no_proxy")},
         }
     )
 
@@ -190,7 +190,7 @@ def configuration(host: Host) -> dict[str, Any]:
 def own_settings(host: Host) -> list[effective.Keys]:
     """The overrides, and the setting that defines each extra handler of containerd."""
     found = list(effective.leaves(host["container_runtime_config_overrides"] or {}))
-    if host["container_runtime_name"] == "containerd":
+    if host["kubeops_container_runtime"] == "containerd":
         plugin = effective.RUNTIME if numbers(parse_version(version(host))) >= (2,) else effective.OLD_CRI
         found += [
             ("plugins", plugin, "containerd", "runtimes", one.name, "runtime_type") for one in extra_handlers(host)
@@ -204,7 +204,7 @@ def tested_files(host: Host) -> dict[str, Any] | None:
     if wanted is None or (host.get("ansible_check_mode") and another_version(host)):
         return wanted
     settings = [list(keys) for keys in own_settings(host)]
-    return {**wanted, "runtime": {"name": host["container_runtime_name"], "must_apply": settings}}
+    return {**wanted, "runtime": {"name": host["kubeops_container_runtime"], "must_apply": settings}}
 
 
 def files(host: Host) -> dict[str, Any] | None:
@@ -220,8 +220,8 @@ def files(host: Host) -> dict[str, Any] | None:
 
 def restart(host: Host) -> dict[str, Any]:
     """Options of runtime_restart. On a control plane, the module also waits for the API server."""
-    runtime = RUNTIMES[host["container_runtime_name"]]
-    served = f"https://127.0.0.1:{host['container_runtime_api_port']}/readyz"
+    runtime = RUNTIMES[host["kubeops_container_runtime"]]
+    served = f"https://127.0.0.1:{host['kubeops_api_port']}/readyz"
     return {
         "units": list(runtime.units),
         "sockets": [runtime.socket],
@@ -237,7 +237,7 @@ def disrupts(host: Host, dry_run: DryRun) -> Disruption | None:
     An upgrade installs the runtime on a node that is already in maintenance. For a broken node, the restart may be
     the repair.
     """
-    if host["container_runtime_name"] != "docker" or host["container_runtime_step"] != "all":
+    if host["kubeops_container_runtime"] != "docker" or host["container_runtime_step"] != "all":
         return None
     serves = host.name in host.group("control_plane") and host.node.get("kubernetes", {}).get("state") == "complete"
     return Disruption() if serves and dry_run()["stops_containers"] else None

@@ -21,7 +21,7 @@ def container_runtime_files(variables: Mapping[str, Any]) -> dict[str, Any]:
     if not (repository or values["sandbox_image"]):
         raise AnsibleFilterError(
             "container_runtime: the image repository has no value, so no pod could start. Set "
-            "kubeops_image_repository or container_runtime_image_repository to your mirror, or remove its line."
+            "kubeops_image_repository to your mirror, or remove its line."
         )
     values["sandbox_image"] = values["sandbox_image"] or sandbox_image(repository, kubernetes)
     values["version"] = parse_version(values["version"])
@@ -46,6 +46,6 @@ def container_runtime_files(variables: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _subjects(variables: Iterable[str]) -> tuple[str, ...]:
-    """Keyed by the last word of kubeops_registry_mirrors, container_runtime_http_proxy or kubeops_registry_auth."""
+    """Keyed by the last word of kubeops_registry_mirrors, kubeops_http_proxy or kubeops_registry_auth."""
     ends = [name.rsplit("_", 1)[-1] for name in variables if name.startswith(("kubeops_", "container_runtime_"))]
     return tuple(subject for subject in SUBJECTS if subject in ends)

@@ -66,12 +66,12 @@ def plan(host: Host) -> dict[str, Any]:
 
 def refusals(host: Host) -> Iterator[Refusal]:
     """The reasons why the role must not continue."""
-    name, used, version = host["container_runtime_name"], in_use(host), wanted_version(host)
+    name, used, version = host["kubeops_container_runtime"], in_use(host), wanted_version(host)
     if used not in ("", name):
         way = MIGRATE if name == "containerd" else "remove the node from the cluster and join it again"
         yield Refusal(
             "the container runtime of a joined node cannot be replaced: the new one would not know its running pods",
-            seen=f"container_runtime_name is {name}, and this node runs on {used}",
+            seen=f"kubeops_container_runtime is {name}, and this node runs on {used}",
             fix=f"set kubeops_container_runtime={used}, or {way}",
             rule="runtime-change",
         )
@@ -109,7 +109,7 @@ def _outdated_crun(host: Host) -> Iterator[Refusal]:
     """An older crun rejects the OCI specification 1.2, which containerd 2 writes (crun's NEWS for 1.14.3)."""
     crun, version = (host.node.get("binaries") or {}).get("crun") or {}, wanted_version(host) or found_version(host)
     used = any(one.name == "crun" and one.path in ("", crun.get("path")) for one in extra_handlers(host))
-    if not used or host["container_runtime_name"] != "containerd" or numbers(version) < (2,):
+    if not used or host["kubeops_container_runtime"] != "containerd" or numbers(version) < (2,):
         return
     if () < numbers(str(crun.get("version") or "")) < (1, 14, 3):
         yield Refusal(
@@ -122,7 +122,7 @@ def _outdated_crun(host: Host) -> Iterator[Refusal]:
 def _ignored_by_new_version(host: Host) -> Iterator[Refusal]:
     """The new binary could tell only after its installation, when an upgrade has already drained the node."""
     overrides, version = host["container_runtime_config_overrides"] or {}, numbers(wanted_version(host))
-    if host["container_runtime_name"] != "containerd" or not version or overrides.get("version") == 2:
+    if host["kubeops_container_runtime"] != "containerd" or not version or overrides.get("version") == 2:
         return
     if ignored := effective.misplaced(list(effective.leaves(overrides)), version[0]):
         yield Refusal(
@@ -134,7 +134,7 @@ def _ignored_by_new_version(host: Host) -> Iterator[Refusal]:
 
 
 def _not_installable(host: Host) -> Iterator[Refusal]:
-    name, version = host["container_runtime_name"], wanted_version(host)
+    name, version = host["kubeops_container_runtime"], wanted_version(host)
     if source(host) == "preinstalled":
         wanted = "cri-dockerd" if lacks_cri_dockerd(host) else f"{RUNTIMES[name].binary} {version}".rstrip()
         yield Refusal(
@@ -163,8 +163,8 @@ def bundle(host: Host) -> dict[str, Any] | None:
     if source(host) != "bundle" or not missing(host):
         return None
     return {
-        "bundle": host["container_runtime_bundle"],
-        "bundle_on_node": host["container_runtime_bundle_on_node"],
+        "bundle": host["kubeops_bundle"],
+        "bundle_on_node": host["kubeops_bundle_on_node"],
         "kubernetes_version": host["container_runtime_kubernetes_version"],
         "kinds": ["runtime"],
         "runtimes": {"containerd": wanted_version(host), "runc": ""},
@@ -180,7 +180,7 @@ def packages(host: Host) -> dict[str, Any] | None:
         return None
     step = host["container_runtime_step"]
     state = "downloaded" if step == "download" else "present"
-    binary = {"name": RUNTIMES[host["container_runtime_name"]].binary, "version": wanted_version(host)}
+    binary = {"name": RUNTIMES[host["kubeops_container_runtime"]].binary, "version": wanted_version(host)}
     prefer = runtime_upstream.preferred(live(host, "runtime_version")) if _docker(host) else []
     return {
         "packages": [{**package, "state": state, "prefer": prefer} for package in named(host)],
@@ -198,13 +198,13 @@ def packages(host: Host) -> dict[str, Any] | None:
 
 def _access(host: Host) -> dict[str, Any]:
     """Includes the key of Docker's repository, which is not published next to its package lists."""
-    found, docker = access(host, "container_runtime"), _docker(host)
+    found, docker = access(host), _docker(host)
     return {**found, "keys": {**found["keys"], CONTAINER_RUNTIME: docker["key"]}} if docker else found
 
 
 def named(host: Host) -> list[dict[str, str]]:
     """The requested packages, or the runtime's default packages."""
-    name, deb = host["container_runtime_name"], host["container_runtime_cri_dockerd"]
+    name, deb = host["kubeops_container_runtime"], host["container_runtime_cri_dockerd"]
     version = "" if name == "docker" else wanted_version(host)
     given = [(package, "") for package in host["container_runtime_packages"]]
     given = given or [(OF_DOCKER, OF_DOCKER)] if _docker(host) else given
@@ -230,7 +230,7 @@ def _docker(host: Host) -> dict[str, str]:
     """
     mirrored = host.get("kubeops_repository_url") or host.get("kubeops_package_source") not in (None, "repository")
     if (
-        host["container_runtime_name"] != "containerd"
+        host["kubeops_container_runtime"] != "containerd"
         or found_version(host)
         or mirrored
         or any(map(host.in_inventory, SOURCES))
@@ -258,7 +258,7 @@ def _repository(given: dict[str, str]) -> dict[str, str] | None:
 
 def _fallback(host: Host) -> dict[str, Any] | None:
     """Distributions may lack the runtime."""
-    name, docker = host["container_runtime_name"], _docker(host)
+    name, docker = host["kubeops_container_runtime"], _docker(host)
     if docker:
         return {"package": OF_DOCKER, "repository": _repository(docker)}
     own = ("container_runtime_packages", "container_runtime_repository", "container_runtime_cri_dockerd")

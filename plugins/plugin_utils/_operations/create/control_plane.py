@@ -49,9 +49,9 @@ POLICIES = {"": [], "default": ["audit-policy.yaml", "audit-policy-2.yaml"], "ne
 CRI_SOCKETS = {name: f"unix:///var{path}" for name, path in paths.CRI_SOCKETS.items()}
 
 
-def patches(host: Host, role: str, place: str = paths.KUBEOPS) -> list[dict[str, str]]:
-    """Files with kubeadm's patches, by a role's variables and the node's kubelet settings. place: on the node."""
-    directory = str(host[f"{role}_patches"] or "")
+def patches(host: Host, place: str = paths.KUBEOPS) -> list[dict[str, str]]:
+    """Files with kubeadm's patches, from kubeops_patches and the node's kubelet settings. place: on the node."""
+    directory = str(host["kubeops_patches"])
     found = [str(path) for path in Path(host.find(directory)).glob("[!.]*") if path.is_file()] if directory else []
     own = patch_files(found, place, None if host.windows else protection.node_kubelet(host))
     return [*own, *addon_marks(host, own)]
@@ -63,8 +63,8 @@ def patches_directory(files: list[dict[str, str]]) -> str:
 
 
 def etcd_of_others(host: Host) -> dict[str, Any]:
-    """An etcd that others run, as the inventory names it; empty without one. Also outside of this role."""
-    return dict(host.get("control_plane_external_etcd", host.get("kubeops_external_etcd")) or {})
+    """An etcd that others run, as the inventory names it; empty without one."""
+    return dict(host.setting("kubeops_external_etcd"))
 
 
 def etcd_endpoints(host: Host) -> list[str]:
@@ -120,7 +120,7 @@ def etcd_client(host: Host) -> dict[str, Any] | None:
 
 def audit(host: Host) -> dict[str, Any]:
     """The policy of the API servers and its files."""
-    policy = str(host["control_plane_audit_policy"] or hardening.implied(host, "kubeops_audit_policy") or "")
+    policy = str(host["kubeops_audit_policy"] or hardening.implied(host, "kubeops_audit_policy") or "")
     shipped = ROLES / "control_plane" / "files"
     sources = [str(shipped / name) for name in POLICIES[policy]] if policy in POLICIES else [policy]
     texts = [host.read(source) for source in sources]
@@ -130,7 +130,7 @@ def audit(host: Host) -> dict[str, Any]:
 
 def admission(host: Host) -> tuple[str, str]:
     """Path and content of the admission configuration; both empty where no plugin needs one."""
-    settings, limited = host["control_plane_pod_security"], profiles.EVENT_LIMIT in hardening.profile(host).plugins
+    settings, limited = host["kubeops_pod_security"], profiles.EVENT_LIMIT in hardening.profile(host).plugins
     if not settings and not limited:
         return "", ""
     stem, content = f"{paths.API_SERVER_FILES}/admission", pod_security_admission(settings or {})
@@ -148,7 +148,7 @@ def files(host: Host) -> dict[str, Any] | None:
     path, content = admission(host)
     found = list(audit(host)["files"])
     found += [{"path": path, "content": content, "mode": "0644"}] if path else []
-    found += patches(host, "control_plane")
+    found += patches(host)
     found += api_server_files.files(host)
     given = etcd_of_others(host)
     for name, path in ({} if given.get("on_nodes") else client_files(given)).items():
@@ -160,15 +160,15 @@ def files(host: Host) -> dict[str, Any] | None:
 def kubelet(host: Host) -> dict[str, Any]:
     """KubeletConfiguration of the cluster."""
     base = {
-        "cgroupDriver": host["control_plane_cgroup_driver"],
-        "failSwapOn": host["control_plane_swap"] != "tolerate",
-        "serverTLSBootstrap": hardening.serving_certificates(host, "control_plane_kubelet_serving_certificates"),
+        "cgroupDriver": host["kubeops_cgroup_driver"],
+        "failSwapOn": host["kubeops_swap"] != "tolerate",
+        "serverTLSBootstrap": hardening.serving_certificates(host),
         **protection.limits_of_pods(host),
         **hardening.profile(host).kubelet,
         **dns.for_kubelets(host),
         **node_shutdown.for_kubelets(host),
     }
-    return merge(base, host["control_plane_kubelet_config"])
+    return merge(base, host["kubeops_kubelet_config"])
 
 
 def api_server(host: Host) -> dict[str, Any]:
@@ -182,13 +182,13 @@ def api_server(host: Host) -> dict[str, Any]:
 
 def controller_manager(host: Host) -> dict[str, Any]:
     """Flags and volumes."""
-    duration = host["control_plane_cluster_signing_duration"]
+    duration = host["kubeops_cluster_signing_duration"]
     own = {"cluster-signing-duration": duration} if duration else {}
     return {
         "extra_args": {
             **hardening.profile(host).controller_manager,
             **own,
-            **host["control_plane_controller_manager_extra_args"],
+            **host["kubeops_controller_manager_extra_args"],
         },
         "extra_volumes": host["control_plane_controller_manager_extra_volumes"],
     }
@@ -197,73 +197,73 @@ def controller_manager(host: Host) -> dict[str, Any]:
 def scheduler(host: Host) -> dict[str, Any]:
     """Flags and volumes."""
     return {
-        "extra_args": {**hardening.profile(host).scheduler, **host["control_plane_scheduler_extra_args"]},
+        "extra_args": {**hardening.profile(host).scheduler, **host["kubeops_scheduler_extra_args"]},
         "extra_volumes": host["control_plane_scheduler_extra_volumes"],
     }
 
 
 def encryption_file(host: Host) -> str:
     """Keys of the encryption at rest; empty without it."""
-    by_default = host.yes("control_plane_encryption_at_rest") and protection.encrypts(host)
+    by_default = host.yes("kubeops_encryption_at_rest") and protection.encrypts(host)
     by_default = by_default and not _has_own_encryption(host)
     return paths.ENCRYPTION if by_default or requests_encryption(host) else ""
 
 
 def requests_encryption(host: Host) -> bool:
     """Whether the inventory asks for encryption at rest, also for a cluster that lacks it."""
-    is_true = protection.is_given(host, ENCRYPTED) and host.yes("control_plane_encryption_at_rest")
+    is_true = host.get(ENCRYPTED) is not None and host.yes(ENCRYPTED)
     return is_true or bool(hardening.implied(host, ENCRYPTED))
 
 
 def _has_own_encryption(host: Host) -> bool:
     """Such as a KMS provider."""
-    overlay = protection.setting(host, "kubeadm_extra").get("ClusterConfiguration") or {}
-    flags = {**protection.setting(host, "api_server_extra_args"), **arguments(overlay.get("apiServer"))}
+    overlay = host.setting("kubeops_kubeadm_extra").get("ClusterConfiguration") or {}
+    flags = {**host.setting("kubeops_api_server_extra_args"), **arguments(overlay.get("apiServer"))}
     return bool(flags.get(encryption.FLAG, paths.ENCRYPTION) != paths.ENCRYPTION)
 
 
 def cluster(host: Host) -> dict[str, Any]:
     """The option cluster of kubeadm_init and of what changes a live cluster."""
     wanted = {
-        "version": host["control_plane_version"],
-        "name": host["control_plane_cluster_name"],
-        "endpoint": host["control_plane_endpoint"],
-        "pod_subnet": host["control_plane_pod_subnet"],
-        "service_subnet": host["control_plane_service_subnet"],
-        "dns_domain": host["control_plane_dns_domain"],
-        "image_repository": host["control_plane_image_repository"] or host.setting("kubeops_image_repository"),
-        "extra_sans": with_hosts(host["control_plane_api_server_extra_sans"], endpoint.old(host)),
+        "version": host["kubeops_version"],
+        "name": host["kubeops_cluster_name"],
+        "endpoint": host["kubeops_endpoint"],
+        "pod_subnet": host["kubeops_pod_subnet"],
+        "service_subnet": host["kubeops_service_subnet"],
+        "dns_domain": host["kubeops_dns_domain"],
+        "image_repository": host.setting("kubeops_image_repository"),
+        "extra_sans": with_hosts(host["kubeops_api_server_extra_sans"], endpoint.old(host)),
         "api_server": api_server_files.added_to(host, api_server(host)),
         "controller_manager": controller_manager(host),
         "scheduler": scheduler(host),
-        "etcd": {"extra_args": host["control_plane_etcd_extra_args"]},
-        "feature_gates": host["control_plane_feature_gates"],
+        "etcd": {"extra_args": host["kubeops_etcd_extra_args"]},
+        "feature_gates": host["kubeops_feature_gates"],
         "kubelet": kubelet(host),
-        "kube_proxy": host["control_plane_kube_proxy_config"],
+        "kube_proxy": host["kubeops_kube_proxy_config"],
         "audit_policy_file": audit(host)["file"],
         "admission_file": admission(host)[0],
         "encryption_file": encryption_file(host),
         "external_etcd": external_etcd(host),
-        "addons": host["control_plane_addons"],
-        "extra": host["control_plane_kubeadm_extra"],
+        "addons": host["kubeops_addons"],
+        "extra": host["kubeops_kubeadm_extra"],
     }
     return as_stored.applied(wanted, host.live.get("as_stored") or {})
 
 
 def node(host: Host) -> dict[str, Any]:
     """The option node of the same modules."""
-    return {**node_of(host, "control_plane"), "api_port": host["control_plane_api_port"]}
+    return {**node_of(host, "control_plane"), "api_port": host["kubeops_api_port"]}
 
 
 def node_of(host: Host, role: str) -> dict[str, Any]:
     """What kubeadm is told about a node, for the role control_plane or worker."""
     return {
-        "name": host[f"{role}_node_name"],
-        "ip": host[f"{role}_node_ip"],
-        "cri_socket": CRI_SOCKETS[host[f"{role}_container_runtime"]],
+        "name": host["kubeops_node_name"],
+        "ip": host["kubeops_node_ip"],
+        "cri_socket": CRI_SOCKETS[host["kubeops_container_runtime"]],
         "kubelet_extra_args": {**cloud_provider(host), **host[f"{role}_kubelet_extra_args"]},
-        "ignore_preflight": host[f"{role}_ignore_preflight"],
-        "patches": patches_directory(patches(host, role)),
+        "ignore_preflight": host["kubeops_ignore_preflight"],
+        "patches": patches_directory(patches(host)),
     }
 
 
@@ -283,7 +283,7 @@ def join(host: Host, *, overlapping: Sequence[str], verified_later: bool) -> dic
     ahead = takewhile(lambda name: name != host.name, host["ansible_play_batch"] if overlapping else ())
     own = node(host)
     if new_nodes.are_tainted(host, verified_later):
-        own = new_nodes.with_taint(host, "control_plane", own, patches(host, "control_plane"))
+        own = new_nodes.with_taint(host, own, patches(host))
     return {
         "node": own,
         "encryption_file": encryption_file(host),
@@ -341,7 +341,7 @@ def revival(host: Host) -> dict[str, Any]:
     facts = {name: host.node_of(name) for name in host.group("control_plane")}
     own = host.node["kubernetes"]
     down = own["state"] == "complete" and own["api_ready"] is False
-    resume = host["control_plane_on_partial"] == "resume"
+    resume = host["kubeops_on_partial"] == "resume"
     return {
         "due": down and [name for name, node in facts.items() if node] == [host.name],
         "damaged": [name for name, node in facts.items() if _is_damaged(node.get("kubernetes") or {}, resume)],
@@ -372,7 +372,7 @@ def settings(host: Host) -> dict[str, Any]:
         **documents(host),
         "role": "control_plane",
         "keep_kubelet_flags": not host.in_inventory("control_plane_kubelet_extra_args"),
-        "patch_files": patches(host, "control_plane"),
+        "patch_files": patches(host),
         "drain": drain(host),
         "recreate_addons": _lists_addons(host),
         "manual": host.live.get("manual") or {},
@@ -387,7 +387,7 @@ def drain(host: Host) -> str:
 def _lists_addons(host: Host) -> bool:
     """Whether the user has named the add-ons. The value that a run keeps from the cluster is a variable too."""
     kept = (host.live.get("kept") or {}).get(host.name) or {}
-    return any(host.in_inventory(name) and name not in kept for name in ("kubeops_addons", "control_plane_addons"))
+    return host.in_inventory("kubeops_addons") and "kubeops_addons" not in kept
 
 
 def settings_disruption(host: Host, dry_run: DryRun) -> Disruption | None:

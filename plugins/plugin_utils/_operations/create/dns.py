@@ -21,7 +21,7 @@ def _cached(host: Host) -> bool:
 
 def for_kubelets(host: Host) -> dict[str, Any]:
     """Fields of KubeletConfiguration. kubeadm keeps them in an upgrade."""
-    return {"clusterDNS": cache.nameservers(host["control_plane_service_subnet"])} if _cached(host) else {}
+    return {"clusterDNS": cache.nameservers(host["kubeops_service_subnet"])} if _cached(host) else {}
 
 
 def settings(host: Host) -> dict[str, Any] | None:
@@ -35,7 +35,7 @@ def settings(host: Host) -> dict[str, Any] | None:
     ):
         return None
     # With an external cloud provider, CoreDNS cannot be scheduled until its controller manager has been installed.
-    starts = host["cni_plugin"] != "none" and host.get("kubeops_cloud_provider") != "external"
+    starts = host["kubeops_cni"] != "none" and host.get("kubeops_cloud_provider") != "external"
     return {**options, "domain": host.setting("kubeops_dns_domain"), "pod_network": starts}
 
 

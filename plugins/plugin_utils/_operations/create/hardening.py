@@ -19,7 +19,7 @@ from ..._run.host import WINDOWS, Host, unique
 from ..._run.step import RoleStep, Steps
 from . import protection
 
-SERVING, ROLE_SERVING = "kubeops_kubelet_serving_certificates", "control_plane_kubelet_serving_certificates"
+SERVING = "kubeops_kubelet_serving_certificates"
 # Passed by verify_kubelets.yml, when every kubelet serves a certificate of the cluster CA.
 ALL_SIGNED = "__control_plane_kubelets_signed"
 NODE_SETTINGS = (
@@ -64,7 +64,7 @@ def profile(host: Host) -> profiles.Profile:
 def implied(host: Host, variable: str) -> Any:
     """The value that the inventory's profile implies for a variable; None if the user set it or supplies the file."""
     value = profiles.named(host.get(profiles.VARIABLE)).variables.get(variable)
-    if value is None or variable in host.variables or host.in_inventory(variable.replace("kubeops_", "control_plane_")):
+    if value is None or variable in host.variables:
         return None
     files = [
         str(path)
@@ -74,16 +74,12 @@ def implied(host: Host, variable: str) -> Any:
     return value if all(path.startswith(paths.API_SERVER_FILES) for path in files) else None
 
 
-def serving_certificates(host: Host, variable: str = SERVING) -> bool:
-    """Whether the cluster CA signs kubelet serving certificates. variable: the role's variable for this setting."""
+def serving_certificates(host: Host) -> bool:
+    """Whether the cluster CA signs kubelet serving certificates."""
     if implied(host, SERVING):
         return True
-    of_cluster = ROLE_SERVING if ROLE_SERVING in host.variables else SERVING
-    names = [name for name in (of_cluster, variable) if host.get(name) is not None]
-    if not all(map(host.yes, names)):
-        return False
-    if names and protection.is_given(host, SERVING):
-        return True
+    if host.get(SERVING) is not None:
+        return host.yes(SERVING)
     return protection.signs_kubelets(host) and not (protection.is_new_cluster(host) and _has_own_serving(host))
 
 
@@ -94,7 +90,7 @@ def _has_own_serving(host: Host) -> bool:
     nodes = unique(host.group("control_plane"), host.group("workers"), host.group(WINDOWS))
     variables = (observed.raw(host.hostvars, node) for node in nodes)
     settings: list[Any] = [
-        protection.setting(host, name) for name in ("kubelet_config", "kubeadm_extra", "feature_gates")
+        host.setting(f"kubeops_{name}") for name in ("kubelet_config", "kubeadm_extra", "feature_gates")
     ]
     settings += [of_node.get(name) for of_node in variables for name in NODE_SETTINGS]
     return bool(OWN_SERVING.search(str(settings)))
@@ -112,23 +108,23 @@ def verifies_kubelets(host: Host) -> bool:
 
 def api_server_flags(host: Host) -> dict[str, Any]:
     """The inventory's API server flags, plus the profile's flags that do not conflict with them."""
-    verified = serving_certificates(host, ROLE_SERVING) and verifies_kubelets(host)
+    verified = serving_certificates(host) and verifies_kubelets(host)
     directory = _overlay(host).get("certificatesDir")
     chosen = profiles.beside(profile(host), _own_flags(host), verified=verified, certificates_dir=directory)
-    return profiles.with_plugins({**chosen.api_server, **host["control_plane_api_server_extra_args"]}, chosen.plugins)
+    return profiles.with_plugins({**chosen.api_server, **host["kubeops_api_server_extra_args"]}, chosen.plugins)
 
 
 def _overlay(host: Host) -> dict[str, Any]:
-    return (host.get("control_plane_kubeadm_extra") or {}).get("ClusterConfiguration") or {}
+    return (host.get("kubeops_kubeadm_extra") or {}).get("ClusterConfiguration") or {}
 
 
 def _own_flags(host: Host) -> dict[str, Any]:
-    return {**(host.get("control_plane_api_server_extra_args") or {}), **arguments(_overlay(host).get("apiServer"))}
+    return {**(host.get("kubeops_api_server_extra_args") or {}), **arguments(_overlay(host).get("apiServer"))}
 
 
 def node(host: Host) -> dict[str, Any]:
     """Options of node_hardening."""
-    plugin = host.get("cni_plugin") or host.setting("kubeops_cni")
+    plugin = host.setting("kubeops_cni")
     return {"profile": name(host), "network": HOST_LOCAL.get(plugin, "")}
 
 

@@ -41,9 +41,9 @@ def _image(section: Mapping[str, Any] | None) -> dict[str, Any]:
 def of_new_node(host: Host) -> dict[str, str]:
     """For a control plane node that initializes or joins."""
     text = configuration(
-        host["control_plane_version"],
-        host["control_plane_image_repository"] or host.setting("kubeops_image_repository"),
-        control_plane.CRI_SOCKETS[host["control_plane_container_runtime"]],
-        host["control_plane_kubeadm_extra"] or {},
+        host["kubeops_version"],
+        host.setting("kubeops_image_repository"),
+        control_plane.CRI_SOCKETS[host["kubeops_container_runtime"]],
+        host["kubeops_kubeadm_extra"] or {},
     )
     return {"configuration": text}

@@ -45,7 +45,7 @@ def packages(host: Host) -> dict[str, Any] | None:
     cri-tools already comes with kubeadm: that of 1.30 requires cri-tools 1.30, and apt upgrades no held dependency
     (https://github.com/kubernetes/release/issues/3574).
     """
-    if host["kubernetes_packages_source"] != "repository":
+    if host["kubeops_package_source"] != "repository":
         return None
     step, change = host["kubernetes_packages_step"], host.yes("kubernetes_packages_allow_version_change")
     names, state = host["kubernetes_packages_names"], "downloaded" if step == "download" else "present"
@@ -73,24 +73,24 @@ def _only_kubeadm_differs(host: Host) -> bool:
 def repository(host: Host) -> dict[str, str]:
     """The repository of this minor version."""
     minor = f"v{minor_of(version(host))}"
-    base = host["kubernetes_packages_repository_url"]
+    base = host["kubeops_repository_url"]
     return {
         "name": KUBERNETES,
         "title": f"Kubernetes {minor}",
         "url": f"{base}/{minor}/{{format}}/",
-        "signed_by": keyring(KUBERNETES, host["kubernetes_packages_repository_key"]),
+        "signed_by": keyring(KUBERNETES, host["kubeops_repository_key"]),
         "gpgkey": f"file:///etc/pki/rpm-gpg/{KUBERNETES}.key",
     }
 
 
 def bundle(host: Host) -> dict[str, Any] | None:
     """Binaries, CNI plugins and images from a bundle; None where packages come from a repository."""
-    if host["kubernetes_packages_source"] != "bundle":
+    if host["kubeops_package_source"] != "bundle":
         return None
-    runtime = host["kubernetes_packages_container_runtime"]
+    runtime = host["kubeops_container_runtime"]
     return {
-        "bundle": host["kubernetes_packages_bundle"],
-        "bundle_on_node": host["kubernetes_packages_bundle_on_node"],
+        "bundle": host["kubeops_bundle"],
+        "bundle_on_node": host["kubeops_bundle_on_node"],
         "kubernetes_version": version(host),
         "control_plane": host.name in host.group("control_plane"),
         "test_images": host["kubernetes_packages_test_images"],
@@ -116,9 +116,9 @@ def kubelet_unit(host: Host) -> dict[str, Any] | None:
 
     None if the binaries are preinstalled.
     """
-    if host["kubernetes_packages_source"] == "preinstalled":
+    if host["kubeops_package_source"] == "preinstalled":
         return None
-    own = host["kubernetes_packages_source"] == "bundle"
+    own = host["kubeops_package_source"] == "bundle"
     texts = unit.files(host["kubernetes_packages_bin_dir"] or PACKAGES_BIN_DIR) if own else {}
     mode = "0644" if hardening.name(host) == NONE else "0600"
     return {

@@ -31,22 +31,22 @@ def here(host: Host) -> bool:
     if is_local(host):
         return _here_locally(host)
     several = len(host.variables["groups"].get("control_plane") or ()) > 1
-    needed = bool(host["load_balancer_vip"]) or several or bool(host.group("load_balancers"))
-    return bool(host["load_balancer_type"] == "haproxy" and host.name in hosts(host) and needed)
+    needed = bool(host["kubeops_vip"]) or several or bool(host.group("load_balancers"))
+    return bool(host["kubeops_load_balancer"] == "haproxy" and host.name in hosts(host) and needed)
 
 
 def is_local(host: Host) -> bool:
     """Whether each node has its own load balancer."""
-    return bool(host["load_balancer_type"] == kind.LOCAL)
+    return bool(host["kubeops_load_balancer"] == kind.LOCAL)
 
 
 def _port(host: Host) -> str:
-    return str(host["load_balancer_endpoint"]).rpartition(":")[2]
+    return str(host["kubeops_endpoint"]).rpartition(":")[2]
 
 
 def _on_api_port(host: Host) -> bool:
     """As in Kubespray's clusters, where the API server itself serves that port on control plane nodes."""
-    return _port(host) == str(host["load_balancer_api_port"])
+    return _port(host) == str(host["kubeops_api_port"])
 
 
 def _here_locally(host: Host) -> bool:
@@ -85,7 +85,7 @@ def balancer(host: Host) -> dict[str, Any] | None:
     return {
         "port": _port(host),
         "backends": {node["name"]: node["address"] for node in control_planes},
-        "backend_port": host["load_balancer_api_port"],
+        "backend_port": host["kubeops_api_port"],
         "keep_others": bool(endpoint.old(host)),
         **other_members(host),
         **{name: host[f"load_balancer_{name}"] for name in ("check_interval", "max_connections", "hard_stop_after")},
@@ -98,8 +98,8 @@ def _central(host: Host) -> dict[str, Any]:
     own = cluster_nodes([host.name], host.hostvars)[0]
     same = ("virtual_router_id", "advertisement_interval", "bind_address", "monitor_port")
     return {
-        "vip": host["load_balancer_vip"],
-        "interface": host["load_balancer_vip_interface"],
+        "vip": host["kubeops_vip"],
+        "interface": host["kubeops_vip_interface"],
         "node_name": own["name"],
         "node_ip": own["address"],
         "peers": [node["address"] for node in cluster_nodes(peers, host.hostvars)],

@@ -29,7 +29,7 @@ def _chosen(host: Host) -> bool | None:
 
 def _state(host: Host) -> str:
     """The module's state; empty if this run leaves the controller as it is."""
-    chosen, plugin = _chosen(host), host["cni_plugin"]
+    chosen, plugin = _chosen(host), host["kubeops_cni"]
     if host.joining is not None or not cluster.has_control_plane(host):
         return ""
     if chosen is None:
@@ -48,7 +48,7 @@ def controller(host: Host) -> dict[str, Any] | None:
     state = _state(host)
     if state in ("", "absent"):
         return {"state": state, "nodes": _nodes(host)} if state else None
-    subnets = [subnet.strip() for subnet in host["cni_service_subnet"].split(",")]
+    subnets = [subnet.strip() for subnet in host["kubeops_service_subnet"].split(",")]
     flags = host.get("kubeops_api_server_extra_args") or {}
     return {
         "state": state,
@@ -69,12 +69,12 @@ def check_bundle(host: Host) -> None:
     due = _state(host) == "present" or (_state(host) == "auto" and not host.live.get("networks"))
     if not due or host.get("kubeops_package_source") != "bundle":
         return
-    index = files.read_text(str(Path(host["cni_bundle"]).expanduser() / "manifest.json"))
+    index = files.read_text(str(Path(host["kubeops_bundle"]).expanduser() / "manifest.json"))
     images = [file.name for file in manifest.parse(index) if file.kind == "image"] if index else []
-    offline = any("/flannel:" in image or host["cni_plugin"] == "bridge" for image in images)
+    offline = any("/flannel:" in image or host["kubeops_cni"] == "bridge" for image in images)
     if offline and host["cni_policy_image"] == policy_manifest.IMAGE and policy_manifest.IMAGE not in images:
         raise Refusal(
-            f"The bundle {host['cni_bundle']} lacks the image that enforces NetworkPolicies",
+            f"The bundle {host['kubeops_bundle']} lacks the image that enforces NetworkPolicies",
             policy_manifest.IMAGE,
             f"run build_bundle again with this inventory, or set {VARIABLE} to false to ignore NetworkPolicies",
             rule="bundle.network_policies",

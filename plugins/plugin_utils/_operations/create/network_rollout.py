@@ -130,7 +130,7 @@ def pod_network(host: Host) -> dict[str, Any] | None:
         return None
     given = {name: host.get(f"kubeops_calico_{name}") for name in CALICO_SETTINGS}
     calico = {name: value for name, value in given.items() if value not in (None, "")}
-    return {**manifest, "plugin": host["cni_plugin"], "calico": calico if host["cni_plugin"] == "calico" else None}
+    return {**manifest, "plugin": host["kubeops_cni"], "calico": calico if host["kubeops_cni"] == "calico" else None}
 
 
 def apply_pod_network(control_planes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> dict[str, Any]:
@@ -194,8 +194,8 @@ def _replace_agent(rollout: Rollout, found: Mapping[str, Any], node: str) -> Non
 
 def proxy_settings(host: Host) -> dict[str, Any]:
     """The inventory's fields of KubeProxyConfiguration."""
-    extra = (host["control_plane_kubeadm_extra"] or {}).get("KubeProxyConfiguration") or {}
-    return merge(host["control_plane_kube_proxy_config"] or {}, extra)
+    extra = (host["kubeops_kubeadm_extra"] or {}).get("KubeProxyConfiguration") or {}
+    return merge(host["kubeops_kube_proxy_config"] or {}, extra)
 
 
 def proxy_mode(host: Host) -> dict[str, Any] | None:
@@ -203,7 +203,7 @@ def proxy_mode(host: Host) -> dict[str, Any] | None:
     live = host.live.get("pod_subnets")
     if not live or host.joining is not None or not cluster.has_control_plane(host):
         return None
-    if "kube-proxy" not in host["control_plane_addons"]:
+    if "kube-proxy" not in host["kubeops_addons"]:
         return None
     return {"mode": proxy_settings(host).get("mode") or DEFAULT_MODE}
 

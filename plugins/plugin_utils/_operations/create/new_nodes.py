@@ -32,12 +32,12 @@ def are_tainted(host: Host, verified_later: bool) -> bool:
     return bool(verified_later and in_service and host.get("cluster_verify_depth") != "quick")
 
 
-def with_taint(host: Host, role: str, node: Mapping[str, Any], patches: Sequence[Mapping[str, str]]) -> dict[str, Any]:
+def with_taint(host: Host, node: Mapping[str, Any], patches: Sequence[Mapping[str, str]]) -> dict[str, Any]:
     """The option node of kubeadm_join, with the kubelet flag that registers the taint.
 
     The flag would override the user's own registration taints. Such a node is tainted right after its join instead.
     """
-    names = ("kubeops_kubelet_config", "control_plane_kubelet_config", f"{role}_kubeadm_extra")
+    names = ("kubeops_kubelet_config", "kubeops_kubeadm_extra")
     settings = str([node["kubelet_extra_args"], patches, *map(host.get, names)])
     if any(word in settings for word in OWN_TAINTS):
         return dict(node)

@@ -27,9 +27,9 @@ POD_INTERFACES = (
 
 def kernel(host: Host) -> dict[str, Any]:
     """Swap, modules and sysctls."""
-    ipv6 = {"net.ipv6.conf.all.forwarding": 1} if ":" in str(host["node_prep_pod_subnet"]) else {}
+    ipv6 = {"net.ipv6.conf.all.forwarding": 1} if ":" in str(host["kubeops_pod_subnet"]) else {}
     return {
-        "swap": host["node_prep_swap"],
+        "swap": host["kubeops_swap"],
         "modules": unique(host["node_prep_modules"], host["node_prep_modules_extra"]),
         # A container cannot load modules. Its host's kernel loads this one when the pod network needs it.
         "autoloaded_modules": [] if host.node.get("container") else pod_network_modules(host.setting("kubeops_cni")),

@@ -19,7 +19,7 @@ from ..._rules.inventory.kubelet_fields import shutdown_seconds
 from ..._run import observed
 from ..._run.host import Host, unique
 from .patch_files import patch_files
-from .protection import is_new_cluster, of_kubelets, setting
+from .protection import is_new_cluster, of_kubelets
 
 KIND = "KubeletConfiguration"
 # The kubelet exits if the defaults are mixed with these: see SHUTDOWN_FIELDS in _windows/kubelet.py.
@@ -28,14 +28,15 @@ OF_NODE = (
     "kubeops_node_kubelet_config",
     *(f"{role}_kubelet_extra_args" for role in ("kubeops", "control_plane", "worker")),
 )
-PATCHES = ("kubeops_patches", "control_plane_patches", "worker_patches")
+PATCHES = "kubeops_patches"
 # The limit for periods that a patch sets. A shutdown continues as soon as the pods have stopped.
 PATCHED_SECONDS = 3600
 
 
 def for_kubelets(host: Host) -> dict[str, str]:
     """The defaults, for a new cluster and for one that has them, unless the inventory has its own settings."""
-    if OWN_SETTINGS.search(str([setting(host, name) for name in ("kubelet_config", "kubeadm_extra", "feature_gates")])):
+    names = ("kubeops_kubelet_config", "kubeops_kubeadm_extra", "kubeops_feature_gates")
+    if OWN_SETTINGS.search(str([*map(host.setting, names)])):
         return {}
     return dict(DEFAULTS) if _has_defaults(host) or (is_new_cluster(host) and not _set_for_a_node(host)) else {}
 
@@ -47,9 +48,13 @@ def logind_files(host: Host) -> list[dict[str, str]]:
     The kubelet then gives up graceful shutdown: https://github.com/kubernetes/kubernetes/issues/102818
     """
     exists = (host.node.get("automation") or {}).get("logind")
-    own = (setting(host, "kubelet_config"), setting(host, "kubeadm_extra").get(KIND), host.get(OF_NODE[0]))
+    own = (
+        host.setting("kubeops_kubelet_config"),
+        host.setting("kubeops_kubeadm_extra").get(KIND),
+        host.get(OF_NODE[0]),
+    )
     seconds = max(shutdown_seconds(overlay.read(KIND, fields or {}).fields) for fields in own)
-    if any("shutdownGracePeriod" in text for text in _patches(host, map(host.get, PATCHES))):
+    if any("shutdownGracePeriod" in text for text in _patches(host, [host.get(PATCHES)])):
         seconds = max(seconds, PATCHED_SECONDS)
     if not (exists or seconds or _has_defaults(host) or (is_new_cluster(host) and not host.member)):
         return []
@@ -63,12 +68,12 @@ def _has_defaults(host: Host) -> bool:
 
 def _set_for_a_node(host: Host) -> bool:
     """Whether the settings, flags or patches of any node decide about its shutdown."""
-    given = [(name, host.get(name)) for name in (*OF_NODE, *PATCHES)]
+    given = [(name, host.get(name)) for name in (*OF_NODE, PATCHES)]
     for other in unique(host.group("control_plane"), host.group("workers")):
         names = observed.raw(host.hostvars, other)
-        given += [(name, host.hostvars[other][name]) for name in (*OF_NODE, *PATCHES) if name in names]
+        given += [(name, host.hostvars[other][name]) for name in (*OF_NODE, PATCHES) if name in names]
     texts = [str(value) for name, value in given if name in OF_NODE]
-    texts += _patches(host, (value for name, value in given if name in PATCHES))
+    texts += _patches(host, (value for name, value in given if name == PATCHES))
     return any(map(OWN_SETTINGS.search, texts))
 
 

@@ -19,7 +19,7 @@ from ..._inventory.cluster_nodes import node_names
 from ..._inventory.schema import NODE_RUNTIMES
 from ..._run.host import ROLES, Host, unique
 from ..._run.step import RoleStep, Steps, cluster_step, cluster_step_on_demand
-from . import cluster, new_nodes, signatures
+from . import cluster, new_nodes
 from .repositories import access, keyring
 
 PACKAGE = "nvidia-container-toolkit"
@@ -69,7 +69,7 @@ def bundle(host: Host) -> dict[str, Any] | None:
     if _source(host) != nvidia.FROM_BUNDLE:
         return None
     return {
-        "bundle": str(signatures.bundle_directory(host, host.get("kubeops_bundle"))),
+        "bundle": host["kubeops_bundle"],
         "bundle_on_node": host.get("kubeops_bundle_on_node") or "",
         "kubernetes_version": str(host["kubeops_version"]),
         "kinds": ["tool"],
@@ -112,7 +112,7 @@ def _must_offer(host: Host, name: str) -> bool:
     """Preflight has warned of a node without a working driver. Another plugin may name its resources differently."""
     found = _facts(host, name)
     ready = found is not None and not nvidia.driver_problem(found)
-    return ready and host["cni_plugin"] != "none" and not set(_installed(host)) - {OURS}
+    return ready and host["kubeops_cni"] != "none" and not set(_installed(host)) - {OURS}
 
 
 def not_offered(host: Host) -> Iterator[str]:

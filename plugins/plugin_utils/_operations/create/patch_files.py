@@ -47,7 +47,7 @@ def addon_marks(host: Host, files: Sequence[Mapping[str, str]]) -> list[dict[str
     if not marks or host.name not in host.group("control_plane"):
         return []
     peers = [host.hostvars[name] for name in host.group("control_plane")]
-    if len({one.get("control_plane_patches", one.get("kubeops_patches")) for one in peers}) > 1:
+    if len({peer.get("kubeops_patches") for peer in peers}) > 1:
         return []
     return [
         {"path": str(Path(files[0]["path"]).with_name(name)), "content": text, "mode": "0644"}

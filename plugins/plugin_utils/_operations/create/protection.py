@@ -32,11 +32,6 @@ def _is_new(node: Mapping[str, Any]) -> bool:
     return found["state"] != COMPLETE and not markers.get("kubelet_config") and not markers.get("etcd_data")
 
 
-def is_given(host: Host, variable: str) -> bool:
-    """Whether the user has set a collection-wide variable, or its name in the role control_plane."""
-    return variable in host.variables or host.in_inventory(variable.replace("kubeops_", "control_plane_"))
-
-
 def of_kubelets(host: Host, name: str) -> Any:
     """Which of the defaults called `name` the kubelets have.
 
@@ -91,11 +86,6 @@ def node_kubelet(host: Host) -> Mapping[str, Any]:
 
 
 def _cluster_kubelet(host: Host) -> dict[str, Any]:
-    """The inventory's fields, also outside of the role control_plane."""
-    extra = setting(host, "kubeadm_extra").get("KubeletConfiguration")
-    return merge(setting(host, "kubelet_config"), extra or {})
-
-
-def setting(host: Host, name: str) -> Mapping[str, Any]:
-    """A mapping of the role control_plane, also outside of it."""
-    return dict(host.get(f"control_plane_{name}") or host.get(f"kubeops_{name}") or {})
+    """The inventory's fields."""
+    extra = host.setting("kubeops_kubeadm_extra").get("KubeletConfiguration")
+    return merge(host.setting("kubeops_kubelet_config"), extra or {})

@@ -22,14 +22,11 @@ RUNTIMES = ("containerd*", "cri-o*", "cri-dockerd*", "docker*")
 SAME_MINOR = {"containerd": ("containerd", "containerd.io"), "crio": ("cri-o",)}
 
 
-def access(host: Host, proxies_of: str = "kubeops") -> dict[str, Any]:
-    """The options keys, contents and proxies. Keys of all repositories: each is renewed before any list is read.
-
-    proxies_of: the prefix of the proxy variables.
-    """
-    proxies = [str(host.get(f"{proxies_of}_{name}") or "") for name in ("http_proxy", "https_proxy", "no_proxy")]
+def access(host: Host) -> dict[str, Any]:
+    """The options keys, contents and proxies. Keys of all repositories: each is renewed before any list is read."""
+    proxies = [str(host.get(f"kubeops_{name}") or "") for name in ("http_proxy", "https_proxy", "no_proxy")]
     keys = {
-        KUBERNETES: host.get("kubernetes_packages_repository_key") or host.get("kubeops_repository_key"),
+        KUBERNETES: host.get("kubeops_repository_key"),
         CONTAINER_RUNTIME: (host.get("container_runtime_repository") or {}).get("key"),
     }
     if gpu_nodes.has_nvidia(host.get(NODE_RUNTIMES)):
@@ -53,8 +50,8 @@ def of_upgrade(host: Host) -> dict[str, Any]:
     source = host.get("upgrade_cluster_package_source") or host["plan_upgrade_package_source"]
     if source != "repository" or host.get("__upgrade_cluster_playbook") == "patch_nodes":
         return {"repository": {}}
-    key = host.get("kubernetes_packages_repository_key") or host.get("kubeops_repository_key") or ""
-    url = host.get("kubernetes_packages_repository_url") or host["plan_upgrade_repository_url"]
+    key = host.get("kubeops_repository_key") or ""
+    url = host.get("kubeops_repository_url") or host["plan_upgrade_repository_url"]
     wanted = {"url": url, "version": str(host["plan_upgrade_version"]), "signed_by": keyring(KUBERNETES, key)}
     return {"repository": {**wanted, **access(host)}}
 

@@ -59,7 +59,7 @@ def of_load_balancer(host: Host) -> dict[str, Any] | None:
     """Only where the collection runs haproxy."""
     files = _needrestart(host, "load-balancer", "haproxy", "keepalived")
     services = []
-    if host["load_balancer_vip"]:
+    if host["kubeops_vip"]:
         files.append(KEEPALIVED_RETRY)
         services.append(_read_by_systemd("keepalived", KEEPALIVED_RETRY))
     return {"files": files, "services": services} if files and load_balancer.here(host) else None

@@ -122,11 +122,6 @@ def _require_verified(trust: Cosign, bundle: Path, found: Sequence[tuple[BundleF
         )
 
 
-def bundle_directory(host: Host, given: str | None) -> Path:
-    """The bundle on the controller. given: a host's kubeops_bundle."""
-    return Path(given or os.environ.get("KUBEOPS_BUNDLE") or host.setting("kubeops_bundle")).expanduser()
-
-
 def verify(host: Host, versions: Sequence[str]) -> None:
     """Verify the bundles or the images of the play's hosts. apt and dnf verify packages."""
     tags = [f"v{version.removeprefix('v')}" for version in versions]
@@ -137,7 +132,7 @@ def verify(host: Host, versions: Sequence[str]) -> None:
             for variable in ("kubeops_package_source", "kubeops_bundle", "kubeops_image_repository")
         )
         if source == "bundle":
-            bundles.append(str(bundle_directory(host, bundle)))
+            bundles.append(str(Path(bundle or host["kubeops_bundle"]).expanduser()))
         else:
             registries.append(registry or host.setting("kubeops_image_repository"))
     for bundle in unique(bundles):
@@ -182,4 +177,4 @@ def of_upgrade(host: Host) -> None:
 def of_addons(host: Host) -> None:
     """Charts and manifests are compared with the bundle's manifest when they are read."""
     if host.setting("kubeops_package_source") == "bundle":
-        require_signed(host, bundle_directory(host, host.get("kubeops_bundle")))
+        require_signed(host, Path(host["kubeops_bundle"]).expanduser())

@@ -28,7 +28,7 @@ NO_VRRP = (
 
 def vip(host: Host) -> str:
     """The address that keepalived manages; empty if there is none."""
-    return str(host["load_balancer_vip"] or "") if host["load_balancer_type"] == "haproxy" else ""
+    return str(host["kubeops_vip"] or "") if host["kubeops_load_balancer"] == "haproxy" else ""
 
 
 def _balancers(host: Host) -> dict[str, Mapping[str, Any]]:
@@ -37,7 +37,7 @@ def _balancers(host: Host) -> dict[str, Mapping[str, Any]]:
 
 def new_balancers(host: Host) -> list[str]:
     """Control plane nodes that can start keepalived before they have Kubernetes, because no client uses the address."""
-    on_nodes = host.get("load_balancer_vip") and vip(host) and not host.group("load_balancers")
+    on_nodes = host.get("kubeops_vip") and vip(host) and not host.group("load_balancers")
     return load_balancer.hosts(host) if on_nodes and new_nodes.cluster_is_new(host) else []
 
 
@@ -109,7 +109,7 @@ def _require_one_holder(address: str, seen: Mapping[str, Mapping[str, Any]]) -> 
 
 def connection(host: Host) -> dict[str, Any] | None:
     """Connect from a node to haproxy on the virtual address. haproxy accepts even before an API server exists."""
-    port = str(host["load_balancer_endpoint"]).rpartition(":")[2]
+    port = str(host["kubeops_endpoint"]).rpartition(":")[2]
     if not vip(host) or not port or host.get("ansible_check_mode"):
         return None
     return {"peers": [{"host": "kubeops_vip", "address": vip(host), "ports": [{"port": port}]}], "timeout": 10.0}

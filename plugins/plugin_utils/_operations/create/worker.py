@@ -16,7 +16,7 @@ from .control_plane import drain, node_of, patches
 
 def files(host: Host) -> dict[str, Any] | None:
     """Patches for the kubelet's configuration; None without any."""
-    found = patches(host, "worker")
+    found = patches(host)
     return {"files": found} if found else None
 
 
@@ -24,7 +24,7 @@ def join(host: Host, *, verified_later: bool) -> dict[str, Any]:
     """The computed options of kubeadm_join."""
     own = node_of(host, "worker")
     if new_nodes.are_tainted(host, verified_later):
-        own = new_nodes.with_taint(host, "worker", own, patches(host, "worker"))
+        own = new_nodes.with_taint(host, own, patches(host))
     return {"node": own}
 
 
@@ -41,10 +41,10 @@ def settings(host: Host, *, reconfigured: PerHost = NO_RESULTS, drained: bool = 
     return {
         "role": "worker",
         "node": node_of(host, "worker"),
-        "extra": host["worker_kubeadm_extra"],
+        "extra": host["kubeops_kubeadm_extra"],
         "keep_kubelet_flags": not host.in_inventory("worker_kubelet_extra_args"),
         "kubelet_config_pending": config_pending(host, reconfigured),
-        "patch_files": patches(host, "worker"),
+        "patch_files": patches(host),
         "drain": "done" if drained else drain(host),
     }
 

@@ -88,7 +88,7 @@ def snapshot_key(host: Host, path: str, variable: str, *, shown: str = BACKUP_KE
 
 def restore_key(host: Host, path: str) -> str:
     """The key for a restore; empty if this snapshot needs none."""
-    return snapshot_key(host, path, "etcd_restore_decryption_file")
+    return snapshot_key(host, path, "kubeops_backup_key")
 
 
 def cluster_keys(host: Host, path: str, variable: str, *, rule: str = "packing_key") -> dict[str, sealed.Files]:

@@ -79,9 +79,10 @@ def bundle(host: Host, role: str) -> dict[str, Any] | None:
     """Return bundle_install options for the etcd or etcd_restore role; None if the source is not a bundle."""
     if host[f"{role}_source"] != "bundle":
         return None
-    same = ("bundle", "bundle_on_node", "kubernetes_version")
     return {
-        **{name: host[f"{role}_{name}"] for name in same},
+        "bundle": host["kubeops_bundle"],
+        "bundle_on_node": host["kubeops_bundle_on_node"],
+        "kubernetes_version": host[f"{role}_kubernetes_version"],
         "kinds": ["tool"],
         "tools": list(PROGRAMS),
         "bin_dir": host[f"__{role}_bin"],

@@ -25,7 +25,7 @@ from .etcd_restore import describe_external
 
 def refuse_member(host: Host, *, identity: Result) -> dict[str, Any]:
     """Replacing a member discards its data, so require the cluster's name and exactly one host."""
-    name, confirm, asked = host["etcd_rescue_cluster_name"], host["etcd_rescue_confirm"], host["ansible_play_hosts_all"]
+    name, confirm, asked = host["kubeops_cluster_name"], host["kubeops_confirm"], host["ansible_play_hosts_all"]
     others = host.get("kubeops_external_etcd")
     if confirm != name or len(asked) != 1 or host.name not in hosts(host) or others:
         raise Refusal(
@@ -39,7 +39,7 @@ def refuse_member(host: Host, *, identity: Result) -> dict[str, Any]:
 
 def refuse_request(host: Host, *, identity: Result) -> None:
     """A rescue replaces the data of all members, so require the cluster's name and every host."""
-    name, confirm, away = host["etcd_rescue_cluster_name"], host["etcd_rescue_confirm"], left_out(host)
+    name, confirm, away = host["kubeops_cluster_name"], host["kubeops_confirm"], left_out(host)
     if confirm != name or host.get("kubeops_external_etcd") or away:
         raise Refusal(
             "A rescue replaces the data of all etcd members, so it needs a confirmation and all etcd and control "

@@ -43,7 +43,7 @@ def _source(host: Host) -> str:
 
 def refuse_request(host: Host, *, identity: Result) -> None:
     """Require the confirmation, a snapshot, and every host."""
-    name, confirm, snapshot = host["etcd_restore_cluster_name"], host["etcd_restore_confirm"], _source(host)
+    name, confirm, snapshot = host["kubeops_cluster_name"], host["kubeops_confirm"], _source(host)
     away = left_out(host)
     problems = {
         f"kubeops_confirm is {json.dumps(confirm)}": confirm != name,
@@ -150,7 +150,7 @@ def roles(host: Host, *, units: PerHost, bare: Sequence[str] | None = None) -> d
         "stacked": member and not external(host),
         "unit": external(host) and host.name in startable(host, bare),
         # kubeadm puts this address into the API server's certificate. A shared endpoint could reach any API server.
-        "api": access.url(address, host["etcd_restore_api_port"]),
+        "api": access.url(address, host["kubeops_api_port"]),
         "bin_dir": host["etcd_restore_bin_dir"],
         "directory": DIRECTORY,
         "key": KEY,
@@ -229,7 +229,7 @@ def refuse_snapshot(
 
     fetched: the result of the role etcd_fetch. files, key: the files to copy to the members.
     """
-    path, name = _path(host, fetched), host["etcd_restore_cluster_name"]
+    path, name = _path(host, fetched), host["kubeops_cluster_name"]
     origin, revision = verified["origin"], verified["verification"]["revision"]
     # A file without a cluster name is accepted if its data was compared with this cluster's identity.
     names = [name, ""] if any(identifiers(host, identity, disks)) else [name]
@@ -330,9 +330,9 @@ def restore(
         "name": member["name"],
         "initial_cluster": {one["name"]: one["peer_url"] for one in members(host)},
         # A new token for every restore gives a new cluster ID, so a member with older data cannot join.
-        "cluster_token": f"{host['etcd_restore_cluster_name']}-{digest[:12]}-{revision}",
+        "cluster_token": f"{host['kubeops_cluster_name']}-{digest[:12]}-{revision}",
         "above_revision": revision,
-        "decryption_file": KEY if host["etcd_restore_decryption_file"] else "",
+        "decryption_file": KEY if host["kubeops_backup_key"] else "",
     }
 
 

@@ -50,11 +50,11 @@ def refuse_production(host: Host) -> None:
 def chosen(host: Host) -> dict[str, Any]:
     """Select the node to fail, a control plane that observes, and the timeouts in seconds."""
     refuse_production(host)
-    nodes, name = named(host[f"{ROLE}_node"]), host[f"{ROLE}_cluster_name"]
-    if len(nodes) != 1 or host[f"{ROLE}_confirm"] != name:
+    nodes, name = named(host[f"{ROLE}_node"]), host["kubeops_cluster_name"]
+    if len(nodes) != 1 or host["kubeops_confirm"] != name:
         raise Refusal(
             "This drill takes down one node with all its pods, so it needs exactly one node and a confirmation",
-            f"node is {', '.join(nodes) or 'empty'}, kubeops_confirm is {host[f'{ROLE}_confirm'] or 'empty'}, and the "
+            f"node is {', '.join(nodes) or 'empty'}, kubeops_confirm is {host['kubeops_confirm'] or 'empty'}, and the "
             f"cluster is {name}",
             f"run with -e node=HOST and -e kubeops_confirm={name}",
             rule="drill.request",

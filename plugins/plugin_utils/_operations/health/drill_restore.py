@@ -50,19 +50,19 @@ def chosen(host: Host, *, stored: Result, fetched: str = "") -> dict[str, Any]:
             rule="drill.hosts",
         )
     newest = stored["newest_snapshot"] if host[f"{ROLE}_directory"] else {}
-    snapshot = str(fetched or host[f"{ROLE}_snapshot"] or newest.get("path") or "")
+    snapshot = str(fetched or host["kubeops_snapshot"] or newest.get("path") or "")
     if not snapshot:
         raise Refusal(
             "There is no snapshot to restore",
             f"drill_restore_directory is {host[f'{ROLE}_directory'] or 'empty'}, and has no snapshot of cluster "
-            f"{host[f'{ROLE}_cluster_name']}",
+            f"{host['kubeops_cluster_name']}",
             "take one with backup_etcd and the same -e etcd_backup_controller_directory, or select one with "
             "-e kubeops_snapshot=FILE",
             rule="drill.snapshot",
         )
     snapshot = _typed(snapshot)
     manifest = [f"{snapshot}.json"] if Path(f"{snapshot}.json").is_file() else []
-    given = {"decryption_file": "", "encryption_file": _typed(str(host[f"{ROLE}_encryption_file"] or ""))}
+    given = {"decryption_file": "", "encryption_file": _typed(str(host["kubeops_encryption_config"] or ""))}
     missing = [path for path in (snapshot, *given.values()) if path and not Path(path).is_file()]
     if missing:
         raise Refusal(
@@ -72,7 +72,7 @@ def chosen(host: Host, *, stored: Result, fetched: str = "") -> dict[str, Any]:
             rule="drill.files",
         )
     if packing.of(snapshot).encryption != "none":
-        given["decryption_file"] = decrypted.snapshot_key(host, snapshot, f"{ROLE}_decryption_file", rule="drill.files")
+        given["decryption_file"] = decrypted.snapshot_key(host, snapshot, "kubeops_backup_key", rule="drill.files")
     began, copied = clock.now(), [snapshot, *manifest]
     if given["decryption_file"] and decrypted.key_stays(snapshot, read_manifest(snapshot)):
         if not host["ansible_check_mode"]:
@@ -129,7 +129,7 @@ def _backed_up(host: Host, snapshot: str, manifest: Mapping[str, Any], needed: s
     is_sealed = (manifest.get(sealed.FIELD) or {}).get("sealed")
     found = {}
     try:
-        found = decrypted.cluster_keys(host, snapshot, f"{ROLE}_decryption_file", rule="drill.files")
+        found = decrypted.cluster_keys(host, snapshot, "kubeops_backup_key", rule="drill.files")
     except Refusal:
         if packing.of(snapshot).encryption != "openssl":  # then the key is a passphrase
             raise
@@ -183,8 +183,8 @@ def result(host: Host, *, stored: Result, plan: Result, done: Result) -> dict[st
     if "api" in done["seconds"]:
         # Reading all objects does not count as restore time.
         seconds["restore"] = round(all_of_it - done["seconds"]["all"] + done["seconds"]["api"], 1)
-    taken = stored["newest_snapshot"] if not host[f"{ROLE}_snapshot"] else {}
-    if host[f"{ROLE}_snapshot"] == "newest":
+    taken = stored["newest_snapshot"] if not host["kubeops_snapshot"] else {}
+    if host["kubeops_snapshot"] == "newest":
         taken = read_manifest(plan["backup"]) or {}
     if taken:
         seconds["age"] = round(backup_age.seconds(taken["taken_at"], clock.now()))

@@ -80,7 +80,7 @@ def suspects(
 
 def settings(host: Host) -> dict[str, Any]:
     """What the inventory tells kubeadm; empty without the variables of the roles, or without a version."""
-    if not host.get("kubeops_version") or "control_plane_version" not in host.variables:
+    if not host.get("kubeops_version") or "control_plane_kubelet_extra_args" not in host.variables:
         return {}
     worker = {} if host.name in host.group("control_plane") else {"node": control_plane.node_of(host, "worker")}
     return {**control_plane.documents(host), **worker}
@@ -122,7 +122,7 @@ def _manifest(host: Host) -> dict[str, Any] | None:
     """Options of pod_network; None unless the inventory has a manifest for the pod network that the cluster uses."""
     if "networks" not in host.live:
         raise Refusal("the cluster's settings could not be read", fix="run again", rule="repair.source")
-    plugin, running = host["cni_plugin"], host.live["networks"]
+    plugin, running = host["kubeops_cni"], host.live["networks"]
     if running and plugin not in (*running, "manifest"):
         return None
     return network_rollout.pod_network(host)
@@ -136,8 +136,8 @@ def compare_network(
     if options is None:
         return {}
     used = collected[peer]["evidence"]["facts"]["kubernetes"].get("made_with", {}).get("pod_subnet")
-    if used and canonical(used) != canonical(host["cni_pod_subnet"]):
-        return {"msg": f"kubeops_pod_subnet is {host['cni_pod_subnet']}, but the cluster has {used}"}
+    if used and canonical(used) != canonical(host["kubeops_pod_subnet"]):
+        return {"msg": f"kubeops_pod_subnet is {host['kubeops_pod_subnet']}, but the cluster has {used}"}
     found = succeeded(control_planes.run_on(peer, POD_NETWORK, {**options, "compare": True}))
     return {"differences": found["differences"]}
 

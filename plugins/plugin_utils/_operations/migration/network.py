@@ -41,9 +41,9 @@ NODE_SECONDS = 45
 
 def questions(host: Host) -> dict[str, Any]:
     """The objects of the inventory's pod network, if the cluster may not have it yet."""
-    plugin = host["cni_plugin"]
+    plugin = host["kubeops_cni"]
     new = plugin in (FLANNEL, CALICO) and plugin not in (host.live.get("networks") or ())
-    manifest = cluster.pod_network(host) if new and networks_or_none(host["cni_pod_subnet"]) else None
+    manifest = cluster.pod_network(host) if new and networks_or_none(host["kubeops_pod_subnet"]) else None
     items = json.loads(manifest["content"])["items"] if manifest else []
     objects = [flannel.reference(one["apiVersion"], one["kind"], key(one).name, key(one).namespace) for one in items]
     return {"plugin": plugin, "objects": objects}
@@ -106,7 +106,7 @@ def _subnet(host: Host) -> str:
     """With the precedence that kubeadm gives these settings."""
     overlay = ((host.get("kubeops_kubeadm_extra") or {}).get("ClusterConfiguration") or {}).get("networking") or {}
     given = (host.get(FLAGS) or {}).get("cluster-cidr") or overlay.get("podSubnet")
-    return str(given or host["cni_pod_subnet"] or "")
+    return str(given or host["kubeops_pod_subnet"] or "")
 
 
 def _masks(flags: Mapping[str, Any]) -> dict[str, str]:

@@ -32,7 +32,7 @@ def unsupported(scene: Scene, state: State, old: Side, new: Side) -> Iterator[Fi
         message = "migrate_cluster changes neither to Cilium, nor a cluster that has it"
         fix = f"put the old values back, and follow Cilium's guide: {CILIUM_GUIDE}"
         yield Finding("migration.network", ERROR, message, fix, CLUSTER)
-    elif old["plugin"] == after and (after not in (BRIDGE, FLANNEL, CALICO) or scene.host["cni_plugin"] != after):
+    elif old["plugin"] == after and (after not in (BRIDGE, FLANNEL, CALICO) or scene.host["kubeops_cni"] != after):
         message = f"the addresses of {before} cannot be changed, because this collection does not manage it"
         own = f", or set {CNI} to {after} and run create_cluster first" if after in (FLANNEL, CALICO) else ""
         yield Finding("migration.network", ERROR, message, keep + own, variable=SUBNET, value=subnet)

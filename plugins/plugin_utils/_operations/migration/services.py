@@ -132,6 +132,6 @@ def _needed(scene: Scene, state: State, subnet: str, wanted: Sequence[str]) -> I
         message = f"lacks {subnet}, which has the addresses of {counted(len(used), 'Service')}: {some(used, SHOWN)}"
         fix = f"{keep}, or create these Services again with a clusterIP from {', '.join(_first(state))}"
         yield _refusal("migration.service_in_use", "", message, fix)
-    if any(map(ip_network(subnet).overlaps, networks_or_none(scene.host["cni_pod_subnet"]))):
+    if any(map(ip_network(subnet).overlaps, networks_or_none(scene.host["kubeops_pod_subnet"]))):
         message = f"lacks {subnet}, but Services may use it until the end of the migration, so pods cannot"
         yield _refusal("migration.service_subnets", "", message, "change kubeops_pod_subnet in a later migration")

@@ -62,7 +62,7 @@ def drift(host: Host) -> list[Change]:
 def beside(host: Host) -> dict[str, list[str]]:
     """Hosts to update: those with static routes and, for a new control plane node, load balancers and a single one."""
     joining, control_planes = host.joining or (), host.group("control_plane")
-    static = joining and host.get("cni_plugin") == "bridge"
+    static = joining and host.get("kubeops_cni") == "bridge"
     linux = unique(control_planes, host.group("workers")) if static else []
     routes = {"routes": [name for name in linux if name not in (*joining, *host.group(LEFT_ALONE))]}
     if not set(control_planes) & set(joining):

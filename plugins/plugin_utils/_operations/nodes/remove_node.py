@@ -44,7 +44,7 @@ def _nodes(host: Host, names: list[str]) -> list[dict[str, Any]]:
 
 def request(host: Host, *, identity: Result) -> None:
     """What can be refused without asking the cluster."""
-    name, confirm, going = host["remove_node_cluster_name"], host["remove_node_confirm"], leaving(host)
+    name, confirm, going = host["kubeops_cluster_name"], host["kubeops_confirm"], leaving(host)
     if confirm != name:
         raise Refusal(
             "Removing a node must be confirmed with the cluster's name",

@@ -38,11 +38,11 @@ VOLUMES = "The contents of volumes are not in etcd, and are not restored."
 
 def refuse_request(host: Host) -> None:
     """Refuse bad input before the snapshot is read."""
-    if not host["restore_objects_snapshot"]:
+    if not host["kubeops_snapshot"]:
         fix = "set it to a file on the controller, or to newest or before:TIME for a backup target"
         raise Refusal("kubeops_snapshot is empty", fix=fix, rule="objects.request")
     backup_key(host)
-    keys = path_of(host, "restore_objects_encryption_file")
+    keys = path_of(host, "kubeops_encryption_config")
     if keys and not Path(keys).is_file():
         raise Refusal(
             f"{ENCRYPTION_CONFIG} is not a file on the controller", keys, "correct it", rule="objects.request"

@@ -20,7 +20,7 @@ from ..._run.inputs import PerHost, Result
 from ..etcd import decrypted
 
 DIRECTORY = f"{paths.STATE}/snapshot-objects"
-KEY = "restore_objects_decryption_file"
+KEY = "kubeops_backup_key"
 
 
 def path_of(host: Host, variable: str) -> str:
@@ -57,7 +57,7 @@ def chosen(host: Host, *, source: Result, checked: PerHost) -> dict[str, Any]:
         raise Refusal("no control plane node in this run can read the snapshot", replies, fix, rule="objects.hosts")
     cluster = checked[node]["cluster"]
     _refuse_other_cluster(host, source["facts"], cluster)
-    keys = path_of(host, "restore_objects_encryption_file") or _old_keys(host, source, cluster)
+    keys = path_of(host, "kubeops_encryption_config") or _old_keys(host, source, cluster)
     # A dry run takes no lock, so it must not touch the copy of a real run. Two dry runs notice each other by the name.
     directory = DIRECTORY + ("-check" if host["ansible_check_mode"] else "")
     uploaded = {"snapshot": f"{directory}/{secrets.token_hex(8)}.db", "encryption_file": keys and f"{directory}/keys"}

@@ -25,20 +25,19 @@ from ....module_utils._kubeadm import cluster_configuration, encryption
 from ....module_utils._kubeadm.probe import CONTROL_PLANE_LABEL
 from ....module_utils._operations.rebuild import needs, stored
 from ..._inventory.live_settings import arguments
-from ..._inventory.playbooks import BACKUP_KEY, BY_NAME, ENCRYPTION_CONFIG
+from ..._inventory.playbooks import BACKUP_KEY, ENCRYPTION_CONFIG
 from ..._run.host import Host
 from ..etcd import decrypted, since_migration
 
-IDENTITY, DECRYPTION = "rebuild_cluster_identity_file", "rebuild_cluster_decryption_file"
-ARCHIVE, ENCRYPTION = "rebuild_cluster_keys_archive", "rebuild_cluster_encryption_file"
+IDENTITY, DECRYPTION = "kubeops_backup_key", "rebuild_cluster_decryption_file"
+ARCHIVE, ENCRYPTION = "rebuild_cluster_keys_archive", "kubeops_encryption_config"
 
 
 def _file(host: Host, variable: str, purpose: str) -> str:
     path = Path(str(host[variable])).expanduser().absolute()
     if not path.is_file():
         shown = "a key instead of a path" if "AGE-SECRET-KEY" in str(path) else repr(str(host[variable]))
-        name = BY_NAME["rebuild_cluster"].shared_name(variable)
-        raise Refusal(f"The rebuild needs {purpose}", f"{name} is {shown}", "set it to a file on the controller")
+        raise Refusal(f"The rebuild needs {purpose}", f"{variable} is {shown}", "set it to a file on the controller")
     return str(path)
 
 

@@ -103,7 +103,7 @@ def first_node(host: Host, *, backup: Result, plan: Result) -> dict[str, Any]:
     files = keys(host, backup["path"], str(backup["configuration"]))[sealed.CONTROL_PLANE]
     joining = unique(host.group("control_plane"), plan["empty_workers"])
     return {
-        "node": {**control_plane.node(host), "api_port": int(host["control_plane_api_port"])},
+        "node": {**control_plane.node(host), "api_port": int(host["kubeops_api_port"])},
         "documents": [cluster, kubelet],
         "files": {paths.HARDENING: f"{plan['hardening']}\n", **files},
         "snapshot": {
@@ -112,5 +112,5 @@ def first_node(host: Host, *, backup: Result, plan: Result) -> dict[str, Any]:
             "bin_dir": host.get("etcd_restore_bin_dir") or "",
         },
         "staying": node_names(joining, host.hostvars),
-        "wait_for_network": not (host.in_inventory("kubeops_cni") or host.in_inventory("cni_plugin")),
+        "wait_for_network": not host.in_inventory("kubeops_cni"),
     }

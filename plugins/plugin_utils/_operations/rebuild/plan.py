@@ -47,7 +47,7 @@ def request(host: Host) -> None:
     name, confirm, away = host.setting("kubeops_cluster_name"), host.get("kubeops_confirm", ""), etcd.left_out(host)
     problems = {
         f"kubeops_confirm is {json.dumps(confirm)}": confirm != name and not host["ansible_check_mode"],
-        "kubeops_snapshot is empty": not host["rebuild_cluster_snapshot"],
+        "kubeops_snapshot is empty": not host["kubeops_snapshot"],
         f"{some(away)} failed, or is not part of the run": away,
         "kubeops_external_etcd is set, and an externally managed etcd is not supported": host.get(
             "kubeops_external_etcd"
@@ -135,12 +135,12 @@ def _settings(host: Host, backup: Result) -> Iterator[tuple[str, Any, Any]]:
     """Each setting with its values in the inventory and in the backup. Others keep the backup's if they are not set."""
     cluster, kubelet = documents(backup)
     address = cluster_nodes([host.name], host.hostvars)[0]["address"]
-    own = access.url(address, host["control_plane_api_port"]).partition("//")[2]
-    endpoint = cluster_configuration.endpoint(f"controlPlaneEndpoint: {host['control_plane_endpoint']}")
+    own = access.url(address, host["kubeops_api_port"]).partition("//")[2]
+    endpoint = cluster_configuration.endpoint(f"controlPlaneEndpoint: {host['kubeops_endpoint']}")
     version = str(host.get("kubeops_version") or "not set")
     yield "kubeops_version", version.removeprefix("v"), cluster["kubernetesVersion"].removeprefix("v")
     yield "kubeops_endpoint", endpoint or own, backup["endpoint"]
-    yield "kubeops_cgroup_driver", host["control_plane_cgroup_driver"], kubelet.get("cgroupDriver", "systemd")
+    yield "kubeops_cgroup_driver", host["kubeops_cgroup_driver"], kubelet.get("cgroupDriver", "systemd")
     if host.in_inventory("kubeops_cni") and (*backup["pod_networks"], host["kubeops_cni"]) in SUPPORTED:
         yield "kubeops_cni", host["kubeops_cni"], backup["pod_networks"][0]
     if control_plane.requests_encryption(host) and not backup["encryption_keys"]:

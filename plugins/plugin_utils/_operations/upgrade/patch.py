@@ -39,7 +39,7 @@ def chosen(host: Host) -> list[str]:
 
 def refuse_request(host: Host) -> None:
     """Refuse an unknown kind of work, and a file that cannot be read."""
-    patches(host, "plan_upgrade")
+    patches(host)
     facts(host)
 
 

@@ -46,7 +46,7 @@ def patches(host: Host) -> dict[str, Any] | None:
 
 
 def _patches(host: Host) -> list[dict[str, str]]:
-    return patch_files_of(host, ROLE, PATCHES)
+    return patch_files_of(host, PATCHES)
 
 
 def result(host: Host, *, plan: Result, copies: PerHost) -> dict[str, Any]:

@@ -91,13 +91,12 @@ def refuse_mode(host: Host) -> None:
             f"upgrade_cluster_mode is {mode(host)}, upgrade_cluster_etcd is {host['upgrade_cluster_etcd']}",
             "remove the pin in a separate run, without these two variables",
         )
-    for variable in ("kubeops_kubeadm_extra", "control_plane_kubeadm_extra"):
-        if tag := etcd_pin(host.get(variable)):
-            raise KubeopsError(
-                "upgrade_cluster_unpin_etcd is set, but the next create_cluster would pin etcd again",
-                f"{variable} has etcd.local.imageTag: {tag}",
-                "remove the image tag from that variable first",
-            )
+    if tag := etcd_pin(host.get("kubeops_kubeadm_extra")):
+        raise KubeopsError(
+            "upgrade_cluster_unpin_etcd is set, but the next create_cluster would pin etcd again",
+            f"kubeops_kubeadm_extra has etcd.local.imageTag: {tag}",
+            "remove the image tag from that variable first",
+        )
 
 
 def refuse_hooks(host: Host) -> None:

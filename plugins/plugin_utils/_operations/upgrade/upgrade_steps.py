@@ -46,13 +46,13 @@ def refuse_request(host: Host) -> None:
             "with packages",
             rule="preinstalled",
         )
-    patches(host, "plan_upgrade")
+    patches(host)
     plan(host)
 
 
 def node_facts(host: Host, *, plan_only: bool) -> dict[str, Any]:
     """What the plan asks every node."""
-    found = patches(host, "plan_upgrade")
+    found = patches(host)
     return {"patches": patches_directory(found), "patch_files": found, "target": _target(host, plan_only=plan_only)}
 
 
@@ -134,7 +134,7 @@ def drain(host: Host, *, batch: Sequence[str]) -> dict[str, Any]:
 
 def kubeadm_patches(host: Host) -> dict[str, Any] | None:
     """Files with kubeadm's patches."""
-    found = patches(host, "upgrade_cluster")
+    found = patches(host)
     return {"files": found} if found else None
 
 
@@ -142,7 +142,7 @@ def kubeadm(host: Host) -> dict[str, Any]:
     """kubeadm upgrade, on a control plane or for a kubelet's configuration."""
     return {
         "version": hops(host)[0]["to"],
-        "patches": patches_directory(patches(host, "upgrade_cluster")),
+        "patches": patches_directory(patches(host)),
         "etcd_upgrade": host["upgrade_cluster_etcd"],
         **{
             name: host[f"upgrade_cluster_{name}"]
@@ -200,7 +200,7 @@ def runtime_socket(host: Host) -> dict[str, str]:
 
 def images(host: Host) -> dict[str, str]:
     """The configuration from which the target's kubeadm lists and pulls images."""
-    extra = host.get("control_plane_kubeadm_extra") or host.get("kubeops_kubeadm_extra") or {}
+    extra = host.setting("kubeops_kubeadm_extra")
     if unpins_etcd(host):  # the variable has the cluster's settings from before this run
         extra = merge(extra, {"ClusterConfiguration": {"etcd": {"local": {"imageTag": ""}}}})
     version, socket = host["upgrade_cluster_hop"]["to"], f"unix://{runtime_socket(host)['socket']}"

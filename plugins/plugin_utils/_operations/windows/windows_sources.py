@@ -72,7 +72,7 @@ def _runtime(version: str, path: str, **source: Any) -> Archive:
 
 def _bundled(host: Host, version: str, runtime: bool) -> Sources:
     """Files of a bundle."""
-    need = {"bundle": host["windows_worker_bundle"], "kubernetes_version": version, "system": "windows"}
+    need = {"bundle": host["kubeops_bundle"], "kubernetes_version": version, "system": "windows"}
     kinds = ["binary", "tool", *(["runtime"] if runtime else [])]
     files = selected({**need, "kinds": kinds, "runtimes": {"containerd": containerd_version(host)} if runtime else {}})
     ordered = sorted(files, key=lambda file: file.name == "kubelet")
@@ -93,7 +93,7 @@ def _bundled_archive(host: Host, file: BundleFile) -> Archive:
 def _in_bundle(host: Host, file: BundleFile) -> dict[str, Any]:
     """The file's path on the controller, or on the server if the bundle is available there."""
     on_node = str(host["windows_worker_bundle_on_node"] or "")
-    here = str(Path(host["windows_worker_bundle"], file.path).expanduser())
+    here = str(Path(host["kubeops_bundle"], file.path).expanduser())
     there = f"{on_node}\\{file.path}".replace("/", "\\")
     return {"sha256": file.sha256, "file": there if on_node else here, "on_node": bool(on_node)}
 

@@ -28,11 +28,6 @@ def _hosts(host: Host) -> list[str]:
     return [name for name in host["ansible_play_hosts"] if name in windows and not _unmanaged(host, name)]
 
 
-def _node_names(host: Host, hosts: Sequence[str]) -> list[str]:
-    names = node_names(hosts, host.hostvars)
-    return [str(host.hostvars[one].get("windows_worker_node_name") or name) for one, name in zip(hosts, names)]
-
-
 def _unmanaged(host: Host, name: str) -> bool:
     facts = host.node_of(name).get("windows")
     return bool(facts and state.unmanaged(facts))
@@ -45,8 +40,8 @@ def network(host: Host) -> dict[str, Any] | None:
         return None
     timeout = host.get("windows_worker_pod_timeout")
     return {
-        "nodes": _node_names(host, hosts),
-        "pod_network": host["cni_plugin"] == "flannel",
+        "nodes": node_names(hosts, host.hostvars),
+        "pod_network": host["kubeops_cni"] == "flannel",
         "network": cluster.network(host),
         **({} if timeout is None else {"timeout": timeout}),
     }
@@ -57,7 +52,7 @@ def network_after_upgrade(host: Host) -> dict[str, Any] | None:
     if _unmanaged(host, host.name):
         return None
     return {
-        "nodes": [host["windows_worker_node_name"]],
+        "nodes": [host["kubeops_node_name"]],
         "pod_network": False,
         "upgraded_to": host["windows_worker_version"],
         "timeout": host["windows_worker_pod_timeout"],
@@ -73,7 +68,7 @@ def workload(host: Host) -> dict[str, Any] | None:
         "dns_domain": host.setting("kubeops_dns_domain"),
     }
     options = {
-        "nodes": _node_names(host, hosts),
+        "nodes": node_names(hosts, host.hostvars),
         "pod_network": host.setting("kubeops_cni") == "flannel",
         "timeout": host["windows_worker_pod_timeout"],
         "test_pods": pods,
@@ -83,7 +78,7 @@ def workload(host: Host) -> dict[str, Any] | None:
 
 def make_report(host: Host, *, gathered: PerHost, tested: Result) -> dict[str, Any]:
     """The report to print and to write, and the error message if a check failed."""
-    hosts = dict(zip(_node_names(host, _hosts(host)), _hosts(host)))
+    hosts = dict(zip(node_names(_hosts(host), host.hostvars), _hosts(host)))
     if not hosts:
         fix = "add the servers to the group windows_workers with their connection variables, and check --limit"
         raise Refusal("There are no managed Windows workers to verify", fix=fix, rule="windows.none")

@@ -44,8 +44,8 @@ def worker(host: Host, reconfigured: PerHost = NO_RESULTS) -> Worker:
     if host["windows_worker_step"]:
         binaries = tuple(staged(host, binary, version) for binary in binaries)
     return Worker(
-        name=host["windows_worker_node_name"],
-        address=str(host["windows_worker_node_ip"]).partition(",")[0].strip(),
+        name=host["kubeops_node_name"],
+        address=str(host["kubeops_node_ip"]).partition(",")[0].strip(),
         kubernetes=version,
         sandbox_image=host["windows_worker_sandbox_image"] or _sandbox(host, version),
         binaries=binaries,

@@ -78,8 +78,7 @@ def _continues(before: Sequence[str], word: str, referenced: Collection[str]) ->
 
 def _cut(name: str, value: str) -> Finding:
     """Only the values of declared inputs are shown: any other may be a password."""
-    keys = {*KEY_FILES, *(playbook.shared.get(key) for playbook in PLAYBOOKS for key in KEY_FILES)}
-    secret = name in keys or (name in BY_NAME and BY_NAME[name].secret)
+    secret = name in KEY_FILES or (name in BY_NAME and BY_NAME[name].secret)
     shown = value if not secret and any(name in playbook.all_inputs for playbook in PLAYBOOKS) else ""
     fix = f"pass it as JSON: -e {quote(json.dumps({name: shown or 'VALUE'}, ensure_ascii=False))}"
     return Finding(SPLIT, ERROR, "Ansible cuts this value at the first space", fix, variable=name, value=shown)
@@ -121,7 +120,7 @@ def null_value(given: Given, name: str, option: Mapping[str, Any], hosts: Sequen
 
 def shared_names(playbook: Playbook, values: Mapping[str, str], from_inventory: Collection[str]) -> Iterator[Finding]:
     """values: those that are set, under either name. from_inventory: the shared names that this run did not get."""
-    for shared, own in playbook.shared.items():
+    for shared, own in playbook.shared_inputs.items():
         value, other = values.get(shared), values.get(own)
         pasted = [name for name in (shared, own) if _KEY.search(values.get(name, ""))]
         if pasted and shared in (*KEY_FILES, SNAPSHOT):
@@ -130,7 +129,8 @@ def shared_names(playbook: Playbook, values: Mapping[str, str], from_inventory: 
             yield Finding("variables.key", ERROR, "is a key instead of a path", fix, variable=pasted[0])
         elif value and shared in from_inventory and shared in FOR_ONE_RUN:
             message = f"cannot be set in the inventory: {FOR_ONE_RUN[shared]}"
-            fix = f"pass it with -e. To keep it in the inventory for {playbook.name} alone, rename it to {own}"
+            kept = f". To keep it in the inventory for {playbook.name} alone, rename it to {own}"
+            fix = "pass it with -e" + (kept if own != shared else "")
             yield Finding("variables.one_run", ERROR, message, fix, variable=shared)
         elif shared in from_inventory and shared != BACKUP_KEY:
             continue  # another tool's variable node, or the cluster's own report
@@ -145,7 +145,6 @@ def _differ(shared: str, value: str, other: str) -> bool:
 
 
 def _conflict(shared: str, own: str, value: str, other: str) -> Finding:
-    hidden = shared in KEY_FILES  # a passphrase cannot be told from a path
-    message = f"{own} is another name for it, and is {'different' if hidden else other or 'empty'}"
+    message = f"{own} is another name for it, and is {other or 'empty'}"
     fix = f"remove {own}, or pass the same value for both with -e"
-    return Finding("variables.conflict", ERROR, message, fix, variable=shared, value="" if hidden else value)
+    return Finding("variables.conflict", ERROR, message, fix, variable=shared, value=value)

@@ -69,6 +69,8 @@ def check(given: Given) -> Iterator[Finding]:
             yield refusal
         elif name in FACTS:
             yield from _fact(name, given)
+        elif meant := inputs.collection_name(name):
+            yield Finding(UNKNOWN, ERROR, "the collection has no such variable", f"rename it to {meant}", variable=name)
         elif name not in inputs.known():
             yield from _unknown(name, given)
         elif name in given.extra and given.alone and not _is_read(name, given):
@@ -98,7 +100,7 @@ def _ignored_backup(name: str, given: Given) -> Finding | None:
     if shared not in BACKUP or _is_read(name, given):
         return None
     instead = _instead(name, given)
-    readers = ", ".join(one for one in BY_NAME if shared in BY_NAME[one].shared)
+    readers = ", ".join(one for one in BY_NAME if shared in BY_NAME[one].shared_inputs)
     fix = f"remove it, and use {instead}" if instead else f"remove it; {shared} is for {readers}"
     return Finding(UNUSED, ERROR, f"is not an option of {changing}, which would ignore it", fix, variable=name)
 

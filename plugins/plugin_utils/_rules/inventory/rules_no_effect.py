@@ -16,7 +16,7 @@ from ....module_utils._core.forms import is_url
 from ....module_utils._core.ip import as_address
 from ....module_utils._host.runtime.mirrors import DOCKER_HUB, DOCKER_HUB_HOST
 from ..._inventory.model import Inventory, Surroundings, each_value, hosts_to_name
-from ..._inventory.schema import BY_NAME, CONTROL_PLANE, NODE_KUBELET, VARIABLES
+from ..._inventory.schema import CONTROL_PLANE, NODE_KUBELET, VARIABLES
 from .rules_node_flags import templated
 from .rules_variables import shared_part
 
@@ -25,37 +25,28 @@ DOCKER_HUB_NAMES = ("index.docker.io", "registry.hub.docker.com", "hub.docker.co
 URLS = ("kubeops_repository_url", "kubeops_repository_key", "etcd_download_url", "container_runtime_repository")
 ONCE = "set it once, in group_vars/all"
 FOR_POOLS = {"kubeops_kubelet_config": f"for a group or host, rename it to {NODE_KUBELET}, which is merged over it"}
-# Role variables that configure the whole cluster, with the collection-wide variables that they follow.
-OF_ROLES = {
-    **{
-        one.name.replace("kubeops_", "control_plane_"): one.name
-        for one in VARIABLES
-        if one.same or one.control_plane_same
-    },
-    **{f"control_plane_{name}_extra_volumes": "" for name in ("api_server", "controller_manager", "scheduler")},
-    **{f"cni_{name}": f"kubeops_{name}" for name in ("pod_subnet", "service_subnet", "flannel_vxlan")},
-    "cni_plugin": "kubeops_cni",
-    "cni_manifest": "",
-    "kubelet_serving_enabled": "kubeops_kubelet_serving_certificates",
-}
+# Role variables that configure the whole cluster.
+OF_ROLES = (
+    *(f"control_plane_{name}_extra_volumes" for name in ("api_server", "controller_manager", "scheduler")),
+    "cni_manifest",
+    "kubelet_serving_enabled",
+)
 
 
 def of_roles(inventory: Inventory) -> Iterator[Finding]:
     """Cluster-wide role variables that differ from the first control plane node. Values may be secret."""
     for name in (one for one in OF_ROLES if inventory.is_given(one) and inventory.control_planes):
-        follows, first = OF_ROLES[name], inventory.control_planes[0]
+        first = inventory.control_planes[0]
         given = {host: inventory.variables.get(host, {}).get(name) for host in inventory.hosts}
         values = {
-            host: shared_part(BY_NAME[follows], inventory.value(follows, host) if one is None else one)
-            if follows
-            else one or None
-            for host, one in given.items()
-            if one is not None or host in inventory.control_planes
+            host: value or None
+            for host, value in given.items()
+            if value is not None or host in inventory.control_planes
         }
         if hosts := tuple(host for host, one in values.items() if one != values[first]):
             message = f"applies to the whole cluster, but has another value on {first}"
             # Without the variable's name, the fix quotes no value.
-            fix = FOR_POOLS.get(follows) or templated(inventory, "", values) or ONCE
+            fix = templated(inventory, "", values) or ONCE
             yield Finding("variables.differ", WARNING, message, fix, hosts, name)
 
 

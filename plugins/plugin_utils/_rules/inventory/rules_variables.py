@@ -15,6 +15,7 @@ from ....module_utils._core.finding import ERROR, WARNING, Finding, shown
 from ....module_utils._core.forms import host_and_port, is_url
 from ..._inventory import reading
 from ..._inventory.model import Inventory, Surroundings, each_value, hosts_to_name, parse_endpoint
+from ..._inventory.playbook_inputs import in_our_words
 from ..._inventory.schema import BY_NAME, CONTROL_PLANE, FACTS, PREFIX, VARIABLES, Variable
 from ..._inventory.suggestions import as_yaml, write
 from .rules_node_flags import templated
@@ -25,15 +26,6 @@ TAINT_EFFECTS = ("NoSchedule", "PreferNoSchedule", "NoExecute")
 POD_SECURITY_LEVELS = ("privileged", "baseline", "restricted")
 POD_SECURITY_MODES = ("enforce", "audit", "warn")
 ADDONS = ("coredns", "kube-proxy")
-# Other tools' terms for parts of our variable names.
-OTHER_WORDS = {
-    "pods_?": "pod_",
-    "services_?": "service_",
-    "cidrs?$|network$|addresses$": "subnet",
-    "control_plane_endpoint|api_endpoint|apiserver_endpoint": "endpoint",
-    "network_plugin|cni_plugin": "cni",
-    "container_manager": "container_runtime",
-}
 # Built-in policies. Any other value is the path of a file.
 AUDIT_POLICIES = ("default", "newest")
 ETCD_FILES = ("ca_file", "cert_file", "key_file")
@@ -66,9 +58,7 @@ def unknown_variables(inventory: Inventory, __: Surroundings) -> Iterator[Findin
 
 def meant_variable(name: str) -> str:
     """The variable that was probably meant, or ""; other tools say cidr for subnet, and prefix names with kube."""
-    plain = re.sub(r"^kubeops_(kube_|k8s_|kubernetes_)?", PREFIX, name)
-    for theirs, ours in OTHER_WORDS.items():
-        plain = re.sub(theirs, ours, plain)
+    plain = in_our_words(re.sub(r"^kubeops_(kube_|k8s_|kubernetes_)?", PREFIX, name))
     # The common prefix would make any two names look alike.
     ending, names = plain.removeprefix(PREFIX), {one.removeprefix(PREFIX): one for one in BY_NAME}
     close = difflib.get_close_matches(ending, names, n=1, cutoff=0.65)

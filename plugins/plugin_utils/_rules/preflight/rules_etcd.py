@@ -18,7 +18,7 @@ from .model import ETCD, Observed, Thresholds, section
 
 CHECK = "ExternalEtcdVersion"
 # The role variables that the rule reads.
-VARIABLES = ("etcd_version", "etcd_kubernetes_version", "etcd_bundle", "control_plane_ignore_preflight")
+VARIABLES = ("etcd_version", "etcd_kubernetes_version")
 
 
 def version(observed: Observed, __: Thresholds) -> Iterator[Finding]:
@@ -57,8 +57,7 @@ def _may_initialize(observed: Observed) -> list[str]:
 def _ignores(observed: Observed, host: str) -> bool:
     """kubeadm compares the names in lower case (setHasItemOrAll in checks.go)."""
     inventory = observed.inventory
-    own = inventory.variables.get(host, {}).get("control_plane_ignore_preflight")
-    names = inventory.value("kubeops_ignore_preflight", host) if own is None else own
+    names = inventory.value("kubeops_ignore_preflight", host)
     extra = section(section(inventory.value("kubeops_kubeadm_extra", host), "InitConfiguration"), "nodeRegistration")
     return any(str(name).lower() in ("all", CHECK.lower()) for name in extra.get("ignorePreflightErrors") or names)
 
@@ -69,8 +68,7 @@ def _chosen(observed: Observed, host: str) -> tuple[str, str, str]:
     if (own.get("etcd_source") or inventory.value("kubeops_package_source", host)) != "bundle":
         given = str(own.get("etcd_version") or "")
         return "etcd_version", given, given
-    variable = "etcd_bundle" if own.get("etcd_bundle") else "kubeops_bundle"
-    path = str(own.get("etcd_bundle") or inventory.value("kubeops_bundle", host))
+    variable, path = "kubeops_bundle", str(inventory.value("kubeops_bundle", host))
     kubernetes = "v" + str(own.get("etcd_kubernetes_version") or wanted(inventory)).removeprefix("v")
     bundled = (
         str(file.get("version"))

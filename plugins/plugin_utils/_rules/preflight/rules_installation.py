@@ -18,8 +18,7 @@ RULE = "node.kubelet_unit"
 
 
 def _source(observed: Observed, host: str) -> str:
-    own = observed.inventory.variables.get(host, {}).get("kubernetes_packages_source")
-    return str(own or observed.inventory.value("kubeops_package_source", host))
+    return str(observed.inventory.value("kubeops_package_source", host))
 
 
 def kubelet_unit(observed: Observed, __: Thresholds) -> Iterator[Finding]:

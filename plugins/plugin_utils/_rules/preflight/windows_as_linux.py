@@ -43,19 +43,12 @@ def linux_rules(observed: Observed, limits: Thresholds) -> Iterator[Finding]:
         return
     windows = {host: {**_converted(facts), "kubernetes": observed.kubernetes(host)} for host, facts in managed.items()}
     linux = {host: facts for host, facts in observed.facts.items() if "windows" not in facts}
-    variables = {host: _variables(observed, host) for host in managed}
+    variables = {host: observed.inventory.variables.get(host, {}) for host in managed}
     inventory = replace(observed.inventory, variables={**observed.inventory.variables, **variables})
     common = {**{field.name: getattr(observed, field.name) for field in fields(observed)}, "inventory": inventory}
     for rules, facts in ((NODE_RULES, windows), (CLUSTER_RULES, {**linux, **windows})):
         view = WithWindows(**{**common, "facts": facts})
         yield from (one for rule in rules for one in rule(view, limits) if not managed.keys().isdisjoint(one.hosts))
-
-
-def _variables(observed: Observed, host: str) -> dict[str, Any]:
-    """The role's own variable for the address takes precedence."""
-    given = dict(observed.inventory.variables.get(host, {}))
-    address = given.get("windows_worker_node_ip")
-    return {**given, "kubeops_node_ip": address} if address else given
 
 
 def _converted(facts: Facts) -> dict[str, Any]:

@@ -29,7 +29,7 @@
       ansible.builtin.include_role: {name: kubeops.cluster.kubernetes_packages, tasks_from: bundle}
       vars:
         # The inventory may already name another runtime.
-        kubernetes_packages_container_runtime: >-
+        __kubeops_container_runtime: >-
           {{ __migrate_cluster_node_state.state.kinds.runtime.name or upgrade_cluster_container_runtime }}
       when: upgrade_cluster_package_source == 'bundle'
 

@@ -8,7 +8,7 @@
       vars:
         __container_runtime_replaces: true
         container_runtime_step: install
-        container_runtime_cgroup_driver: >-
+        __kubeops_cgroup_driver: >-
           {{ __migrate_cluster_driver or __migrate_cluster_node_state.state.kinds.runtime.kubelet_driver }}
 
     - name: Import the images of the bundle into containerd

@@ -15,14 +15,14 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import H
 MISTYPED = {
     "inventory_hostname": "w1",
     "groups": {"workers": ["w1"]},
-    "node_prep_pod_subnet": "",
-    "node_prep_swap": "off",
+    "kubeops_pod_subnet": "",
+    "kubeops_swap": "off",
     "node_prep_modules": [],
     "node_prep_modules_extra": [],
     "node_prep_sysctls": {},
     "node_prep_sysctls_extra": "vm.swappiness=1",
 }
-UNPINNED = {"cni_plugin": "manifest", "cni_manifest": "https://example.com/cni.yaml", "cni_manifest_sha256": ""}
+UNPINNED = {"kubeops_cni": "manifest", "cni_manifest": "https://example.com/cni.yaml", "cni_manifest_sha256": ""}
 
 
 def run(monkeypatch: pytest.MonkeyPatch, module: Any, variables: dict[str, Any], **arguments: Any) -> dict[str, Any]:
@@ -44,7 +44,7 @@ def test_roles_name_a_variable_of_the_wrong_type(monkeypatch: pytest.MonkeyPatch
 
 
 def test_a_step_that_cannot_be_decided_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
-    variables = {**UNPINNED, "cni_bundle": "", "cni_pod_subnet": ""}
+    variables = {**UNPINNED, "kubeops_bundle": "", "kubeops_pod_subnet": ""}
     variables.update(groups={"control_plane": ["cp1"]}, ansible_play_hosts=["cp1"])
     found = run(monkeypatch, node_step, variables, function="create/network_rollout.py:apply_pod_network")
     assert found["failed"] and "is not pinned" in found["msg"]

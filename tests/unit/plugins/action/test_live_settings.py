@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.action import live_settings
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 CLUSTER = """\
 apiServer:
@@ -150,7 +151,7 @@ def test_extra_variables_do_not_hide_what_is_kept() -> None:
     extra = {"kubeops_api_server_extra_args": {"v": "1"}, "kubeops_manual_settings": "keep"}
     found = live_settings.compare(by_hand(cp1="4"), variables({"cp1": extra}))
     counts = live_settings.facts(found.kept["cp1"], extra)
-    assert counts["control_plane_api_server_extra_args"] == {**FLAGS, "v": "1"}
+    assert Host({**counts, **extra})["kubeops_api_server_extra_args"] == {**FLAGS, "v": "1"}
     assert "kubeops_api_server_extra_args" not in counts and counts["kubeops_cgroup_driver"] == "cgroupfs"
 
 

@@ -115,5 +115,5 @@ def test_facts_come_from_the_evidence(
 
 def test_a_role_default_that_needs_the_unknown_version_is_not_evaluated() -> None:
     action: Any = SimpleNamespace(_templar=SimpleNamespace(template=pytest.fail))
-    here = host.of_task(action, {"control_plane_version": "{{ kubeops_version }}"})
+    here = host.of_task(action, {"kubernetes_packages_version": "{{ kubeops_version }}"})
     assert node_repair.repair.settings(here) == {}

@@ -180,6 +180,6 @@ def test_a_live_cache_is_kept_by_its_own_variable() -> None:
 
 @pytest.mark.parametrize(("provider", "waits"), [("", True), ("external", False)])
 def test_it_does_not_wait_for_coredns_on_uninitialized_nodes(provider: str, waits: bool) -> None:
-    play = {"groups": {"control_plane": ["cp1"]}, "ansible_play_hosts": ["cp1"], "cni_plugin": "calico"}
+    play = {"groups": {"control_plane": ["cp1"]}, "ansible_play_hosts": ["cp1"], "kubeops_cni": "calico"}
     options = dns.settings(Host({**play, "kubeops_dns_cache": True, "kubeops_cloud_provider": provider}))
     assert options and options["pod_network"] == waits

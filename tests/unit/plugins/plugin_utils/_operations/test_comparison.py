@@ -26,8 +26,8 @@ FACTS = {
 VARIABLES = {
     "inventory_hostname": "w1",
     "groups": {"control_plane": ["cp1"], "workers": ["w1"], "load_balancers": ["lb1"]},
-    "container_runtime_name": "containerd",
-    "container_runtime_version": "",
+    "kubeops_container_runtime": "containerd",
+    "kubeops_container_runtime_version": "",
     "container_runtime_adopt": False,
 }
 OTHERS = {"runtime": {"name": "containerd", "managed": False}}
@@ -37,7 +37,7 @@ OTHERS = {"runtime": {"name": "containerd", "managed": False}}
     ("facts", "given", "reason"),
     [
         ({}, {}, ""),
-        ({}, {"container_runtime_name": "crio"}, "the container runtime of a joined node cannot be replaced"),
+        ({}, {"kubeops_container_runtime": "crio"}, "the container runtime of a joined node cannot be replaced"),
         (OTHERS, {}, ""),
         (
             OTHERS,
@@ -54,7 +54,7 @@ def test_what_only_the_roles_look_into(facts: dict[str, Any], given: dict[str, A
 
 
 def test_a_load_balancer_is_asked_for_nothing_that_no_play_does_there() -> None:
-    host = Host({**VARIABLES, "inventory_hostname": "lb1", "load_balancer_type": "external", "load_balancer_vip": ""})
+    host = Host({**VARIABLES, "inventory_hostname": "lb1", "kubeops_load_balancer": "external", "kubeops_vip": ""})
     assert not list(comparison.of_host(host))
 
 

@@ -21,7 +21,7 @@ BASE = "https://pkgs.k8s.io/core:/stable:"
 
 def written(manager: Manager, directory: Path) -> None:
     """As the role kubernetes_packages does."""
-    given = {"kubeops_version": "1.35.6", "kubernetes_packages_repository_url": BASE}
+    given = {"kubeops_version": "1.35.6", "kubeops_repository_url": BASE}
     source = Source(**kubernetes_packages.repository(host("kubernetes_packages", **given)))
     wanted = Wanted((Package("kubelet", "1.35.6"),), hold=("kubelet", "cri-tools"))
     for file in manager.files(source, wanted):

@@ -135,7 +135,7 @@ def test_adoption_writes_its_own_runtimes_and_names_the_others() -> None:
 def test_containerd_2_needs_a_recent_crun(containerd: str, crun: str, refused: bool) -> None:
     binaries = {"containerd": {"version": containerd}, "crun": {"version": crun, "path": "/usr/bin/crun"}}
     facts = {"kubeops_node": observed.stamped({"binaries": binaries})}
-    here = host("container_runtime", ansible_facts=facts, container_runtime_handlers=["crun"])
+    here = host("container_runtime", ansible_facts=facts, kubeops_node_runtimes=["crun"])
     assert [one.rule for one in container_runtime_program.refusals(here)] == ["crun-version"] * refused
 
 

@@ -28,7 +28,7 @@ def test_a_manifest_takes_precedence(tmp_path: Path) -> None:
     assert cilium.wanted(host("cni")) is None
     assert cilium.wanted(host("cni", kubeops_cni="cilium", kubeops_joining=["w1"])) is None
     assert cilium.wanted(host("cni", kubeops_cni="cilium", cni_manifest="/cilium.yml")) is None
-    offline = {"kubeops_cni": "cilium", "kubeops_package_source": "bundle", "cni_bundle": str(tmp_path)}
+    offline = {"kubeops_cni": "cilium", "kubeops_package_source": "bundle", "kubeops_bundle": str(tmp_path)}
     assert (cilium.wanted(host("cni", **offline)), cluster.pod_network(host("cni", **offline))) == ({}, None)
     (tmp_path / "manifest.json").write_text(json.dumps({"files": [{"kind": "manifest", "name": "cilium"}]}))
     assert cilium.wanted(host("cni", **offline)) is None
@@ -71,7 +71,7 @@ def test_the_version(
     tmp_path: Path, installed: str, bundled: list[str], kernel: str, given: Any, expected: str
 ) -> None:
     (tmp_path / "manifest.json").write_text(json.dumps({"files": [{"sha256": cilium.DIGESTS[one]} for one in bundled]}))
-    source = {"kubeops_package_source": "bundle" if bundled else "repository", "cni_bundle": str(tmp_path)}
+    source = {"kubeops_package_source": "bundle" if bundled else "repository", "kubeops_bundle": str(tmp_path)}
     node = host("cni", kubeops_cilium=given, ansible_facts={"kubeops_node": stamped({"kernel": kernel})}, **source)
     live = release.Release(1, "deployed", "cilium", installed) if installed else None
     chart = cilium.chart(given, {}, cilium.default_version(node, live))

@@ -21,9 +21,9 @@ OWN = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: own}\n"
 
 def host(*wanted: Any, **given: Any) -> Host:
     variables = {
-        "addons_wanted": list(wanted),
-        "addons_bundle": "/nowhere",
-        "addons_image_repository": "registry.k8s.io",
+        "kubeops_extra_addons": list(wanted),
+        "kubeops_bundle": "/nowhere",
+        "kubeops_image_repository": "registry.k8s.io",
         "addons_image_digests": True,
         "addons_force_conflicts": False,
         "groups": {},
@@ -34,7 +34,7 @@ def host(*wanted: Any, **given: Any) -> Host:
 
 
 def objects(given: Host) -> list[dict[str, Any]]:
-    (batch,) = addons.batches(given["addons_wanted"])
+    (batch,) = addons.batches(given["kubeops_extra_addons"])
     return addons.objects(given, batch)
 
 
@@ -70,7 +70,7 @@ def test_kube_state_metrics_may_read_what_it_exports_and_no_more() -> None:
 
 
 def test_images_of_a_mirror_or_a_bundle() -> None:
-    mirror = host("dns-autoscaler", addons_image_repository="mirror.example.com/k8s", addons_image_digests=False)
+    mirror = host("dns-autoscaler", kubeops_image_repository="mirror.example.com/k8s", addons_image_digests=False)
     assert containers(objects(mirror))[0]["image"] == (
         "mirror.example.com/k8s/cpa/cluster-proportional-autoscaler:1.8.6"
     )

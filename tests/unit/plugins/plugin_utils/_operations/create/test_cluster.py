@@ -77,7 +77,7 @@ def test_new_nodes_are_verified_alone(joining: list[str], nodes: list[str], pods
     given = {"kubeops_joining": joining, "ansible_play_hosts": joining, "__preflight_live": {"control_plane": "cp1"}}
     found = cluster.nodes(host("cni", **given))
     assert [(node["name"], node["required"]) for node in found] == [(name, name in joining) for name in nodes]
-    tested = cluster.test_pods(host("cluster_verify", cni_plugin="flannel", cni_pod_subnet="", cni_manifest="",
+    tested = cluster.test_pods(host("cluster_verify", kubeops_cni="flannel", kubeops_pod_subnet="", cni_manifest="",
                                     cni_manifest_sha256="", cni_bridge_mtu=0, **given))  # fmt: skip
     assert ([node["name"] for node in tested["nodes"]], tested["whole"]) == (pods, False)
     assert cluster.pod_network(host("cni", **given)) is None
@@ -105,7 +105,7 @@ def test_what_runs_on_windows_workers(
         "hostvars": {name: {} for names in groups.values() for name in names},
         "__preflight_live": {"idle_windows": idle},
         "cni_manifest": str(manifest),
-        "cni_bundle": "",
+        "kubeops_bundle": "",
     }
     here = host("cni", **given, **({"kubeops_joining": joining} if joining else {}))
     systems = {"linux": {"kube-flannel-ds"}, "windows": {"windows-flannel", "windows-kube-proxy"}}
@@ -129,7 +129,7 @@ def test_a_run_for_workers_alone_leaves_what_runs_in_the_cluster(
     here = host(
         "cni",
         cni_manifest=str(tmp_path / "own.yml"),
-        cni_bundle="",
+        kubeops_bundle="",
         groups={"control_plane": ["cp1"], "workers": ["w1"]},
         hostvars={"cp1": {"ansible_host": "10.0.0.1"}, "w1": {"ansible_host": "10.0.0.2"}},
         ansible_play_hosts=in_run,
@@ -145,7 +145,7 @@ def test_traffic_to_and_from_the_pod_of_a_new_node_is_always_tested(plugin: str,
     given = host(
         "cluster_verify",
         "w1",
-        **Variables("cni", cni_plugin=plugin, cni_bundle=""),
+        **Variables("cni", kubeops_cni=plugin, kubeops_bundle=""),
         ansible_play_hosts=["w1"],
         kubeops_joining=["w1"],
         __preflight_live={"control_plane": "cp1"},
@@ -161,5 +161,5 @@ def test_traffic_to_and_from_the_pod_of_a_new_node_is_always_tested(plugin: str,
 )
 def test_dns_moves_only_to_nodes_that_the_others_reach(plugin: str, others: list[str], spread: bool) -> None:
     groups = {"control_plane": ["cp1"], "workers": ["w1"]}
-    given = host("cni", cni_plugin=plugin, cni_bundle="", groups=groups, ansible_play_hosts=["cp1", *others])
+    given = host("cni", kubeops_cni=plugin, kubeops_bundle="", groups=groups, ansible_play_hosts=["cp1", *others])
     assert (cluster.dns(given) is not None) is spread

@@ -17,7 +17,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create
         ("crio", ["kubeops_registry_mirrors"], True, {"50-kubeops.conf"}),
         (
             "crio",
-            ["container_runtime_registry_mirrors", "kubeops_registry_auth"],
+            ["kubeops_registry_mirrors", "kubeops_registry_auth"],
             True,
             {"50-kubeops.conf", "kubeops-auth.json"},
         ),

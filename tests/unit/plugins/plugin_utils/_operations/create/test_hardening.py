@@ -117,7 +117,7 @@ def test_an_unknown_profile_is_named() -> None:
         ({FLAGS: {"audit-policy-file": "/own.yaml"}}, "audit-log-maxage", None),
         ({}, "encryption-provider-config", "/etc/kubernetes/kubeops/api-server/encryption.json"),
         ({"kubeops_encryption_at_rest": False}, "encryption-provider-config", None),
-        ({"control_plane_encryption_at_rest": False}, "encryption-provider-config", None),
+        ({"kubeops_encryption_at_rest": False}, "encryption-provider-config", None),
         ({}, "kubelet-certificate-authority", "/etc/kubernetes/pki/ca.crt"),
         ({"kubeops_kubelet_serving_certificates": False}, "kubelet-certificate-authority", None),
         ({FLAGS: {PLUGINS: ["Own"]}}, PLUGINS, "NodeRestriction,Own,DenyServiceExternalIPs,EventRateLimit"),
@@ -168,11 +168,8 @@ def test_requests_of_kubelets(given: dict[str, Any], approved: bool) -> None:
     assert (cluster.kubelet_requests(host("kubelet_serving", **given)) is not None) == approved
 
 
-@pytest.mark.parametrize("variable", ["kubeops_cni", "cni_plugin"])
-def test_the_pod_network_is_the_one_that_the_role_cni_installs(variable: str) -> None:
-    networks = {
-        plugin: hardening.node(host("worker", **{variable: plugin}))["network"] for plugin in ("bridge", "none")
-    }
+def test_the_pod_network_is_the_one_that_the_role_cni_installs() -> None:
+    networks = {plugin: hardening.node(host("worker", kubeops_cni=plugin))["network"] for plugin in ("bridge", "none")}
     assert networks == {"bridge": hardening.bridge.NETWORK, "none": ""}
 
 

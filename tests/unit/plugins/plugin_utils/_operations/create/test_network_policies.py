@@ -100,7 +100,7 @@ def test_a_bundle_without_the_image(tmp_path: Path, images: list[str], given: di
     entry = {"path": "a.tar", "kind": "image", "version": "v1", "arch": "amd64", "size": 1, "sha256": "0" * 64}
     files = [{**entry, "name": name, "role": "node", "image_id": "sha256:0", "kubernetes": []} for name in images]
     (tmp_path / "manifest.json").write_text(json.dumps({"format": 1, "files": files}))
-    run = host("cni", kubeops_package_source="bundle", cni_bundle=str(tmp_path), **given)
+    run = host("cni", kubeops_package_source="bundle", kubeops_bundle=str(tmp_path), **given)
     if refused:
         with pytest.raises(Refusal, match="run build_bundle again"):
             network_policies.check_bundle(run)

@@ -42,8 +42,8 @@ def host(*playing: str) -> Host:
             "cluster_verify_image": "agnhost",
             "cluster_verify_timeout": 1,
             "cni_service_timeout": 1,
-            "control_plane_kube_proxy_config": {"mode": "nftables", "nodePortAddresses": ["10.0.0.0/8"]},
-            "control_plane_kubeadm_extra": {},
+            "kubeops_kube_proxy_config": {"mode": "nftables", "nodePortAddresses": ["10.0.0.0/8"]},
+            "kubeops_kubeadm_extra": {},
         }
     )
 

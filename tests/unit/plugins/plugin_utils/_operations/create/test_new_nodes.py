@@ -145,7 +145,7 @@ def test_only_a_new_cluster_skips_steps(state: str, given: dict[str, Any], new: 
         for name, seen in (("cp1", "absent"), ("cp2", state), ("w1", "absent"))
     }
     hostvars["cp2"].update(given, group_names=["control_plane"])
-    here = host("cni", hostvars=hostvars, cni_plugin="flannel")
+    here = host("cni", hostvars=hostvars, kubeops_cni="flannel")
     assert new_nodes.cluster_is_new(here) == new
     assert (cluster.metadata(here) is not None) == labelled
     assert cluster.unreachable_pods(here) == (None if new else {"node_ranges": True})

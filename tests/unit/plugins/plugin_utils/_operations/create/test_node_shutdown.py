@@ -53,7 +53,7 @@ def test_periods_and_limit(node: dict[str, Any], given: dict[str, Any], periods:
 
 def test_a_patch_with_periods_replaces_the_defaults(tmp_path: Path) -> None:
     (tmp_path / "kubeletconfiguration.yaml").write_text(f"{PERIOD}: 10s\n")
-    assert settings(NEW, {"worker_patches": str(tmp_path)}) == ({}, "3600")
+    assert settings(NEW, {"kubeops_patches": str(tmp_path)}) == ({}, "3600")
 
 
 @pytest.mark.parametrize("given", [{}, {KUBELET: {"maxPods": 50}}])

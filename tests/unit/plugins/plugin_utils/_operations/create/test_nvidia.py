@@ -56,7 +56,7 @@ def worker(facts: dict[str, Any], plugins: tuple[str, ...] = (), offers: str = "
     )
     live = {observed.LIVE: observed.stamped({"nvidia_plugins": list(plugins), "nvidia_nodes": offering})}
     return Host(
-        {"inventory_hostname": "w1", "kubeops_version": "1.36.3", "cni_plugin": "flannel", **own, **run, **live}
+        {"inventory_hostname": "w1", "kubeops_version": "1.36.3", "kubeops_cni": "flannel", **own, **run, **live}
     )
 
 

@@ -55,8 +55,10 @@ def node(role: str, state: str = "absent", version: str = "", **given: Any) -> H
 )
 def test_packages_of_a_runtime(runtime: str, named: list[str], version: str, asked: list[str]) -> None:
     """A name without a version would be there already, and the upgrade would learn it on a drained node."""
-    given = {"container_runtime_name": runtime, "container_runtime_packages": named}
-    found = container_runtime_program.named(node("container_runtime", container_runtime_version=version, **given))
+    given = {"kubeops_container_runtime": runtime, "container_runtime_packages": named}
+    found = container_runtime_program.named(
+        node("container_runtime", kubeops_container_runtime_version=version, **given)
+    )
     assert [" ".join([entry["name"], entry["dnf_name"], entry["version"]]) for entry in found] == asked
 
 
@@ -71,14 +73,14 @@ def test_packages_of_a_runtime(runtime: str, named: list[str], version: str, ask
     ids=["its project", "a file", "own packages", "own repository"],
 )
 def test_where_cri_dockerd_comes_from(given: dict[str, Any], deb: str, fallback: str) -> None:
-    found = container_runtime_program.packages(node("container_runtime", container_runtime_name="docker", **given))
+    found = container_runtime_program.packages(node("container_runtime", kubeops_container_runtime="docker", **given))
     assert found and found["packages"][-1]["deb"] == deb
     assert ((found["fallback"] or {}).get("deb") or "").endswith(fallback) and bool(found["fallback"]) is bool(fallback)
 
 
 def docker(state: str, *binaries: str, **given: Any) -> Host:
     facts = {"binaries": {name: {"path": f"/usr/bin/{name}", "version": "28.0.0"} for name in binaries}}
-    return node("container_runtime", state, container_runtime_name="docker", facts=facts, **given)
+    return node("container_runtime", state, kubeops_container_runtime="docker", facts=facts, **given)
 
 
 def test_an_installed_docker_engine_gets_only_cri_dockerd() -> None:
@@ -116,7 +118,7 @@ def test_network_manager_ignores_the_interfaces_of_pods(state: str, reloaded: li
 
 
 def test_crio_comes_from_the_repository_of_its_minor() -> None:
-    found = container_runtime_program.packages(node("container_runtime", container_runtime_name="crio"))
+    found = container_runtime_program.packages(node("container_runtime", kubeops_container_runtime="crio"))
     assert found and found["fallback"]["repository"]["url"].endswith("/isv:/cri-o:/stable:/v1.36/{format}/")
 
 
@@ -140,8 +142,8 @@ BUNDLE = {
         ("absent", "1.6.20", {"container_runtime_source": "preinstalled"}, ("preinstalled", "", False)),
         ("absent", "1.6.20", {"container_runtime_source": "package"}, ("package", "", False)),
         ("absent", "", {"container_runtime_packages": ["containerd"]}, ("package", "", True)),
-        ("absent", "", {"container_runtime_version": "2.2.5"}, ("bundle", "2.2.5", True)),
-        ("absent", "", {"container_runtime_version": "1.7.28"}, ("package", "1.7.28", True)),
+        ("absent", "", {"kubeops_container_runtime_version": "2.2.5"}, ("bundle", "2.2.5", True)),
+        ("absent", "", {"kubeops_container_runtime_version": "1.7.28"}, ("package", "1.7.28", True)),
         ("absent", "", {"__preflight_live": {"runtime_version": "containerd://v2.2.5"}}, ("bundle", "2.2.5", True)),
         (
             "absent",
@@ -154,7 +156,7 @@ BUNDLE = {
         ("complete", "", FROM_CRIO, ("bundle", "2.3.4", True)),
         ("complete", "2.3.4", FROM_CRIO, ("bundle", "2.3.4", False)),
         ("complete", "1.6.20", FROM_CRIO, ("package", "", False)),
-        ("complete", "2.2.5", {"container_runtime_version": "2.3.4"}, ("bundle", "2.3.4", True)),
+        ("complete", "2.2.5", {"kubeops_container_runtime_version": "2.3.4"}, ("bundle", "2.3.4", True)),
     ],
 )
 def test_the_bundle_has_the_runtime_of_new_clusters(
@@ -162,7 +164,7 @@ def test_the_bundle_has_the_runtime_of_new_clusters(
 ) -> None:
     """A new node of a live cluster gets what that runs, and a member keeps its own."""
     (tmp_path / "manifest.json").write_text(json.dumps(BUNDLE))
-    given = {"kubeops_package_source": "bundle", "container_runtime_bundle": str(tmp_path), **given}
+    given = {"kubeops_package_source": "bundle", "kubeops_bundle": str(tmp_path), **given}
     path = "/usr/bin/containerd" if installed.startswith("1") else "/usr/local/bin/containerd"
     facts = {"binaries": {"containerd": {"path": path, "version": installed}} if installed else {}}
     here = node("container_runtime", state, facts=facts, **given)
@@ -259,22 +261,32 @@ def test_a_runtime_that_does_not_answer_is_not_configured_as_an_old_one() -> Non
         ("complete", {}, {}, ""),
         ("complete", {"name": "crio"}, {}, "runtime-change"),
         ("absent", {"name": "crio"}, {}, ""),
-        ("complete", {}, {"container_runtime_version": "2.1.9"}, "version-change"),
-        ("complete", {}, {"container_runtime_version": "2.1.9", "container_runtime_allow_version_change": True}, ""),
-        ("absent", {}, {"container_runtime_version": "2.1.9"}, ""),
+        ("complete", {}, {"kubeops_container_runtime_version": "2.1.9"}, "version-change"),
+        (
+            "complete",
+            {},
+            {"kubeops_container_runtime_version": "2.1.9", "container_runtime_allow_version_change": True},
+            "",
+        ),
+        ("absent", {}, {"kubeops_container_runtime_version": "2.1.9"}, ""),
         ("complete", {"managed": False}, {}, ""),
         ("complete", {"managed": False}, {"kubeops_registry_mirrors": {"a": ["https://b"]}}, "configuration-of-others"),
         (
             "absent",
             {},
-            {"container_runtime_version": "2.1.9", "container_runtime_source": "preinstalled"},
+            {"kubeops_container_runtime_version": "2.1.9", "container_runtime_source": "preinstalled"},
             "preinstalled",
         ),
-        ("absent", {}, {"container_runtime_name": "docker", "container_runtime_version": "29.1.0"}, "docker-version"),
         (
             "absent",
             {},
-            {"container_runtime_name": "docker", "container_runtime_cri_dockerd": "http://m/c.deb"},
+            {"kubeops_container_runtime": "docker", "kubeops_container_runtime_version": "29.1.0"},
+            "docker-version",
+        ),
+        (
+            "absent",
+            {},
+            {"kubeops_container_runtime": "docker", "container_runtime_cri_dockerd": "http://m/c.deb"},
             "protected-package",
         ),
     ],
@@ -286,7 +298,7 @@ def test_refusals_of_a_runtime(state: str, runtime: dict[str, Any], given: dict[
             container_runtime_program.plan(here)
         assert refused.value.rule == rule
     else:
-        missing = "container_runtime_version" in given
+        missing = "kubeops_container_runtime_version" in given
         assert container_runtime_program.plan(here) == {"missing": missing, "at_once": int(state == "complete")}
 
 
@@ -332,7 +344,7 @@ def test_who_restarts_the_runtime(
         ("complete", {}, True, True),
         ("complete", {}, False, False),
         ("partial", {}, None, False),
-        ("complete", {"container_runtime_name": "containerd"}, None, False),
+        ("complete", {"kubeops_container_runtime": "containerd"}, None, False),
         ("complete", {"container_runtime_step": "install"}, None, False),
         ("complete", {"groups": {"control_plane": ["another"]}}, None, False),
     ],
@@ -341,7 +353,7 @@ def test_a_restart_that_stops_the_control_plane_runs_in_maintenance(
     state: str, given: dict[str, Any], stops: bool | None, maintenance: bool
 ) -> None:
     """stops: what the dry run finds; None where it must not be needed."""
-    here = node("container_runtime", state, **{"container_runtime_name": "docker", **given})
+    here = node("container_runtime", state, **{"kubeops_container_runtime": "docker", **given})
     disrupts = container_runtime.STEPS["container_runtime_restart"].disrupts
     assert disrupts
     found = disrupts(here, lambda: {} if stops is None else {"stops_containers": stops})
@@ -415,7 +427,7 @@ def test_an_old_kubeadm_gets_conntrack(version: str, source: str, state: str, in
 )
 def test_modules_that_a_cloud_image_lacks(facts: dict[str, Any], source: str, installed: bool) -> None:
     cloud = {"kernel": "6.12.0-55.el10.x86_64", "os": {"id": "rocky"}, "missing_kernel_modules": ["br_netfilter"]}
-    given = {"kubeops_package_source": source, "node_prep_pod_subnet": ""}
+    given = {"kubeops_package_source": source, "kubeops_pod_subnet": ""}
     found = node_prep.kernel_package(node("node_prep", facts={**cloud, "kubernetes": {}, **facts}, **given))
     assert (found or {}).get("packages") == (
         [{"name": f"kernel-modules-extra-{cloud['kernel']}"}] if installed else None

@@ -16,7 +16,7 @@ IGNORED = {"vip.in_use": "the switch does proxy ARP"}
 def require_one_holder(*names: str, **given: Any) -> None:
     seen = {"held": True, "responders": ["02:00:00:00:00:01"], "advertised_by": "", "detail": ""}
     elections = {name: {"virtual_address": seen} for name in names}
-    role = {"load_balancer_vip": "10.0.0.100", "load_balancer_type": "haproxy"}
+    role = {"kubeops_vip": "10.0.0.100", "kubeops_load_balancer": "haproxy"}
     virtual_address.require_one_holder(Host({"ansible_play_hosts": names, **role, **given}), elections=elections)
 
 

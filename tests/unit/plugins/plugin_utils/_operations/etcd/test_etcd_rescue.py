@@ -16,7 +16,7 @@ from tests.etcd_hosts import refused, seen_by
 
 ROLE = "etcd_rescue"
 IDENTITY = {"text": "a cluster"}
-ASKED = {"etcd_rescue_cluster_name": "prod", "etcd_rescue_confirm": "prod", "etcd_rescue_directory": "/r"}
+ASKED = {"kubeops_cluster_name": "prod", "kubeops_confirm": "prod", "etcd_rescue_directory": "/r"}
 
 
 def called(function: Callable[..., Any], here: Host) -> Any:
@@ -70,7 +70,7 @@ def test_a_string_gives_up_the_hosts_that_it_names(given: object, ignored: list[
         ({}, ""),
         ({"etcd_rescue_ignore": ["e2"]}, ""),
         ({"etcd_rescue_ignore": ["e2", "e"]}, "etcd_rescue_ignore names e; nothing was stopped"),
-        ({"etcd_rescue_confirm": "lab"}, 'kubeops_confirm is "lab"'),
+        ({"kubeops_confirm": "lab"}, 'kubeops_confirm is "lab"'),
         ({"etcd_rescue_directory": "r"}, "must be an absolute path"),
         (
             {"ansible_play_hosts": ["e1"]},

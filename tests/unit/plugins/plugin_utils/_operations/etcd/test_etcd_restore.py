@@ -15,7 +15,7 @@ from tests.etcd_hosts import refused, seen_by
 
 ROLE = "etcd_restore"
 AT = {"ansible_host": "192.0.2.11"}
-ASKED = {"etcd_restore_cluster_name": "prod", "etcd_restore_confirm": "prod", "etcd_restore_snapshot": "/a.db"}
+ASKED = {"kubeops_cluster_name": "prod", "kubeops_confirm": "prod", "etcd_restore_snapshot": "/a.db"}
 
 
 @pytest.mark.parametrize(
@@ -23,7 +23,7 @@ ASKED = {"etcd_restore_cluster_name": "prod", "etcd_restore_confirm": "prod", "e
     [
         ({}, ""),
         ({"etcd_restore_snapshot": "~/a.db"}, ""),
-        ({"etcd_restore_confirm": "lab"}, 'kubeops_confirm is "lab"'),
+        ({"kubeops_confirm": "lab"}, 'kubeops_confirm is "lab"'),
         ({"etcd_restore_snapshot": ""}, 'kubeops_snapshot is ""'),
         ({"etcd_restore_snapshot": "a.db"}, "The snapshot was not found"),
         ({"etcd_restore_snapshot": "a.db", "__etcd_restore_requested": "/rescued.db"}, ""),
@@ -115,7 +115,7 @@ def test_reinstalled_etcd_hosts() -> None:
     [("192.0.2.11", 6443, "https://192.0.2.11:6443"), ("2001:db8::11", 8443, "https://[2001:db8::11]:8443")],
 )
 def test_every_api_server_is_asked_itself(address: str, port: int, url: str) -> None:
-    here = seen_by(ROLE, {"cp1": {"kubeops_node_ip": f"{address},192.0.2.99"}}, etcd_restore_api_port=port)
+    here = seen_by(ROLE, {"cp1": {"kubeops_node_ip": f"{address},192.0.2.99"}}, kubeops_api_port=port)
     assert etcd_restore.roles(here, units=NO_RESULTS)["api"] == url
 
 
@@ -235,7 +235,7 @@ def test_the_snapshot_is_compared_with_the_uid_from_the_api_or_else_from_disk(se
 
 def test_a_relative_key_is_in_the_working_directory_or_else_beside_the_playbook(tmp_path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
-    here = seen_by(ROLE, {"cp1": {}}, **ASKED, etcd_restore_decryption_file="key")
+    here = seen_by(ROLE, {"cp1": {}}, **ASKED, kubeops_backup_key="key")
     beside = tmp_path / "playbooks"
     beside.mkdir()
     here = replace(here, find=lambda path: str(beside / path))
@@ -246,7 +246,7 @@ def test_a_relative_key_is_in_the_working_directory_or_else_beside_the_playbook(
 
 @pytest.mark.parametrize("value", ["s3cret", "/s3cret+A=", "Qm/s3cret", "~s3cret", "s3cret" * 60, "/etc/mistyped"])
 def test_a_missing_key_is_shown_only_if_it_is_certainly_a_path(value: str) -> None:
-    here = seen_by(ROLE, {"cp1": {}}, **ASKED, etcd_restore_decryption_file=value)
+    here = seen_by(ROLE, {"cp1": {}}, **ASKED, kubeops_backup_key=value)
     assert etcd_restore.find_key(here, path="etcd.db.gz") == {"file": ""}
     with pytest.raises(KubeopsError, match="kubeops_backup_key is not a file") as refused:
         etcd_restore.find_key(here, path="etcd.db.age")

@@ -86,7 +86,7 @@ def test_the_plan_names_both(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(since_snapshot, "read_values", lambda *_: {})
     network = {"kept": [CACHE], "left": {NETWORK: "it is broken"}}
     seen = {"cp1": RUNNING, "cp2": RUNNING}
-    given = host("cni", etcd_restore_decryption_file="", etcd_restore_other_cluster=False)
+    given = host("cni", kubeops_backup_key="", etcd_restore_other_cluster=False)
     found = since_snapshot.changes(given, path="", seen=seen, network=network)
     assert found["reason"].endswith("if the snapshot differs: the DNS cache")
     assert "the pod network, because it is broken" in found["shown"][-1]
@@ -106,7 +106,7 @@ def test_a_node_s_files_keep_an_older_snapshot_out(tmp_path: Path, monkeypatch: 
     found = installed.observe()
     assert (found["plugin"], found["pod_subnet"], found["pod_cidrs"]) == ("bridge", migrations.NEW, ["10.245.3.0/25"])
     seen = {name: {**RUNNING, "installed": found} for name in ("cp1", "cp2")}
-    given = host("cni", etcd_restore_decryption_file="", ansible_play_hosts=["cp1"])
+    given = host("cni", kubeops_backup_key="", ansible_play_hosts=["cp1"])
     nobody: Any = None
     assert compare(nobody, given, {}, seen=seen)["left"] == {}
     with pytest.raises(Refusal, match="a migration is unfinished"):
@@ -135,7 +135,7 @@ def test_a_rescue_deletes_the_revoked_access_that_any_node_has_saved(monkeypatch
 def compared(answer: dict[str, Any], before: dict[str, Any], **given: Any) -> dict[str, Any]:
     nodes: Any = SimpleNamespace(run=lambda *_arguments, **_options: ("cp1", answer))
     seen = {name: {"before": {"nodes": ["cp1"], **before}} for name in ("cp1", "cp2")}
-    return compare(nodes, host("cni", ansible_play_hosts=["cp1"], cni_plugin="bridge", **given), {}, seen=seen)
+    return compare(nodes, host("cni", ansible_play_hosts=["cp1"], kubeops_cni="bridge", **given), {}, seen=seen)
 
 
 @pytest.mark.parametrize(("address", "kept"), [("10.0.0.1", [COREFILE]), ("10.0.0.2", [])])

@@ -21,8 +21,8 @@ def host(**given: Any) -> Host:
         "hostvars": {name: {"ansible_host": name} for name in names},
         "ansible_play_hosts": names,
         "drill_node_failure_node": "w1",
-        "drill_node_failure_cluster_name": "test",
-        "drill_node_failure_confirm": "test",
+        "kubeops_cluster_name": "test",
+        "kubeops_confirm": "test",
         "drill_node_failure_fail": True,
         **{f"drill_node_failure_{name}_target": seconds for name, seconds in TARGETS.items()},
     }
@@ -41,7 +41,7 @@ def test_a_control_plane_that_stays_watches(node: str, observer: str) -> None:
     [
         ({"drill_node_failure_node": ""}, "drill.request"),
         ({"drill_node_failure_node": "w1,cp2"}, "drill.request"),
-        ({"drill_node_failure_confirm": ""}, "drill.request"),
+        ({"kubeops_confirm": ""}, "drill.request"),
         ({"ansible_play_hosts": ["cp1", "cp2"]}, "drill.hosts"),
         ({"ansible_play_hosts": ["cp1"], "drill_node_failure_node": "cp1"}, "drill.hosts"),
         ({"kubeops_environment": "production"}, "environment.drill"),

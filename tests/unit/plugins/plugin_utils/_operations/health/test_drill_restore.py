@@ -47,7 +47,7 @@ def host(**given: Any) -> Host:
 
 def test_the_newest_backup_with_its_manifest_and_key(snapshot: Path) -> None:
     (snapshot.parent / "key").touch()
-    plan = drill_restore.chosen(host(drill_restore_encryption_file="key"), stored=newest(snapshot))
+    plan = drill_restore.chosen(host(kubeops_encryption_config="key"), stored=newest(snapshot))
     assert (plan["host"], plan["source"]) == ("spare", "cp2")
     assert [file["src"] for file in plan["files"]] == [str(snapshot), f"{snapshot}.json", str(snapshot.parent / "key")]
     assert plan["encryption_file"] == plan["files"][2]["dest"] != "" == plan["decryption_file"]
@@ -60,8 +60,8 @@ def test_the_newest_backup_with_its_manifest_and_key(snapshot: Path) -> None:
         ({"drill_restore_host": "w1"}, "drill.hosts"),
         ({"drill_restore_host": "elsewhere"}, "drill.hosts"),
         ({"kubeops_environment": "production"}, "environment.drill"),
-        ({"drill_restore_snapshot": "etcd-2.db"}, "drill.files"),
-        ({"drill_restore_encryption_file": "key"}, "drill.files"),
+        ({"kubeops_snapshot": "etcd-2.db"}, "drill.files"),
+        ({"kubeops_encryption_config": "key"}, "drill.files"),
     ],
 )
 def test_what_is_refused_before_anything_is_copied(snapshot: Path, given: dict[str, Any], rule: str) -> None:
@@ -115,7 +115,7 @@ def test_the_key_of_a_complete_backup_stays_on_the_controller(snapshot: Path) ->
     digest = hashlib.sha256(stored.read_bytes()).hexdigest()
     manifest = {"rebuild": {}, "stored": {"sha256": digest, "size": stored.stat().st_size}}
     Path(f"{stored}.json").write_text(json.dumps(manifest))
-    here = host(drill_restore_decryption_file="key", ansible_check_mode=False)
+    here = host(kubeops_backup_key="key", ansible_check_mode=False)
     plan = drill_restore.chosen(here, stored=newest(stored))
     assert [Path(file["src"]).read_bytes() for file in plan["files"]] == [b"data"]
     assert (plan["decryption_file"], plan["backup"], Path(plan["snapshot"]).name) == ("", str(stored), "etcd-1.db")
@@ -144,14 +144,14 @@ def with_secrets(snapshot: Path, needed: str, *, complete: bool) -> None:
 @needs_age
 def test_a_complete_backup_supplies_the_key_of_its_secrets(snapshot: Path) -> None:
     with_secrets(snapshot, "secretbox:k1", complete=True)
-    given = {"drill_restore_decryption_file": "key"}
+    given = {"kubeops_backup_key": "key"}
     assert not drill_restore.chosen(host(**given, ansible_check_mode=True), stored=newest(snapshot))["encryption_file"]
     plan = drill_restore.chosen(host(**given, ansible_check_mode=False), stored=newest(snapshot))
     (keys,) = (Path(file["src"]) for file in plan["files"] if file["dest"] == plan["encryption_file"])
     assert (keys.read_text(), keys.stat().st_mode & 0o777) == (CONFIGURATION, 0o600)
     assert keys.parent == drill_restore.decrypted.directory()
     assert KEY["secret"] not in json.dumps(plan) and not plan["decryption_file"]
-    plan = drill_restore.chosen(host(**given, drill_restore_encryption_file="saved"), stored=newest(snapshot))
+    plan = drill_restore.chosen(host(**given, kubeops_encryption_config="saved"), stored=newest(snapshot))
     assert plan["files"][-1]["src"] == str(snapshot.parent / "saved")
 
 
@@ -161,9 +161,9 @@ def test_a_complete_backup_supplies_the_key_of_its_secrets(snapshot: Path) -> No
     [
         ("secretbox:k1", False, {}, "not a complete backup"),
         ("secretbox:k1", True, {}, "not an age identity"),
-        ("secretbox:k2", True, {"drill_restore_decryption_file": "key"}, "no EncryptionConfiguration"),
-        ("secretbox:k2", False, {"drill_restore_encryption_file": "saved"}, "has only secretbox:k1"),
-        ("kms:vault", True, {"drill_restore_decryption_file": "key"}, "KMS"),
+        ("secretbox:k2", True, {"kubeops_backup_key": "key"}, "no EncryptionConfiguration"),
+        ("secretbox:k2", False, {"kubeops_encryption_config": "saved"}, "has only secretbox:k1"),
+        ("kms:vault", True, {"kubeops_backup_key": "key"}, "KMS"),
     ],
 )
 def test_secrets_without_their_key_are_refused(

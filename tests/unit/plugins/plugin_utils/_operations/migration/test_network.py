@@ -28,7 +28,7 @@ def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=H
     """nodes: by host, what differs in its observation, or in that of its Node."""
     own = {name: (nodes or {}).get(name, {}) for name in HOSTS}
     given = {"kubeops_cni": running, "kubeops_pod_subnet": SUBNET, **inventory}
-    roles = {"cni_plugin": given["kubeops_cni"] or "flannel", "cni_pod_subnet": given["kubeops_pod_subnet"]}
+    roles = {"kubeops_cni": given["kubeops_cni"] or "flannel", "kubeops_pod_subnet": given["kubeops_pod_subnet"]}
     host = Host({**given, **roles, "inventory_hostname": "cp1", "hostvars": dict.fromkeys(HOSTS, given)})
     node = {"addresses": [], "labelled": False, "finalizers": [], "tunnel_ends": []}
     state = {

@@ -23,7 +23,7 @@ def planned(wanted, *ranges, stored=None, users=None, routes=None, first=(DEFAUL
     host = Host(
         {
             "inventory_hostname": "cp1",
-            "cni_pod_subnet": pods,
+            "kubeops_pod_subnet": pods,
             "hostvars": {"cp1": {"kubeops_extra_service_subnets": wanted}},
         }
     )

@@ -67,7 +67,7 @@ def test_who_else_has_to_know(given: dict[str, Any], balancers: list[str], alone
 )
 def test_who_needs_static_routes(plugin: str, joining: list[str] | None, routes: list[str]) -> None:
     given = {"kubeops_joining": joining} if joining else {}
-    assert add_nodes.beside(here(cni_plugin=plugin, **given))["routes"] == routes
+    assert add_nodes.beside(here(kubeops_cni=plugin, **given))["routes"] == routes
 
 
 def test_the_plan_lists_every_local_load_balancer_for_a_new_control_plane() -> None:

@@ -18,7 +18,6 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.object
     restore_objects,
     source,
 )
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import role_defaults
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 from tests import shop
@@ -29,8 +28,8 @@ OBJECTS = shop.objects("shop")
 
 def host(check: bool = False, **given: Any) -> Host:
     defaults = yaml.safe_load((paths.ROOT / "roles/restore_objects/defaults/main.yml").read_text())
-    defaults.update(role_defaults.resolved(defaults))
-    own = {f"restore_objects_{name}": value for name, value in {"snapshot": "newest", **given}.items()}
+    own = {name if name.startswith("kubeops_") else f"restore_objects_{name}": value for name, value in given.items()}
+    defaults["kubeops_snapshot"] = "newest"
     return Host({**defaults, **own, "ansible_check_mode": check, "ansible_play_hosts": ["cp1", "cp2"]})
 
 
@@ -55,7 +54,7 @@ def test_queries(text: str, bits: int) -> None:
 @pytest.mark.parametrize(
     ("given", "message"),
     [
-        ({"snapshot": ""}, "kubeops_snapshot is empty"),
+        ({"kubeops_snapshot": ""}, "kubeops_snapshot is empty"),
         ({}, "needs a selection"),
         ({"names": ["a"], "overwrite": True}, "kubeops_confirm=kubernetes"),
         ({"labels": "app: web"}, "not a label selector"),
@@ -63,7 +62,7 @@ def test_queries(text: str, bits: int) -> None:
         ({"query": "kind = 'Pod'"}, "restore_objects_query is not valid"),
         ({"query": "lower(kind)"}, "Unknown function"),
         ({"dest": "/"}, "restore_objects_dest is not a file"),
-        ({"decryption_file": "/"}, "kubeops_backup_key is not a file"),
+        ({"kubeops_backup_key": "/"}, "kubeops_backup_key is not a file"),
     ],
 )
 def test_bad_requests(given: dict[str, Any], message: str) -> None:
@@ -80,7 +79,7 @@ def test_the_snapshot_must_fit_the_first_usable_node(tmp_path: Path) -> None:
 
     assert chosen(host(other_cluster=True), uid="theirs")["host"] == "cp2"
     assert chosen(host())["directory"] != chosen(host(check=True))["directory"]
-    assert chosen(host(encryption_file="/keys"), key="secretbox:old")["uploads"][1]["src"] == "/keys"
+    assert chosen(host(kubeops_encryption_config="/keys"), key="secretbox:old")["uploads"][1]["src"] == "/keys"
     with pytest.raises(Refusal, match="another cluster"):
         chosen(host(), uid="theirs")
     with pytest.raises(Refusal, match="secretbox:old"):

@@ -39,9 +39,9 @@ def host(*members: str, **given: Any) -> Host:
         "inventory_hostname": "cp1", "ansible_play_hosts": names, "ansible_check_mode": False,
         "groups": {"control_plane": names[:2], "workers": ["w1"], "etcd": list(members)},
         "hostvars": {name: {"ansible_host": f"10.0.0.{at}", **given} for at, name in enumerate(names, 1)},
-        "kubeops_cluster_name": "prod", "kubeops_confirm": "prod", "rebuild_cluster_snapshot": "newest",
-        "kubeops_version": "1.34.3", "control_plane_endpoint": "api", "control_plane_api_port": 6443,
-        "control_plane_cgroup_driver": "systemd", "control_plane_encryption_at_rest": False,
+        "kubeops_cluster_name": "prod", "kubeops_confirm": "prod", "kubeops_snapshot": "newest",
+        "kubeops_version": "1.34.3", "kubeops_endpoint": "api", "kubeops_api_port": 6443,
+        "kubeops_cgroup_driver": "systemd", "kubeops_encryption_at_rest": False,
         "rebuild_cluster_retired_keys": False,
     }  # fmt: skip
     return Host({**variables, **given})
@@ -105,7 +105,7 @@ def test_refused_hosts(seen: dict[str, Any], message: str) -> None:
         ({"ansible_play_hosts": ["cp1"]}, "cp2 failed"),
         ({"kubeops_cluster_name": "test", "kubeops_confirm": "test"}, "it is from prod"),
         ({"kubeops_version": "v1.35.0"}, "Seen: kubeops_version is 1.35.0, but the backup has 1.34.3. Fix"),
-        ({"control_plane_endpoint": ""}, "is 10.0.0.1:6443, but the backup has api:6443"),
+        ({"kubeops_endpoint": ""}, "is 10.0.0.1:6443, but the backup has api:6443"),
         ({"kubeops_pod_subnet": "10.1.0.0/16"}, "kubeops_pod_subnet is.*Reinstall the workers"),
         ({"kubeops_cni": "calico"}, "kubeops_cni is calico, but the backup has flannel.*run migrate_cluster again"),
     ],
@@ -176,8 +176,8 @@ def test_the_backup_with_the_workers_ca_is_named() -> None:
     ("given", "traits", "playbook"),
     [
         ({"kubeops_version": "1.35.0"}, {"version": ["v1.35.0"]}, "upgrade_cluster"),
-        ({"control_plane_endpoint": "new"}, {"endpoint": ["new:6443"]}, "move_endpoint"),
-        ({"control_plane_encryption_at_rest": True}, {"encryption": ["one"]}, "encrypt_secrets"),
+        ({"kubeops_endpoint": "new"}, {"endpoint": ["new:6443"]}, "move_endpoint"),
+        ({"kubeops_encryption_at_rest": True}, {"encryption": ["one"]}, "encrypt_secrets"),
     ],
 )
 def test_settings_that_changed_after_the_backup(given: dict[str, Any], traits: dict[str, Any], playbook: str) -> None:

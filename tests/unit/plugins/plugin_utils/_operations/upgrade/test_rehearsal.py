@@ -27,7 +27,6 @@ def host(**given: Any) -> Host:
         "ansible_play_hosts": ["cp2", "cp3"],
         "rehearse_upgrade_version": "v1.36.3",
         "rehearse_upgrade_package_source": "bundle",
-        "rehearse_upgrade_patches": "",
         "rehearse_upgrade_fail": True,
     }
     return Host({**variables, **given})
@@ -43,7 +42,7 @@ def test_the_first_control_plane_that_answers() -> None:
 
 def test_patches_do_not_replace_those_of_the_control_plane(tmp_path: Any) -> None:
     (tmp_path / "kube-apiserver.yaml").write_text("spec: {}\n")
-    given = host(rehearse_upgrade_patches=str(tmp_path))
+    given = host(kubeops_patches=str(tmp_path))
     asked = rehearsal.patches(given)
     assert asked is not None
     (file,) = asked["files"]

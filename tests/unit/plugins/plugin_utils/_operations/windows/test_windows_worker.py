@@ -103,7 +103,7 @@ def test_programs_of_a_bundle(tmp_path: Path) -> None:
     files = [entry("binary", name, "v1.36.3") for name in state.BINARIES]
     files += [*(entry("tool", name, "v1") for name in tools), entry("runtime", "containerd", "v2.3.4")]
     (tmp_path / "manifest.json").write_text(json.dumps({"format": 1, "files": files}))
-    given = {"windows_worker_source": "bundle", "windows_worker_bundle": str(tmp_path)}
+    given = {"windows_worker_source": "bundle", "kubeops_bundle": str(tmp_path)}
     wanted = windows_worker.worker(worker(**given))
     found = {program.name: program for program in wanted.binaries}
     assert found["kubelet"].file == str(tmp_path / "binary/kubelet")
@@ -115,7 +115,7 @@ def test_programs_of_a_bundle(tmp_path: Path) -> None:
 
 def test_what_a_bundle_lacks_is_said_before_the_first_change(tmp_path: Path) -> None:
     (tmp_path / "manifest.json").write_text(json.dumps({"format": 1, "files": []}))
-    joining = worker(windows_worker_source="bundle", windows_worker_bundle=str(tmp_path))
+    joining = worker(windows_worker_source="bundle", kubeops_bundle=str(tmp_path))
     with pytest.raises(AnsibleActionFail, match=r"it has no complete Kubernetes v?1\.36\.3"):
         windows_worker.compared(joining)
 

@@ -55,12 +55,8 @@ def test_complete_values_pass(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize(
     ("values", "from_inventory", "rule"),
     [
-        ({"kubeops_snapshot": "newest", "drill_restore_snapshot": "/a"}, [], "conflict"),
-        ({"kubeops_snapshot": "newest", "drill_restore_snapshot": ""}, [], "conflict"),
-        ({"kubeops_snapshot": "/a", "drill_restore_snapshot": "/./a", "etcd_restore_snapshot": "/b"}, [], ""),
         ({"kubeops_snapshot": "newest"}, ["kubeops_snapshot"], "one_run"),
         ({"kubeops_backup_key": "/a"}, ["kubeops_backup_key"], ""),
-        ({"kubeops_backup_key": "s3cret", "drill_restore_decryption_file": "/b"}, ["kubeops_backup_key"], "conflict"),
         ({"kubeops_backup_key": "AGE-SECRET-KEY-s3cret"}, [], "key"),
         ({"kubeops_snapshot": "AGE-SECRET-KEY-s3cret"}, [], "key"),
         ({"kubeops_encryption_config": '{"secret": "s3cret"}'}, [], "key"),

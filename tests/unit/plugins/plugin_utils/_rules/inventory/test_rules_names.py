@@ -66,7 +66,7 @@ from tools import paths
         ("backup_etcd", "kubeops_backup_key", "warning", "unused", "etcd_backup_recipients=PUBLIC_KEY"),
         ("check_certificates", "kubeops_metrics", "warning", "unused", "check_certificates_metric_directory="),
         ("restore_etcd", "restore_etcd_snapshot", "error", "unknown", "kubeops_snapshot?"),
-        ("restore_objects", "rebuild_cluster_identity_file", "warning", "unused", "kubeops_backup_key?"),
+        ("restore_objects", "rebuild_cluster_identity_file", "error", "unknown", "to kubeops_backup_key"),
         ("rescue_etcd", "kubeops_snapshot", "warning", "unused", "remove it"),
         ("backup_etcd", "etcd_restore_snapshot", "warning", "unused", "remove it"),
         ("create_cluster", "kubeops_extra_addons", "warning", "unused", "remove it"),
@@ -186,3 +186,23 @@ def test_playbooks_that_a_user_imports(
 )
 def test_a_misspelled_input_is_not_refused_if_it_may_have_another_purpose(given: Given) -> None:
     assert [finding.level for finding in check(given)] == ["warning"]
+
+
+@pytest.mark.parametrize(
+    ("name", "meant"),
+    [
+        ("control_plane_pod_subnet", "pod_subnet"), ("cni_pod_subnet", "pod_subnet"), ("cni_plugin", "cni"),
+        ("container_runtime_name", "container_runtime"), ("container_runtime_version", "container_runtime_version"),
+        ("container_runtime_handlers", "node_runtimes"), ("addons_wanted", "extra_addons"),
+        ("load_balancer_type", "load_balancer"), ("kubernetes_packages_source", "package_source"),
+        ("etcd_restore_decryption_file", "backup_key"), ("drill_restore_encryption_file", "encryption_config"),
+    ],
+)  # fmt: skip
+def test_a_setting_under_the_prefix_of_a_role_is_refused(name: str, meant: str) -> None:
+    (found,) = check(Given(["create_cluster"], inventory=[name], alone=False))
+    assert (found.level, found.fix) == ("error", f"rename it to kubeops_{meant}")
+
+
+def test_variables_of_users_with_the_prefix_of_a_role_are_not() -> None:
+    names = ["worker_count", "worker_name", "cni_version", "etcd_version", "control_plane_endpoint"]
+    assert not [*check(Given(["create_cluster"], inventory=names, referenced=["control_plane_endpoint"]))]

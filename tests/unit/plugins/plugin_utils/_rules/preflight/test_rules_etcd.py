@@ -52,7 +52,6 @@ def test_the_minimum_depends_on_the_patch_release(kubernetes: str, etcd: str | N
         ({"kubeops_version": "1.33.4"}, set()),
         ({"etcd_version": "3.5.16"}, set()),
         ({"etcd_kubernetes_version": "1.33.4"}, {("kubeops_bundle", "/b")}),
-        ({"kubeops_version": "1.34.3", "etcd_bundle": "/own"}, {("etcd_bundle", "/own")}),
         ({"kubeops_version": "1.34.3", "etcd_source": "repository"}, set()),
     ],
 )
@@ -68,7 +67,7 @@ def test_the_etcd_of_a_bundle(variables: dict[str, str], named: set[tuple[str, s
         ({"kubeops_ignore_preflight": ["SystemVerification"]}, False),
         ({"kubeops_ignore_preflight": ["ExternalEtcdVersion"]}, True),
         ({"kubeops_ignore_preflight": ["All"]}, True),
-        ({"control_plane_ignore_preflight": ["externaletcdversion"]}, True),
+        ({"kubeops_ignore_preflight": ["externaletcdversion"]}, True),
         ({"kubeops_kubeadm_extra": EXTRA}, True),
     ],
 )

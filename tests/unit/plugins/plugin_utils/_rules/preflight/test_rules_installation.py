@@ -117,7 +117,7 @@ def test_preflight(node: str, joined: bool, source: str, version: str, expected:
 
 def test_a_bundle_may_go_to_the_directory_of_the_other_binaries() -> None:
     given = play()
-    given["inventory"].variables["w1"].update(kubernetes_packages_source="bundle", kubernetes_packages_bin_dir=LOCAL)
+    given["inventory"].variables["w1"].update(kubeops_package_source="bundle", kubernetes_packages_bin_dir=LOCAL)
     given["facts"]["w1"]["installation"] = observed("kubespray after a reset")
     assert found(given) == set()
 

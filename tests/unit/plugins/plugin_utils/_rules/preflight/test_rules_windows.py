@@ -119,8 +119,8 @@ def test_what_the_inventory_says_of_them() -> None:
     [
         ({"ansible_host": "192.0.2.99"}, ["node.address"]),
         ({"ansible_host": "win1.example.org"}, ["node.address"]),
-        ({"windows_worker_node_ip": "192.0.2.99"}, ["node.address"]),
-        ({"ansible_host": "win1.example.org", "windows_worker_node_ip": "192.0.2.31"}, []),
+        ({"kubeops_node_ip": "192.0.2.99"}, ["node.address"]),
+        ({"ansible_host": "win1.example.org", "kubeops_node_ip": "192.0.2.31"}, []),
         ({"kubeops_pod_subnet": "192.0.0.0/16"}, ["node.network_overlap"]),
         ({"windows_worker_source": "preinstalled"}, ["node.preinstalled"]),
     ],
