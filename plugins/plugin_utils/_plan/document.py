@@ -13,6 +13,7 @@ from dataclasses import asdict, dataclass
 
 from ...module_utils._core import columns, prometheus
 from ...module_utils._core.finding import counted, some
+from ...module_utils._version.verdict import UNKNOWN
 from . import typical
 from .decide import HOUSEKEEPING, MEMBERSHIP, Change
 from .wording import readable
@@ -28,6 +29,7 @@ class Document:
     """What one run of a playbook would do.
 
     made_at: UTC, as 2026-11-21T12:00:00Z. hosts: the hosts that were checked. settings: a fingerprint of the variables.
+    version: the Kubernetes release, if kubeops_version is only a minor version.
     """
 
     playbook: str
@@ -36,6 +38,7 @@ class Document:
     hosts: tuple[str, ...]
     changes: tuple[Change, ...]
     settings: str = ""
+    version: str = ""
 
     @property
     def drift(self) -> tuple[Change, ...]:
@@ -45,7 +48,7 @@ class Document:
     @property
     def to_do(self) -> tuple[Change, ...]:
         """What the run changes."""
-        return tuple(change for change in self.changes if change.stage != MEMBERSHIP)
+        return tuple(change for change in self.changes if change.stage not in (MEMBERSHIP, UNKNOWN))
 
     @property
     def to_approve(self) -> tuple[Change, ...]:
@@ -77,9 +80,8 @@ def read(text: str) -> Document:
         raise ValueError(f"the file is not a plan in format {FORMAT}")
     try:
         changes = tuple(Change(**change) for change in found["changes"])
-        return Document(
-            found["playbook"], found["cluster"], found["made_at"], tuple(found["hosts"]), changes, found["settings"]
-        )
+        head = (found["playbook"], found["cluster"], found["made_at"], tuple(found["hosts"]))
+        return Document(*head, changes, found["settings"], found.get("version", ""))
     except (KeyError, TypeError) as error:
         raise ValueError(f"a key is missing or unknown: {error}") from error
 
@@ -88,13 +90,20 @@ def summary(plan: Document) -> str:
     """One line."""
     others = [change.host for change in plan.changes if change.stage == MEMBERSHIP]
     differ = f"; only in the cluster or only in the inventory: {some(others)} (see --check)" if others else ""
+    if unknown := [change for change in plan.changes if change.stage == UNKNOWN]:
+        first, affected = unknown[0], some([change.host for change in unknown])
+        gap = f"could not {first.change} on {affected} ({first.host}: {first.reason})"
+        if not plan.to_do:
+            return f"It is unknown whether {plan.cluster} needs {plan.playbook}: {gap}."
+        differ += f"; {gap}"
     if not plan.to_do:
         hosts = counted(len(plan.hosts), "host")
         compared = plan.playbook == DRIFT_CHECK
         found = "matches the inventory" if compared else f"needs no change from {plan.playbook}"
         return f"Nothing to do: {plan.cluster} {found} ({hosts} checked){differ}."
     changes = counted(len(plan.to_do), "change")
-    return f"Plan for {plan.cluster}: {changes}, {typical.about(plan.seconds)}{differ}"
+    version = f" with Kubernetes {plan.version}" if plan.version else ""
+    return f"Plan for {plan.cluster}{version}: {changes}, {typical.about(plan.seconds)}{differ}"
 
 
 def table(plan: Document) -> list[str]:

@@ -56,6 +56,7 @@ class Seen:
         kubespray: Kubespray manages the cluster with this inventory, so drift was not checked.
         backup_settings: those of targets, production and no_timer that apply to the inventory.
         controller: the backups and the backup keys that the controller has, see health/check.py.
+        patches: the rows of patches.py, as plain data.
         declined: by host, the protections that the inventory turns off.
         migration: an unfinished one, so drift was not checked. half_changed: the hosts at which it was interrupted.
     """
@@ -72,6 +73,7 @@ class Seen:
     backup_settings: Collection[str] = ()
     controller: Row = field(default_factory=dict)
     declined: Mapping[str, Collection[str]] = field(default_factory=dict)
+    patches: Sequence[Row] = ()
     pod_test: PodTest = field(default_factory=PodTest)
     migration: Migration | None = None
     half_changed: Sequence[str] = ()
