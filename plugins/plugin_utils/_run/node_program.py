@@ -8,6 +8,7 @@ from __future__ import annotations
 import base64
 import hashlib
 import io
+import re
 import zipfile
 from functools import cache
 from pathlib import Path
@@ -15,6 +16,8 @@ from pathlib import Path
 PACKAGE = "kubeops"
 # Reproducible, so that an unchanged program is an unchanged file.
 _MOMENT = (1980, 1, 1, 0, 0, 0)
+# Node code imports its own modules only in this form. Parsing each file would take several times as long.
+_IMPORT = re.compile(r"^ *from (\.+)([\w.]*) import (\([^)]*\)|.*)", re.MULTILINE)
 _MAIN = """\
 # SPDX-License-Identifier: GPL-3.0-or-later
 import sys
@@ -34,7 +37,7 @@ def build(module_utils: Path, module: str) -> bytes:
     buffer.write(b"#!/usr/bin/env python3\n")
     with zipfile.ZipFile(buffer, "a") as archive:
         _add(archive, "__main__.py", _MAIN.format(module=module))
-        for path in sorted(module_utils.rglob("*.py")):
+        for path in sorted(_imported(module_utils, module)):
             _add(archive, f"{PACKAGE}/{path.relative_to(module_utils).as_posix()}", path.read_text(encoding="utf-8"))
     return buffer.getvalue()
 
@@ -49,6 +52,25 @@ def encoded(module_utils: Path, module: str) -> str:
 def digest(module_utils: Path) -> str:
     """The SHA-256 of the code in such a program, without the time that packing it takes."""
     return hashlib.sha256(b"".join(path.read_bytes() for path in sorted(module_utils.rglob("*.py")))).hexdigest()
+
+
+def _imported(module_utils: Path, module: str) -> set[Path]:
+    """The files of the module, of all that it imports, and of their packages."""
+    found: set[Path] = set()
+    waiting = [module.split(".")]
+    while waiting:
+        parts = waiting.pop()
+        base = module_utils.joinpath(*parts)
+        path = base / "__init__.py" if base.is_dir() else base.with_suffix(".py")
+        if path in found or not path.is_file():
+            continue
+        found.add(path)
+        waiting.append(parts[:-1])
+        package = path.parent.relative_to(module_utils).parts
+        for dots, source, names in _IMPORT.findall(path.read_text(encoding="utf-8")):
+            origin = [*package[: len(package) + 1 - len(dots)], *filter(None, source.split("."))]
+            waiting += [origin, *([*origin, name] for name in re.findall(r"\w+", names))]
+    return found
 
 
 def _add(archive: zipfile.ZipFile, name: str, text: str) -> None:
