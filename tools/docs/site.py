@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Build the documentation site with MkDocs, in .build/site.
+"""Build the documentation site with Zensical, in .build/site.
 
 The pages keep the repository's layout, so their links work in both places. The navigation comes from the README's
 table of guides and from the lists in docs/reference.md.
@@ -7,7 +7,6 @@ table of guides and from the lists in docs/reference.md.
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import shutil
@@ -17,13 +16,15 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import yaml
+
 from tools import environment, paths
 from tools.checks.links import CODE, ELSEWHERE, HEADING, LINK
 
 SITE = paths.BUILD / "site"
 SOURCE = paths.BUILD / "site-source"
-MKDOCS = replace(
-    environment.ENVIRONMENTS[0], name="site", directory=paths.BUILD / "venv-site", requirements="site/mkdocs.txt"
+ZENSICAL = replace(
+    environment.ENVIRONMENTS[0], name="site", directory=paths.BUILD / "venv-site", requirements="site/zensical.txt"
 )
 README, REFERENCE, INTERNAL = Path("README.md"), Path("docs/reference.md"), Path("docs/internal.md")
 PAGES = ("*.md", "docs/**/*.md", "roles/*/README.md")
@@ -31,6 +32,12 @@ GUIDE_ROW = re.compile(r"^\| \*\*(.+?)\*\* \|(.*)", re.MULTILINE)
 PAGE_LINK = re.compile(r"\[`?([^]`]+)`?\]\(([^)#]+\.md)\)")
 CODE_OR_LINK = re.compile(f"{CODE.pattern}|{LINK.pattern}", CODE.flags)
 LOW_SEARCH_RANK = "---\nsearch: {boost: 0.2}\n---\n"
+# Headings get the anchors that they have on GitHub, which keeps repeated hyphens. A safe loader cannot read this tag.
+ANCHORS = """\
+- toc:
+    permalink: true
+    slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+"""
 
 Navigation = list[dict[str, Any]]
 
@@ -118,7 +125,7 @@ def add_page(page: Path, text: str, files: dict[Path, bytes]) -> None:
             return match[0]
         link, target = site_link(page, match["target"])
         copy, original = resolve(page, link.partition("#")[0] or page.name), paths.ROOT / target
-        if copy in files or not original.exists():  # MkDocs reports broken links
+        if copy in files or not original.exists():  # Zensical reports broken links
             return f"]({link})"
         if copy.suffix == ".md":
             add_page(copy, folder_index(target) if original.is_dir() else read(target), files)
@@ -131,7 +138,7 @@ def add_page(page: Path, text: str, files: dict[Path, bytes]) -> None:
 
 
 def site_files() -> dict[Path, bytes]:
-    """The input of MkDocs."""
+    """The input of Zensical."""
     files = {Path("site.css"): Path(__file__).with_name("site.css").read_bytes()}
     for page in sorted(path.relative_to(paths.ROOT) for pattern in PAGES for path in paths.ROOT.glob(pattern)):
         add_page(page, read(page), files)
@@ -141,24 +148,22 @@ def site_files() -> dict[Path, bytes]:
 
 
 def main() -> int:
-    if not environment.up_to_date(MKDOCS, sys.executable):
-        environment.create(MKDOCS, sys.executable)
+    if not environment.up_to_date(ZENSICAL, sys.executable):
+        environment.create(ZENSICAL, sys.executable)
     files = site_files()
     shutil.rmtree(SOURCE, ignore_errors=True)
     for path, content in files.items():
         (SOURCE / path).parent.mkdir(parents=True, exist_ok=True)
         (SOURCE / path).write_bytes(content)
     config = {
-        "INHERIT": str(Path(__file__).with_name("mkdocs.yml")),
-        "hooks": [str(Path(__file__).with_name("mkdocs_hooks.py"))],
-        "docs_dir": str(SOURCE),
-        "site_dir": str(SITE),
+        "docs_dir": SOURCE.name,
+        "site_dir": SITE.name,
         "nav": navigation({path for path in files if path.suffix == ".md" and path.name != "index.md"}),
-        "not_in_nav": "index.md",
+        **yaml.safe_load(Path(__file__).with_name("site.yml").read_text()),
     }
-    file = paths.BUILD / "mkdocs.yml"
-    file.write_text(json.dumps(config, indent=1))
-    code = subprocess.call([MKDOCS.directory / "bin/mkdocs", "build", "--config-file", file])
+    file = paths.BUILD / "site.yml"
+    file.write_text(yaml.safe_dump(config, sort_keys=False) + ANCHORS)
+    code = subprocess.call([ZENSICAL.directory / "bin/zensical", "build", "--clean", "--config-file", file])
     if code == 0:
         print(f"To read it: python3 -m http.server --bind 127.0.0.1 --directory {SITE.relative_to(paths.ROOT)}")
     return code

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The input of MkDocs. `make docs` fails on its warnings."""
+"""The input of Zensical. `make docs` fails on its warnings."""
 
 from pathlib import Path
 
