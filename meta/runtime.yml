@@ -101,6 +101,7 @@ action_groups:
     - release_addresses
     - restored_cluster
     - role_plan
+    - run_records
     - runtime_classes
     - runtime_restart
     - secrets_encryption

@@ -15,8 +15,17 @@ from ansible.utils.display import Display
 from ..module_utils._core import clock
 from ..module_utils._core.errors import KubeopsError, Refusal
 from ..plugin_utils._plan import document, sources, typical
-from ..plugin_utils._plan.decide import Change
-from ..plugin_utils._run import approval, controller_file, host, observed, settings_fingerprint, several_lines
+from ..plugin_utils._plan.decide import CLUSTER, Change
+from ..plugin_utils._plan.wording import readable
+from ..plugin_utils._run import (
+    approval,
+    controller_file,
+    host,
+    observed,
+    run_notes,
+    settings_fingerprint,
+    several_lines,
+)
 from ..plugin_utils._run.host import OnceForAllHosts
 from ..plugin_utils._run.output_path import output_path, warn_if_lost
 from ..plugin_utils._run.run_result import reported
@@ -54,6 +63,7 @@ class ActionModule(OnceForAllHosts):
             return several_lines.refused(result, error)
         if not self._task.check_mode:
             display.display(document.summary(plan))
+            run_notes.add(noted(plan, result["approved_by"]))
         return result
 
 
@@ -80,6 +90,13 @@ def planned(here: host.Host, playbook: str, changes: Iterable[Change]) -> docume
         changes=tuple(changes),
         settings=settings_fingerprint.fingerprint(here.hostvars, hosts) if kept else "",
     )
+
+
+def noted(plan: document.Document, approved_by: str) -> run_notes.Note:
+    """For the run's record."""
+    hosts = dict.fromkeys(change.host for change in plan.to_do if change.host != CLUSTER)
+    changes = dict.fromkeys(readable(change.change) for change in (*plan.to_approve, *plan.to_do))
+    return {"planned": list(hosts), "changes": list(changes), "approved_by": approved_by}
 
 
 def outcome(here: host.Host, plan: document.Document) -> dict[str, Any]:

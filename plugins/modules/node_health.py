@@ -70,7 +70,8 @@ health:
   description:
     - C(use) (percent), C(etcd) (C(write_ms), C(size_mib), C(quota_percent), C(fragmentation_percent)), C(certificates),
       C(backups), C(backup_timer), C(restore) (C(message) and C(fix) if no binary can restore a snapshot), C(offsite),
-      C(kubernetes_cas), C(traits), C(running), C(protection), C(renewal), C(paths), and C(notes).
+      C(kubernetes_cas), C(traits), C(running), C(protection), C(renewal), C(runs), C(lock), C(paths),
+      and C(notes).
   returned: always
   type: dict
 """

@@ -23,7 +23,7 @@ class Holder:
     """A run of ansible-playbook.
 
     run: host name, process id and process start time. machine: identifies the process namespace of that id.
-    started: when the run took the lock, in UTC.
+    started: when the run took the lock, in UTC. progress: changes while it runs, and must stay the last key.
     """
 
     run: str
@@ -31,6 +31,7 @@ class Holder:
     playbook: str
     user: str
     started: str
+    progress: str = ""
 
     def as_line(self) -> str:
         """The content of the lock file."""
@@ -38,13 +39,14 @@ class Holder:
 
     def __str__(self) -> str:
         host, pid, _began = self.run.rsplit(" ", 2)
-        return f"{self.playbook}, run by {self.user} on {host} (process {pid}) since {self.started[:19]}Z"
+        progress = f": {self.progress}" if self.progress else ""
+        return f"{self.playbook}, run by {self.user} on {host} (process {pid}) since {self.started[:19]}Z{progress}"
 
 
 def parse(line: str) -> Holder | None:
     """The holder that a lock file names. Any other content means that the lock is free."""
     try:
-        found = json.loads(line)
+        found = {"progress": "", **json.loads(line)}
         holder = Holder(**{field.name: str(found[field.name]) for field in fields(Holder)})
     except (ValueError, KeyError, TypeError):
         return None
@@ -58,4 +60,5 @@ def held() -> dict[str, Any]:
     if holder is None:
         return {}
     silent = round(clock.now().timestamp() - Path(PATH).stat().st_mtime)
-    return {"holder": holder.run, "silent": silent, "playbook": holder.playbook} if silent <= EXPIRY_SECONDS else {}
+    found = {"holder": holder.run, "silent": silent, "playbook": holder.playbook, "started": holder.started}
+    return {**found, "description": str(holder)} if silent <= EXPIRY_SECONDS else {}

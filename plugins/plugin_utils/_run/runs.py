@@ -36,8 +36,8 @@ def other(run: Mapping[str, Any]) -> str:
         return ""
     host, pid, _began = run["holder"].split()
     works = is_alive(run["holder"]) if host == socket.gethostname() else run["silent"] < SILENT_SECONDS
-    playbook = f"{run['playbook']}, " if run.get("playbook") else ""
-    return f"{playbook}process {pid} on {host}, last active {duration.describe(run['silent'])} ago" if works else ""
+    described = run.get("description") or f"process {pid} on {host}"
+    return f"{described}, last active {duration.describe(run['silent'])} ago" if works else ""
 
 
 def is_alive(run: str) -> bool:

@@ -2,7 +2,9 @@
 ---
 # create_cluster runs this role even with an empty plan, for which it takes no lock.
 - name: Take the cluster lock for a change that the plan did not have
-  kubeops.cluster.node_step: {function: "nodes/maintenance.py:lock"}
+  kubeops.cluster.node_step:
+    function: nodes/maintenance.py:lock
+    options: {result: unknown}  # no task releases this lock
   run_once: true
   any_errors_fatal: true
   when: __cluster_plan_empty | default(false)

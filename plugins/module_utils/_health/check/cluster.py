@@ -11,6 +11,7 @@ from typing import Any
 
 from ..._core import side_by_side
 from ..._kube.api import ApiClient
+from ..._kubeadm import run_record
 from ..._network.cni import policies
 from .. import extensions, state
 from ..diagnosis.cluster import targets
@@ -41,6 +42,7 @@ def look(expected: Expected) -> dict[str, Any]:
                 "targets": partial(targets, api),
                 "job": partial(job.observe, api),
                 "network_policies": partial(policies.observe, api),
+                "runs": partial(run_record.in_cluster, api),
                 "uid": partial(uid, api),
             }
         )

@@ -17,7 +17,7 @@ from ..._etcd import identity, programs, restore, unmanaged
 from ..._etcd.ship import unit
 from ..._host.systemd.probe import read_units
 from ..._kube import static_pod
-from ..._kubeadm import backup_traits
+from ..._kubeadm import backup_traits, lock_record, run_record
 from ..._pki import check, load
 from ..diagnosis.node import memory
 from ..node_facts import DISKS, disk_space, probe_node
@@ -44,6 +44,8 @@ def look(runner: Runner, options: Mapping[str, Any]) -> dict[str, Any]:
         "running": lambda: upgrades.running(runner, options["facts"] or probe_node(runner, SECTIONS)),
         "protection": protection.look,
         "renewal": lambda: renewal.look(runner),
+        "runs": run_record.on_node,
+        "lock": lock_record.held,
         "paths": lambda: pod_paths.look(options["paths"]) if options["paths"] else [],
     }
     found, notes = side_by_side.read(parts)

@@ -21,7 +21,7 @@ from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.kubespray import names as kubespray
 from ..._inventory.schema import BY_NAME
 from ..._plan.decide import Change
-from ..._rules.check import document, judge, protection
+from ..._rules.check import document, judge, protection, runs
 from ..._rules.check.model import Limits, Seen
 from ..._rules.check.rebuild import DIRECTORY
 from ..._rules.migration import Migration
@@ -225,6 +225,7 @@ def report(
         not_reached=tuple(seen.not_reached),
         checks=tuple(judge.check(seen, limits(host))),
         uid=str(seen.cluster.get("uid", "")),
+        runs=runs.of(seen),
     )
     due = document.due(made, host["check_cluster_fail_on"])
     return {

@@ -9,40 +9,70 @@ The procedure itself is in _run/maintenance.py.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any, Optional
 
+from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
-from ..._run import cluster_lock, maintenance
+from ....module_utils._core.finding import some
+from ....module_utils._kubeadm import run_record
+from ..._run import cluster_lock, maintenance, run_notes
 from ..._run.control_plane import GROUP, ControlPlanes
 from ..._run.host import Host
 from ..._run.inputs import Result
 from ..._run.maintenance import Disruption, Maintenance
-from ..._run.step import Steps, procedure
+from ..._run.step import COLLECTION, Steps, procedure
 
 display = Display()
 Names = Optional[Sequence[str]]
 
 
-def lock(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[str, Any]:
-    """Take the cluster lock, or confirm that this run still has it. A dry run takes none."""
+def lock(nodes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> dict[str, Any]:
+    """Take the cluster lock, or confirm that this run still has it. A dry run takes none.
+
+    Options: progress, and the result that is recorded if the run ends without unlock.
+    """
     if host["ansible_check_mode"]:
         return {"interrupted": False}
     cluster = maintenance.lock_of(nodes, host)
     # Only create_cluster plans before it takes the lock. Its first observation is that of the live settings.
     planned = host.live if host.get("playbook_locks_if_due") else {}
-    interrupted = cluster.take(cluster_lock.this_holder(host), planned.get("observed_at"))
+    holder = cluster_lock.this_holder(host, str(options.get("progress") or ""))
+    if not cluster_lock.is_held():
+        run_notes.add({"result": str(options.get("result") or run_record.FAILED)})
+    interrupted = cluster.take(holder, planned.get("observed_at"))
     if cluster.unreachable and len(cluster.unreachable) == len(host["groups"].get(GROUP) or ()):
         reasons = "; ".join(f"{name}: {reason}" for name, reason in cluster.unreachable.items())
         display.warning(f"This run has no cluster lock, because no control plane could store it. {reasons}")
     return {"interrupted": interrupted}
 
 
-def unlock(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[str, Any]:
-    """Release the cluster lock, if this run has it."""
-    maintenance.lock_of(nodes, host).release()
+def unlock(nodes: ControlPlanes, host: Host, options: Mapping[str, Any]) -> dict[str, Any]:
+    """Release the cluster lock, if this run has it, and complete the run's record.
+
+    Option: result. Without it, the run has failed if a host has left the play.
+    """
+    failed = sorted({*host["ansible_play_hosts_all"]} - {*host["ansible_play_hosts"]})
+    if options.get("result") or not failed:
+        run_notes.add({"result": str(options.get("result") or run_record.SUCCEEDED)})
+    else:
+        run_notes.add({"result": run_record.FAILED, "progress": f"failed on {some(failed)}"})
+    cluster = maintenance.lock_of(nodes, host)
+    cluster.release()
+    if cluster.record:
+        _publish(nodes, cluster.released, cluster.record)
     return {}
+
+
+def _publish(nodes: ControlPlanes, hosts: Sequence[str], record: run_record.RunRecord) -> None:
+    """A stopped or reset cluster has no API. The next run publishes the files that the nodes have."""
+    for name in hosts:
+        with suppress(AnsibleError):
+            answer = nodes.run_on(name, f"{COLLECTION}run_records", {"record": record.as_json()}, unless_empty=True)
+            if not answer.get("failed"):
+                return
 
 
 def resume(nodes: ControlPlanes, host: Host, _options: Mapping[str, Any]) -> dict[str, Any]:

@@ -8,14 +8,14 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-import yaml
 from ansible.release import __version__ as ansible_version
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ..._inventory.cluster_nodes import node_names
-from ..._run.host import ROLES, WINDOWS, Host
+from ..._run.host import WINDOWS, Host
 from ..._run.inputs import PerHost, Result
+from ..._run.run_notes import collection_version
 from ..._run.step import SHOWN, WINDOWS_ROLE, WRITTEN, Steps, cluster_step, cluster_step_on_demand
 from ..._windows import report, state
 from ..create import cluster
@@ -101,17 +101,8 @@ def _cluster_checks(result: Mapping[str, Any], nodes: Sequence[str]) -> list[rep
 
 def _heading(host: Host) -> str:
     mode = " (check mode: no test pods)" if host.get("ansible_check_mode") else ""
-    versions = f"kubeops.cluster {_collection_version()}, ansible-core {ansible_version}"
+    versions = f"kubeops.cluster {collection_version()}, ansible-core {ansible_version}"
     return f"verify_windows{mode}: {versions}, pod network {host.setting('kubeops_cni')}"
-
-
-def _collection_version() -> str:
-    """An installed collection has MANIFEST.json, and a Git checkout has galaxy.yml."""
-    for name in ("MANIFEST.json", "galaxy.yml"):
-        if (ROLES.parent / name).exists():
-            data = yaml.safe_load((ROLES.parent / name).read_text(encoding="utf-8"))
-            return str(data.get("collection_info", data)["version"])
-    return "unknown"
 
 
 STEPS: Steps = {

@@ -5,16 +5,20 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
 from ....module_utils._core.finding import some
+from ....module_utils._kubeadm import run_record
 from ..._plan.decide import CLUSTER
+from ..._rules.check import runs
 from . import words
 from .model import OK, UNKNOWN, WARNING, Concern, Part, Topic
 
 END_OF_LIFE = ("support", "versions.support")
+RUNS_SHOWN = 10
 FIGURES = {OK: "OK", UNKNOWN: "Unknown"}
 
 
@@ -42,10 +46,12 @@ class Measure:
 
 @dataclass(frozen=True)
 class Checks:
-    """The results of all checks."""
+    """The results of all checks. runs: each record with its cells. recorded: the document's part about runs."""
 
     checks: tuple[Check, ...]
     measures: tuple[Measure, ...]
+    runs: tuple[tuple[run_record.RunRecord, tuple[str, ...]], ...]
+    recorded: Part
 
 
 def topic(document: Part, now: datetime, others: Collection[str] = (), has_support: bool = False) -> Topic:
@@ -53,7 +59,10 @@ def topic(document: Part, now: datetime, others: Collection[str] = (), has_suppo
     rows = tuple(Check(one["title"], one["status"], one["summary"], tuple(findings(one))) for one in document["checks"])
     own = [one for one in document["checks"] if one["name"] not in others]
     found = tuple(concern for one in own for concern in findings(_without_end_of_life(one) if has_support else one))
-    detail = Checks(rows, tuple(_measures(document)))
+    recorded = document.get("runs") or {}
+    records = filter(None, (run_record.parse(json.dumps(found)) for found in recorded.get("last", ())[:RUNS_SHOWN]))
+    last = tuple((record, runs.cells(record)) for record in records)
+    detail = Checks(rows, tuple(_measures(document)), last, recorded)
     text = f"{words.count(len(rows), 'check')} of {words.count(len(document['hosts']), 'host')}"
     number = sum(concern.level == document["status"] for row in rows for concern in row.findings)
     figure = FIGURES.get(document["status"]) or words.count(number, document["status"])

@@ -6,13 +6,15 @@
 from __future__ import annotations
 
 import json
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from ....module_utils._core import columns, prometheus
 from ....module_utils._core.finding import ERROR, WARNING, table
 from ....module_utils._version.verdict import OK, UNKNOWN
+from . import runs
 from .model import Check
+from .runs import Runs
 
 FORMAT = 1
 # In order of severity. The index is the value in the metric.
@@ -31,6 +33,7 @@ class Document:
     not_reached: tuple[str, ...]
     checks: tuple[Check, ...]
     uid: str = ""
+    runs: Runs = field(default_factory=Runs)
 
     @property
     def status(self) -> str:
@@ -54,6 +57,7 @@ class Document:
             "not_reached": list(self.not_reached),
             "checks": [as_dict(one) for one in self.checks],
             "measures": [{"check": one.name, **asdict(measure)} for one in self.checks for measure in one.measures],
+            "runs": {**asdict(self.runs), "last": [json.loads(record.as_json()) for record in self.runs.last]},
         }
 
 
@@ -81,12 +85,12 @@ def _summary(check: Check) -> str:
 
 
 def lines(document: Document) -> list[str]:
-    """One line for each check, followed by the findings."""
+    """One line for each check, followed by the last runs and the findings."""
     rows = columns.aligned(
         [(columns.padded([one.status], [STATUS_WIDTH]), one.title, _summary(one)) for one in document.checks]
     )
     found = [finding for one in document.checks for finding in one.findings]
-    return [*rows, *(["", *table(found).splitlines()] if found else ())]
+    return [*rows, *runs.lines(document.runs), *(["", *table(found).splitlines()] if found else ())]
 
 
 def metrics(document: Document, checked_at: float) -> str:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
 import sys
@@ -15,9 +16,9 @@ from pathlib import Path
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock, processes
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError, Refusal
-from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import lock_record
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import lock_record, run_record
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.lock_record import Holder
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import cluster_lock
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run import cluster_lock, run_notes
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.cluster_lock import FREE, HELD, UNKNOWN, Record
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the command is for Linux nodes")
@@ -189,3 +190,50 @@ def test_a_failed_login_is_not_repeated(
     monkeypatch.setattr(cluster_lock.heartbeat, "start", lambda *arguments: started.append(arguments))
     cluster_lock.ClusterLock(shell, HOSTS, print).take(OWN)
     assert len(started) == heartbeats
+
+
+def test_progress_changes_the_line_but_not_the_holder(hosts: Hosts) -> None:
+    own = replace(OWN, user='ann", "progress": "')
+    hosts.lock().take(own)
+    for progress in ("node 1 of 2", "node 2 of 2", ""):
+        hosts.lock().take(replace(own, progress=progress))
+    assert hosts.lines() == [replace(own, progress="node 2 of 2").as_line()] * 3
+    hosts.lock().release()
+    assert hosts.lines() == [""] * 3
+
+
+# As version 1.2 writes it.
+EARLIER = '{"run": "ctl 1 7", "machine": "here", "playbook": "patch_nodes", "user": "bob", "started": "2026-12-01T09"}'
+
+
+def test_the_lock_of_an_earlier_release_is_read_and_taken_over(hosts: Hosts, monkeypatch: pytest.MonkeyPatch) -> None:
+    (hosts.directory / "cp1").write_text(EARLIER)
+    monkeypatch.setattr(cluster_lock.runs, "is_alive", lambda _run: True)
+    with pytest.raises(Refusal, match="patch_nodes, run by bob"):
+        hosts.lock().take(OWN)
+    monkeypatch.setattr(cluster_lock.runs, "is_alive", lambda _run: False)
+    assert hosts.lock().take(OWN) is True
+    assert json.loads(hosts.lines()[0]).keys() >= json.loads(EARLIER).keys()
+
+
+def test_a_late_heartbeat_keeps_the_result_and_old_records_are_removed(
+    hosts: Hosts, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    started, records = [], hosts.directory / "runs"
+    monkeypatch.setattr(cluster_lock.heartbeat, "start", lambda *arguments: started.append(arguments))
+    monkeypatch.setattr(cluster_lock.paths, "KUBELET_PKI", str(hosts.directory))
+    monkeypatch.setattr(run_record, "DIRECTORY", str(records))
+    records.mkdir()
+    for number in range(run_record.KEPT):
+        (records / f"2025{number:02}.json").touch()
+    run_notes.add({"planned": ["w1"], "changes": ["""delete $(reboot) "it's" %s\\n"""], "approved_by": "bob"})
+    hosts.lock().take(ALIVE)
+    _renew, _seconds, wanted, end = started[0]
+    assert wanted()
+    run_notes.add({"result": "succeeded"})
+    (lock := hosts.lock()).release()
+    end()
+    assert lock.record and (lock.record.result, lock.record.approved_by) == ("succeeded", "bob")
+    kept = sorted(records.iterdir())
+    assert (len(kept), kept[0].name) == (run_record.KEPT, "202501.json")
+    assert run_record.parse(kept[-1].read_text()) == lock.record
