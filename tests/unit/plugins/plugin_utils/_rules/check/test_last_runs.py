@@ -39,9 +39,9 @@ def test_a_record_without_an_end_runs_only_while_it_has_the_lock(lock: dict[str,
     ]
 
 
-def test_the_result_of_the_release_outranks_that_of_a_heartbeat() -> None:
-    late = STORED.replace("succeeded", "failed").replace("21:09", "21:10")
-    assert [record.result for record in found({"runs": [STORED]}, runs=[late]).last] == ["succeeded"]
+def test_a_node_that_missed_the_end_of_a_run_does_not_change_its_result() -> None:
+    missed = STORED.replace("succeeded", "running").replace("2027-01-04T21:09:00+00:00", "")
+    assert [record.result for record in found({"runs": [STORED]}, runs=[missed]).last] == ["succeeded"]
 
 
 @pytest.mark.parametrize("text", ["", "[]", "3", '{"user": "x"}', STORED[:50], STORED.replace("70", '"many"')])
