@@ -56,8 +56,5 @@ def test_the_cluster_outlives_two_renewals(make_cluster: Callable[[str, str, str
     for node in CONTROL_PLANES:
         cluster.sh(node, "grep -e --kubelet-certificate-authority= /etc/kubernetes/manifests/kube-apiserver.yaml")
         server = f"--server https://{cluster.address(node)}:{cluster.inventory_vars().get('kubeops_api_port', 6443)}"
-        # The first handshake after a renewal loads the new client certificate, and closes all connections, also its
-        # own: loadClientCert in client-go's transport/cert_rotation.go.
-        cluster.sh(node, f"{KUBECTL} {server} --namespace kube-system logs {pods[0]}", check=False)
         for pod in pods:
             assert cluster.sh(node, f"{KUBECTL} {server} --namespace kube-system logs {pod}")

@@ -14,6 +14,7 @@ from ..._core import clock, duration, files
 from ..._core.errors import KubeopsError
 from ..._core.plan import Plan, Refused, Step, refuse
 from ..._core.runner import Runner
+from ..._kube import api
 from ..._kubeadm import journal, mounted_files
 from ..._pki import backup, observe
 from . import archive, renew, renewal, watch
@@ -101,6 +102,9 @@ def _act(runner: Runner, params: dict[str, Any], planned: Plan) -> dict[str, Any
         now = renew.observe(runner, params["kubeconfigs"])
         renew.restart(runner, renewal.restarts(now.found, now.components))
         served = renew.wait_until_served(now.found, renew.SERVED_TIMEOUT if live else renew.RECOVERY_TIMEOUT)
+    if live and "apiserver-kubelet-client" in _names(now, planned) and (node := observe.node_name()):
+        with api.admin() as client:
+            renew.load_kubelet_client(client, node)
     if live and seen.longest_outage > params["max_outage"]:
         raise KubeopsError(
             "certificates were renewed, but the API was unavailable for too long during the renewal",

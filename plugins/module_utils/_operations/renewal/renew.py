@@ -9,6 +9,7 @@ import os
 import time
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -30,6 +31,8 @@ SERVED_TIMEOUT = 90.0
 # If the whole cluster is down, etcd serves only after the other members have started too.
 RECOVERY_TIMEOUT = 300.0
 POLL_SECONDS = 0.5
+# client-go reads a client certificate at most once a second: cachingCertificateLoader in transport/transport.go.
+CLIENT_CACHE_SECONDS = 1.0
 AT_ONCE = "renew all control planes at once (playbook recover_certificates)"
 
 
@@ -127,6 +130,17 @@ def restart(runner: Runner, steps: Sequence[Step]) -> None:
             pod.restart()
         else:
             pod.require_healthy()
+
+
+def load_kubelet_client(client: api.ApiClient, node: str) -> None:
+    """Make the API server load its renewed client certificate for kubelets now, instead of in a user's request.
+
+    The first handshake with it closes all connections to kubelets, also its own (loadClientCert in client-go's
+    transport/cert_rotation.go). Only an upgrade request is sure to open a new connection. It is expected to fail.
+    """
+    time.sleep(CLIENT_CACHE_SECONDS)
+    with suppress(KubeopsError):
+        client.request(f"/api/v1/nodes/{node}/proxy/healthz", headers={"Connection": "Upgrade", "Upgrade": "SPDY/3.1"})
 
 
 def wait_until_served(found: Sequence[Found], timeout: float, at_once: str = AT_ONCE) -> list[dict[str, str]]:
