@@ -12,7 +12,8 @@ breaking_changes:
   - With ``kubeops_approvers``, ``issue_kubeconfig``, ``install_addons``, ``rotate_ca``, and ``rescue_etcd`` with
     ``etcd_rescue_ignore`` need a signed plan. In production, such a rescue needs approvers.
   - Old copies of keys, files, etcd data and replaced objects expire after 90 days, also the newest copy. The backup and
-    renewal timers remove them. Copy what you want to keep from ``/var/lib/kubeops/backups``, or set
+    renewal timers remove them, and on workers ``systemd-tmpfiles`` does.
+    Copy what you want to keep from ``/var/lib/kubeops/backups``, or set
     ``old_copies_keep_newest=true``. Copies in ``.kubeops-backups`` on the controller expire after 90 days too.
 security_fixes:
   - encrypt_secrets - removes unencrypted Secrets from the database and the write-ahead log of every etcd member, and

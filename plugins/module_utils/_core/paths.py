@@ -63,6 +63,7 @@ AUDIT_LOG = "/var/log/kubernetes/audit"
 # cacheAdd and DelNetworkList in libcni/api.go of https://github.com/containernetworking/cni
 CNI_RESULTS = "/var/lib/cni/results"
 LOGIND = "/etc/systemd/logind.conf.d/zz-kubeops.conf"
+TMPFILES = "/etc/tmpfiles.d/kubeops.conf"
 CNI_CLEANUP = "/etc/systemd/system/kubelet.service.d/15-kubeops-cni.conf"
 KEEPALIVED_RETRY = "/etc/systemd/system/keepalived.service.d/20-kubeops-retry.conf"
 NETWORK_MANAGER = "/etc/NetworkManager/conf.d/99-kubeops.conf"

@@ -120,7 +120,8 @@ def test_entries_go_into_the_template_until_a_reset() -> None:
 @pytest.mark.parametrize(
     ("step", "name", "expected"),
     [
-        ("node_policy", "w1", ["kubeops-node.conf", "15-kubeops-cni.conf"]),
+        ("node_policy", "w1", ["kubeops-node.conf", "kubeops.conf", "15-kubeops-cni.conf"]),
+        ("node_policy", "cp1", ["kubeops-node.conf", "15-kubeops-cni.conf"]),
         ("load_balancer_policy", "cp1", ["kubeops-load-balancer.conf"]),
         ("load_balancer_policy", "w1", []),
         ("etcd_policy", "cp1", ["kubeops-etcd.conf", "20-kubeops-selinux.conf"]),
@@ -133,7 +134,8 @@ def test_service_policies(step: str, name: str, expected: list[str]) -> None:
     options = found.options(host(found.role, name, ansible_facts=facts)) or {"files": []}
     assert [Path(one["path"]).name for one in options["files"]] == expected
     plain = found.options(host(found.role, name, ansible_facts={"kubeops_node": stamped(joined)})) or {"files": []}
-    assert plain["files"] == ([service_policy.CNI_CLEANUP] if step == "node_policy" else [])
+    always = {"kubeops.conf", "15-kubeops-cni.conf"}
+    assert {Path(file["path"]).name for file in plain["files"]} == always.intersection(expected)
 
 
 @pytest.mark.parametrize(
@@ -185,7 +187,7 @@ def test_drop_ins_reach_a_running_host_without_a_restart(found: FileState, drift
     roles = {name: step.role for name, step in service_policy.STEPS.items()}
     planned = decide.decide([decide.Node("cp1", "control_plane", "complete", parts=parts)], {}, roles)
     assert {change.change: change.drift for change in planned.changes} == {
-        **{f"write {path}": drift for path in decide.ADDITIONS},
+        **{f"write {path}": drift for path in decide.ADDITIONS if "tmpfiles" not in path},
         "daemon-reload kubelet": False,
         "daemon-reload keepalived": False,
     }

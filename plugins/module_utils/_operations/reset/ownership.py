@@ -108,6 +108,7 @@ PLACES = (
     Place("/etc/sysctl.d/99-zz-kubeops.conf"),
     Place(paths.NETWORK_MANAGER),
     Place(paths.LOGIND),
+    Place(paths.TMPFILES),
     Place("/etc/needrestart/conf.d/kubeops-*.conf", marked=True),
     Place(HAPROXY_CONFIG, marked=True),
     Place(FIRST_STATES),

@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from ....module_utils._core import paths
+from ....module_utils._host.files.model import MARKER
 from ....module_utils._kubeadm.state import ABSENT
 from ....module_utils._operations.old_copies import plan
 from ....module_utils._operations.old_copies.act import Retention
@@ -37,6 +38,18 @@ def retention(host: Host) -> Retention:
         keep_newest=bool(reading.read(host.get("old_copies_keep_newest") or False, "bool")),
         data_dirs=named(directories) if directories is not None else [host.get("etcd_data_dir") or paths.ETCD_DATA],
     )
+
+
+def on_worker(host: Host) -> list[dict[str, Any]]:
+    """The rule with which systemd-tmpfiles-clean.timer removes the copies of a worker, which has no timer of ours.
+
+    It cannot keep the newest copy. Only the time of the copy counts, not that of a read: see tmpfiles.d(5).
+    """
+    if host.name in (*host.group("control_plane"), *host.group("etcd")):
+        return []
+    wanted = retention(host)
+    rule = "" if wanted["keep_newest"] else f"e {paths.BACKUPS} - - - mM:{max(wanted['days'], 1)}d\n"
+    return [{"path": paths.TMPFILES, "content": f"# {MARKER}\n{rule}", "backup": False}]
 
 
 STEPS: Steps = {

@@ -13,7 +13,7 @@ from ....module_utils._host.files.plan import UNTOUCHED
 from ....module_utils._host.reboot import NEEDRESTART_DROP_INS
 from ..._run.host import Host
 from ..._run.step import RoleStep, Steps
-from . import load_balancer, node_shutdown
+from . import load_balancer, node_shutdown, old_copies
 
 # The policy labels this directory lib_t, but a service leaves systemd's domain init_t only through bin_t
 # (unconfined_server_domtrans in fedora-selinux/selinux-policy). semanage is often missing, and a label that is set at
@@ -52,7 +52,10 @@ def _read_by_systemd(unit: str, drop_in: dict[str, str]) -> dict[str, Any]:
 def of_node(host: Host) -> dict[str, Any]:
     """needrestart's own configuration already excludes Docker Engine."""
     files = _needrestart(host, "node", "containerd", "crio", "cri-docker", "kubelet") + node_shutdown.logind_files(host)
-    return {"files": [*files, CNI_CLEANUP], "services": [_read_by_systemd("kubelet", CNI_CLEANUP)]}
+    return {
+        "files": [*files, *old_copies.on_worker(host), CNI_CLEANUP],
+        "services": [_read_by_systemd("kubelet", CNI_CLEANUP)],
+    }
 
 
 def of_load_balancer(host: Host) -> dict[str, Any] | None:
