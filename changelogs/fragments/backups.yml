@@ -9,6 +9,9 @@ breaking_changes:
   - Backups - copies on targets and on the controller are always encrypted with age, and their names end in ``.age``.
     Without ``etcd_backup_recipients``, the cluster gets a key of its own, which the controller saves in
     ``~/.kubeops/backup-keys``, or below ``kubeops_output_directory``. Keep a copy of that file.
+  - Backups - in AWX, set ``etcd_backup_recipients``, or ``kubeops_output_directory`` to a mounted directory. Until then,
+    ``backup_etcd`` uploads its copy but fails, because only the nodes have the key, and ``create_cluster`` refuses to
+    set up uploads. Existing timers keep running.
   - Backups - ``etcd_backup_timer`` defaults to ``present``. To go without, set ``absent`` in the inventory.
   - Backups - a timer keeps each setting until its variable is set. To remove its targets, set ``etcd_backup_targets``
     to an empty list.

@@ -213,9 +213,34 @@ def test_copies_are_encrypted_for_a_key_that_the_controller_finds(site: Site, *,
     assert "very secret" not in manifest.read_text() and json.loads(manifest.read_text())["cluster_key"]
     assert unit.KEY in opened(str(copy))["files"]
     (key,) = (site.folder / ".kubeops/backup-keys").iterdir()
-    assert key.stat().st_mode & 0o777 == 0o600 and key.read_text() == site.path("cp2", unit.KEY).read_text()
+    assert key.stat().st_mode & 0o777 == 0o600 and key.read_text() in site.path("cp2", unit.KEY).read_text()
     assert not site.path("e1", unit.KEY).exists()
     subprocess.run(["age", "--decrypt", "--identity", key, "--output", os.devnull, copy], check=True)
+
+
+def test_no_job_succeeds_with_copies_whose_only_key_is_on_the_nodes(
+    site: Site, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    copies = site.folder / "copies"
+    given = {
+        "etcd_backup_controller_directory": str(copies),
+        "etcd_backup_controller_retention": {"manual": {"count": 1}},
+    }
+    with monkeypatch.context() as job:
+        job.setenv("AWX_ISOLATED_DATA_DIR", "/runner/artifacts/7")
+        in_job = {**given, "kubeops_output_directory": "/dev/shm/kubeops-never-written"}
+        code, said = site.run("timer", etcd_backup_targets=[DEAD], **in_job)
+        assert code != 0 and "only they have the key" in said and not site.path("cp1", "/etc/kubeops").exists(), said
+        for __ in range(2):
+            code, said = site.run("main", etcd_backup_timer="unchanged", **in_job)
+            assert code != 0 and "only they have the key" in said, said
+        assert len([*copies.glob("*.age")]) == 2, "backups go on, and displace none"
+    assert site.run("take", **given)[0] == 0
+    assert opened(str(min(copies.iterdir())))["endpoint"] == "api:6443", "the saved key opens the job's copies"
+    monkeypatch.setenv("AWX_ISOLATED_DATA_DIR", "/runner/artifacts/8")
+    code, said = site.run("main", **in_job)
+    assert code == 0 and len([*copies.glob("*.age")]) == 1, said
+    assert not Path(in_job["kubeops_output_directory"]).exists()
 
 
 def test_recipients_replace_the_key_of_the_cluster(site: Site) -> None:

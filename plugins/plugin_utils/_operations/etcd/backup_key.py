@@ -10,17 +10,37 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from ....module_utils._core import files
+from ....module_utils._core.errors import Refusal
 from ....module_utils._etcd import age_reader
 from ..._run import output_path
 from ..._run.host import Host
 
 HOME = "~/.kubeops/backup-keys"
 SUFFIX = ".key"
+FIX = (
+    "set etcd_backup_recipients to a public key of age-keygen, or kubeops_output_directory to a directory that "
+    "outlives the job (docs/etcd.md)"
+)
 
 
 def directory(host: Host) -> Path:
     """Where new keys are saved."""
     return Path(output_path.output_path(host.variables, "backup-keys") or HOME).expanduser().absolute()
+
+
+def is_lost(host: Host) -> bool:
+    """Whether a key that this run saves would vanish with its job."""
+    return output_path.lost(directory(host), os.environ)
+
+
+def unsaved(host: Host) -> Refusal:
+    """The error for copies that nothing could open after the loss of the nodes."""
+    return Refusal(
+        "Copies of backups cannot be restored after a loss of the control plane nodes, because only they have the key",
+        f"this run cannot keep the key in {directory(host)}",
+        FIX,
+        rule="backup_key_unsaved",
+    )
 
 
 def paths(host: Host) -> list[Path]:

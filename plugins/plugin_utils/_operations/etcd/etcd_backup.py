@@ -24,8 +24,8 @@ from ..._run.inputs import PerHost, Result
 from ..._run.output_path import warn_if_lost
 from ..._run.run_result import reported
 from ..._run.step import RoleStep, Steps
-from ..create import old_copies
-from . import etcd
+from ..create import old_copies, protection
+from . import backup_key, etcd
 from .etcd_backup_settings import etcd_backup_settings
 from .etcd_rescue_quorum import etcd_rescue_quorum
 
@@ -230,6 +230,11 @@ def refuse(host: Host) -> None:
         )
     if directory and not host.get("__etcd_backup_for_timer"):
         warn_if_lost(directory)
+    own_key = given or host["etcd_backup_encryption_file"]
+    uploads = timer_state(host) == "present" and targets(host)
+    # For an existing cluster, only its nodes know whether another controller has saved the key.
+    if uploads and not own_key and backup_key.is_lost(host) and protection.is_new_cluster(host):
+        raise backup_key.unsaved(host)
 
 
 def taker(host: Host, *, asked: PerHost, installed: PerHost) -> str:

@@ -9,7 +9,6 @@ The files pass through the controller's memory, and appear in no result.
 from __future__ import annotations
 
 import base64
-import os
 import re
 import shlex
 from collections.abc import Iterable, Mapping, Sequence
@@ -24,7 +23,6 @@ from ....module_utils._etcd import age_reader
 from ....module_utils._etcd.ship import settings, unit
 from ....module_utils._etcd.ship.settings import Settings
 from ....module_utils._operations.rebuild.needs import EXTERNAL_CA
-from ..._run import output_path
 from ..._run.control_plane import ControlPlanes
 from ..._run.host import Host, unique
 from ..._run.inputs import Result
@@ -46,8 +44,10 @@ _TRAITS = {
     "cryptography": "python3 -c 'import cryptography'",
 }
 
-_LISTS = ("reached", "etcd_ca_hosts", "without_age", "recipients", "cluster_recipients", "guests", "key_files")
-NOTHING: Result = {**{name: [] for name in _LISTS}, "installed": {}, "own_key": False, "timer_has_targets": False}
+# In the key's file on the nodes, so that it follows the key to new and rebuilt nodes.
+SAVED = "# A controller has saved this key.\n"
+_LISTS = ("reached", "etcd_ca_hosts", "without_age", "recipients", "cluster_recipients", "guests")
+NOTHING: Result = {**{name: [] for name in _LISTS}, "installed": {}, "unsaved": "", "timer_has_targets": False}
 
 display = Display()
 
@@ -68,6 +68,11 @@ class Seen:
     def timer(self) -> dict[str, Any]:
         """Its timer's settings; empty if it has none."""
         return settings.installed(self.text)
+
+    @property
+    def uploads_encrypted(self) -> bool:
+        """Older timers, which upload what they store, lack the setting external."""
+        return bool(self.timer.get("targets")) and "external" in self.timer
 
 
 def _script(wanted: Sequence[str]) -> str:
@@ -106,11 +111,13 @@ def _identities(seen: Mapping[str, Seen]) -> list[str]:
     return sorted({key for found in seen.values() for key in age_reader.identities(found.text(unit.KEY))})
 
 
-def _key_files(host: Host, seen: Mapping[str, Seen], keys: Sequence[str]) -> dict[str, dict[str, bytes]]:
+def _key_files(
+    host: Host, seen: Mapping[str, Seen], keys: Sequence[str], *, saved: bool
+) -> dict[str, dict[str, bytes]]:
     """By host. Hosts of an external etcd get the private key only if there is no control plane node."""
     holders = [name for name in host.group("control_plane") if name in seen and "node" in seen[name].traits]
     members = [name for name in host.group("etcd") if name in seen]
-    private = "".join(f"{key}\n" for key in keys).encode()
+    private = "".join(f"{key}\n" for key in keys).encode() + (SAVED.encode() if saved else b"")
     public = "".join(sorted(f"{age_reader.recipient(key)}\n" for key in keys)).encode()
     wanted = {name: {unit.PUBLIC_KEY: public} for name in members}
     wanted.update({name: {unit.KEY: private, unit.PUBLIC_KEY: public} for name in holders or members})
@@ -143,22 +150,24 @@ def _write(nodes: ControlPlanes, name: str, contents: Mapping[str, bytes]) -> st
     return f"{name}: {done.get('msg')}" if done.get("failed") else ""
 
 
-def _save(host: Host, keys: Sequence[str]) -> list[str]:
-    """Returns the key's files on the controller; none if they would not outlive the job."""
-    place, written, problem = backup_key.directory(host), {}, "is lost when this job ends"
+def _save(nodes: ControlPlanes, host: Host, keys: Sequence[str]) -> bool:
+    """Returns whether the controller keeps the keys beyond this job."""
+    if backup_key.is_lost(host) or nodes.check_mode:
+        return not backup_key.is_lost(host)
     try:
-        if not output_path.lost(place, os.environ):
-            written = backup_key.save(place, host["etcd_backup_cluster_name"], keys)
+        written = backup_key.save(backup_key.directory(host), host["etcd_backup_cluster_name"], keys)
     except OSError as error:
-        problem = f"cannot be written ({error.strerror})"
-    if not written:
-        display.warning(
-            f"Only the control plane nodes have the key for copies of their backups, because {place} {problem}. Fix: "
-            f"set etcd_backup_recipients or kubeops_output_directory, or save {unit.KEY} from a node (docs/etcd.md)."
-        )
+        display.warning(f"The cluster's backup key could not be saved: {error}")
+        return False
     for path in filter(written.get, written):
         display.display(f"Saved the cluster's backup key as {path}. Keep a copy apart from the backups.")
-    return list(written)
+    return True
+
+
+def _refuse_first_uploads(host: Host, seen: Mapping[str, Seen]) -> None:
+    """For an unsaved key. The present timers stay, whose copies may need no key. A lost node can still be replaced."""
+    if host.joining is None and not any(found.uploads_encrypted for found in seen.values()):
+        raise backup_key.unsaved(host)
 
 
 def _guests(host: Host) -> list[str]:
@@ -187,8 +196,17 @@ def _share(nodes: ControlPlanes, host: Host) -> dict[str, Any]:
     has_node = any("node" in found.traits for found in seen.values())
     public = [] if has_node else unique(*(settings.lines(found.text(unit.PUBLIC_KEY)) for found in seen.values()))
     keys = _identities(seen) or ([age_reader.generate()] if needs_key and seen and not public else [])
+    saved = any(SAVED in found.text(unit.KEY) for found in seen.values())
+    saved = (needs_key and bool(keys) and _save(nodes, host, keys)) or saved
+    # With a passphrase or a key file of the user, a copy can be restored without the cluster's key.
+    exposed = [found for found in effective.values() if "targets" in found and (found["targets"] or copies)]
+    unsaved = keys and not (saved or recipients) and any(not found.get("encryption_file") for found in exposed)
+    if unsaved and for_timer:
+        _refuse_first_uploads(host, seen)
+    if needs_key and keys and not saved:
+        display.warning(f"Only the control plane nodes have the key for a rebuild. Fix: {backup_key.FIX}.")
     due = _timer_files(nodes, host, seen, effective) if for_timer else {}
-    for name, contents in _key_files(host, seen, keys).items():
+    for name, contents in _key_files(host, seen, keys, saved=saved).items():
         due.setdefault(name, {}).update(
             {path: data for path, data in contents.items() if seen[name].files.get(path) != data}
         )
@@ -207,17 +225,16 @@ def _share(nodes: ControlPlanes, host: Host) -> dict[str, Any]:
         "without_age": [name for name in seen if (recipients or needs_key) and not tools & {*seen[name].traits}],
         "timer_has_targets": bool(of_peer.get("targets")),
         "recipients": recipients,
-        "own_key": needs_key,
+        "unsaved": str(backup_key.unsaved(host)) if unsaved else "",
         "cluster_recipients": sorted(map(age_reader.recipient, keys)) or sorted(public),
         "guests": _guests(host),
-        "key_files": _save(host, keys) if needs_key and keys and not nodes.check_mode else [],
     }
 
 
 def share(nodes: ControlPlanes, host: Host, _options: Result) -> Result:
     """Generate the cluster's backup key if one is needed, and copy what hosts lack from their peers.
 
-    recipients: the user's. own_key: copies are encrypted for the cluster's key, which the controller has in key_files.
+    recipients: the user's. unsaved: the error for copies whose only key is on the nodes; empty if there is none.
     """
     if host.get("__etcd_backup_for_timer") and etcd_backup.timer_state(host) != "present":
         return NOTHING

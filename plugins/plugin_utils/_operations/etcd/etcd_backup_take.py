@@ -74,6 +74,11 @@ def _call(nodes: ControlPlanes, name: str, state: str, arguments: Mapping[str, A
     return done
 
 
+def _prunes(host: Host, shared: Result) -> bool:
+    """Copies whose key is only on the nodes must not displace older ones, which may need none."""
+    return bool(host["__etcd_backup_prune"]) and not shared["unsaved"]
+
+
 def _arguments(host: Host, name: str, shared: Result, **changes: Any) -> dict[str, Any]:
     """The timer's settings, with what differs for a playbook."""
     other = etcd_backup.as_host(host, name)
@@ -85,7 +90,7 @@ def _arguments(host: Host, name: str, shared: Result, **changes: Any) -> dict[st
         "directory": other["etcd_backup_directory"] if passed == host["etcd_backup_directory"] else passed,
         "schedule": other.passed("etcd_backup_schedule"),
         "prove": other.yes("etcd_backup_prove"),
-        "prune": bool(host["__etcd_backup_prune"]),
+        "prune": _prunes(host, shared),
         "lock_timeout": int(host["__etcd_backup_lock_timeout"]),
         "member": "",
         "host": "",
@@ -168,7 +173,7 @@ def _finish(nodes: ControlPlanes, host: Host, backup: Backup, shared: Result) ->
         directory = Path(given).expanduser()
         try:
             backup["file"] = _fetch(nodes, backup["host"], backup["snapshot"], directory, shared)
-            if host["__etcd_backup_prune"]:
+            if _prunes(host, shared):
                 rules = etcd_backup_settings({"retention": host["etcd_backup_controller_retention"], "targets": []})
                 snapshot_store.prune(
                     str(directory), host["etcd_backup_cluster_name"], retention.rules(rules["retention"])
@@ -176,6 +181,8 @@ def _finish(nodes: ControlPlanes, host: Host, backup: Backup, shared: Result) ->
             backup["on_controller"] = snapshot_store.listed(str(directory))
         except KubeopsError as error:
             backup["failures"].append(str(error))
+    if shared["unsaved"] and (backup["shipped"] or backup["file"]):
+        backup["failures"].append(shared["unsaved"])
     backup["line"] = status.line(backup["snapshot"], backup["manifest"], len(backup["shipped"]))
     backup["line"] += f", on the controller as {backup['file']}" if backup["file"] else ""
     for failure in () if host["__etcd_backup_strict"] else backup["failures"]:
