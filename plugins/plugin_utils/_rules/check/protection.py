@@ -42,7 +42,8 @@ def _rules(commands: Commands, *, signed: bool) -> tuple[Rule, ...]:
     create = commands.playbook("create_cluster")
     sign = (
         f"set {SERVING}: true in the inventory, and run {create}. Kubelets and API servers restart one at a time. With "
-        "metrics-server, then run install_addons"
+        "metrics-server, then run install_addons. With a cloud provider, first list the names and addresses that it "
+        "gives each Node in kubelet_serving_extra_names"
     )
     verify = (
         f"add {KUBELET_CA}: {paths.CA_CERT} (ca.crt in your certificatesDir) to kubeops_api_server_extra_args in the "
