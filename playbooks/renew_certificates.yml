@@ -24,7 +24,9 @@
   tasks:
     - name: Validate the timer settings
       ansible.builtin.include_role: {name: kubeops.cluster.renew_certificates, tasks_from: timer_request}
-      when: renew_certificates_timer | default('unchanged') != 'unchanged' and inventory_hostname in groups['control_plane']
+      when:
+        - renew_certificates_timer | default('unchanged') != 'unchanged'
+        - inventory_hostname in groups['control_plane'] + groups['etcd'] | default([])
 
     - name: Plan before the first change, if a plan is requested
       when: ansible_check_mode or query('ansible.builtin.varnames', '^kubeops_(approvers|drift|fail_on|output|plan_file)') | length > 0
@@ -60,12 +62,14 @@
             apply: {check_mode: true}
           when: inventory_hostname in groups['control_plane'] + groups['workers'] | default([])
 
-        - name: Renewal timer of control planes
+        - name: Renewal timer
           ansible.builtin.include_role:
             name: kubeops.cluster.renew_certificates
             tasks_from: timer
             apply: {check_mode: true}
-          when: renew_certificates_timer | default('unchanged') != 'unchanged' and inventory_hostname in groups['control_plane']
+          when:
+            - renew_certificates_timer | default('unchanged') != 'unchanged'
+            - inventory_hostname in groups['control_plane'] + groups['etcd'] | default([])
 
         - name: Report the plan
           kubeops.cluster.submit_plan:
@@ -115,8 +119,8 @@
     - name: Certificates
       ansible.builtin.import_role: {name: kubeops.cluster.kubelet_client, tasks_from: serving}
 
-- name: Control planes - set up the renewal timer
-  hosts: control_plane
+- name: Control planes and etcd - set up the renewal timer
+  hosts: "{{ ['control_plane', 'etcd'] | kubeops.cluster.group_pattern(groups) }}"
   gather_facts: false
   tasks:
     - name: Install or remove the timer

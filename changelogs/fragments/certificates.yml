@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 major_changes:
-  - Certificates renew themselves. ``create_cluster`` installs the renewal timer on every control plane node, also of
+  - Certificates renew themselves. ``create_cluster`` installs the renewal timer on control plane and etcd hosts, also of
     existing clusters, without a restart. ``renew_certificates_timer=absent`` turns it off. The timer follows a
     ``certificateValidityPeriod`` of less than a year.
   - In new clusters, the API server and metrics-server verify kubelets. Control plane nodes approve kubelet CSRs by

@@ -137,6 +137,16 @@ def sign(csr: bytes, leaf: Leaf, ca_cert: bytes, ca_key: bytes, now: datetime, v
     """
     request = _request(csr)
     _require_same(request, leaf)
+    return _certify(request.public_key(), leaf, ca_cert, ca_key, now, valid_for)
+
+
+def extend(certificate: bytes, ca_cert: bytes, ca_key: bytes, now: datetime, valid_for: timedelta) -> bytes:
+    """Return a new certificate with the key, subject, SANs and usages of this one, whose issuer is not checked."""
+    old = _certificate(certificate, "the certificate")
+    return _certify(old.public_key(), _leaf(old), ca_cert, ca_key, now, valid_for)
+
+
+def _certify(key: Any, leaf: Leaf, ca_cert: bytes, ca_key: bytes, now: datetime, valid_for: timedelta) -> bytes:
     authority = _certificate(ca_cert, "the CA certificate")
     private = _private_key(ca_key)
     begin, end = validity(authority)
@@ -145,7 +155,7 @@ def sign(csr: bytes, leaf: Leaf, ca_cert: bytes, ca_key: bytes, now: datetime, v
         x509.CertificateBuilder()
         .subject_name(_subject(leaf))
         .issuer_name(authority.subject)
-        .public_key(request.public_key())
+        .public_key(key)
         .serial_number(x509.random_serial_number())
         .not_valid_before(_whole_second(max(begin, now - CLOCK_SKEW)))
         .not_valid_after(_whole_second(min(end, now + valid_for)))

@@ -80,7 +80,7 @@ GROUPS_OF = {
     "worker": ("workers",),
     "load_balancer": ("control_plane", "workers", "load_balancers"),
     "etcd_backup": ("control_plane", "etcd"),
-    "renew_certificates": ("control_plane",),
+    "renew_certificates": ("control_plane", "etcd"),
     "old_copies": ("control_plane", "workers", "etcd"),
 }
 

@@ -95,7 +95,7 @@ argument_specs:
       etcd_certificate_renew_before:
         type: str
         default: 30d
-        description: How long before expiry a certificate is renewed. etcd loads it without a restart.
+        description: How long before expiry a playbook renews a certificate. etcd loads it without a restart.
       etcd_new_cluster:
         type: bool
         default: false

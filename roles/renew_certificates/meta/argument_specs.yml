@@ -60,7 +60,7 @@ argument_specs:
         default: present
         version_added: 1.1.0
         description:
-          - Whether the control plane nodes renew their certificates with the systemd timer
+          - Whether control plane and etcd hosts renew their certificates with the systemd timer
             C(kubeops-renew-certificates), and approve kubelet CSRs with the service C(kubeops-approve-kubelets).
             C(create_cluster) installs or removes both. So does C(renew_certificates) if this variable is set.
           - The timer ignores O(renew_certificates_names), and needs the CA keys and C(admin.conf). It waits up to 15

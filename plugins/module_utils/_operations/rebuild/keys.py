@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import base64
 import json
+import re
 from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Any
@@ -18,13 +19,15 @@ from typing import Any
 from ..._core import files, paths
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
-from ..._etcd import sealed
+from ..._etcd import access, sealed
 from ..._etcd.gateway import Gateway
 from ..._etcd.sealed import CONTROL_PLANE, ETCD, Files
 from ..._etcd.ship import settings, unit
 from ..._etcd.snapshot_store import Completion
+from ..._kube import static_pod
 from ..._kube.api import API_SERVER_MANIFEST
 from ..._kubeadm import backup_traits, component_files
+from ..etcd_instance.unit import SETTINGS
 from . import needs, stored
 
 # Outside of /registry, so the API server neither serves nor removes them.
@@ -64,6 +67,16 @@ def _record(found: Files, runner: Runner, recipients_file: str) -> dict[str, Any
 
 def _recipients(path: str) -> list[str]:
     return settings.lines(files.read_text(path))
+
+
+def gateways(kind: str) -> list[Gateway]:
+    """How this host reaches an external etcd, as a member or as an API server. Read each time, as members change."""
+    if kind == sealed.ETCD:
+        urls = re.findall(r'^ETCD_ADVERTISE_CLIENT_URLS="?([^\s",]+)', files.read_text(SETTINGS) or "", re.MULTILINE)
+        return [Gateway(url, **access.EXTERNAL) for url in urls]
+    server = static_pod.parse(files.read_text(API_SERVER_MANIFEST) or "")
+    client = [server.argument(f"etcd-{name}file") for name in ("ca", "cert", "key")]
+    return [Gateway(url, *client) for url in server.argument("etcd-servers").split(",")]
 
 
 def publish(gateway: Gateway, kind: str, found: Files, runner: Runner, recipients_file: str) -> None:

@@ -6,25 +6,21 @@
 from __future__ import annotations
 
 import json
-import re
 import sys
 import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, files, paths
+from ..._core import clock, paths
 from ..._core.errors import KubeopsError
 from ..._core.runner import Programs, Runner
-from ..._etcd import access, sealed
-from ..._etcd.gateway import Gateway, current_answer
+from ..._etcd import sealed
+from ..._etcd.gateway import current_answer
 from ..._etcd.ship import status, unit
 from ..._etcd.ship.settings import Settings
 from ..._host import static_pods
 from ..._host.systemd import hold
-from ..._kube import static_pod
-from ..._kube.api import API_SERVER_MANIFEST
-from ..etcd_instance.unit import SETTINGS
 from ..old_copies import act as old_copies
 from . import backup, keys
 from .probe import MARK as REBUILD
@@ -88,7 +84,7 @@ def _interruption() -> str:
 def store(found: Mapping[str, sealed.Files], runner: Runner, recipients_file: str) -> None:
     """Store this host's keys in an external etcd."""
     for kind, texts in found.items():
-        keys.publish(current_answer(_gateways(kind))[0], kind, texts, runner, recipients_file)
+        keys.publish(current_answer(keys.gateways(kind))[0], kind, texts, runner, recipients_file)
 
 
 def _store(runner: Runner, *, watch: bool) -> None:
@@ -100,13 +96,3 @@ def _store(runner: Runner, *, watch: bool) -> None:
         deadline = clock.monotonic() + REFRESH_SECONDS
         while keys.collect() == found and clock.monotonic() < deadline:
             time.sleep(POLL_SECONDS)
-
-
-def _gateways(kind: str) -> list[Gateway]:
-    """Read each time, because members may be replaced."""
-    if kind == sealed.ETCD:
-        urls = re.findall(r'^ETCD_ADVERTISE_CLIENT_URLS="?([^\s",]+)', files.read_text(SETTINGS) or "", re.MULTILINE)
-        return [Gateway(url, **access.EXTERNAL) for url in urls]
-    server = static_pod.parse(files.read_text(API_SERVER_MANIFEST) or "")
-    client = [server.argument(f"etcd-{name}file") for name in ("ca", "cert", "key")]
-    return [Gateway(url, *client) for url in server.argument("etcd-servers").split(",")]

@@ -1,13 +1,14 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The certificate renewal that the systemd timer runs on a control plane, without a controller.
+"""The certificate renewal that the systemd timer runs on control plane and etcd hosts, without a controller.
 
 The API server and etcd reload their certificates, so this node need not leave the load balancers.
 
 Settings are a JSON object:
 
-    renew: dict             options of cert_renew.
+    renew: dict             options of cert_renew; only on a control plane node.
+    etcd_valid_for: str     validity of the certificates of the group etcd; only if that group has hosts.
     check: dict             options of cert_check, for the metrics.
     old_copies: dict        retention of old keys and data, which it removes when they expire.
     metric_directory: str   of the textfile collector; empty for no metrics.
@@ -20,11 +21,11 @@ import json
 import os
 import signal
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, duration, files, paths
+from ..._core import clock, duration, files
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.runner import Programs, Runner
 from ..._kube import api
@@ -32,12 +33,12 @@ from ..._kubeadm import journal, node_lock
 from ..._kubeadm.local_health import API_SERVER, ETCD
 from ..._pki import check, issue, metrics
 from ..old_copies import act as old_copies
-from . import approver, procedure, renewal
+from . import approver, etcd_exchange, procedure, renewal
+from .etcd_exchange import API_SERVER_CLIENT as ETCD_CLIENT
 
 JOB = "the certificate renewal timer"
 LOCK_SECONDS = 900.0
 APPROVE = "--approve-kubelets"
-ETCD_CLIENT = f"{paths.KUBEOPS}/external-etcd/client.crt"
 # A node that is stopped, being restored or being removed. Whatever finishes that checks the certificates.
 NOT_NOW = ("not_a_control_plane", "manifest_missing")
 
@@ -84,18 +85,24 @@ def refuse_disruption(steps: Sequence[Mapping[str, str]], unfinished: Mapping[st
 
 
 def refuse_expiring_etcd_client(renew_before: str) -> None:
-    """Fail while the client certificate for an external etcd is due. Its CA's key is not on this node."""
+    """Fail while the client certificate for an externally managed etcd is due."""
     certificate = files.read_bytes(ETCD_CLIENT)
     if not certificate or ETCD_CLIENT not in (files.read_text(api.API_SERVER_MANIFEST) or ""):
         return
     begin, end = issue.validity(certificate)
     if end - clock.now() <= min(duration.parse(renew_before, "renew_before"), (end - begin) / 3):
         raise Refusal(
-            "the timer cannot renew the certificates of an external etcd",
+            "the timer cannot renew the client certificate for an externally managed etcd",
             f"{ETCD_CLIENT} expires on {end:%Y-%m-%d}",
-            "run the playbook renew_certificates; if that etcd is externally managed, replace the files in "
-            "kubeops_external_etcd and run create_cluster",
+            "replace the files in kubeops_external_etcd, and run create_cluster",
         )
+
+
+def _renew_for_etcd(settings: Mapping[str, Any]) -> Iterable[str]:
+    if "etcd_valid_for" in settings:
+        return etcd_exchange.renew(duration.parse(settings["etcd_valid_for"], "etcd_certificate_valid_for"))
+    refuse_expiring_etcd_client(settings["renew"]["renew_before"])
+    return ()
 
 
 def report(settings: Mapping[str, Any]) -> None:
@@ -112,22 +119,30 @@ def _terminate(number: int, _frame: object) -> None:
     raise SystemExit(128 + number)
 
 
+def _succeeds(job: Callable[[], Iterable[str] | None]) -> bool:
+    """Log the job's lines at once, because the next job may hang."""
+    try:
+        for line in job() or ():
+            sys.stdout.write(f"{line}\n")
+            sys.stdout.flush()
+    except (KubeopsError, OSError) as error:
+        sys.stderr.write(f"certificate renewal failed: {error}\n")
+        return False
+    return True
+
+
 def main(arguments: Sequence[str]) -> int:
-    """Entry point: the settings' path, or APPROVE. Metrics are also written after a failure, for the alerts."""
+    """Entry point: the settings' path, or APPROVE. A job that fails stops no other: the alerts need the metrics."""
     signal.signal(signal.SIGTERM, _terminate)
     if arguments[0] == APPROVE:
         approver.serve()
-    try:
-        settings = json.loads(Path(arguments[0]).read_text(encoding="utf-8"))
-        try:
-            sys.stdout.write("".join(f"{line}\n" for line in renew(settings["renew"])))
-            sys.stdout.flush()  # the journal must have these lines even if the report fails or hangs
-            refuse_expiring_etcd_client(settings["renew"]["renew_before"])
-        finally:
-            report(settings)
-        if "old_copies" in settings:
-            sys.stdout.write(old_copies.on_timer(settings["old_copies"]))
-    except (KubeopsError, OSError) as error:
-        sys.stderr.write(f"certificate renewal failed: {error}\n")
+    settings: dict[str, Any] = {}
+    if not _succeeds(lambda: settings.update(json.loads(Path(arguments[0]).read_text(encoding="utf-8")))):
         return 1
-    return 0
+    results = [
+        _succeeds(lambda: _renew_for_etcd(settings)),
+        _succeeds(lambda: renew(settings["renew"]) if "renew" in settings else ()),
+        _succeeds(lambda: report(settings)),
+        _succeeds(lambda: old_copies.on_timer(settings["old_copies"]).splitlines() if "old_copies" in settings else ()),
+    ]
+    return 0 if all(results) else 1

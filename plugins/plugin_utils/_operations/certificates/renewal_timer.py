@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The systemd timer that renews a control plane's certificates, and the service that approves kubelets' CSRs."""
+"""The systemd timer that renews control plane and etcd certificates, and the service that approves kubelets' CSRs."""
 
 from __future__ import annotations
 
@@ -100,6 +100,13 @@ def _kubeadm_validity(host: Host) -> timedelta:
     return min(sum(parts, timedelta()) or VALID_FOR, VALID_FOR)
 
 
+def _etcd_validity(host: Host) -> timedelta:
+    """The same on all hosts, although the variable may be one of the group etcd alone."""
+    name, members = "etcd_certificate_valid_for", host.group("etcd")
+    given = host.hostvars[min(members)].get(name) if members else None
+    return duration.parse(str(given), name) if given else VALID_FOR
+
+
 def schedule(host: Host) -> Schedule:
     """Refuse settings with which a certificate could expire between two runs, or would be renewed in every run."""
     valid_for, before, interval = (_span(host, name) for name in ("valid_for", "before", "timer_interval"))
@@ -109,7 +116,7 @@ def schedule(host: Host) -> Schedule:
     if before == BEFORE:
         before = min(BEFORE, valid_for * 2 / 3)
     if interval == INTERVAL:
-        interval = max(SHORTEST, min(INTERVAL, before / 10, first_validity / 10))
+        interval = max(SHORTEST, min(INTERVAL, before / 10, first_validity / 10, _etcd_validity(host) / 30))
     if not SHORTEST <= interval <= before / 3 or valid_for <= before:
         raise Refusal(
             "the certificate renewal timer's settings do not fit together",
@@ -134,22 +141,36 @@ def request(host: Host) -> dict[str, Any]:
 
 def settings(host: Host) -> dict[str, Any]:
     """As module_utils/_operations/renewal/unattended.py reads them."""
-    planned, directory = schedule(host), host.get("check_certificates_metric_directory") or ""
+    directory = host.get("check_certificates_metric_directory") or ""
     return {
-        "renew": {
-            "select": "due",
-            "names": [],
-            "renew_before": f"{planned.before.total_seconds():.0f}s",
-            "valid_for": f"{planned.valid_for.total_seconds():.0f}s",
-            "max_outage": float(host["renew_certificates_max_outage"]),
-            "kubeconfigs": named(host["renew_certificates_kubeconfigs"]),
-            "api_required": True,
-            "restore": "",
-            "lock_timeout": 600,
-        },
+        **({} if _is_etcd_only(host) else {"renew": _of_kubeadm(host)}),
+        **({"etcd_valid_for": _seconds(_etcd_validity(host))} if host.group("etcd") else {}),
         "old_copies": old_copies.retention(host),
         "metric_directory": directory,
         **(_for_metrics(host) if directory else {}),
+    }
+
+
+def _is_etcd_only(host: Host) -> bool:
+    return host.name in host.group("etcd") and host.name not in host.group("control_plane")
+
+
+def _seconds(span: timedelta) -> str:
+    return f"{span.total_seconds():.0f}s"
+
+
+def _of_kubeadm(host: Host) -> dict[str, Any]:
+    planned = schedule(host)
+    return {
+        "select": "due",
+        "names": [],
+        "renew_before": _seconds(planned.before),
+        "valid_for": _seconds(planned.valid_for),
+        "max_outage": float(host["renew_certificates_max_outage"]),
+        "kubeconfigs": named(host["renew_certificates_kubeconfigs"]),
+        "api_required": True,
+        "restore": "",
+        "lock_timeout": 600,
     }
 
 
@@ -184,14 +205,19 @@ def timer(host: Host, *, with_program: bool = False) -> dict[str, Any] | None:
         TIMER: _TIMER.format(
             first=min(seconds, FIRST_SECONDS), interval=seconds, delay=min(seconds // 10, FIRST_SECONDS)
         ),
-        # With the digest, a new program is a change of this unit, which the plan shows and which restarts the service.
-        APPROVER: _APPROVER.format(digest=node_program.digest(MODULE_UTILS)),
     }
+    # With the digest, a new program is a change of a unit, which the plan shows and which restarts the approver.
+    digest = node_program.digest(MODULE_UTILS)
+    if _is_etcd_only(host):
+        texts[SERVICE] += f"# Program: {digest}\n"
+    else:
+        texts[APPROVER] = _APPROVER.format(digest=digest)
+    units = [unit for unit in (TIMER, APPROVER) if unit in texts]
     program = node_program.encoded(MODULE_UTILS, "_operations.renewal.unattended") if with_program else ""
     return {
         **({"program": {"path": PROGRAM, "content": program}} if program else {}),
         "files": [{"path": path, "content": text} for path, text in texts.items()],
-        "services": [{"name": Path(unit).name, "enabled": True, "when_changed": [unit]} for unit in (TIMER, APPROVER)],
+        "services": [{"name": Path(unit).name, "enabled": True, "when_changed": [unit]} for unit in units],
     }
 
 

@@ -19,7 +19,7 @@ def findings(seen: Seen) -> Iterator[Finding]:
     due = {change.host for change in seen.changes or () if change.stage == STAGE}
     for host, node in seen.nodes.items():
         states = node.get("renewal") or {}
-        stopped = [unit for unit in (TIMER, APPROVER) if states and states[unit] != "active"]
+        stopped = [unit for unit in (TIMER, APPROVER) if states.get(unit, "active") != "active"]
         if stopped and host in due:
             message = f"certificates are not renewed automatically; not running: {', '.join(stopped)}"
             fix = f"run {seen.commands.playbook('create_cluster')}, which restarts no component for this"

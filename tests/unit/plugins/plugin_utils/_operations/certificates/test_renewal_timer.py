@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import subprocess
 import sys
 from contextlib import nullcontext, redirect_stdout
@@ -27,7 +28,11 @@ def host(**given: object) -> Host:
     values = {"timer": "present", "timer_interval": "12h", "before": "30d", "valid_for": "365d", **given}
     extra = {"ClusterConfiguration": {"certificateValidityPeriod": values.pop("period", "")}}
     variables = {f"renew_certificates_{name}": value for name, value in values.items()}
-    return Host({**variables, "kubeops_kubeadm_extra": extra})
+    etcd = {"e1": {"etcd_certificate_valid_for": given["etcd"]}} if "etcd" in given else {}
+    inventory = {"groups": {"control_plane": ["cp1"], "etcd": [*etcd]}, "hostvars": etcd}
+    return Host(
+        {**variables, **inventory, "inventory_hostname": given.get("name", "cp1"), "kubeops_kubeadm_extra": extra}
+    )
 
 
 @pytest.mark.parametrize(
@@ -38,6 +43,7 @@ def host(**given: object) -> Host:
         ({"period": "2160h0m0s"}, (90 * 1440, 30 * 1440, 720)),
         ({"period": "1h30m0s"}, (90, 60, 6)),
         ({"period": "1h30m", "valid_for": "100d"}, (100 * 1440, 30 * 1440, 9)),
+        ({"etcd": "1d"}, (365 * 1440, 30 * 1440, 48)),
         ({"before": "1d"}, (365 * 1440, 1440, 144)),
     ],
 )
@@ -75,6 +81,14 @@ def test_bad_settings_are_refused(given: dict[str, object]) -> None:
     renewal_timer.request(host())
     with pytest.raises(KubeopsError, match=f"renew_certificates_{next(iter(given))}"):
         renewal_timer.request(host(**given))
+
+
+@pytest.mark.parametrize(("name", "units"), [("cp1", [renewal.TIMER, renewal.APPROVER]), ("e1", [renewal.TIMER])])
+def test_etcd_hosts_renew_only_their_own_certificates(name: str, units: list[str]) -> None:
+    options = renewal_timer.timer(host(name=name, etcd="1d", max_outage=5, kubeconfigs=[]))
+    assert options and [service["name"] for service in options["services"]] == units
+    settings = json.loads(options["files"][0]["content"])
+    assert settings["etcd_valid_for"] == "86400s" and ("renew" in settings) == (name == "cp1")
 
 
 def test_the_timer_restarts_nothing_that_serves_clients() -> None:
