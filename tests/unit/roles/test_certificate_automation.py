@@ -17,14 +17,15 @@ UNITS = ["kubeops-renew-certificates.timer", "kubeops-approve-kubelets.service"]
 
 
 @pytest.mark.parametrize("variables", [{}, {"check_certificates_metric_directory": "/metrics"}])
-def test_the_program_is_installed_before_its_units(tmp_path: Path, variables: dict[str, str]) -> None:
+def test_the_program_comes_with_its_units(tmp_path: Path, variables: dict[str, str]) -> None:
     roles = ["renew_certificates", "check_certificates"]
     scene = Rehearsal(tmp_path, GROUPS, roles=roles, builtins=STAND_IN)
     done = scene.run_plays([play("control_plane", role("renew_certificates", "timer"))], "--limit=cp1", **variables)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert [call.module for call in scene.calls] == ["file", "copy", "managed_files"]
+    assert [call.module for call in scene.calls] == ["managed_files"]
     options = scene.calls[-1].asked
     assert [service["name"] for service in options["services"]] == UNITS
+    assert options["program"]["content"]
     assert ('"node_addresses"' in options["files"][0]["content"]) == bool(variables)
 
 
