@@ -8,6 +8,7 @@
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml
   vars:
+    playbook_takes_over: true
     playbook_needs: [control_plane, workers]
     playbook_requires: [control_plane]
 

@@ -59,3 +59,18 @@
       when:
         - __inventory.refuses_stopped | default(false) or __inventory.refuses_too_old | default(false)
         - playbook_id | default('') != 'create_cluster'
+
+    - name: Look up the patch release if kubeops_version is a minor version  # noqa: run-once[task]
+      kubeops.cluster.node_step:
+        function: upgrade/exact_version.py:resolve
+        options:
+          playbook: "{{ playbook_id | default('') }}"
+          upgrades: "{{ 'kubeops_version' in playbook_variables | default([]) }}"
+      register: __inventory_version
+      run_once: true
+      when: playbook_needs | length > 0
+
+- name: Inventory - use the exact Kubernetes version
+  hosts: "{{ [] | kubeops.cluster.use_exact_version }}"
+  gather_facts: false
+  tags: always

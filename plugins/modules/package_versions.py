@@ -30,6 +30,11 @@ options:
     description: The target version. The query ends at its minor version.
     type: str
     required: true
+  proxies:
+    description: Environment variables for the package manager, such as C(https_proxy).
+    type: dict
+    default: {}
+    version_added: 1.3.0
 """
 
 EXAMPLES = r"""
@@ -44,6 +49,7 @@ from ..module_utils._core.errors import Refusal
 from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._host.packages import listed
+from ..module_utils._host.packages.fetch import through
 from ..module_utils._version.version import KubeVersion
 
 
@@ -57,9 +63,15 @@ def observe(module: AnsibleModule) -> dict[str, Any]:
         raise Refusal(
             "invalid Kubernetes version", seen=str(error), fix="use a full version, such as 1.36.3", rule="input"
         ) from error
-    found, complaint = listed.versions(Runner(module), url, lines)
+    with through(module.params["proxies"]):
+        found, complaint = listed.versions(Runner(module), url, lines)
     warning = f"{url} lists no Kubernetes versions, so the available versions are unknown: {complaint.strip()}"
-    return {"changed": False, "versions": list(map(str, found)), "warnings": [] if found else [warning]}
+    return {
+        "changed": False,
+        "versions": list(map(str, found)),
+        "complaint": "" if found else complaint,
+        "warnings": [] if found else [warning],
+    }
 
 
 def main() -> None:
@@ -68,6 +80,7 @@ def main() -> None:
         "repository_url": {"type": "str", "required": True},
         "running": {"type": "list", "elements": "str", "default": []},
         "target": {"type": "str", "required": True},
+        "proxies": {"type": "dict", "default": {}},
     }
     run_module(AnsibleModule(argument_spec=spec, supports_check_mode=True), observe)
 

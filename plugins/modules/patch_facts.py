@@ -12,8 +12,10 @@ short_description: Find newer packages for a node, and reasons for a reboot (int
 version_added: 1.0.0
 author: kubeops.cluster contributors (@kubeops)
 description:
-  - Reads package lists, also in check mode, and lists the packages that M(kubeops.cluster.newest_packages) would
-    upgrade. Installs nothing.
+  - Lists the packages that M(kubeops.cluster.newest_packages) would upgrade. Installs nothing. With apt, it refreshes
+    a copy of the package lists.
+  - C(unknown) says why that list may be incomplete. C(runtime) has the versions that the repositories offer for the
+    installed container runtime.
   - A reboot is needed if F(/run/reboot-required) exists, if a kernel was installed since the last boot, or if
     C(needrestart) or C(dnf needs-restarting) is installed and says so. Updates from before the last boot are ignored.
 options:
@@ -53,7 +55,7 @@ from ..module_utils._core.module_call import run_module
 from ..module_utils._core.runner import Runner
 from ..module_utils._host import reboot
 from ..module_utils._host.kernel import probe, swap
-from ..module_utils._host.packages import lists, newest, repositories
+from ..module_utils._host.packages import pending
 from ..module_utils._host.packages.fetch import through
 from ..module_utils._host.systemd import environment
 
@@ -63,10 +65,10 @@ KUBELET_ENVIRONMENT = ("/etc/default/kubelet", "/etc/sysconfig/kubelet")
 def run(module: AnsibleModule) -> dict[str, Any]:
     """Observe what patching would change on this node."""
     runner, params = Runner(module), module.params
-    found: dict[str, Any] = {"packages": [], "warnings": []}
+    found: dict[str, Any] = {"packages": [], "unknown": "", "runtime": {}, "warnings": []}
     if params["packages"]:
         with through(params["proxies"]):
-            found = packages(runner, params["keep"], params["keep_minor"])
+            found = dict(pending.look(runner, params["keep"], params["keep_minor"]))
     return {"changed": False, "reboot": reboot.reasons(runner), "swap": swap_after_reboot(), **found}
 
 
@@ -75,15 +77,6 @@ def swap_after_reboot() -> list[str]:
     texts = (files.read_text(path) or "" for path in (paths.KUBELET_FLAGS, *KUBELET_ENVIRONMENT))
     flags = [flag for text in texts for flag in environment.flags_in(text)]
     return list(swap.stops_kubelet(probe.read_swap(), "\n".join([files.read_text(paths.KUBELET_CONFIG) or "", *flags])))
-
-
-def packages(runner: Runner, keep: list[str], keep_minor: list[str]) -> dict[str, Any]:
-    """What the lists of today have; a warning for lists that cannot be read."""
-    known = repositories.of_apt() if runner.which("apt-get") else repositories.of_dnf()
-    failed = lists.read(runner, known, [])
-    newer = newest.upgrade(runner, keep, check_mode=True, keep_minor=keep_minor).as_result()
-    unread = [f"Package lists that could not be read: {failed}"] if failed else []
-    return {"packages": newer["plan"], "warnings": [*unread, *newer["warnings"]]}
 
 
 def main() -> None:

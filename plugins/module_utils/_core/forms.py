@@ -22,6 +22,7 @@ CLUSTER_NAME = re.compile(r"[A-Za-z0-9._-]+")
 DNS_NAME = re.compile(r"(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
 # Upstream Kubernetes release versions.
 EXACT_VERSION = re.compile(r"v?\d+\.\d+\.\d+(-(alpha|beta|rc)\.\d+)?")
+MINOR_VERSION = re.compile(r"v?1\.\d+")
 _VERSION = re.compile(r"(?<![\d.+~])(\d+\.\d+\.\d+(?:-(?:alpha|beta|rc)\.\d+)?)(?![\d.])", re.IGNORECASE)
 _BUILD = re.compile(r"(?<![\d.+~])1\.\d+\.\d+[-+~](?!(?:alpha|beta|rc)\.)([a-z][a-z0-9]*)", re.IGNORECASE)
 

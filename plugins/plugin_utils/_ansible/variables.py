@@ -35,6 +35,12 @@ def _stored() -> MutableMapping[str, Any]:
     return getattr(load_extra_vars, "extra_vars", None) or {}
 
 
+def extra_vars_of(hostvars: Any) -> MutableMapping[str, Any]:
+    """The same mapping, also while it is empty: reading an inventory again then gives load_extra_vars a new one."""
+    found: MutableMapping[str, Any] = hostvars._variable_manager.extra_vars
+    return found
+
+
 class HostVars(Mapping[str, Mapping[str, Any]]):
     """Ansible's hostvars, with inline !vault values as strings. Each variable is still templated on access."""
 

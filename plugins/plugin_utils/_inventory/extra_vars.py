@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, MutableMapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -19,7 +19,7 @@ from ansible.parsing.splitter import parse_kv, split_args
 
 from ...module_utils._core import forms
 from ...module_utils._core.finding import ERROR, WARNING, Finding, shown
-from .._ansible.variables import extra_vars, replace_extra_vars
+from .._ansible.variables import extra_vars, extra_vars_of, replace_extra_vars
 from . import playbook_inputs, playbook_variables, reading
 from .playbooks import PLAYBOOKS
 from .schema import BY_NAME
@@ -29,6 +29,8 @@ ROLES = playbook_inputs.ROLES
 AWX_JOB = ("awx_job_id", "tower_job_id")
 # Blank values that were dropped outside AWX. Tasks inherit the list from the main process.
 dropped: list[str] = []
+# For each override: the extra variables, the name, and its own value or None.
+_overridden: list[tuple[MutableMapping[str, Any], str, Any]] = []
 
 
 @dataclass(frozen=True)
@@ -45,11 +47,26 @@ def current() -> Mapping[str, Any]:
     return extra_vars()
 
 
+def override(hostvars: Mapping[str, Any], name: str, value: str) -> None:
+    """Give a variable this value on all hosts, until the next playbook of the collection starts."""
+    stored = extra_vars_of(hostvars)
+    _overridden.append((stored, name, stored.get(name)))
+    stored[name] = value
+
+
+def _end_overrides() -> None:
+    while _overridden:
+        stored, name, value = _overridden.pop()
+        del stored[name]
+        stored.update({} if value is None else {name: value})
+
+
 def convert_extra_vars() -> None:
     """Drop blank answers and convert the other values. This is done in place, as nothing overrides extra variables.
 
     A value that cannot be converted stays as it is; preflight or the role's argument specs report it.
     """
+    _end_overrides()
     given = dict(current())
     options = context.CLIARGS.get("extra_vars") or ()
     blank = blank_answers(given, options)

@@ -86,7 +86,9 @@ VARIABLES: tuple[Variable, ...] = (
         "kubeops_version",
         "str",
         "",
-        "Exact Kubernetes version, such as C(1.36.3). A leading v is allowed.",
+        "Kubernetes version, such as C(1.36.3). In the playbooks, a quoted minor version such as C('1.36') means the "
+        "newest patch release in the package source, for a new cluster and for an upgrade. Otherwise it means the "
+        "release that the cluster runs. A leading v is allowed.",
         required=True,
         same=True,
     ),

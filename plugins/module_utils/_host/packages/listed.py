@@ -10,17 +10,15 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 
-from ..._core import workdir
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._version.version import KubeVersion, Minor
+from . import aside
+from .aside import CONNECT_SECONDS
 
 PACKAGE = "kubeadm"
 TIMEOUT_SECONDS = 120.0
-CONNECT_SECONDS = 15
-HOOKS = ("Pre-Invoke", "Post-Invoke", "Post-Invoke-Success", "Post-Invoke-Stats")
 
 
 def minors(running: Sequence[KubeVersion], target: KubeVersion) -> list[Minor]:
@@ -45,30 +43,20 @@ def parsed(listed: str) -> Iterator[KubeVersion]:
 
 
 def _apt(runner: Runner, url: str, lines: Sequence[Minor]) -> tuple[str, str]:
-    """Use separate package lists. Nothing is installed from them, so they need no signing key."""
-    with workdir.work_directory(workdir.room(), "apt-") as directory:
-        Path(directory, "lists/partial").mkdir(parents=True)
-        sources = Path(directory, "sources.list")
+    """Nothing is installed from these lists, so they need no signing key."""
+    with aside.directory() as directory:
+        sources = directory / "sources.list"
         sources.write_text("".join(f"deb [trusted=yes] {url}/v{line}/deb/ /\n" for line in lines), encoding="utf-8")
-        # These hooks update the node's own records, such as the time of the last refresh, and take seconds on Ubuntu.
-        hooks = Path(directory, "apt.conf")
-        hooks.write_text("".join(f"#clear APT::Update::{name};\n" for name in HOOKS), encoding="utf-8")
         settings = {
             "Dir::Etc::SourceList": sources,
             "Dir::Etc::SourceParts": "-",
-            "Dir::State::Lists": f"{directory}/lists",
             "Dir::State::status": "/dev/null",
-            "Acquire::Languages": "none",
-            "Dir::Cache::pkgcache": "",
-            "Dir::Cache::srcpkgcache": "",
             "APT::Sandbox::User": "root",
             "Acquire::Retries": 0,
-            "Acquire::http::Timeout": CONNECT_SECONDS,
-            "Acquire::https::Timeout": CONNECT_SECONDS,
         }
-        options = [f"-c{hooks}", *(f"-o{name}={value}" for name, value in settings.items())]
-        __, complaint = _output(runner, ["apt-get", *options, "update"])
-        found, __ = _output(runner, ["apt-cache", *options, "madison", PACKAGE])
+        apt = aside.Apt(runner, directory, settings)
+        __, complaint = _output(apt, ["apt-get", "update"])
+        found, __ = _output(apt, ["apt-cache", "madison", PACKAGE])
     return found, complaint
 
 

@@ -10,6 +10,7 @@ from typing import Any
 
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
+from ....module_utils._version.verdict import UNKNOWN
 from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..create.container_runtime import NUMBERS
@@ -56,7 +57,10 @@ def needs(host: Host, *, pending: Result, seen: Result) -> dict[str, Any]:
     """
     wanted = chosen(host)
     work = {kind: change for kind, change in _needs(host, pending, seen) if kind in wanted}
-    return {"due": list(work), "work": [{**change, "seconds": SECONDS[kind]} for kind, change in work.items()]}
+    changes = [{**change, "seconds": SECONDS[kind]} for kind, change in work.items()]
+    if reason := pending.get("unknown"):
+        changes.append({"stage": UNKNOWN, "change": "look for package updates", "reason": reason, "drift": False})
+    return {"due": list(work), "work": changes}
 
 
 def _needs(host: Host, pending: Result, seen: Result) -> Iterator[tuple[str, dict[str, str]]]:

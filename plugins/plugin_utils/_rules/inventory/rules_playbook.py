@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import date
 
+from ....module_utils._core import forms
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._version.releases import NEWEST
 from ....module_utils._version.version import KubeVersion
@@ -170,7 +171,7 @@ def _broken(run: Run, broken: Iterable[Finding]) -> Iterator[Finding]:
 def _required(inventory: Inventory, around: Surroundings, run: Run) -> Iterator[Finding]:
     """A required variable is missing, or the target version cannot be read."""
     given = [name for name in run.variables if inventory.is_given(name)]
-    if given == ["kubeops_version"]:
+    if given == ["kubeops_version"] and not forms.MINOR_VERSION.fullmatch(str(inventory.value(given[0])).strip()):
         try:
             KubeVersion.parse(inventory.value("kubeops_version"))
         except ValueError:

@@ -16,7 +16,7 @@ from ....module_utils._core.finding import ERROR, Finding
 from ....module_utils._health.upgrade.assemble import Seen
 from ....module_utils._kube.drain.predict import Accepted
 from ....module_utils._version import judge
-from ....module_utils._version.verdict import Verdict, verdict
+from ....module_utils._version.verdict import UNKNOWN, Verdict, verdict
 from ....module_utils._version.version import Minor
 from ..._plan import typical
 from ..._plan.decide import CLUSTER
@@ -100,13 +100,17 @@ class Options:
 
 @dataclass(frozen=True)
 class PatchPlan:
-    """work: the changes for each node, in order. drained: the disruption caused by each node's drain."""
+    """work: the changes for each node, in order. drained: the disruption caused by each node's drain.
+
+    unknown: what could not be checked on each node. It is reported, and drains nothing.
+    """
 
     verdicts: tuple[Verdict, ...]
     work: Work = field(default_factory=dict)
     disruption: Mapping[str, Any] = field(default_factory=dict)
     drained: Mapping[str, str] = field(default_factory=dict)
     migration: Migration | None = None
+    unknown: Work = field(default_factory=dict)
 
     @property
     def kind(self) -> str:
@@ -122,7 +126,7 @@ class PatchPlan:
     def changes(self) -> list[dict[str, Any]]:
         """In their order."""
         before, after = (self.migration.before, self.migration.after) if self.migration else ((), ())
-        hosts = ((CLUSTER, before), *self.work.items(), (CLUSTER, after))
+        hosts = ((CLUSTER, before), *self.work.items(), (CLUSTER, after), *self.unknown.items())
         return [{"stage": self.kind, "host": host, **one} for host, work in hosts for one in work]
 
     @property
@@ -151,9 +155,11 @@ class PatchPlan:
 
 def plan(seen: Seen, work: Work, options: Options) -> PatchPlan:
     """Check whether these nodes may be patched. Control plane nodes come first, the etcd leader last among them."""
-    due = {name: work[name] for name in _ordered(seen) if work.get(name)}
+    known = {name: [change for change in work[name] if change.get("stage") != UNKNOWN] for name in work}
+    due = {name: known[name] for name in _ordered(seen) if known.get(name)}
     batches = options.batches(Hop(tuple(due))) if due else []
     seconds = sum(max(_seconds(due[name]) for name in batch) for batch in batches)
+    seconds += _seconds([*options.migration.before, *options.migration.after]) if options.migration else 0
     found = gates(seen, options.limits.lasting(seconds), Minor(0, 0), etcd_copies=0, idle=True)
     verdicts = [entry for entry in found if entry.rule in GATES]
     if options.accepted is not None and due:
@@ -162,6 +168,7 @@ def plan(seen: Seen, work: Work, options: Options) -> PatchPlan:
         verdicts=(*without_skipped(verdicts, options.skip), _whole(seen, list(due)), *_migration(options.migration)),
         migration=options.migration,
         work=due,
+        unknown={name: [change for change in work[name] if change.get("stage") == UNKNOWN] for name in work},
         disruption=_disruption(seen, list(due), seconds, (options.migration or Migration()).stops_static_pods),
         drained={name: _drained(seen, name) for name in due},
     )

@@ -36,7 +36,7 @@ def stanza(package: str, version: str) -> str:
 @pytest.mark.skipif(shutil.which("apt-get") is None, reason="no apt on this machine")
 def test_with_apt(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """One repository is there, that of the other minor is not."""
-    monkeypatch.setattr(listed.workdir, "room", lambda: str(tmp_path))
+    monkeypatch.setattr(listed.aside.workdir, "room", lambda: str(tmp_path))
     packages = tmp_path / "mirror/v1.35/deb/Packages"
     packages.parent.mkdir(parents=True)
     packages.write_text(

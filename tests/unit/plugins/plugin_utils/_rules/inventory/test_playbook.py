@@ -56,8 +56,8 @@ def test_a_variable_by_either_name() -> None:
 @pytest.mark.parametrize(
     ("variables", "meant"),
     [
-        ({"kubeops_version": 1.4}, ["'1.40.0'"]),
-        ({"kubeops_version": "v1.36"}, ["'1.36.0'"]),
+        ({"kubeops_version": "V1.36.3"}, ["'1.36.3'"]),
+        ({"kubeops_version": "v1.36"}, []),
         ({"kubeops_version": "v1.37.0-rc.1"}, []),
         ({"kubeops_version": 1.4, "plan_upgrade_version": "1.36.3"}, []),
     ],

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.assemble import Seen
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.drain.predict import Accepted
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan import sources
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan import document, sources
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._plan.decide import Change
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.upgrade import patch
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.upgrade.gates import Limits
@@ -46,6 +46,18 @@ def test_only_nodes_that_need_something_have_a_turn() -> None:
 def test_nothing_to_do() -> None:
     found = planned(dict.fromkeys(("cp1", "w1"), ()), *everything()).as_dict()
     assert (found["road"]["hops"], found["changes"], found["table"]) == ([], [], "")
+
+
+@pytest.mark.parametrize(
+    ("work", "told"), [([], "It is unknown whether prod needs patch_nodes: "), ([REBOOT], "1 change, about 2 min; ")]
+)
+def test_unknown_packages_are_reported_and_drain_nothing(work: list[Data], told: str) -> None:
+    unknown = {"stage": "unknown", "change": "look for package updates", "reason": "no source", "drift": False}
+    found = planned({"cp1": work, "w1": [unknown]}, *everything()).as_dict()
+    assert found["disruption"]["nodes_drained"] == ["cp1"] * len(work)
+    plan = document.Document("patch_nodes", "prod", "", ("cp1", "w1"), tuple(sources.of_upgrade(found)))
+    assert f"{told}could not look for package updates on w1 (w1: no source)" in document.summary(plan)
+    assert len(plan.to_approve) == len(work)
 
 
 @pytest.mark.parametrize(

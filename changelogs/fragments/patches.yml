@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+minor_changes:
+  - >-
+    ``kubeops_version`` may be a minor version, such as ``"1.37"``. A new cluster and an upgrade then get the newest
+    patch release of the repository or the bundle. All other runs use the release that the cluster runs.
+bugfixes:
+  - >-
+    ``patch_nodes`` no longer says "Nothing to do" if a node has no package source, or if its package lists cannot be
+    refreshed. It says that the result is unknown. With apt, its plan no longer changes the node's package lists.
