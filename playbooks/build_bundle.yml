@@ -2,7 +2,7 @@
 # Builds a bundle for air-gapped installations (docs/bundle.md). Run it on a machine with internet access and skopeo.
 #
 #   ansible-playbook kubeops.cluster.build_bundle -e kubeops_bundle=/srv/bundle \
-#     -e '{"bundle_kubernetes_versions": ["1.36.3"]}' -e bundle_crictl_version=v1.36.0 -e bundle_cni_version=v1.9.0
+#     -e '{"bundle_kubernetes_versions": ["1.37.4"]}' -e bundle_crictl_version=v1.37.0 -e bundle_cni_version=v1.10.0
 #
 # Other variables: bundle_archs, kubeops_signatures, kubeops_extra_addons.
 ---
@@ -16,14 +16,12 @@
   hosts: localhost
   connection: local
   gather_facts: false
-  vars_files:
-    - ../roles/cni/vars/main.yml
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Download the charts, and list their images
+    - name: Download the charts, and list images and default versions
       kubeops.cluster.role_plan: {function: "charts/bundle.py:plan"}
-      register: __bundle_charts
+      register: __bundle_plan
 
     - name: Build
       kubeops.cluster.bundle_build:
@@ -35,8 +33,8 @@
         kubernetes_url: "{{ bundle_kubernetes_url | default(omit) }}"
         crictl_url: "{{ bundle_crictl_url | default(omit) }}"
         cni_url: "{{ bundle_cni_url | default(omit) }}"
-        containerd_version: "{{ bundle_containerd_version | default('v2.3.4') }}"
-        runc_version: "{{ bundle_runc_version | default('v1.4.3') }}"
+        containerd_version: "{{ bundle_containerd_version | default(__bundle_plan.versions.containerd) }}"
+        runc_version: "{{ bundle_runc_version | default(__bundle_plan.versions.runc) }}"
         containerd_url: "{{ bundle_containerd_url | default(omit) }}"
         runc_url: "{{ bundle_runc_url | default(omit) }}"
         etcd_version: "{{ bundle_etcd_version | default(omit) }}"
@@ -45,13 +43,13 @@
         nvidia_url: "{{ bundle_nvidia_url | default(omit) }}"
         flannel_url: "{{ bundle_flannel_url | default(omit) }}"
         manifests: >-
-          {{ __bundle_charts.charts + bundle_manifests
-             | default(bundle_cni | default([kubeops_cni | default('flannel')] | select('in', __cni_published))
-                       | map('extract', __cni_published)) }}
+          {{ __bundle_plan.charts + bundle_manifests
+             | default(bundle_cni | default([kubeops_cni | default('flannel')] | select('in', __bundle_plan.pod_networks))
+                       | map('extract', __bundle_plan.pod_networks)) }}
         signatures: "{{ kubeops_signatures if kubeops_signatures | default('') != '' else 'warn' }}"
         signature_key: "{{ kubeops_signature_key | default(omit) }}"
         signing_key: "{{ bundle_signing_key | default(omit, true) }}"
         image_digests: "{{ bundle_image_digests | default(omit) }}"
         images: "{{ bundle_images | default(true) }}"
-        node_images: "{{ kubeops_extra_addons | default([], true) | kubeops.cluster.addon_images + __bundle_charts.images }}"
+        node_images: "{{ kubeops_extra_addons | default([], true) | kubeops.cluster.addon_images + __bundle_plan.images }}"
         test_images: "{{ bundle_test_images | default(['registry.k8s.io/e2e-test-images/agnhost:2.53']) }}"

@@ -56,5 +56,5 @@ def numbers(version: str) -> tuple[int, ...]:
 
 
 def newest_minor() -> str:
-    """The newest minor release of Kubernetes that the collection knows: ``1.36``."""
-    return str(_table("module_utils._version.releases").NEWEST)
+    """The newest minor release of Kubernetes that the collection has run: ``1.37``."""
+    return str(_table("module_utils._version.releases").NEWEST_TESTED)

@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Updates what the collection knows of upstream's releases, from the files that upstream publishes.
+"""Updates the pinned versions and checksums, and what the collection knows of upstream's releases.
 
     python3 -m tools.release_data                       # over the network
+    python3 -m tools.release_data --check               # change nothing, and fail if the data is behind
     python3 -m tools.release_data --from DIR --as-of D  # from copies: DIR/kubernetes/website/main/data/releases/...
     python3 -m tools.release_data --binaries DIR        # also ask the binaries in DIR/1.36.3/bin and so on
 
-Of Kubernetes: dates and patches (the website's schedule), kubeadm's etcd and CoreDNS (its constants), feature gates
-that went or are locked (the versioned feature list) and APIs that are served no more (the discovery documents), each by
-comparing a release branch with the one before. Of etcd: the upgrade guides' oldest release to come from. Removed flags,
-admission plugins and kubeadm's own feature gates come from the binaries of consecutive minor versions. What can't be
-read is named and stays as it was. The oldest kernels (kubernetes/system-validators), etcd's flags and flags that
---help hides are entered by hand.
+tools/pins.py lists the pins. Of Kubernetes: dates and patches (the website's schedule), kubeadm's images and own
+feature gates (its source), feature gates that went or are locked (the versioned feature list) and APIs that are served
+no more (the discovery documents), each by comparing a release branch with the one before. Of etcd: the upgrade guides'
+oldest release to come from. Removed flags and admission plugins come from the binaries of consecutive minor versions.
+What can't be read is named and stays as it was. The oldest kernels (kubernetes/system-validators), etcd's flags and
+flags that --help hides are entered by hand.
 """
 
 from __future__ import annotations
@@ -21,28 +22,30 @@ import re
 import subprocess
 import sys
 import urllib.error
+import urllib.parse
 import urllib.request
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from datetime import date, datetime, timezone
 from pathlib import Path
 from typing import Any
 
 import yaml
 
-from tools import collection_data, paths, release_binaries
+from tools import collection_data, paths, pins, release_binaries
 from tools.collection_data import numbers
 
 TARGET = paths.ROOT / "plugins" / "module_utils" / "_version" / "release_data.py"
-RAW = "https://raw.githubusercontent.com"
 TIMEOUT = 60
 KUBERNETES, WEBSITE, ETCD = "kubernetes/kubernetes", "kubernetes/website/main", "etcd-io/website/main"
+SCHEDULE = f"{WEBSITE}/data/releases/schedule.yaml"
 CONSTANTS = "cmd/kubeadm/app/constants/constants.go"
+KUBEADM_FEATURES = "cmd/kubeadm/app/features/features.go"
 FEATURES = "test/compatibility_lifecycle/reference/versioned_feature_list.yaml"
 DISCOVERY = "api/discovery/aggregated_v2.json"
 HEADER = '''# Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What upstream has published about its releases, as of a day. tools/release_data.py writes it, and names sources."""
+"""Pinned versions and checksums, and upstream's releases as of a day. tools/release_data.py writes this file."""
 
 from __future__ import annotations
 
@@ -59,25 +62,25 @@ Read = Callable[[str], "str | None"]
 Gates = Mapping[str, Mapping[str, Any]]
 
 
-def from_network(path: str) -> str | None:
-    """A file of a repository's branch; None where there is none."""
+def from_network(url: str) -> bytes | None:
+    """The content at a URL; None where there is none."""
     try:
-        with urllib.request.urlopen(f"{RAW}/{path}", timeout=TIMEOUT) as answer:
-            return str(answer.read().decode("utf-8"))
+        with urllib.request.urlopen(url, timeout=TIMEOUT) as answer:
+            return bytes(answer.read())
     except urllib.error.HTTPError as error:
         if error.code == 404:
             return None
         raise
 
 
-def from_directory(root: Path) -> Read:
-    """The same of copies below a directory."""
+def from_directory(root: Path) -> pins.Download:
+    """The same of copies below a directory, each at the path of its URL."""
 
-    def read(path: str) -> str | None:
-        copy = root / path
-        return copy.read_text("utf-8") if copy.exists() else None
+    def download(url: str) -> bytes | None:
+        copy = root / urllib.parse.urlsplit(url).path.lstrip("/")
+        return copy.read_bytes() if copy.exists() else None
 
-    return read
+    return download
 
 
 def minor_of(version: str) -> str:
@@ -102,7 +105,12 @@ def schedule(text: str) -> dict[str, dict[str, str]]:
 
 def constants(text: str) -> dict[str, str]:
     """What kubeadm runs and accepts, without the images' build numbers."""
-    names = {"bundled_etcd": "DefaultEtcdVersion", "etcd": "MinExternalEtcdVersion", "coredns": "CoreDNSVersion"}
+    names = {
+        "bundled_etcd": "DefaultEtcdVersion",
+        "etcd": "MinExternalEtcdVersion",
+        "coredns": "CoreDNSVersion",
+        "pause": "PauseVersion",
+    }
     found = {key: re.search(rf'^\s*{name}\s*=\s*"v?([\d.]+)', text, re.MULTILINE) for key, name in names.items()}
     return {key: match[1] for key, match in found.items() if match}
 
@@ -115,6 +123,11 @@ def gates(text: str, minor: str) -> Gates:
         if specs:
             found[GO_NAMES.get(entry["name"], entry["name"])] = specs[-1]
     return found
+
+
+def kubeadm_gates(text: str) -> set[str]:
+    """The keys of InitFeatureGates."""
+    return set(re.findall(r"^\t(\w+): +\{", text, re.MULTILINE))
 
 
 def locked(now: Gates, before: Gates) -> dict[str, bool]:
@@ -166,13 +179,13 @@ class Update:
 
     def data(self) -> dict[str, Any]:
         """What is known now."""
-        text = self._get(f"{WEBSITE}/data/releases/schedule.yaml")
+        text = self._get(SCHEDULE)
         dates = schedule(text) if text else {}
         releases = {minor: {**dates.get(minor, {}), **self._kubeadm(minor)} for minor in self._minors(dates)}
         new: dict[str, Any] = {"releases": releases, "removed": self._removed(list(releases))}
         if text:
             new["as_of"] = str(self._today)
-        found: dict[str, Any] = merged(self._known, new)
+        found: dict[str, Any] = {**self._known, **{key: merged(self._known.get(key), new[key]) for key in new}}
         for minor, release in found["releases"].items():
             before = found["releases"].get(_plus(minor, -1), {})
             release.setdefault("kernel", before.get("kernel", ""))
@@ -196,7 +209,10 @@ class Update:
         new: dict[str, Any] = {"gates": {}, "locked_gates": {}, "apis": {}}
         features = {minor: self._get(f"{KUBERNETES}/release-{minor}/{FEATURES}") for minor in minors}
         served = {minor: self._get(f"{KUBERNETES}/release-{minor}/{DISCOVERY}") for minor in minors}
+        own = {minor: self._get(f"{KUBERNETES}/release-{minor}/{KUBEADM_FEATURES}") for minor in minors}
         for before, minor in zip(minors, minors[1:]):
+            if (old := own[before]) and (now := own[minor]) and (gone := kubeadm_gates(old) - kubeadm_gates(now)):
+                new.setdefault("kubeadm_gates", {})[minor] = sorted(gone)
             if (old := features[before]) and (now := features[minor]):
                 was, has = gates(old, before), gates(now, minor)
                 new["gates"][minor], new["locked_gates"][minor] = sorted({*was} - {*has}), locked(has, was)
@@ -230,6 +246,15 @@ def _plus(minor: str, steps: int) -> str:
     return f"{major}.{int(number) + steps}"
 
 
+def differences(old: Any, new: Any, path: str = "") -> Iterator[str]:
+    """One line for each value that an update changes, except its date."""
+    if isinstance(old, Mapping) and isinstance(new, Mapping):
+        for key in (key for key in new if key != "as_of"):
+            yield from differences(old.get(key), new[key], f"{path} {key}".lstrip())
+    elif old != new:
+        yield f"{path}: {old or 'nothing'} -> {new}"
+
+
 def rendered(data: Mapping[str, Any]) -> str:
     """The data as a module, in the project's format."""
     done = subprocess.run(
@@ -239,23 +264,33 @@ def rendered(data: Mapping[str, Any]) -> str:
     return done.stdout
 
 
-def main() -> None:
-    """Parse options, update, say what is unknown."""
+def main(arguments: list[str] | None = None) -> int:
+    """Update or check the data. Returns 1 if it is behind afterwards, or may be."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--from", dest="directory", type=Path, help="read copies below this directory")
     parser.add_argument(
         "--as-of", type=date.fromisoformat, default=datetime.now(timezone.utc).date(), help="the day of the copies"
     )
     parser.add_argument("--binaries", type=Path, help="a directory with VERSION/bin for each release")
-    options = parser.parse_args()
-    read = from_directory(options.directory) if options.directory else from_network
-    update = Update(read, collection_data.release_data(), options.as_of)
-    data = with_binaries(update.data(), options.binaries) if options.binaries else update.data()
+    parser.add_argument("--check", action="store_true", help="change nothing, and fail if the data is behind")
+    options = parser.parse_args(arguments)
+    download = from_directory(options.directory) if options.directory else from_network
+    known = collection_data.release_data()
+    update = Update(lambda path: (download(f"{pins.RAW}/{path}") or b"").decode() or None, known, options.as_of)
+    pinned = pins.Update(download, known)
+    data = {**update.data(), **pinned.data()}
+    data = dict(with_binaries(data, options.binaries)) if options.binaries else data
+    changes = list(differences(known, data))
+    stale = [*pinned.stale, *([f"Kubernetes: {SCHEDULE} is not there"] if SCHEDULE in update.unknown else [])]
+    print(*(f"unknown, since it is not there: {path}" for path in update.unknown), *changes, *stale, sep="\n")
+    if options.check:
+        print("The data is behind: run python3 -m tools.release_data" if changes or stale else "The data is up to date")
+        return int(bool(changes or stale))
     TARGET.write_text(rendered(data), encoding="utf-8")
-    for path in update.unknown:
-        print(f"unknown, since it is not there: {path}")
+    pins.update_copies(paths.ROOT, known["pins"], data["pins"])
     print(f"wrote {TARGET.relative_to(paths.ROOT)}; for hidden flags and kernels, read the changelog of a new minor")
+    return int(bool(stale))
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

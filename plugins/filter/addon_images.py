@@ -25,9 +25,8 @@ from typing import Any, Callable
 
 from ansible.errors import AnsibleFilterError
 
+from ..module_utils._version.pins import pin
 from ..plugin_utils._operations.create.addons import IMAGES
-
-REGISTRY = "registry.k8s.io"
 
 
 def addon_images(addons: Sequence[Any]) -> list[str]:
@@ -39,7 +38,7 @@ def addon_images(addons: Sequence[Any]) -> list[str]:
     for name in names:
         if name not in IMAGES:
             raise AnsibleFilterError(f"{name!r} is not a known add-on. Fix: use one of {', '.join(sorted(IMAGES))}.")
-    return [f"{REGISTRY}/{IMAGES[name][0]}" for name in names]
+    return [pin(name).image for name in names]
 
 
 class FilterModule:

@@ -28,6 +28,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Programs
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.bundle import index
 from ansible_collections.kubeops.cluster.plugins.module_utils._modules import bundle_install
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.pins import pin
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.charts import chart, source
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create.bundle_files import selected
 
@@ -182,7 +183,7 @@ def test_programs_for_windows_are_pinned(upstream: Upstream) -> None:
     publish(upstream.root, CRICTL.replace("linux", "windows"), archive(**{"crictl.exe": b"crictl"}))
     runtime = CONTAINERD.replace("linux", "windows")
     publish(upstream.root, runtime, archive(containerd=b"containerd"), f"{Path(runtime).name}.sha256sum")
-    publish(upstream.root, "flannel-io/flannel/releases/download/v0.28.9/flanneld.exe", b"another program")
+    publish(upstream.root, pin("windows-flanneld").url.removeprefix("https://github.com/"), b"another program")
     built = upstream.build(*windows, "-e", f"bundle_flannel_url={upstream.url}/flannel-io")
     assert built.returncode != 0 and "flanneld.exe does not match its checksum" in built.stdout
     found = {

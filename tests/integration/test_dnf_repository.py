@@ -200,7 +200,7 @@ def test_containerd_comes_from_dockers_repository(site: Site) -> None:
     site.system.write("/etc/os-release", 'ID=rocky\nID_LIKE="rhel centos fedora"\nVERSION_ID=9.6\n')
     done = site.run(play="runtime.yml")
     assert done.returncode == 0, done.stdout
-    assert "containerd.io-2.3.4" in site.system.run("rpm --query containerd.io").stdout
+    assert "containerd.io-2.4.0" in site.system.run("rpm --query containerd.io").stdout
     again = site.run(play="runtime.yml")
     assert again.returncode == 0 and changed(again) == 0, again.stdout
 

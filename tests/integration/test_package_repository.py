@@ -18,6 +18,7 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.paths import BACKUPS
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.pins import pin
 
 from tests import single_task
 from tests.e2e.cluster import FULL_ONLY
@@ -559,14 +560,15 @@ def test_crio_comes_from_its_own_project(distribution: Node, keys: Keys) -> None
 @FULL_ONLY
 def test_cri_dockerd_comes_from_its_releases(distribution: Node) -> None:
     """Beside the Docker Engine of the distribution."""
-    release = distribution.directory / "Mirantis/cri-dockerd/releases/download/v0.4.3"
+    version = pin("cri-dockerd").number
+    release = distribution.directory / f"Mirantis/cri-dockerd/releases/download/v{version}"
     release.mkdir(parents=True)
-    package("cri-dockerd", "0.4.3~3-0").build(release)
-    next(release.glob("*.deb")).rename(release / "cri-dockerd_0.4.3.3-0.debian-bookworm_amd64.deb")
+    package("cri-dockerd", f"{version}~3-0").build(release)
+    next(release.glob("*.deb")).rename(release / f"cri-dockerd_{version}.3-0.debian-bookworm_amd64.deb")
     done = runtime_installed(distribution, "docker")
     assert done.returncode == 0, done.stdout
     installed_now = distribution.shell("dpkg-query -W docker.io cri-dockerd")
-    assert "docker.io\t1" in installed_now and "cri-dockerd\t0.4.3~3-0" in installed_now, installed_now
+    assert "docker.io\t1" in installed_now and f"cri-dockerd\t{version}~3-0" in installed_now, installed_now
     again = runtime_installed(distribution, "docker")
     assert again.returncode == 0 and changed(again) == 0, again.stdout
 
@@ -594,6 +596,6 @@ def test_containerd_comes_from_dockers_repository(distribution: Node, keys: Keys
     no_mirror = ("-e", json.dumps({"kubeops_repository_url": ""}))
     done = runtime_installed(distribution, "containerd", *no_mirror)
     assert done.returncode == 0, done.stdout
-    assert "2.3.4-1" in distribution.shell("dpkg-query -W containerd.io")
+    assert "2.4.0-1" in distribution.shell("dpkg-query -W containerd.io")
     again = runtime_installed(distribution, "containerd", *no_mirror)
     assert again.returncode == 0 and changed(again) == 0, again.stdout

@@ -9,6 +9,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.pins import pin
 
 from tests.e2e.cluster import FULL_ONLY
 from tests.windows import acl, machine, server, services
@@ -185,7 +186,7 @@ def test_verify_windows_writes_a_report(node: server.Server) -> None:
     assert run.code != 0
     assert "Checks failed on win1" in run.text, run.text
     text = report.read_text()
-    assert "build 20348.4405" in text and "containerd 2.3.4" in text
+    assert "build 20348.4405" in text and f"containerd {pin('containerd').number}" in text
     assert re.search(r"ok +permissions", text) and re.search(r"FAIL +windows-flannel", text)
     with node.opened() as seen:
         seen.away = True

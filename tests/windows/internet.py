@@ -10,11 +10,14 @@ import re
 import tarfile
 from collections.abc import Iterable
 
+# The newest patch release that is served for each minor version.
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.pins import newest, pin
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import numbers
+
 from .machine import FailureError
 
-# The newest patch release that is served for each minor version.
 KUBERNETES = {33: 4, 34: 12, 35: 9, 36: 5, 37: 1}
-CONTAINERD = {1: 9, 2: 7, 3: 4}
+CONTAINERD = {minor: numbers(newest("containerd", f"2.{minor}"))[2] for minor in range(5)}
 KUBERNETES_URL = re.compile(
     r"https://dl\.k8s\.io/(?:release/)?v1\.(\d+)\.(\d+)/bin/windows/amd64/"
     r"(kubeadm|kubectl|kubelet|kube-proxy|kube-log-runner)\.exe"
@@ -23,10 +26,10 @@ CONTAINERD_URL = re.compile(
     r"https://github\.com/containerd/containerd/releases/download/v2\.(\d+)\.(\d+)/containerd-2\.\1\.\2-windows-amd64\.tar\.gz"
 )
 FLANNEL_URLS = (
-    "https://github.com/flannel-io/flannel/releases/download/v0.28.9/flanneld.exe",
-    "https://github.com/flannel-io/cni-plugin/releases/download/v1.9.1-flannel3/flannel-amd64.exe",
+    pin("windows-flanneld").url,
+    pin("windows-flannel").url,
 )
-CNI_URL = "https://github.com/containernetworking/plugins/releases/download/v1.9.1/cni-plugins-windows-amd64-v1.9.1.tgz"
+CNI_URL = pin("windows-cni-plugins").url
 
 
 def get(url: str) -> bytes:

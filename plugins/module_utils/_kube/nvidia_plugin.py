@@ -12,8 +12,10 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from .._version.pins import pin
+
 NAME, NAMESPACE = "kubeops-nvidia-device-plugin", "kube-system"
-IMAGE = "nvcr.io/nvidia/k8s-device-plugin:v0.20.0"
+IMAGE = pin("nvidia-device-plugin").image
 RESOURCE = "nvidia.com/gpu"
 # The GPU Operator runs its own plugin on the nodes where this label is true.
 OPERATOR_LABEL = "nvidia.com/gpu.deploy.device-plugin"
@@ -24,7 +26,7 @@ _PROGRAM = re.compile(r"nvidia[-\w]*device-plugin")
 _VARIABLES = ("NVIDIA_VISIBLE_DEVICES", "NVIDIA_MIG_MONITOR_DEVICES")
 
 
-def daemon_set(runtime_class: str, node_labels: Mapping[str, str]) -> dict[str, Any]:
+def daemon_set(runtime_class: str, node_labels: Mapping[str, str], image: str = IMAGE) -> dict[str, Any]:
     """The DaemonSet. Its controller ignores a RuntimeClass's node selector, so the labels are repeated.
 
     The runtime gives the plugin the driver and all GPUs. The plugin exits if it cannot use them, and so tries again.
@@ -34,7 +36,7 @@ def daemon_set(runtime_class: str, node_labels: Mapping[str, str]) -> dict[str, 
     not_operator = {"matchExpressions": [{"key": OPERATOR_LABEL, "operator": "NotIn", "values": ["true"]}]}
     container = {
         "name": "plugin",
-        "image": IMAGE,
+        "image": image,
         "env": [{"name": name, "value": value} for name, value in settings.items()],
         "resources": {"requests": {"cpu": "10m", "memory": "64Mi"}},
         "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}},

@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What upstream has published about its releases, as of a day. tools/release_data.py writes it, and names sources."""
+"""Pinned versions and checksums, and upstream's releases as of a day. tools/release_data.py writes this file."""
 
 from __future__ import annotations
 
@@ -9,8 +9,143 @@ from collections.abc import Mapping
 from typing import Any
 
 DATA: Mapping[str, Any] = {
-    "as_of": "2026-11-25",
+    "as_of": "2027-01-02",
     "etcd_upgrades": {"3.6": "3.5.32", "3.7": "3.6.11"},
+    "newest": {
+        "calico": {
+            "3.26": "3.26.5",
+            "3.27": "3.27.5",
+            "3.28": "3.28.5",
+            "3.29": "3.29.7",
+            "3.30": "3.30.7",
+            "3.31": "3.31.7",
+            "3.32": "3.32.4",
+            "3.33": "3.33.1",
+        },
+        "cilium": {
+            "1.14": "1.14.19",
+            "1.15": "1.15.19",
+            "1.16": "1.16.19",
+            "1.17": "1.17.18",
+            "1.18": "1.18.18",
+            "1.19": "1.19.12",
+            "1.20": "1.20.6",
+        },
+        "containerd": {
+            "1.6": "1.6.39",
+            "1.7": "1.7.36",
+            "2.0": "2.0.15",
+            "2.1": "2.1.9",
+            "2.2": "2.2.10",
+            "2.3": "2.3.9",
+            "2.4": "2.4.4",
+        },
+        "cri-dockerd": {"0.3": "0.3.26", "0.4": "0.4.12"},
+        "cri-o": {
+            "1.29": "1.29.13",
+            "1.30": "1.30.14",
+            "1.31": "1.31.13",
+            "1.32": "1.32.13",
+            "1.33": "1.33.13",
+            "1.34": "1.34.15",
+            "1.35": "1.35.13",
+            "1.36": "1.36.10",
+            "1.37": "1.37.5",
+        },
+        "dns-autoscaler": {"1.8": "1.8.9", "1.9": "1.9.0", "1.10": "1.10.3", "1.11": "1.11.0"},
+        "etcd": {"3.4": "3.4.45", "3.5": "3.5.37", "3.6": "3.6.18", "3.7": "3.7.5"},
+        "flannel": {
+            "0.22": "0.22.3",
+            "0.23": "0.23.0",
+            "0.24": "0.24.4",
+            "0.25": "0.25.7",
+            "0.26": "0.26.7",
+            "0.27": "0.27.4",
+            "0.28": "0.28.11",
+            "0.29": "0.29.0",
+        },
+        "kube-state-metrics": {"2.19": "2.19.1", "2.20": "2.20.0", "2.21": "2.21.0"},
+        "metrics-server": {"0.7": "0.7.2", "0.8": "0.8.1", "0.9": "0.9.2"},
+        "node-problem-detector": {
+            "0.8": "0.8.25",
+            "1.34": "1.34.5",
+            "1.35": "1.35.4",
+            "1.36": "1.36.1",
+            "1.37": "1.37.0",
+        },
+        "runc": {"1.1": "1.1.15", "1.2": "1.2.9", "1.3": "1.3.7", "1.4": "1.4.5", "1.5": "1.5.4", "1.6": "1.6.1"},
+    },
+    "pins": {
+        "calico": {
+            "version": "v3.33.1",
+            "url": "https://raw.githubusercontent.com/projectcalico/calico/v3.33.1/manifests/calico.yaml",
+            "sha256": "3368e62807b949438842e31f46c9b6df741731b4c755d0a622dd062b2cb20495",
+        },
+        "calico-previous": {
+            "version": "v3.32.4",
+            "url": "https://raw.githubusercontent.com/projectcalico/calico/v3.32.4/manifests/calico.yaml",
+            "sha256": "9c85665dd77049c4dcb43f02a71d3b96e6fbf4b2e1a24fe7d9ff81ac491b076b",
+        },
+        "cilium": {
+            "version": "v1.20.2",
+            "url": "https://helm.cilium.io/cilium-1.20.2.tgz",
+            "sha256": "b2afd87b7f75f875f92a14559f14f59b7babbb479d968e3fd625a20bf30ec20e",
+            "earlier": {"v1.20.0": "c5f013912360d1a334f44ef25f36da59ba3414cdb48f466ee12d0c4fdff27883"},
+        },
+        "containerd": {"version": "v2.3.9"},
+        "cri-dockerd": {"version": "v0.4.12"},
+        "dns-autoscaler": {
+            "version": "v1.11.0",
+            "image": "registry.k8s.io/cpa/cluster-proportional-autoscaler:v1.11.0",
+            "sha256": "c1eac1db4ad72c27bbaf411d8a9a6a609e513bd09d72308027f24058f78ed6ad",
+            "earlier": {"1.8.6": "68d396900aeaa072c1f27289485fdac29834045a6f3ffe369bf389d830ef572d"},
+        },
+        "etcd": {"version": "v3.6.18"},
+        "flannel": {
+            "version": "v0.29.0",
+            "url": "https://raw.githubusercontent.com/flannel-io/flannel/v0.29.0/Documentation/kube-flannel.yml",
+            "sha256": "ce6648c9361be12c2fd9e6fc0d9bdce1905bc73d619bc8e8ff426737c6b29415",
+        },
+        "kube-router": {"version": "v2.12.1", "image": "docker.io/cloudnativelabs/kube-router:v2.12.1"},
+        "kube-state-metrics": {
+            "version": "v2.19.1",
+            "image": "registry.k8s.io/kube-state-metrics/kube-state-metrics:v2.19.1",
+            "sha256": "85108987d044b18a098126732f98602df408888c0f7d456241f5abefb9744bc1",
+            "earlier": {"v2.19.0": "6b2f0b6f2f86ac5b1aa883a033a8dd55bb96c16d191ec973393bdaadaddac914"},
+        },
+        "metrics-server": {
+            "version": "v0.8.1",
+            "image": "registry.k8s.io/metrics-server/metrics-server:v0.8.1",
+            "sha256": "b2d2efaf5ac3b366ed0f839d2412a2c4279d4fc2a2a733f12c52133faed36c41",
+        },
+        "node-problem-detector": {
+            "version": "v1.37.0",
+            "image": "registry.k8s.io/node-problem-detector/node-problem-detector:v1.37.0",
+            "sha256": "a222c1bc31efe64a5698e8ba4ac7acf7f09f065eb2fbfb5c436488439decd69a",
+            "earlier": {"v0.8.18": "50c4659db921d912a3b931300d1a1ef5d3c53dda896db6bc234f35673c713bb5"},
+        },
+        "nvidia-device-plugin": {
+            "version": "v0.20.2",
+            "image": "nvcr.io/nvidia/k8s-device-plugin:v0.20.2",
+            "earlier": {"v0.20.0": ""},
+        },
+        "runc": {"version": "v1.5.4"},
+        "windows-cni-plugins": {
+            "version": "v1.10.0",
+            "url": "https://github.com/containernetworking/plugins/releases/download/v1.10.0/cni-plugins-windows-amd64-v1.10.0.tgz",
+            "sha256": "df2664a53c722e29257136ef25151d4237f0e948c2a02a2e45bd6b5b225814b0",
+        },
+        "windows-flannel": {
+            "version": "v1.10.0-flannel1",
+            "url": "https://github.com/flannel-io/cni-plugin/releases/download/v1.10.0-flannel1/flannel-amd64.exe",
+            "sha256": "7e60a98105aa66653977fb4bbe4cefc52045c7ed711143789713bc22740d6b35",
+        },
+        "windows-flanneld": {
+            "version": "v0.29.0",
+            "url": "https://github.com/flannel-io/flannel/releases/download/v0.29.0/flanneld.exe",
+            "sha256": "06b9034b7015eadfdf3b2987fae29131adeac6cfc35b51a7e67cee41aea5ddc8",
+        },
+    },
     "releases": {
         "1.29": {
             "bundled_etcd": "3.5.16",
@@ -20,6 +155,7 @@ DATA: Mapping[str, Any] = {
             "kernel": "3.10",
             "latest": "1.29.14",
             "maintenance": "2024-12-28",
+            "pause": "3.9",
             "released": "2023-12-13",
         },
         "1.30": {
@@ -30,6 +166,7 @@ DATA: Mapping[str, Any] = {
             "kernel": "3.10",
             "latest": "1.30.14",
             "maintenance": "2025-04-28",
+            "pause": "3.9",
             "released": "2024-04-17",
         },
         "1.31": {
@@ -40,6 +177,7 @@ DATA: Mapping[str, Any] = {
             "kernel": "3.10",
             "latest": "1.31.14",
             "maintenance": "2025-08-28",
+            "pause": "3.10",
             "released": "2024-08-13",
         },
         "1.32": {
@@ -50,6 +188,7 @@ DATA: Mapping[str, Any] = {
             "kernel": "4.19",
             "latest": "1.32.13",
             "maintenance": "2025-12-28",
+            "pause": "3.10",
             "released": "2024-12-11",
         },
         "1.33": {
@@ -60,6 +199,7 @@ DATA: Mapping[str, Any] = {
             "kernel": "4.19",
             "latest": "1.33.13",
             "maintenance": "2026-04-28",
+            "pause": "3.10",
             "released": "2025-04-23",
         },
         "1.34": {
@@ -70,6 +210,7 @@ DATA: Mapping[str, Any] = {
             "kernel": "5.4",
             "latest": "1.34.13",
             "maintenance": "2026-08-27",
+            "pause": "3.10.1",
             "released": "2025-08-27",
         },
         "1.35": {
@@ -78,8 +219,9 @@ DATA: Mapping[str, Any] = {
             "end_of_life": "2027-02-28",
             "etcd": "3.5.24",
             "kernel": "5.4",
-            "latest": "1.35.11",
+            "latest": "1.35.12",
             "maintenance": "2026-12-28",
+            "pause": "3.10.1",
             "released": "2025-12-17",
         },
         "1.36": {
@@ -88,8 +230,9 @@ DATA: Mapping[str, Any] = {
             "end_of_life": "2027-06-28",
             "etcd": "3.5.24",
             "kernel": "5.4",
-            "latest": "1.36.7",
+            "latest": "1.36.8",
             "maintenance": "2027-04-28",
+            "pause": "3.10.2",
             "released": "2026-04-22",
         },
         "1.37": {
@@ -98,9 +241,21 @@ DATA: Mapping[str, Any] = {
             "end_of_life": "2027-10-28",
             "etcd": "3.5.24",
             "kernel": "5.4",
-            "latest": "1.37.3",
+            "latest": "1.37.4",
             "maintenance": "2027-08-28",
+            "pause": "3.10.2",
             "released": "2026-08-26",
+        },
+        "1.38": {
+            "bundled_etcd": "3.7.3",
+            "coredns": "1.15.0",
+            "end_of_life": "2028-02-28",
+            "etcd": "3.5.24",
+            "kernel": "5.4",
+            "latest": "1.38.0",
+            "maintenance": "2027-12-28",
+            "pause": "3.10.2",
+            "released": "2026-12-16",
         },
     },
     "removed": {
@@ -371,16 +526,29 @@ DATA: Mapping[str, Any] = {
                 "ExecProbeTimeout",
                 "KubeletTracing",
                 "MatchLabelKeysInPodAffinity",
+                "NodeSwap",
+                "PodGroupPreemptionPolicy",
                 "PodSchedulingReadiness",
+                "RecoverVolumeExpansionFailure",
+                "RelaxedEnvironmentVariableValidation",
                 "SeparateTaintEvictionController",
                 "ServiceAccountTokenPodNodeInfo",
+                "SupplementalGroupsPolicy",
                 "SystemdWatchdog",
+                "WinDSR",
+                "WinOverlay",
                 "WindowsHostNetwork",
             ],
         },
         "known_from": "1.29",
         "known_up_to": "1.37",
-        "kubeadm_gates": {"1.31": ["UpgradeAddonsBeforeControlPlane"], "1.33": ["EtcdLearnerMode"]},
+        "kubeadm_gates": {
+            "1.31": ["UpgradeAddonsBeforeControlPlane"],
+            "1.33": ["EtcdLearnerMode"],
+            "1.35": ["WaitForAllControlPlaneComponents"],
+            "1.36": ["ControlPlaneKubeletLocalMode"],
+            "1.37": ["NodeLocalCRISocket", "PublicKeysECDSA"],
+        },
         "locked_gates": {
             "1.30": {
                 "AdmissionWebhookMatchConditions": True,
@@ -530,14 +698,21 @@ DATA: Mapping[str, Any] = {
             },
             "1.38": {
                 "AuthorizePodWebsocketUpgradeCreatePermission": True,
+                "DRADeviceBindingConditions": True,
                 "DRADeviceTaintRules": True,
                 "DRADeviceTaints": True,
+                "DRAPartitionableDevices": True,
                 "EnvFiles": True,
                 "ExtendWebSocketsToKubelet": True,
                 "HPAGeneration": True,
+                "InPlacePodLevelResourcesVerticalScaling": True,
+                "PodCertificateRequest": True,
+                "PodLevelResources": True,
                 "PortForwardWebsockets": True,
                 "StrictIPCIDRValidation": True,
                 "TranslateStreamCloseWebsocketRequests": True,
+                "WatchList": True,
+                "WatchListClient": True,
             },
         },
     },

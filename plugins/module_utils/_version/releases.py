@@ -5,7 +5,7 @@
 
 The data is in release_data. A newer minor version gets the rules of the newest known one, with a warning. KEP-5573
 covers cgroup v1, and KEP-4033 the cgroup driver from the CRI: containerd 2.0 and CRI-O 1.28 implement RuntimeConfig,
-which the kubelet requires from 1.38.
+which the kubelet is planned to require from 1.39 (kubernetes/kubernetes#144484).
 """
 
 from __future__ import annotations
@@ -30,6 +30,8 @@ AS_OF = date.fromisoformat(DATA["as_of"])
 
 # The oldest minor version of a new cluster.
 OLDEST = Minor(1, 33)
+# The newest minor version that this collection has run. docs/support.md says the same.
+NEWEST_TESTED = Minor(1, 37)
 # The oldest minor version of an existing cluster. The release data begins here.
 OLDEST_MANAGED = Minor(1, 29)
 
@@ -37,7 +39,7 @@ CGROUP_V1_REFUSED_SINCE = Minor(1, 35)
 # ServiceCIDR in networking.k8s.io/v1: https://kep.k8s.io/1880
 SERVICE_CIDRS_SINCE = Minor(1, 33)
 CONTAINERD_2_WANTED_SINCE = Minor(1, 34)
-CONTAINERD_2_REQUIRED_SINCE = Minor(1, 38)
+CONTAINERD_2_REQUIRED_SINCE = Minor(1, 39)
 # The release data has the minimum external etcd of each minor's newest patch. These patches raised it, from this value
 # (MinExternalEtcdVersion in cmd/kubeadm/app/constants/constants.go, at the tags v1.33.5, v1.33.6, v1.34.1 and v1.34.2).
 # 1.31.14 and 1.32.10 are the patch releases of the same day.
@@ -82,6 +84,8 @@ def _release(minor: str, known: Mapping[str, str]) -> Release:
 
 RELEASES: tuple[Release, ...] = tuple(_release(minor, known) for minor, known in DATA["releases"].items())
 NEWEST = RELEASES[-1].minor
+# The release to suggest.
+RECOMMENDED = next(entry.latest for entry in RELEASES if entry.minor == NEWEST_TESTED)
 
 
 @dataclass(frozen=True)

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ...module_utils._version.pins import pin
 from ...module_utils._version.version import KubeVersion
 
 # The package that a distribution may lack, by runtime.
@@ -21,12 +22,9 @@ CRIO = "https://download.opensuse.org/repositories/isv:/cri-o:/stable:"
 CRI_DOCKERD = (
     "https://github.com/Mirantis/cri-dockerd/releases/download/v{version}/cri-dockerd_{version}.3-0.{system}_{arch}.deb"
 )
-CRI_DOCKERD_VERSION = "0.4.3"
 SYSTEMS = {"ubuntu": "ubuntu-jammy"}
 # Docker publishes containerd itself, as containerd.io: https://docs.docker.com/engine/install/
 DOCKER = "https://download.docker.com/linux"
-# The release with long-term support, until April 2028: RELEASES.md of containerd.
-CONTAINERD_LINE = "2.3"
 DOCKER_DEB = ("debian", "ubuntu")
 # ID in os-release to Docker's name.
 DOCKER_RPM = {"fedora": "fedora", "rhel": "rhel", **dict.fromkeys(("almalinux", "centos", "ol", "rocky"), "centos")}
@@ -62,7 +60,8 @@ def crio(version: str) -> str:
 
 def cri_dockerd(system: str, arch: str) -> str:
     """URL of the package."""
-    return CRI_DOCKERD.format(version=CRI_DOCKERD_VERSION, system=SYSTEMS.get(system, "debian-bookworm"), arch=arch)
+    version = pin("cri-dockerd").number
+    return CRI_DOCKERD.format(version=version, system=SYSTEMS.get(system, "debian-bookworm"), arch=arch)
 
 
 def containerd(system: Mapping[str, Any]) -> dict[str, str]:
@@ -78,9 +77,13 @@ def containerd(system: Mapping[str, Any]) -> dict[str, str]:
 
 
 def preferred(live: str) -> list[str]:
-    """The containerd versions for a new node, best first. live: the runtime that a cluster's kubelet reports."""
+    """The containerd versions for a new node, best first. live: the runtime that a cluster's kubelet reports.
+
+    A new cluster gets the newest. Docker stops building a minor version when the next one is out, even one with
+    long-term support (the tags containerd/* of docker/packaging), so any other would lack security fixes.
+    """
     found = re.match(r"containerd://v?((\d+\.\d+)\.\d+)", live)
-    return [*(found.groups() if found else ()), CONTAINERD_LINE]
+    return list(found.groups()) if found else []
 
 
 def _has(listed: str) -> bool:

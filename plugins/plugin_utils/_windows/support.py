@@ -11,8 +11,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-# Supported until April 2028: https://github.com/containerd/containerd/blob/main/RELEASES.md
-CONTAINERD = "2.3.4"
+from ...module_utils._version.pins import pin
+
+CONTAINERD = pin("containerd").number
 OLDEST_CONTAINERD = "2.1"
 # The first version with an image for Windows Server 2025: build/pause/CHANGELOG.md
 PAUSE = "3.10.2"

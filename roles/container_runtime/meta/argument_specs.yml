@@ -38,8 +38,8 @@ argument_specs:
             C(kubeops_package_source=bundle) get the newest containerd of the bundle, also in place of an older one. New
             nodes of a live cluster get its version.
           - Without a bundle, nodes without containerd install it from Docker's repository. The first available version
-            is used, in this order - the running cluster's version, its minor version, 2.3 (long-term support), and the
-            newest. If C(kubeops_repository_url) is a mirror, the distribution's package is used.
+            is used, in this order - the running cluster's version, its minor version, and the newest, which alone
+            gets Docker's security fixes. If C(kubeops_repository_url) is a mirror, the distribution's package is used.
       kubeops_container_runtime_version:
         type: str
         description: Version wanted, such as C(2.3.4). Empty keeps the version of a live cluster, and gives new clusters the

@@ -5,7 +5,7 @@ etcd_address: "{{ kubeops_node_ip | default(ansible_host | default(inventory_hos
 etcd_kubernetes_version: "{{ kubeops_version }}"
 etcd_source: "{{ kubeops_package_source | default('repository') }}"
 # Used with the source "repository". A bundle has the etcd version that matches its Kubernetes version.
-etcd_version: 3.6.8
+etcd_version: 3.6.18
 etcd_download_url: "https://github.com/etcd-io/etcd/releases/download"
 etcd_checksum: ""
 etcd_packages: [python3-cryptography]

@@ -42,7 +42,7 @@ argument_specs:
         description: Path of the same bundle on the host, if it is available there. Empty means that it is not.
       etcd_version:
         type: str
-        default: 3.6.8
+        default: 3.6.18
         description: Upstream etcd release to install. A bundle has the etcd version that matches its Kubernetes
           version.
       etcd_download_url:

@@ -58,7 +58,7 @@ argument_specs:
         default: ""
         description: >-
           Version of containerd, 2.1 or newer. Empty means C(kubeops_container_runtime_version) if that is new enough,
-          else 2.3.4.
+          else 2.3.9.
       windows_worker_containerd_url:
         type: str
         default: https://github.com/containerd/containerd/releases/download

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.pins import pin
 
 from tests import docker_registry, published_charts
 from tests.e2e import bundle_packages
@@ -92,7 +93,6 @@ def with_sources(site: Site) -> Iterator[Site]:
     site.copy_example()
     registry = docker_registry.Registry(site.directory / "registry", site.lab_address(1))
     repository = _repository(site.directory / "repository")
-    flannel = yaml.safe_load((REPO / "roles/cni/vars/main.yml").read_text())["__cni_published"]["flannel"]
     with registry.running(), served(repository, registry.address, port=REPOSITORY_PORT) as url:
         registry.fill(BUNDLE)
         site.configure(
@@ -101,7 +101,7 @@ def with_sources(site: Site) -> Iterator[Site]:
             kubeops_package_source="repository",
             kubeops_repository_url=url,
             kubeops_repository_key=str(repository / "key.asc"),
-            cni_manifest=published_charts.local({"manifest": flannel["url"]}, site.directory)["manifest"],
+            cni_manifest=published_charts.local({"manifest": pin("flannel").url}, site.directory)["manifest"],
             addons_image_digests=False,  # pushing an archive changes the digest
             etcd_backup_controller_directory=str(site.directory / "backups"),
         )

@@ -54,7 +54,11 @@ def case(name: str) -> dict[str, Any]:
         ),
         ({KUBELET: {"featureGates": {"MemoryManager": True}}}, ["removed in 1.36"], {"kubeops_version": "1.35.1"}),
         ({GATES: {"SidecarContainers": True}, "kubeops_version": "1.37.0"}, ["error Sidecar"], {GATES: {}}),
-        ({GATES: {"KubeletTracing": True}, "kubeops_version": "1.38.0"}, ["warning KubeletTracing"], {GATES: {}}),
+        (
+            {GATES: {"KubeletTracing": True}, "kubeops_version": "1.38.0"},
+            ["is untested", "warning KubeletTracing"],
+            {"kubeops_version": "1.37.0"},
+        ),
         ({KUBELET: {"defaultPodSysctls": {"a.b": 1}}}, ["needs Kubernetes 1.37"], {"kubeops_version": "1.37.0"}),
         ({"kubeops_firewall_ports": [7946]}, ["error 7946"], {"kubeops_firewall_ports": ["7946/tcp"]}),
         (
@@ -126,8 +130,8 @@ def case(name: str) -> dict[str, Any]:
         ),
         (
             {KUBELET: {"newField": {"a.b": "1"}}, "kubeops_version": "1.38.0"},
-            ["warning newField is passed on"],
-            {KUBELET: {}},
+            ["is untested", "warning newField is passed on"],
+            {KUBELET: {}, "kubeops_version": "1.37.0"},
         ),
         (case("stub-zone-underscore"), [], {}),
     ],

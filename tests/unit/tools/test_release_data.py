@@ -60,6 +60,14 @@ def served(*kinds: tuple[str, str, str]) -> str:
 
 STEADY = feature("Steady", ("1.30", True, False))
 SOON = feature("Soon", ("1.35", False, False), ("1.38", True, True), ("1.39", True, False))
+KUBEADM_GATES = """
+var InitFeatureGates = FeatureList{
+\tPublicKeysECDSA: {
+\t\tFeatureSpec: featuregate.FeatureSpec{Default: false, PreRelease: featuregate.Deprecated},
+\t},
+\tRootlessControlPlane:    {FeatureSpec: featuregate.FeatureSpec{Default: false, PreRelease: featuregate.Alpha}},
+}
+"""
 FILES = {
     f"{release_data.WEBSITE}/data/releases/schedule.yaml": SCHEDULE,
     f"{release_data.KUBERNETES}/release-1.37/{release_data.CONSTANTS}": CONSTANTS.replace("{etcd}", "3.7.0"),
@@ -74,6 +82,8 @@ FILES = {
         ("apps", "v1", "Deployment"), ("old.k8s.io", "v1beta1", "Thing")
     ),
     f"{release_data.KUBERNETES}/release-1.38/{release_data.DISCOVERY}": served(("apps", "v1", "Deployment")),
+    f"{release_data.KUBERNETES}/release-1.37/{release_data.KUBEADM_FEATURES}": KUBEADM_GATES,
+    f"{release_data.KUBERNETES}/release-1.38/{release_data.KUBEADM_FEATURES}": KUBEADM_GATES.replace("\tPublic", "// "),
     f"{release_data.ETCD}/content/en/docs/v3.8/upgrades/upgrade_3_8.md": GUIDE,
 }
 KNOWN: dict[str, Any] = {
@@ -115,13 +125,14 @@ def test_a_new_minor_comes_with_all_that_is_published() -> None:
     assert removed["locked_gates"] == {"1.38": {"Soon": True}}
     assert removed["apis"] == {"1.38": {"old.k8s.io/v1beta1": ["Thing"]}}
     assert (removed["known_up_to"], removed["flags"]) == ("1.38", KNOWN["removed"]["flags"])
+    assert removed["kubeadm_gates"] == {"1.38": ["PublicKeysECDSA"]}
     assert unknown == [f"{release_data.ETCD}/content/en/docs/v3.7/upgrades/upgrade_3_7.md"]
 
 
 def test_what_cannot_be_read_is_named_and_stays() -> None:
     found, unknown = updated({})
     assert found == KNOWN
-    assert len(unknown) == 5 and f"{release_data.WEBSITE}/data/releases/schedule.yaml" in unknown
+    assert len(unknown) == 6 and f"{release_data.WEBSITE}/data/releases/schedule.yaml" in unknown
 
 
 def test_a_list_of_features_that_is_missing_does_not_count_as_known() -> None:

@@ -11,22 +11,12 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..._core import paths
+from ..._version.release_data import DATA
 from ..._version.version import minor_of, numbers
 from .handlers import Handler
 
-# PauseVersion in cmd/kubeadm/app/constants/constants.go of each release branch, as of 2026-08.
 # What `kubeadm config images list` prints; later minors take the newest known one.
-PAUSE = {
-    "1.29": "3.9",
-    "1.30": "3.9",
-    "1.31": "3.10",
-    "1.32": "3.10",
-    "1.33": "3.10",
-    "1.34": "3.10.1",
-    "1.35": "3.10.1",
-    "1.36": "3.10.2",
-    "1.37": "3.10.2",
-}
+PAUSE: dict[str, str] = {minor: release["pause"] for minor, release in DATA["releases"].items() if "pause" in release}
 # DefaultConfigIncludePattern in containerd's defaults/defaults_unix.go. It applies only without a config.toml.
 DROP_INS = "/etc/containerd/conf.d/*.toml"
 

@@ -81,10 +81,11 @@ def _set_encapsulation(daemon_set: Document, config: Document, wanted: Settings,
 
 
 def _remove_bird_probes(container: Document) -> None:
+    """The flags have two dashes from Calico 3.33."""
     for name in ("livenessProbe", "readinessProbe"):
         probe = container.get(name, {}).get("exec")
         if probe:
-            probe["command"] = [word for word in probe["command"] if not word.startswith("-bird")]
+            probe["command"] = [word for word in probe["command"] if not word.startswith(("-bird", "--bird"))]
 
 
 def _refuse_change(wanted: str, live: Live) -> None:

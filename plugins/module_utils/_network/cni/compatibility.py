@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Which Kubernetes versions the releases of Calico and Cilium are tested with (pure).
 
-Checked on 2026-12-26 against each release's documentation.
+Checked on 2027-01-08 against each release's documentation.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..._version.pins import Pin, newest, pin
 from ..._version.version import Minor, numbers
 
 SOURCES = {
@@ -28,6 +29,7 @@ TESTED = {
         (3, 30): (31, 35),
         (3, 31): (32, 35),
         (3, 32): (34, 36),
+        (3, 33): (35, 37),
     },
     "Cilium": {
         (1, 14): (19, 27),
@@ -41,7 +43,7 @@ TESTED = {
 }
 # The patch release to advise for each release.
 PATCHES = {
-    "Calico": ("3.26.5", "3.27.5", "3.28.5", "3.29.7", "3.30.7", "3.31.7", "3.32.1"),
+    "Calico": tuple(newest("calico", f"{major}.{minor}") for major, minor in TESTED["Calico"]),
     "Cilium": ("1.14.6", "1.15.13", "1.16.19", "1.17.18", "1.18.14", "1.19.3", "1.20.2"),
 }
 # Manifests, Helm charts and operators all use these container names, in any namespace and from any registry.
@@ -84,6 +86,15 @@ def tested(name: str, version: str) -> tuple[Minor, Minor] | None:
     """The first and the last Kubernetes version; None for a release outside the table."""
     span = next((span for release, span in TESTED[name].items() if release == numbers(version)[:2]), None)
     return (Minor(1, span[0]), Minor(1, span[1])) if span else None
+
+
+def published(plugin: str, kubernetes: str) -> Pin | None:
+    """The manifest that the collection installs on this Kubernetes version; None for a plugin without one."""
+    if plugin != "calico":
+        return pin(plugin) if plugin == "flannel" else None
+    span = tested("Calico", pin("calico").version)
+    too_old = span is not None and () < numbers(kubernetes)[:2] < (span[0].major, span[0].minor)
+    return pin("calico-previous" if too_old else "calico")
 
 
 def _reaches(name: str, version: str, kubernetes: Minor) -> bool:

@@ -10,7 +10,7 @@ from typing import Any
 
 from ....module_utils._core import paths
 from ....module_utils._core.errors import Refusal
-from ....module_utils._version.releases import NEWEST
+from ....module_utils._version.releases import RECOMMENDED
 from ..._inventory import groups as other_groups
 from ..._inventory.adoption import CONTROL_PLANE_TAINT, Adopted, Setting
 from ..._inventory.kubespray import names, table, translation
@@ -119,7 +119,7 @@ def _variables(
 def _settings(shared: Values) -> Iterator[Setting]:
     order = list(BY_NAME)
     if "kubeops_version" not in shared:
-        yield Setting("kubeops_version", f"{NEWEST}.0", "Required: the exact Kubernetes version.", offered=True)
+        yield Setting("kubeops_version", RECOMMENDED, "Required: the exact Kubernetes version.", offered=True)
     for name in sorted(shared, key=lambda one: order.index(one) if one in order else -1):
         yield Setting(name, shared[name])
 

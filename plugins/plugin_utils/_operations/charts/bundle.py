@@ -8,6 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ....module_utils._network.cni import compatibility
+from ....module_utils._version.pins import pin
+from ....module_utils._version.version import numbers
 from ..._run.host import Host, named
 from ..create import addons, network_policies
 from . import cilium, helm, source
@@ -15,8 +18,12 @@ from .chart import BUNDLE, Chart
 
 
 def plan(host: Host) -> dict[str, Any]:
-    """Download the inventory's charts, and render them for each Kubernetes version. Returns archives and images."""
+    """Download the inventory's charts, and render them for each Kubernetes version.
+
+    Returns archives and images, the pod networks' manifests, and the runtime's default versions.
+    """
     archives = []
+    versions = list(map(str, named(host.get("bundle_kubernetes_versions") or host.get("kubeops_version"))))
     images = network_policies.bundled_images(host)
     directory = host["kubeops_bundle"]
     for chart in _charts(host):
@@ -24,11 +31,24 @@ def plan(host: Host) -> dict[str, Any]:
         if package.path.suffix == ".tgz" and not chart.chart.startswith(BUNDLE):
             described = {"name": package.name, "version": package.version, "sha256": package.sha256}
             archives.append({**described, "url": package.path.absolute().as_uri()})
-        for version in named(host.get("bundle_kubernetes_versions") or host.get("kubeops_version")):
-            rendered = helm.objects(chart, helm.template(chart, package, str(version), *helm.OPTIONAL_APIS))
+        for version in versions:
+            rendered = helm.objects(chart, helm.template(chart, package, version, *helm.OPTIONAL_APIS))
             images += [image for one in rendered if one["kind"] != "CustomResourceDefinition" for image in _images(one)]
         images += chart.images
-    return {"charts": archives, "images": sorted(set(map(qualified, images)))}
+    return {
+        "charts": archives,
+        "images": sorted(set(map(qualified, images))),
+        "pod_networks": _pod_networks(min(versions, key=numbers, default="")),
+        "versions": {name: pin(name).version for name in ("containerd", "runc")},
+    }
+
+
+def _pod_networks(kubernetes: str) -> dict[str, dict[str, str]]:
+    return {
+        name: {"name": name, "version": found.version, "url": found.url, "sha256": found.sha256}
+        for name in ("flannel", "calico")
+        if (found := compatibility.published(name, kubernetes))
+    }
 
 
 def _charts(host: Host) -> Iterator[Chart]:

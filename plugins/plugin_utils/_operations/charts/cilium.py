@@ -13,6 +13,7 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._core.mappings import merge
 from ....module_utils._health.verify.model import UNINITIALIZED
 from ....module_utils._kube import startup_taint
+from ....module_utils._version.pins import pin
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.model import networks_or_none, parse_endpoint
 from ..._rules.preflight.rules_cni import cilium_exits
@@ -26,17 +27,9 @@ from .release import Package, Release
 NAME, VARIABLE = "cilium", "kubeops_cilium"
 # The default of earlier releases. Its agent exits on new kernels, and its successor needs a kernel with BTF.
 PREVIOUS = "1.20.0"
-# Of https://helm.cilium.io/cilium-VERSION.tgz.
-DIGESTS = {
-    PREVIOUS: "c5f013912360d1a334f44ef25f36da59ba3414cdb48f466ee12d0c4fdff27883",
-    "1.20.2": "b2afd87b7f75f875f92a14559f14f59b7babbb479d968e3fd625a20bf30ec20e",
-}
-PUBLISHED = {
-    "chart": NAME,
-    "repository": "https://helm.cilium.io",
-    "version": "1.20.2",
-    "sha256": DIGESTS["1.20.2"],
-}
+_PIN = pin(NAME)
+DIGESTS = {tag.removeprefix("v"): digest for tag, digest in {**_PIN.earlier, _PIN.version: _PIN.sha256}.items()}
+PUBLISHED = {"chart": NAME, "repository": "https://helm.cilium.io", "version": _PIN.number, "sha256": _PIN.sha256}
 _ONE_BY_ONE = {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": 1}}
 _NEW_NODE_TAINTS = (
     "node-role.kubernetes.io/control-plane",

@@ -29,7 +29,7 @@ from ..charts import chart as charts
 from ..charts import deploy, helm, source
 from ..charts.chart import ABSENT, PRESENT, Chart
 from ..charts.release import Package
-from . import hardening
+from . import bundle_files, hardening
 from .pod_network_manifest import load, parse
 
 VARIABLE = "kubeops_extra_addons"
@@ -41,26 +41,8 @@ KEYS = {"manifest": ("manifest", "sha256"), "objects": ("objects",)}
 KEPT = ("Namespace", "CustomResourceDefinition", "PersistentVolume", "PersistentVolumeClaim")
 UNKNOWN_NAMESPACE = re.compile(r'namespaces "([^"]+)" not found')
 FILES = ROLES / "addons" / "files"
-# By the image name in the built-in manifests: registry path, tag, and digest of the multi-platform image.
-# https://github.com/kubernetes/k8s.io/tree/main/registry.k8s.io/images
-IMAGES = {
-    "dns-autoscaler": (
-        "cpa/cluster-proportional-autoscaler:1.8.6",
-        "sha256:68d396900aeaa072c1f27289485fdac29834045a6f3ffe369bf389d830ef572d",
-    ),
-    "kube-state-metrics": (
-        "kube-state-metrics/kube-state-metrics:v2.19.0",
-        "sha256:6b2f0b6f2f86ac5b1aa883a033a8dd55bb96c16d191ec973393bdaadaddac914",
-    ),
-    "metrics-server": (
-        "metrics-server/metrics-server:v0.8.1",
-        "sha256:b2d2efaf5ac3b366ed0f839d2412a2c4279d4fc2a2a733f12c52133faed36c41",
-    ),
-    "node-problem-detector": (
-        "node-problem-detector/node-problem-detector:v0.8.18",
-        "sha256:50c4659db921d912a3b931300d1a1ef5d3c53dda896db6bc234f35673c713bb5",
-    ),
-}
+# The image names in the built-in manifests, which are also those of their pins.
+IMAGES = ("dns-autoscaler", "kube-state-metrics", "metrics-server", "node-problem-detector")
 UNVERIFIED = "--kubelet-insecure-tls"
 WORKLOADS = tuple(workload.KINDS)
 
@@ -262,12 +244,12 @@ def pinned(host: Host, found: Iterable[dict[str, Any]]) -> Iterator[dict[str, An
 
 def image(host: Host, name: str) -> str:
     """The full image reference."""
-    path, digest = IMAGES[name]
+    pinned = bundle_files.image(host, name)
     if not host["kubeops_image_repository"]:
         fix = "set kubeops_image_repository to your mirror, or remove its line"
         raise Refusal(f"The image repository of {name} has no value", fix=fix, rule="addons")
-    reference = f"{host['kubeops_image_repository']}/{path}"
-    return f"{reference}@{digest}" if host.yes("addons_image_digests") else reference
+    reference = f"{host['kubeops_image_repository']}/{pinned.image.partition('/')[2]}"
+    return f"{reference}@sha256:{pinned.sha256}" if host.yes("addons_image_digests") else reference
 
 
 STEPS: Steps = {

@@ -16,6 +16,8 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ....module_utils._host.bundle.manifest import NAME, BundleFile, parse
 from ....module_utils._host.bundle.select import Need, select
 from ....module_utils._host.bundle.windows_network import programs
+from ....module_utils._version.pins import Pin, pin
+from ..._run.host import Host
 
 DEFAULT_KINDS = ("binary", "tool", "cni_plugins", "image")
 WINDOWS_KINDS = ("binary", "tool", "runtime")
@@ -50,6 +52,18 @@ def manifest(bundle: str) -> dict[str, Any]:
     except (OSError, ValueError):
         return {}
     return found if isinstance(found, dict) else {}
+
+
+def image(host: Host, name: str) -> Pin:
+    """A pinned image, or an earlier default if the cluster's bundle has only that."""
+    current = pin(name)
+    if host.get("kubeops_package_source") != "bundle":
+        return current
+    files = manifest(host["kubeops_bundle"]).get("files", ())
+    bundled = {file.get("name") for file in files}
+    repository = current.image.rpartition(":")[0]
+    earlier = [Pin(tag, image=f"{repository}:{tag}", sha256=digest) for tag, digest in current.earlier.items()]
+    return next((found for found in (current, *reversed(earlier)) if found.image in bundled), current)
 
 
 def _need(arguments: Mapping[str, Any]) -> Need:

@@ -14,7 +14,8 @@ from ....module_utils._health.verify.inbound import KUBELET_PORT
 from ....module_utils._health.verify.local import neighbours
 from ....module_utils._health.verify.paths import SETTLE_SECONDS
 from ....module_utils._health.verify.pods import NAME as SERVER
-from ....module_utils._network.cni import vxlan
+from ....module_utils._network.cni import compatibility, vxlan
+from ....module_utils._version.pins import Pin
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.model import listed_networks
 from ..._inventory.node_metadata import node_metadata
@@ -119,10 +120,9 @@ def manifest_source(host: Host, plugin: str = "") -> tuple[str, str]:
     own = host["cni_manifest"]
     if own:
         return own, host["cni_manifest_sha256"]
-    published = host["__cni_published"].get(plugin) or {}
+    published = compatibility.published(plugin, str(host.get("kubeops_version") or "")) or Pin("")
     bundled = host.get("kubeops_package_source") == "bundle"
-    source = f"bundle:{plugin}" if bundled else published.get("url", "")
-    return source, host["cni_manifest_sha256"] or published.get("sha256", "")
+    return f"bundle:{plugin}" if bundled else published.url, host["cni_manifest_sha256"] or published.sha256
 
 
 def windows(host: Host) -> dict[str, Any]:

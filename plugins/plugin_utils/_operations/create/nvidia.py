@@ -19,7 +19,7 @@ from ..._inventory.cluster_nodes import node_names
 from ..._inventory.schema import NODE_RUNTIMES
 from ..._run.host import ROLES, Host, unique
 from ..._run.step import RoleStep, Steps, cluster_step, cluster_step_on_demand
-from . import cluster, new_nodes
+from . import bundle_files, cluster, new_nodes
 from .repositories import access, keyring
 
 PACKAGE = "nvidia-container-toolkit"
@@ -104,7 +104,8 @@ def device_plugin(host: Host) -> dict[str, Any] | None:
     wanted = listed and not set(_installed(host)) - {OURS}
     if not wanted and OURS not in _installed(host):
         return None
-    content = as_list([nvidia_plugin.daemon_set(handlers.NVIDIA, {handlers.label(handlers.NVIDIA): "true"})])
+    image = bundle_files.image(host, "nvidia-device-plugin").image
+    content = as_list([nvidia_plugin.daemon_set(handlers.NVIDIA, {handlers.label(handlers.NVIDIA): "true"}, image)])
     return {"content": content, "state": "present" if wanted else "absent"}
 
 

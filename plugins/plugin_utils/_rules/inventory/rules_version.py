@@ -12,7 +12,16 @@ from typing import Any
 from ....module_utils._core import forms
 from ....module_utils._core.finding import ERROR, WARNING, Finding, shown
 from ....module_utils._host.bundle.manifest import WINDOWS
-from ....module_utils._version.releases import AS_OF, KNOWN, NEWEST, OLDEST_MANAGED, release, supported
+from ....module_utils._version.releases import (
+    AS_OF,
+    KNOWN,
+    NEWEST,
+    NEWEST_TESTED,
+    OLDEST_MANAGED,
+    RECOMMENDED,
+    release,
+    supported,
+)
 from ....module_utils._version.version import KubeVersion, Minor
 from ..._inventory.model import Inventory, Surroundings
 
@@ -25,13 +34,13 @@ def wanted(inventory: Inventory) -> KubeVersion | None:
     return KubeVersion.parse(given) if forms.EXACT_VERSION.fullmatch(given) else None
 
 
-def version_form(inventory: Inventory, around: Surroundings) -> Iterator[Finding]:
+def version_form(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     """The version must be exact, so that the result does not depend on the day of the run."""
     given = inventory.value("kubeops_version")
     if not inventory.hosts or wanted(inventory) is not None:
         return
     if given == "":
-        yield _version("version.missing", "", "is required", f"write kubeops_version: {newest(around)}")
+        yield _version("version.missing", "", "is required", f"write kubeops_version: {RECOMMENDED}")
         return
     message, vendor = "is not an exact Kubernetes version", forms.vendor(str(given))
     if vendor:
@@ -46,14 +55,8 @@ def _example(given: Any) -> str:
     """The release that was probably meant. A one-digit minor version is taken for one that lost its zero: 1.40."""
     match = re.match(r"\s*v?1\.(\d+)", str(given), re.IGNORECASE)
     if not match:
-        return forms.version(str(given)) or f"{NEWEST}.0"
+        return forms.version(str(given)) or RECOMMENDED
     return forms.version(str(given)) or f"1.{match[1]}{'0' if len(match[1]) == 1 else ''}.0"
-
-
-def newest(around: Surroundings) -> str:
-    """The first release of the newest supported minor version."""
-    lines = supported(around.today) or (NEWEST,)
-    return f"{lines[-1]}.0"
 
 
 def version_supported(inventory: Inventory, around: Surroundings) -> Iterator[Finding]:
@@ -62,10 +65,10 @@ def version_supported(inventory: Inventory, around: Surroundings) -> Iterator[Fi
     if version is None:
         return
     listed = ", ".join(map(str, supported(around.today))) or f"newer than {NEWEST}"
-    known, example = release(version.line), newest(around)
+    known = release(version.line)
     if version.line < OLDEST_MANAGED:
         message = f"is older than {OLDEST_MANAGED}, the oldest minor version that this collection can manage"
-        fix = f"for a new cluster, use a supported minor version ({listed}): write kubeops_version: {example}"
+        fix = f"for a new cluster, use a supported minor version ({listed}): write kubeops_version: {RECOMMENDED}"
         fix = f"{TO_OLDEST_MANAGED}; {fix}"
         yield _version("version.too_old", str(version), message, fix)
     elif known is None:
@@ -78,6 +81,10 @@ def version_supported(inventory: Inventory, around: Surroundings) -> Iterator[Fi
         message = f"is end of life: support for {version.line} ended on {known.end_of_life}"
         fix = f"use a supported minor version ({listed}); for an existing cluster, run upgrade_cluster"
         yield _version("version.end_of_life", str(version), message, fix, around.end_of_life)
+    elif version.line > NEWEST_TESTED:
+        message = f"is untested: this collection knows the changes of {version.line}, but has never run it"
+        fix = f"try it on a test cluster first; for a new cluster, write kubeops_version: {RECOMMENDED}"
+        yield _version("version.untested", str(version), message, fix, WARNING)
 
 
 def _version(rule: str, value: str, message: str, fix: str, level: str = ERROR) -> Finding:

@@ -10,7 +10,7 @@ from typing import Any
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._version import kubeadm
-from ....module_utils._version.releases import OLDEST
+from ....module_utils._version.releases import OLDEST, RECOMMENDED
 from ..._inventory.suggestions import write
 from .. import runtime_upstream
 from ..inventory import rules_version
@@ -191,7 +191,7 @@ def old_version(observed: Observed, _limits: Thresholds) -> Iterator[Finding]:
         return
     if not observed.cluster_exists and not observed.rebuilding and _are_all_empty(observed):
         message = f"is older than {OLDEST}, the oldest minor version for a new cluster"
-        fix = f"use a supported minor version: write kubeops_version: {rules_version.newest(observed.around)}"
+        fix = f"use a supported minor version: write kubeops_version: {RECOMMENDED}"
         yield Finding("version.too_old", ERROR, message, fix, variable="kubeops_version", value=str(version))
     elif kubeadm.of(str(version)).needs_crictl and (hosts := _without_crictl(observed)):
         message = f"kubeadm {version} needs crictl, which the node lacks and the run would not install"

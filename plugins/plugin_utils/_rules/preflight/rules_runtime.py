@@ -30,7 +30,7 @@ INSTALL = {
 
 
 def runtime(observed: Observed, __: Thresholds) -> Iterator[Finding]:
-    """KEP-4033: from 1.38 the kubelet asks the runtime for its cgroup driver, which containerd 1.x cannot tell."""
+    """KEP-4033: from 1.39 the kubelet asks the runtime for its cgroup driver, which containerd 1.x cannot tell."""
     minor = line(observed.inventory)
     for host, facts in observed.nodes():
         found = section(facts, "runtime")

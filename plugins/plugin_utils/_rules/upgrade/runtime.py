@@ -11,6 +11,7 @@ from dataclasses import replace
 from ....module_utils._core.finding import WARNING, Finding
 from ....module_utils._version import etcd
 from ....module_utils._version.model import Node
+from ....module_utils._version.pins import pin
 from ....module_utils._version.verdict import Obstacle, Verdict, unread, verdict
 from ....module_utils._version.version import Minor, numbers
 from ..commands import Commands
@@ -18,7 +19,7 @@ from .migrations import advice
 
 RULE = "gate.container_runtime"
 SOURCE = "https://github.com/containerd/containerd/blob/main/RELEASES.md#kubernetes-support"
-# From SOURCE at v2.0.0, v2.1.0 and 2026-08-22: the oldest recommended release of each containerd minor version.
+# From SOURCE at v2.0.0, v2.1.0, 2026-08-22 and 2026-12-31: the oldest recommended release of each minor version.
 RECOMMENDED = {
     Minor(1, 29): ((1, 6, 27), (1, 7, 11)),
     Minor(1, 30): ((1, 6, 28), (1, 7, 13), (2, 0, 0), (2, 1, 0)),
@@ -28,9 +29,9 @@ RECOMMENDED = {
     Minor(1, 34): ((1, 6, 39), (1, 7, 28), (2, 0, 6), (2, 1, 3)),
     Minor(1, 35): ((1, 7, 28), (2, 1, 5), (2, 2, 0)),
     Minor(1, 36): ((2, 2, 0), (2, 3, 0)),
+    Minor(1, 37): ((2, 3, 0), (2, 4, 0)),
 }
-# A release with long-term support, of the minor version that new clusters get.
-ADVISED = "2.3.4"
+ADVISED = pin("containerd").number
 
 
 def gate(nodes: Sequence[Node], minors: Sequence[Minor], commands: Commands, migrate: str) -> Verdict:
@@ -82,7 +83,7 @@ def _newer_containerd(commands: Commands) -> str:
     command = commands.playbook("patch_nodes", patch_nodes_only="runtime", kubeops_container_runtime_version=ADVISED)
     return (
         f"upgrade containerd, for example to {ADVISED}, which has long-term support. If the nodes' repositories "
-        f"lack it, set container_runtime_repository or container_runtime_source first:\n{command}"
+        f"lack it, name a newer version that they have, or set container_runtime_source first:\n{command}"
     )
 
 

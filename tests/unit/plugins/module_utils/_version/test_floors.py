@@ -201,13 +201,13 @@ def test_newer_release_data_is_laid_over() -> None:
         "as_of": "2027-01-10",
         "releases": {
             "1.36": {"latest": "1.36.9"},
-            "1.38": {"released": "2026-12-16", "end_of_life": date(2028, 2, 28), "etcd": "3.6.0"},
+            "1.49": {"released": "2026-12-16", "end_of_life": date(2028, 2, 28), "etcd": "3.6.0"},
         },
     }
     catalogue = KNOWN.with_overrides(data)
     assert catalogue.as_of == date(2027, 1, 10)
-    assert catalogue.newest == Minor(1, 38)
-    patched, added = catalogue.release(Minor(1, 36)), catalogue.release(Minor(1, 38))
+    assert catalogue.newest == Minor(1, 49)
+    patched, added = catalogue.release(Minor(1, 36)), catalogue.release(Minor(1, 49))
     assert patched and patched.latest == "1.36.9" and patched.bundled_etcd == "3.6.8"
     assert added and added.etcd == (3, 6, 0) and added.latest == ""
 
@@ -215,15 +215,15 @@ def test_newer_release_data_is_laid_over() -> None:
 @pytest.mark.parametrize(
     ("fields", "said"),
     [
-        ({"eol": "2028-02-28"}, "1.38: 'eol' is not a valid field"),
-        ({"released": "2026-12-16"}, "1.38: end_of_life is missing"),
-        ({"released": "soon", "end_of_life": "2028-02-28"}, "1.38: released is 'soon', not a date"),
-        ({"latest": "1.38"}, "1.38: latest: '1.38' is not a version"),
+        ({"eol": "2028-02-28"}, "1.49: 'eol' is not a valid field"),
+        ({"released": "2026-12-16"}, "1.49: end_of_life is missing"),
+        ({"released": "soon", "end_of_life": "2028-02-28"}, "1.49: released is 'soon', not a date"),
+        ({"latest": "1.38"}, "1.49: latest: '1.38' is not a version"),
     ],
 )
 def test_wrong_release_data_names_minor_and_field(fields: dict[str, str], said: str) -> None:
     with pytest.raises(ValueError, match=said):
-        KNOWN.with_overrides({"releases": {"1.38": fields}})
+        KNOWN.with_overrides({"releases": {"1.49": fields}})
 
 
 @pytest.mark.parametrize(

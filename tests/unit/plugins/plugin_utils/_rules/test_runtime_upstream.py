@@ -4,12 +4,14 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.pins import pin
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.runtime_upstream import (
     CRIO,
     source,
 )
 
 # As apt 2.6 says it.
+CRI_DOCKERD = pin("cri-dockerd").number
 NONE = "cri-o:\n  Installed: (none)\n  Candidate: (none)\n  Version table:\n"
 OWN = "cri-o:\n  Installed: (none)\n  Candidate: 1.36.1-1\n  Version table:\n     500 https://mirror.example.com/x  P\n"
 OLD = OWN.replace("https://mirror.example.com/x", f"{CRIO}/v1.35/deb")
@@ -24,7 +26,7 @@ OLD = OWN.replace("https://mirror.example.com/x", f"{CRIO}/v1.35/deb")
         ("crio", "apt", OWN, "", ""),
         ("crio", "dnf5", "", f"{CRIO}/v1.36/rpm/", ""),
         ("crio", "dnf", "cri-o-0:1.36.1-1.x86_64\n", "", ""),
-        ("docker", "apt", NONE, "", "v0.4.3/cri-dockerd_0.4.3.3-0.debian-bookworm_amd64.deb"),
+        ("docker", "apt", NONE, "", f"v{CRI_DOCKERD}/cri-dockerd_{CRI_DOCKERD}.3-0.debian-bookworm_amd64.deb"),
         ("docker", "apt", OWN, "", ""),
         ("docker", "dnf", "", "", ""),
         ("containerd", "apt", "", "", ""),

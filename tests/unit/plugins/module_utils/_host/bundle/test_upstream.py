@@ -8,6 +8,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._host.bundle.upstr
     Upstreams,
     downloads,
 )
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.pins import pin
 
 SOURCES = ("kubernetes", "crictl", "cni", "containerd", "runc", "etcd", "flannel")
 UPSTREAMS = Upstreams(*(f"https://{name}" for name in SOURCES))
@@ -32,6 +33,7 @@ def test_etcd_s_programs_are_of_one_archive_whose_digest_is_published() -> None:
 
 
 def test_windows_nodes_get_programs_of_their_own_beside_those_of_linux() -> None:
+    flanneld, flannel, cni = (pin(f"windows-{name}").version for name in ("flanneld", "flannel", "cni-plugins"))
     releases = Releases(RELEASES.kubernetes, "v1.36.0", "v1.9.0", "v2.3.4", "v1.3.0", "v3.6.8")
     wanted = downloads(UPSTREAMS, releases, ("amd64", "windows-amd64"))
     assert [each for each in wanted if each.arch == "amd64"] == list(downloads(UPSTREAMS, releases, ("amd64",)))
@@ -46,14 +48,14 @@ def test_windows_nodes_get_programs_of_their_own_beside_those_of_linux() -> None
         "runtime/containerd/v2.3.4/windows-amd64/containerd-2.3.4-windows-amd64.tar.gz": (
             "https://containerd/v2.3.4/containerd-2.3.4-windows-amd64.tar.gz"
         ),
-        "tools/flanneld/v0.28.9/windows-amd64/flanneld.exe": (
-            "https://flannel/flannel/releases/download/v0.28.9/flanneld.exe"
+        f"tools/flanneld/{flanneld}/windows-amd64/flanneld.exe": (
+            f"https://flannel/flannel/releases/download/{flanneld}/flanneld.exe"
         ),
-        "tools/flannel/v1.9.1-flannel3/windows-amd64/flannel.exe": (
-            "https://flannel/cni-plugin/releases/download/v1.9.1-flannel3/flannel-amd64.exe"
+        f"tools/flannel/{flannel}/windows-amd64/flannel.exe": (
+            f"https://flannel/cni-plugin/releases/download/{flannel}/flannel-amd64.exe"
         ),
         **{
-            f"tools/{name}/v1.9.1/windows-amd64/{name}.exe": "https://cni/v1.9.1/cni-plugins-windows-amd64-v1.9.1.tgz"
+            f"tools/{name}/{cni}/windows-amd64/{name}.exe": f"https://cni/{cni}/cni-plugins-windows-amd64-{cni}.tgz"
             for name in ("win-overlay", "host-local")
         },
     }

@@ -49,7 +49,7 @@ def test_without_kube_proxy_the_agent_gets_the_endpoint(given: dict[str, Any], s
     assert (values["kubeProxyReplacement"], values["k8sServiceHost"], values["k8sServicePort"]) == (True, *server)
 
 
-OLD, NEW = cilium.DIGESTS
+OLD, *__, NEW = cilium.DIGESTS
 PORTMAP = {"cni": {"chainingMode": "portmap"}}
 
 

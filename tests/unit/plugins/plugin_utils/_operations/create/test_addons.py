@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import hashlib
+import json
 from pathlib import Path
 from typing import Any
 
@@ -11,6 +12,7 @@ import pytest
 from ansible.errors import AnsibleFilterError
 from ansible_collections.kubeops.cluster.plugins.filter.addon_images import addon_images
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import KubeopsError
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.pins import pin
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import addons
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
@@ -47,12 +49,35 @@ def containers(found: list[dict[str, Any]]) -> list[dict[str, Any]]:
     ]
 
 
+NOW = pin("dns-autoscaler").version
+
+
+@pytest.mark.parametrize(
+    ("tags", "source", "used"),
+    [
+        (["1.8.6"], "bundle", "1.8.6"),
+        (["1.8.6", NOW], "bundle", NOW),
+        ([], "bundle", NOW),
+        (["1.8.6"], "repository", NOW),
+    ],
+)
+def test_a_bundle_of_an_earlier_release_keeps_its_image(
+    tags: list[str], source: str, used: str, tmp_path: Path
+) -> None:
+    repository = "registry.k8s.io/cpa/cluster-proportional-autoscaler"
+    (tmp_path / "manifest.json").write_text(json.dumps({"files": [{"name": f"{repository}:{tag}"} for tag in tags]}))
+    (container,) = containers(
+        objects(host("dns-autoscaler", kubeops_package_source=source, kubeops_bundle=str(tmp_path)))
+    )
+    digest = pin("dns-autoscaler").sha256 if used == NOW else "68d396900aeaa072"
+    assert container["image"].startswith(f"{repository}:{used}@sha256:{digest}")
+
+
 @pytest.mark.parametrize("name", addons.IMAGES)
 def test_every_image_is_pinned_and_every_role_exists(name: str) -> None:
     found = objects(host(name))
     (container,) = containers(found)
-    path, digest = addons.IMAGES[name]
-    assert container["image"] == f"registry.k8s.io/{path}@{digest}"
+    assert container["image"] == f"{pin(name).image}@sha256:{pin(name).sha256}"
     assert [one["name"] for one in addons.plan(host(name))["batches"][0]["workloads"]] == [name]
     accounts = {one["metadata"]["name"] for one in found if one["kind"] == "ServiceAccount"}
     for one in found:
@@ -72,7 +97,7 @@ def test_kube_state_metrics_may_read_what_it_exports_and_no_more() -> None:
 def test_images_of_a_mirror_or_a_bundle() -> None:
     mirror = host("dns-autoscaler", kubeops_image_repository="mirror.example.com/k8s", addons_image_digests=False)
     assert containers(objects(mirror))[0]["image"] == (
-        "mirror.example.com/k8s/cpa/cluster-proportional-autoscaler:1.8.6"
+        f"mirror.example.com/k8s/cpa/cluster-proportional-autoscaler:{NOW}"
     )
 
 

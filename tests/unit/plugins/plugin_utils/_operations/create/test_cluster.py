@@ -8,12 +8,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.pins import pin
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.create import cluster
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import NO_RESULTS
 
 from tests.role_variables import Variables, host
 
-PUBLISHED = Variables("cni")["__cni_published"]
+OLD_CALICO = pin("calico-previous")
 FLANNEL = """
 kind: ConfigMap
 metadata: {name: kube-flannel-cfg}
@@ -28,9 +29,11 @@ spec: {template: {metadata: {}}}
 @pytest.mark.parametrize(
     ("given", "source", "pinned"),
     [
-        ({}, PUBLISHED["flannel"]["url"], PUBLISHED["flannel"]["sha256"]),
-        ({"kubeops_package_source": "bundle"}, "bundle:flannel", PUBLISHED["flannel"]["sha256"]),
+        ({}, pin("flannel").url, pin("flannel").sha256),
+        ({"kubeops_package_source": "bundle"}, "bundle:flannel", pin("flannel").sha256),
         ({"kubeops_package_source": "bundle", "kubeops_cni": "cilium"}, "bundle:cilium", ""),
+        ({"kubeops_cni": "calico", "kubeops_version": "1.35.0"}, pin("calico").url, pin("calico").sha256),
+        ({"kubeops_cni": "calico", "kubeops_version": "v1.34.3"}, OLD_CALICO.url, OLD_CALICO.sha256),
         ({"cni_manifest": "/own.yml"}, "/own.yml", ""),
         ({"cni_manifest": "https://m/own.yml", "cni_manifest_sha256": "ab"}, "https://m/own.yml", "ab"),
     ],

@@ -216,15 +216,19 @@ def test_containerd_comes_from_dockers_repository(system: str, given: dict[str, 
 @pytest.mark.parametrize(
     ("live", "offered", "installed"),
     [
-        ("", ["2.4.0-1~debian.12~bookworm", "2.3.9-1", "2.3.10-1", "2.3.11~rc.1-1", "2.30.0-1"], "2.3.10"),
-        ("", ["2.2.5", "2.4.0"], ""),
+        ("", ["2.3.6", "2.4.2"], ""),
+        (
+            "containerd://2.3.0",
+            ["2.4.0-1~debian.12~bookworm", "2.3.9-1", "2.3.10-1", "2.3.11~rc.1-1", "2.30.0-1"],
+            "2.3.10",
+        ),
         ("containerd://v2.2.1", ["2.2.1", "2.2.10", "2.3.4"], "2.2.1"),
         ("containerd://2.2.0", ["2.2.1", "2.2.10", "2.3.4"], "2.2.10"),
-        ("containerd://1.7.28", ["2.3.4", "2.4.0"], "2.3.4"),
+        ("containerd://1.7.28", ["2.3.4", "2.4.0"], ""),
     ],
 )
 def test_the_version_from_dockers_repository(live: str, offered: list[str], installed: str) -> None:
-    """That of the live cluster, else the one with long-term support; empty leaves it to the package manager."""
+    """That of the live cluster; empty leaves it to the package manager, which takes the newest."""
     told = {"__preflight_live": {"runtime_version": live, "runtime_repository": runtime_upstream.DOCKER}}
     facts = {"os": {"id": "debian", "codename": "bookworm"}}
     found = container_runtime_program.packages(node("container_runtime", facts=facts, **told))

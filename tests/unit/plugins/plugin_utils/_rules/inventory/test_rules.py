@@ -83,7 +83,8 @@ def test_right(given: Inventory) -> None:
 WRONG: list[tuple[Inventory, str, str]] = [
     (Inventory({"all": ["a"], "ungrouped": ["a"]}, {}), "groups.no_control_plane", "error"),
     (inventory(2), "groups.even_control_planes", "warning"),
-    (inventory(3, 1, kubeops_version="1.38.0"), "version.unknown", "warning"),
+    (inventory(3, 1, kubeops_version="1.49.0"), "version.unknown", "warning"),
+    (inventory(3, 1, kubeops_version="1.38.0"), "version.untested", "warning"),
     (inventory(3, 1, kubeops_version="1.33.1"), "version.end_of_life", "warning"),
     (inventory(3, 1, kubeops_version="latest"), "version.malformed", "error"),
     (inventory(3, 1, kubeops_swap=False), "variables.type", "error"),

@@ -110,6 +110,7 @@ WITHOUT_VALUE = """
     bundle.* environment.* playbook.* windows.* network.manifest_* network.windows_* network.calico_*
     network.proxy_mode network.service_family network.service_version
     network.node_family endpoint.on_node vip.in_subnet vip.missing vip.node_address version.end_of_life version.unknown
+    version.untested
     groups.both_roles groups.even_* groups.given groups.idle_* groups.no_control_plane groups.translated groups.two_etcd
     hosts.duplicate_* kubeadm.audit_policy transport.external_etcd transport.line_break transport.repository_login
     variables.addon variables.blank variables.differ variables.etcd_extra_args variables.file_* variables.ignore_all

@@ -198,7 +198,7 @@ def test_cgroup_v1_by_minor_and_setting(version: str, overlay: dict[str, Any], l
 
 
 def test_containerd_1_is_refused_once_the_kubelet_does() -> None:
-    given = play(kubeops_version="1.38.0")
+    given = play(kubeops_version="1.39.0")
     given["facts"]["w1"]["runtime"]["version"] = "1.7.28"
     assert found(given) == {("node.containerd", "error", "w1")}
 

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni import compatibility
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.pins import newest
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import Minor
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.upgrade import network
 
@@ -15,9 +16,10 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.upgrade imp
     ("container", "image", "minor", "status", "words"),
     [
         ("calico-node", "quay.io/calico/node:v3.32.1", 36, "ok", ""),
-        ("calico-node", "mirror:5000/calico/node:v3.31.2", 36, "warning", "not with 1.36; upgrade Calico to 3.32.1"),
+        ("calico-node", "mirror:5000/calico/node:v3.31.2", 36, "warning", "not with 1.36; upgrade Calico to 3.32."),
         ("calico-node", "calico/node:v3.32.1", 33, "warning", "use Calico 3.30.7 or 3.31.7"),
-        ("calico-node", "calico/node:v3.32.1", 37, "warning", "check https://docs.tigera.io"),
+        ("calico-node", "calico/node:v3.32.1", 37, "warning", "not with 1.37; upgrade Calico to 3.33."),
+        ("calico-node", "calico/node:v3.33.1", 38, "warning", "check https://docs.tigera.io"),
         ("calico-node", "calico/node:v3.25.2", 34, "warning", "end of life"),
         ("calico-node", "mirror:5000/calico/node@sha256:12", 34, "unknown", "no version in its tag"),
         ("cilium-agent", "quay.io/cilium/cilium:v1.18.2@sha256:12", 34, "warning", "Cilium v1.18.2 is tested with"),
@@ -40,7 +42,7 @@ def test_pod_network(container: str, image: str, minor: int, status: str, words:
         ("Calico", "v3.27.3", 29, 34, {30: "3.29.7", 33: "3.30.7"}),
         ("Calico", "v3.27.3", 29, 30, {30: "3.28.5"}),
         ("Calico", "v3.26.1", 29, 32, {30: "3.29.7"}),
-        ("Calico", "v3.28.0", 29, 36, {31: "3.29.7", 33: "3.31.7", 36: "3.32.1"}),
+        ("Calico", "v3.28.0", 29, 36, {31: "3.29.7", 33: "3.31.7", 36: newest("calico", "3.32")}),
         ("Calico", "v3.29.1", 29, 32, {}),
         ("Cilium", "v1.15.4", 29, 34, {30: "1.17.18", 33: "1.19.3"}),
     ],

@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.action import upgrade_plan
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade import breaking, settings
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.assemble import Seen
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.pins import pin
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.upgrade.plan import one_by_one, plan
 
 from .test_gates import NODES, TODAY, Data, everything, unmanaged_pod
@@ -19,7 +20,7 @@ ETCD = {"1.30.3": "3.5.12", "1.31.4": "3.5.15", "1.32.3": "3.5.16", "1.33.4": "3
 CREATE = "ansible-playbook kubeops.cluster.create_cluster -e kubeops_version=1.29.4"
 PATCH = (
     "ansible-playbook kubeops.cluster.patch_nodes -e patch_nodes_only=runtime "
-    "-e kubeops_container_runtime_version=2.3.4"
+    f"-e kubeops_container_runtime_version={pin('containerd').number}"
 )
 V1BETA3 = """apiServer:
   extraArgs:
