@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import unquote
@@ -84,15 +84,21 @@ def _one_lines(file: str) -> Iterator[Entry]:
             yield Entry(file, range(number, number + 1), (url,), (suite,), key[1] if key else "", kind == "deb")
 
 
+def stanza_lines(lines: Sequence[str]) -> list[range]:
+    """The stanzas of a deb822 file, as apt counts them. Comments alone are none, and a line of spaces ends none."""
+    ends = [number for number, line in enumerate([*lines, ""]) if not line.strip("\r\n")]
+    parts = (range(before + 1, end) for before, end in zip([-1, *ends], ends))
+    return [part for part in parts if any(not lines[number].startswith("#") for number in part)]
+
+
 def _stanzas(file: str) -> Iterator[Entry]:
     lines = lines_of(file)
-    ends = [number for number, line in enumerate([*lines, ""]) if not line.strip()]
-    for before, end in zip([-1, *ends], ends):
-        found = fields(lines[before + 1 : end])
+    for part in stanza_lines(lines):
+        found = fields(lines[part.start : part.stop])
         if "uris" in found and found.get("enabled", "").lower() not in NO:
             urls, suites = tuple(found["uris"].split()), tuple(found.get("suites", "").split())
             binary = "deb" in found.get("types", "deb").split()
-            yield Entry(file, range(before + 1, end), urls, suites, found.get("signed-by", ""), binary)
+            yield Entry(file, part, urls, suites, found.get("signed-by", ""), binary)
 
 
 def _sections(file: str) -> Iterator[Entry]:

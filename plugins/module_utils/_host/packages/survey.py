@@ -137,8 +137,7 @@ def _expired(known: Sequence[Repository], moment: datetime) -> list[Expired]:
 def _obstacle(runner: Runner, directory: str, entries: Sequence[Entry], leaving: Sequence[Entry]) -> tuple[str, str]:
     """apt's first error, and a command that disables all causes. leaving: the entries that the upgrade disables."""
     error = _error(runner)
-    malformed = MALFORMED.search(error)
-    line = (malformed[2], range(int(malformed[1]) - 1, int(malformed[1]))) if malformed else None
+    line = _malformed(error, ())
     if not error or any((entry.file, entry.lines) == line or entry in _rivals(error, entries) for entry in leaving):
         return "", ""
     return error, " && ".join(_disabling(*fault) for fault in _all_faults(runner, directory, error, entries))
@@ -158,7 +157,7 @@ def _all_faults(runner: Runner, directory: str, error: str, entries: Sequence[En
     with tempfile.TemporaryDirectory() as copy:
         Path(copy + directory).mkdir(parents=True)
         options = ("-o", f"Dir::Etc::SourceList={copy}{main}", "-o", f"Dir::Etc::SourceParts={copy}{directory}")
-        while faults := [fault for fault in _faults(error, entries, texts) if fault not in found]:
+        while faults := [fault for fault in _faults(error, entries, texts, found) if fault not in found]:
             found += faults
             for file, lines in texts.items():
                 disabled = {number for name, part in found if name == file for number in part or range(len(lines))}
@@ -169,16 +168,36 @@ def _all_faults(runner: Runner, directory: str, error: str, entries: Sequence[En
     return found
 
 
-def _faults(error: str, entries: Sequence[Entry], texts: Mapping[str, Sequence[str]]) -> list[Fault]:
-    malformed, unparsed = MALFORMED.search(error), UNPARSED.search(error)
-    file = malformed[2] if malformed else unparsed[1] if unparsed else ""
+def _faults(
+    error: str, entries: Sequence[Entry], texts: Mapping[str, Sequence[str]], found: Sequence[Fault]
+) -> list[Fault]:
+    malformed, unparsed = _malformed(error, found), UNPARSED.search(error)
+    file = malformed[0] if malformed else unparsed[1] if unparsed else ""
     if len(texts.get(file, ())) > 1 and all(entry.file != file for entry in entries):
         return [(file, None)]
-    if malformed and file in texts and not file.endswith(".sources"):  # in a deb822 file, the number counts stanzas
-        return [(file, range(int(malformed[1]) - 1, int(malformed[1])))]
+    if malformed and file in texts:
+        return [malformed]
+    if unparsed and file in texts:  # apt names no stanza if one is not even made of fields
+        return [(file, part) for part in sources.stanza_lines(texts[file]) if _is_garbled(texts[file], part)]
     rivals = _rivals(error, entries)
     others = [entry for entry in rivals[1:] if entry.key != rivals[0].key and len(entry.urls) == len(entry.suites) == 1]
     return [(entry.file, entry.lines) for entry in others]
+
+
+def _malformed(error: str, disabled: Sequence[Fault]) -> Fault | None:
+    """The entry that apt names. In a deb822 file, its number counts the stanzas that are not disabled."""
+    found = MALFORMED.search(error)
+    if not found:
+        return None
+    number, file = int(found[1]), found[2]
+    if not file.endswith(".sources"):
+        return file, range(number - 1, number)
+    stanzas = [part for part in sources.stanza_lines(sources.lines_of(file)) if (file, part) not in disabled]
+    return (file, stanzas[number - 1]) if 0 < number <= len(stanzas) else None
+
+
+def _is_garbled(lines: Sequence[str], stanza: range) -> bool:
+    return any(":" not in line and line[0] not in "# \t" for line in lines[stanza.start : stanza.stop])
 
 
 def _rivals(error: str, entries: Sequence[Entry]) -> list[Entry]:

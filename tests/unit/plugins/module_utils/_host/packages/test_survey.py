@@ -146,6 +146,7 @@ def test_a_conflict_with_the_managed_source_is_no_obstacle(parts: Path) -> None:
 
 
 PAGE = "<!doctype html>\n<html>\n<head><title>Not found</title></head>\n</html>\n"
+GOOD, NO_SUITE = STANZA.format("https://example.invalid/debian", "stable"), f"Types: deb\nURIs: {NEW}\n"
 
 
 @NEEDS_APT
@@ -157,6 +158,15 @@ PAGE = "<!doctype html>\n<html>\n<head><title>Not found</title></head>\n</html>\
         {"../sources.list": PAGE, "b.list": "404: Not Found"},
         {"a.list": PAGE, "b.list": f"deb [signed-by=/a.gpg] {NEW} /\ndeb [signed-by=/b.gpg] {NEW} /\n"},
         {"good.list": f"echo\n{OTHER}deb https://example.invalid/short\nsudo tee\n"},
+        {"good.list": "", "a.sources": f"{GOOD}\n{NO_SUITE}"},
+        {"good.list": "", "a.sources": f"# a\n\n\n{NO_SUITE}\n# b\n\n{GOOD}\n{NO_SUITE}\n{NO_SUITE}# c"},
+        {"good.list": "", "a.sources": f"{GOOD}\n{NO_SUITE}".replace("\n", "\r\n")},
+        {"good.list": "", "a.sources": f"Enabled: no\n{GOOD}\nURIs: {NEW}\n\n{GOOD}\nTypes: rpm\nURIs: {NEW}\n"},
+        {"good.list": "", "a.sources": f"{GOOD}\n{PAGE}"},
+        {"good.list": "", "a.sources": f"{PAGE}\n{GOOD}"},
+        {"good.list": "", "a.sources": f"{GOOD}\ndeb {NEW} /\n"},
+        {"good.list": "", "a.sources": f"{NO_SUITE} \nComponents: b\n\n{GOOD}"},
+        {"b.list": '{"message": "Not Found"}\n', "c.list": "-----BEGIN PGP PUBLIC KEY BLOCK-----\n\nmQEN\n"},
     ],
 )
 def test_one_command_makes_apt_work_and_keeps_valid_sources(parts: Path, broken: dict[str, str]) -> None:
