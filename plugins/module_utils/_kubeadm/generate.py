@@ -13,9 +13,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from .._core import files, paths
+from .._core import files, paths, simple_yaml
 from .._core.errors import KubeopsError
 from .._core.runner import Runner
+from .._host.systemd import environment
 from .._kube import kubeconfig, static_pod
 from .._kube.api import admin, ready_url
 from . import cluster_configuration, command, config, dry_run, output, stored_configuration
@@ -53,8 +54,6 @@ _ADDED_MODE = re.compile(
     r"^(?:  extraArgs:\n    authorization-mode: Node,RBAC\n(?!    )|    authorization-mode: Node,RBAC\n)", re.MULTILINE
 )
 _SOCKET = re.compile(r"^containerRuntimeEndpoint: unix://.*", re.MULTILINE)
-# kubeadm copies the endpoint as written, with or without unix://. parse.runtime_endpoint returns only its path.
-_OWN_SOCKET = re.compile(r"(?:containerRuntimeEndpoint: |--container-runtime-endpoint=)[\"']?([^\s\"']+)")
 # kubeadm 1.34 upgrade ignores KUBEADM_UPGRADE_DRYRUN_DIR, and leaves these directories behind (WriteKubeletConfigFiles
 # in cmd/kubeadm/app/phases/upgrade/postupgrade.go).
 _LEFT_BEHIND = re.compile(r"/etc/kubernetes/(tmp/kubeadm-(?:upgrade-dryrun|kubelet-config)\d+)")
@@ -195,8 +194,10 @@ def worker(runner: Runner, patches: str) -> Generated:
 
 def with_own_socket(generated: str, own_files: Sequence[str]) -> str:
     """The dry run of kubeadm 1.34 reads none of the node's INSTANCE_FILES, and assumes containerd's socket (pure)."""
-    own = _OWN_SOCKET.search("\n".join(own_files))
-    return _SOCKET.sub(lambda line: f"containerRuntimeEndpoint: {own[1]}" if own else line[0], generated)
+    instance, flags = own_files
+    own = simple_yaml.top_level(instance, "containerRuntimeEndpoint")
+    own = own or environment.flag_value(environment.flags_in(flags), "container-runtime-endpoint")
+    return _SOCKET.sub(lambda line: f"containerRuntimeEndpoint: {own}" if own else line[0], generated)
 
 
 def _dry_run(runner: Runner, argv: Sequence[str], scratch: str, variable: str = dry_run.VARIABLE) -> str:

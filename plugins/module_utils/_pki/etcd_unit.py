@@ -16,7 +16,7 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 from .._core import simple_yaml
-from .._host.systemd.environment import assignments
+from .._host.systemd.environment import of_unit, unit_settings
 from .expected_certificates import EtcdSettings
 from .read import read
 
@@ -28,7 +28,6 @@ SECTIONS = {"client-transport-security": "", "peer-transport-security": "peer-"}
 
 # Two dollars leave the variable to a shell.
 _VARIABLE = re.compile(r"\$?\$(?:\{(\w+)\}|(\w+)\b)")
-_CONTINUED = re.compile(r"\\\n\s*")
 _SHELLS = ("sh", "bash", "dash", "ash", "ksh", "zsh")
 _SCRIPT = re.compile(r"-[a-z]*c")
 _SUBSTITUTED = re.compile(r"\$?\$\([^()]*\)|`[^`]*`")
@@ -51,8 +50,8 @@ def find(directories: Sequence[str] = DIRECTORIES) -> EtcdSettings | None:
 
 def parse(unit: str, text_of: Reader) -> EtcdSettings | None:
     """Settings of a unit's text; text_of returns a file's content, empty where there is none."""
-    lines = _assignments(unit)
-    environment = _environment(lines, text_of)
+    lines = unit_settings(unit)
+    environment = of_unit(lines, text_of)
     program = _program(_argv(lines, environment))
     if program is None:
         return None
@@ -67,21 +66,6 @@ def parse(unit: str, text_of: Reader) -> EtcdSettings | None:
 def _with_drop_ins(name: str, directories: Sequence[str], path: str) -> str:
     drop_ins = [str(found) for top in directories for found in sorted(Path(top, f"{name}.d").glob("*.conf"))]
     return "\n".join(_text(each) for each in (path, *drop_ins))
-
-
-def _assignments(unit: str) -> list[tuple[str, str]]:
-    lines = [line.strip() for line in _CONTINUED.sub(" ", unit).splitlines()]
-    pairs = [line.partition("=") for line in lines if line and line[0] not in "#;["]
-    return [(name.strip(), value.strip()) for name, __, value in pairs]
-
-
-def _environment(lines: Sequence[tuple[str, str]], text_of: Reader) -> dict[str, str]:
-    """EnvironmentFile overrides Environment."""
-    words = [word for name, value in lines if name == "Environment" for word in _words(value)]
-    for name, value in lines:
-        if name == "EnvironmentFile":
-            words += map("=".join, assignments(text_of(value.lstrip("-"))).items())
-    return dict(word.split("=", 1) for word in words if "=" in word)
 
 
 def _argv(lines: Sequence[tuple[str, str]], environment: Mapping[str, str]) -> list[str]:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import re
 import socket
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -16,7 +15,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .._core import paths, processes, simple_yaml
-from .._host.systemd import environment
+from .._host.systemd.environment import flag_value, flags_in, flags_of
 from .._kube import kubeconfig, static_pod
 from .._kube.kubeconfig import ClusterAccess, Kubeconfig, User
 from .._kube.static_pod import StaticPod
@@ -39,8 +38,6 @@ NODE_USER = "system:node:"
 # The inventory groups that decide what a host should have.
 CONTROL_PLANE, WORKERS, ETCD = GROUPS = ("control_plane", "workers", "etcd")
 
-_FLAG = r"--{name}[=\s]+[\"']?([^\s\"']+)"
-_SWITCH = r"--{name}(?:=([^\s\"']*))?(?=[\s\"']|$)"
 # As Go's strconv.ParseBool.
 _TRUE = ("1", "t", "true")
 
@@ -309,11 +306,11 @@ def own_kubelet() -> Kubelet:
     return replace(configured, node_name=kubelet_name(), unread=unread)
 
 
-def _kubelet_configs(flags: str) -> list[str]:
+def _kubelet_configs(flags: Sequence[str]) -> list[str]:
     """Its configuration and the drop-ins beside it, in the order in which it reads them."""
-    directory = kubelet_flag(flags, "config-dir")
+    directory = flag_value(flags, "config-dir")
     drop_ins = sorted(map(str, Path(directory).rglob("*.conf"))) if directory else []
-    return [kubelet_flag(flags, "config") or paths.KUBELET_CONFIG, *drop_ins]
+    return [flag_value(flags, "config") or paths.KUBELET_CONFIG, *drop_ins]
 
 
 def _why_unread(file: File) -> tuple[str, str] | None:
@@ -334,7 +331,7 @@ def _config(text: str) -> dict[str, Any]:
     return document
 
 
-def kubelet(text: str, flags: str = "", drop_ins: Sequence[str] = ()) -> Kubelet:
+def kubelet(text: str, flags: Sequence[str] = (), drop_ins: Sequence[str] = ()) -> Kubelet:
     """A kubelet's certificate settings: flags override drop-ins, which override the configuration file."""
     values: dict[str, Any] = {}
     for each in (text, *drop_ins):
@@ -346,18 +343,18 @@ def kubelet(text: str, flags: str = "", drop_ins: Sequence[str] = ()) -> Kubelet
     configured_ca = str(x509.get("clientCAFile") or "") if isinstance(x509, dict) else ""
 
     def setting(flag: str, key: str) -> str:
-        return kubelet_flag(flags, flag) or str(values.get(key) or "")
+        return flag_value(flags, flag) or str(values.get(key) or "")
 
     port = setting("port", "port")
-    requested = kubelet_switch(flags, "rotate-server-certificates") or str(values.get("serverTLSBootstrap") or "")
+    requested = flag_value(flags, "rotate-server-certificates") or str(values.get("serverTLSBootstrap") or "")
     return Kubelet(
         address=setting("address", "address"),
         port=int(port) if port.isdecimal() and len(port) < 6 else 10250,
-        cert_dir=kubelet_flag(flags, "cert-dir").rstrip("/") or Kubelet.cert_dir,
+        cert_dir=flag_value(flags, "cert-dir").rstrip("/") or Kubelet.cert_dir,
         cert_file=setting("tls-cert-file", "tlsCertFile"),
         key_file=setting("tls-private-key-file", "tlsPrivateKeyFile"),
         serving_requested=requested.lower() in _TRUE,
-        client_ca=kubelet_flag(flags, "client-ca-file") or configured_ca,
+        client_ca=flag_value(flags, "client-ca-file") or configured_ca,
         cluster_domain=setting("cluster-domain", "clusterDomain"),
     )
 
@@ -377,31 +374,15 @@ def kubelet_name() -> str:
 
     https://kubernetes.io/docs/reference/command-line-tools-reference/kubelet/ (--hostname-override)
     """
-    return kubelet_flag(_kubelet_flags(), "hostname-override").lower() or socket.gethostname().strip().lower()
+    return flag_value(_kubelet_flags(), "hostname-override").lower() or socket.gethostname().strip().lower()
 
 
-def _kubelet_flags() -> str:
+def _kubelet_flags() -> list[str]:
     """The kubelet's command line, or the files that its unit reads if it is not running."""
-    running = [" ".join(processes.arguments(pid)) for pid in processes.running(expected_certificates.KUBELET)]
+    running = [flags_of(processes.arguments(pid)) for pid in processes.running(expected_certificates.KUBELET)]
     # A newer process only validates settings or prints its version.
     texts = (read(path).data.decode("utf-8", "replace") for path in KUBELET_FLAGS)
-    return " ".join(running[:1] or [flag for text in texts for flag in environment.flags_in(text)])
-
-
-def kubelet_flag(text: str, name: str) -> str:
-    """The last value of a flag in a command line or in files of flags; empty where there is none."""
-    found = re.findall(_FLAG.format(name=name), _uncommented(text))
-    return str(found[-1]) if found else ""
-
-
-def kubelet_switch(text: str, name: str) -> str:
-    """Like kubelet_flag, for a boolean flag."""
-    found = re.findall(_SWITCH.format(name=name), _uncommented(text))
-    return str(found[-1] or "true") if found else ""
-
-
-def _uncommented(text: str) -> str:
-    return "\n".join(line for line in text.splitlines() if not line.lstrip().startswith("#"))
+    return running[0] if running else [flag for text in texts for flag in flags_in(text)]
 
 
 def node_name() -> str:

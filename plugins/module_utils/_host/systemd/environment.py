@@ -9,7 +9,7 @@ See parse_env_file_internal in src/basic/env-file.c, replace_env_argv in env-uti
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 
 # Quotes count only at the start of a value, or directly after another quoted part.
 _QUOTED = r"""[ \t]*(?:'([^']*)'?|"((?:[^"\\]|\\.)*)"?)"""
@@ -21,6 +21,25 @@ _WORD = re.compile(r"""(?:'(?:[^'\\]|\\.)*'?|"(?:[^"\\]|\\.)*"?|[^\s'"\\]|\\.)+"
 _WORD_PART = re.compile(r"""'((?:[^'\\]|\\.)*)'?|"((?:[^"\\]|\\.)*)"?|((?:[^'"\\]|\\.)+)""", re.DOTALL)
 _ESCAPED = re.compile(r"\\(.)", re.DOTALL)
 _BRACED = re.compile(r"\$(\$)|\$\{(\w+)\}")
+
+
+def unit_settings(unit: str) -> list[tuple[str, str]]:
+    """The names and values in a unit file, in order."""
+    lines = [line.strip() for line in unit.splitlines() if not line.lstrip().startswith(("#", ";"))]
+    pairs = (line.partition("=") for line in "\n".join(lines).replace("\\\n", " ").splitlines())
+    return [(name.strip(), text.strip()) for name, equals, text in pairs if equals]
+
+
+def of_unit(settings: Iterable[tuple[str, str]], text_of: Callable[[str], str]) -> dict[str, str]:
+    """A unit's variables. Its environment files, which text_of reads, override Environment=."""
+    own: dict[str, str] = {}
+    in_files: dict[str, str] = {}
+    for name, text in settings:
+        if name == "Environment":
+            own.update((key, found) for key, equals, found in (word.partition("=") for word in words(text)) if equals)
+        elif name == "EnvironmentFile" and text:
+            in_files.update(assignments(text_of(text.lstrip("-"))))
+    return {**own, **in_files}
 
 
 def assignments(text: str) -> dict[str, str]:
@@ -78,6 +97,12 @@ def flags_of(arguments: Iterable[str]) -> list[str]:
         elif flags and "=" not in flags[-1]:
             flags[-1] += f"={word}"
     return flags
+
+
+def flag_value(flags: Iterable[str], name: str) -> str:
+    """The last value of a flag, which is the one that counts; true for a switch, and empty if it is not set."""
+    given = [flag.partition("=") for flag in flags]
+    return next((text if equals else "true" for key, equals, text in reversed(given) if key == f"--{name}"), "")
 
 
 def flags_in(text: str) -> list[str]:

@@ -69,7 +69,7 @@ class State(TypedDict):
 
 def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
     """Only a node that can leave its runtime is asked for its pods and images."""
-    texts, flags = list(kubelet_files().values()), kubelet_settings.running_flags()
+    texts, flags = kubelet_files(), kubelet_settings.running_flags()
     socket = kubelet_socket()
     name, client = runtime_settings.runtime_at(socket), cri.Client(socket)
     leaves = name in (CRIO, DOCKER)
@@ -80,7 +80,7 @@ def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
     return {
         "name": name,
         "managed": bool(name) and ownership.managed(name),
-        "kubelet_driver": runtime_settings.driver([*texts, *flags]) or CGROUPFS,
+        "kubelet_driver": runtime_settings.driver(*_settings(texts, flags)) or CGROUPFS,
         "runtime_driver": runtime_driver(client),
         "editable": is_editable(texts, flags) and kubelet_settings.config() == files.read_text(paths.KUBELET_CONFIG),
         "with_driver": [one for one in RUNTIME_FILES if _has_driver(one)],
@@ -115,14 +115,20 @@ def runtime_files(name: str) -> dict[str, str]:
 
 def kubelet_socket() -> str:
     """The endpoint of the kubelet, or its default."""
-    texts = [*kubelet_files().values(), *kubelet_settings.running_flags()]
-    return runtime_settings.socket(texts) or paths.CRI_SOCKETS[CONTAINERD]
+    found = runtime_settings.socket(*_settings(kubelet_files(), kubelet_settings.running_flags()))
+    return found or paths.CRI_SOCKETS[CONTAINERD]
 
 
-def is_editable(texts: list[str], flags: list[str]) -> bool:
+def _settings(texts: Mapping[str, str], running: list[str]) -> tuple[list[str], list[str]]:
+    configs = [text for path, text in texts.items() if path.endswith(".yaml")]
+    return configs, [*runtime_settings.flags(texts), *running]
+
+
+def is_editable(texts: Mapping[str, str], flags: list[str]) -> bool:
     """False if the running kubelet has one of the two flags from elsewhere, such as a drop-in of its unit (pure)."""
-    in_files = [text for text in texts if "--" in text]
-    return all(read(flags) in ("", read(in_files)) for read in (runtime_settings.socket, runtime_settings.driver))
+    in_files = runtime_settings.flags(texts)
+    readers = (runtime_settings.socket, runtime_settings.driver)
+    return all(read((), flags) in ("", read((), in_files)) for read in readers)
 
 
 def _has_driver(name: str) -> bool:

@@ -10,11 +10,12 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
 
-from ..._core import paths
+from ..._core import paths, simple_yaml
 from ..._host.runtime.files import CONTAINERD_CONFIG, DOCKER_CONFIG
 from ..._host.runtime.model import DROP_INS
+from ..._host.systemd import environment
 from . import containerd_handlers
 
 CONTAINERD, CRIO, DOCKER = "containerd", "crio", "docker"
@@ -33,12 +34,11 @@ RUNTIME_FILES = {
     CRIO: ("/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*"),
     DOCKER: (DOCKER_CONFIG,),
 }
-_VALUE = r"""["']?(?:[=:][ \t]*|[ \t]+)["']?"""
-_ENDPOINT = re.compile(rf"(container-?runtime-?endpoint{_VALUE})(?:unix://)?(/[^\s\"']+)", re.IGNORECASE)
+# These only find the place to edit.
+_VALUE = r"""["']?(?:[=:][ \t]*|[ \t]+)\\?["']?"""
 # Also the kubelet's image service, and both settings of crictl.
-_ENDPOINTS = re.compile(rf"((?:runtime|service|image)-?endpoint{_VALUE})(?:unix://)?(/[^\s\"']+)", re.IGNORECASE)
-_DRIVER = re.compile(rf"((?:cgroupDriver|--cgroup-driver){_VALUE})({CGROUPFS}|{SYSTEMD})")
-_COMMENT = re.compile(r"^\s*#.*", re.MULTILINE)
+_ENDPOINTS = re.compile(rf"((?:runtime|service|image)[-_]?endpoint{_VALUE})(?:unix://)?(/[^\s\"'\\]+)", re.IGNORECASE)
+_DRIVER = re.compile(rf"((?:cgroupDriver|--cgroup[-_]driver){_VALUE})({CGROUPFS}|{SYSTEMD})")
 _DOCKER_OPTION = "native.cgroupdriver="
 
 
@@ -47,19 +47,26 @@ def runtime_at(socket: str) -> str:
     return next((name for name, path in paths.CRI_SOCKETS.items() if socket in (path, f"/var{path}")), "")
 
 
-def socket(texts: Iterable[str]) -> str:
-    """The kubelet's endpoint in these texts, of which the last takes precedence; empty if none has it."""
-    return _last(_ENDPOINT, texts)
+def flags(texts: Mapping[str, str]) -> list[str]:
+    """The kubelet's flags in its files, by path. A variable in a later file replaces that of an earlier one."""
+    parts = (environment.assignments(text) for path, text in texts.items() if not path.endswith(".yaml"))
+    variables = {name: value for part in parts for name, value in part.items()}
+    return [flag for value in variables.values() for flag in environment.flags_of(environment.words(value))]
 
 
-def driver(texts: Iterable[str]) -> str:
+def socket(configs: Iterable[str], given: Sequence[str]) -> str:
+    """The path of the kubelet's endpoint; empty if it is not set. The last flag counts, or else the last field."""
+    flag = environment.flag_value(given, "container-runtime-endpoint")
+    return (flag or _field(configs, "containerRuntimeEndpoint")).removeprefix("unix://")
+
+
+def driver(configs: Iterable[str], given: Sequence[str] = ()) -> str:
     """The same for its cgroup driver."""
-    return _last(_DRIVER, texts)
+    return environment.flag_value(given, "cgroup-driver") or _field(configs, "cgroupDriver")
 
 
-def _last(pattern: re.Pattern[str], texts: Iterable[str]) -> str:
-    found = pattern.findall(_COMMENT.sub("", "\n".join(texts)))
-    return str(found[-1][1]) if found else ""
+def _field(configs: Iterable[str], name: str) -> str:
+    return str(next(filter(None, reversed([simple_yaml.top_level(text, name) for text in configs])), ""))
 
 
 def with_runtime(text: str, name: str) -> str:

@@ -11,10 +11,11 @@ from __future__ import annotations
 
 import glob
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 from ..._core import files, paths
+from ..._host.systemd import environment
 
 # Where kubeadm, the packages, Kubespray and systemd keep the kubelet's flags.
 FLAG_FILES = (
@@ -39,19 +40,32 @@ OWN_CONTENTS = {
     "plugins": re.compile(r"[a-z0-9.-]+\.(io|com|org|net|cloud)|.*\.csi\..*|csi\..*"),
     "checkpoints": re.compile(r"checkpoint-.+_.+-.+\.tar"),
 }
-_FLAG = re.compile(r"""^[^#\n]*--root[-_]dir[= \t]+\\?["']?(/[^\s"'\\]*)""", re.MULTILINE)
-_ENVIRONMENT_FILE = re.compile(r"^[ \t]*EnvironmentFile[ \t]*=[ \t]*-?(/\S+)", re.MULTILINE)
 _VOLUME = re.compile(r"(.+)/(?:pods/[^/]+/volumes/kubernetes\.io~|plugins/kubernetes\.io/)")
 
 
 def state() -> tuple[str, ...]:
     """The kubelet's files and directories outside the default root directory."""
     found = (path for pattern in FLAG_FILES for path in sorted(glob.glob(pattern)))  # noqa: PTH207 - they are absolute
-    texts = [files.read_text(path) or "" for path in found]
-    texts += [files.read_text(path) or "" for text in texts for path in _ENVIRONMENT_FILE.findall(text)]
-    roots = {Path(root).resolve() for text in texts for root in _FLAG.findall(text)}
+    texts = [_text(path) for path in found]
+    named = (environment.flag_value([flag], "root-dir") for flag in _flags(texts))
+    roots = {Path(root).resolve() for root in named if root.startswith("/")}
     others = sorted(root for root in roots if not root.is_relative_to(Path(paths.KUBELET).resolve()))
     return tuple(str(path) for root in others for name in ENTRIES for path in _own(root / name))
+
+
+def _flags(texts: Sequence[str]) -> Iterator[str]:
+    """Also those that are overridden, whose directory the kubelet may have used before. The unit may be gone."""
+    units = [environment.unit_settings(text) for text in texts]
+    shared = {name: value for text in texts for name, value in environment.assignments(text).items()}
+    shared.update(environment.of_unit([setting for unit in units for setting in unit], _text))
+    for text, unit in zip(texts, units):
+        values = [*environment.assignments(text).values(), *environment.of_unit(unit, _text).values()]
+        for command in (*values, *(value for name, value in unit if name == "ExecStart")):
+            yield from environment.flags_of(environment.expand(command, shared))
+
+
+def _text(path: str) -> str:
+    return files.read_text(path) or ""
 
 
 def _own(entry: Path) -> list[Path]:

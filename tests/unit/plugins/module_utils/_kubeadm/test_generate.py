@@ -87,7 +87,9 @@ def test_a_worker_keeps_its_runtime_socket(instance, flags, socket):
     assert generate.with_own_socket(text.format("containerd.sock"), [instance, flags]) == text.format(socket)
 
 
-@pytest.mark.parametrize("own", ["containerRuntimeEndpoint: /crio.sock\n", "--container-runtime-endpoint=/crio.sock"])
+@pytest.mark.parametrize(
+    "own", [("containerRuntimeEndpoint: /crio.sock\n", ""), ("", 'A=--container-runtime-endpoint "/crio.sock"')]
+)
 def test_a_socket_without_a_scheme_stays_as_written(own):
     text = "containerRuntimeEndpoint: {}\n"
-    assert generate.with_own_socket(text.format("unix:///containerd.sock"), [own]) == text.format("/crio.sock")
+    assert generate.with_own_socket(text.format("unix:///containerd.sock"), own) == text.format("/crio.sock")

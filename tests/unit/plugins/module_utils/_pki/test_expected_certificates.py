@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors import Refusal
+from ansible_collections.kubeops.cluster.plugins.module_utils._host.systemd import environment
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.static_pod import StaticPod
 from ansible_collections.kubeops.cluster.plugins.module_utils._operations.renewal import renew
 from ansible_collections.kubeops.cluster.plugins.module_utils._pki import expected_certificates, issue, observe
@@ -296,20 +297,6 @@ def test_the_client_that_the_role_etcd_makes(directory: str, looked_at: bool) ->
 
 
 @pytest.mark.parametrize(
-    ("text", "name"),
-    [
-        ("/usr/bin/kubelet --config=/c --hostname-override=Node-1 --v=2", "node-1"),
-        ("/usr/bin/kubelet --hostname-override node-1", "node-1"),
-        ('KUBELET_KUBEADM_ARGS="--hostname-override=a"\nKUBELET_EXTRA_ARGS=--hostname-override=b\n', "b"),
-        ("# --hostname-override=a\nKUBELET_EXTRA_ARGS=\n", ""),
-        ("", ""),
-    ],
-)
-def test_the_name_that_a_kubelet_is_told(text: str, name: str) -> None:
-    assert observe.kubelet_flag(text, "hostname-override").lower() == name
-
-
-@pytest.mark.parametrize(
     ("config", "flags", "path", "key"),
     [
         ("port: 10250\n", "", "/var/lib/kubelet/pki/kubelet.crt", "/var/lib/kubelet/pki/kubelet.key"),
@@ -330,15 +317,15 @@ def test_the_name_that_a_kubelet_is_told(text: str, name: str) -> None:
             "/pki/kubelet.crt",
             "/pki/kubelet.key",
         ),
-        ("", "# --rotate-server-certificates\n--cert-dir=/pki", "/pki/kubelet.crt", "/pki/kubelet.key"),
+        ("", "--cert_dir '/my pki'", "/my pki/kubelet.crt", "/my pki/kubelet.key"),
     ],
     ids=[
         *("its own", "its own elsewhere", "of the cluster", "given", "given by flags, which go first"),
-        *("of the cluster by a flag", "by a flag's value", "its own by a flag, which goes first", "a comment"),
+        *("of the cluster by a flag", "by a flag's value", "its own by a flag, which goes first", "quoted"),
     ],
 )
 def test_where_a_kubelet_keeps_its_certificates(config: str, flags: str, path: str, key: str) -> None:
-    kubelet = observe.kubelet(config, flags)
+    kubelet = observe.kubelet(config, environment.flags_of(environment.words(flags)))
     entry = {
         one.name: one for one in expected_certificates.certificates(expected_certificates.Layout(kubelet=kubelet))
     }["kubelet-server"]
@@ -373,7 +360,7 @@ def test_every_configuration_of_a_kubelet_counts(
     if config is not None:
         (tmp_path / "other.yaml").write_text(config)
     flags = f"kubelet --config={tmp_path}/other.yaml --config-dir={tmp_path}/kubelet.d"
-    monkeypatch.setattr(observe, "_kubelet_flags", lambda: flags)
+    monkeypatch.setattr(observe, "_kubelet_flags", flags.split)
     layout = expected_certificates.Layout(kubelet=observe.own_kubelet())
     assert layout.kubelet is not None
     entries = {one.name: one for one in expected_certificates.certificates(layout)}

@@ -94,10 +94,31 @@ def test_data_directory(config, root):
 
 def test_flags_from_elsewhere_cannot_be_edited():
     flag = "--container-runtime-endpoint=unix:///run/crio/crio.sock"
-    texts = list(kubelet("/run/crio/crio.sock", "cgroupfs").values())
+    texts = kubelet("/run/crio/crio.sock", "cgroupfs")
     assert runtime_probe.is_editable(texts, [flag, "--cgroup-driver=cgroupfs"])
-    assert not runtime_probe.is_editable(texts[:2], [flag])
-    assert not runtime_probe.is_editable([*texts[:3], f"# {texts[3]}"], [flag, "--cgroup-driver=cgroupfs"])
+    assert not runtime_probe.is_editable({CONFIG: texts[CONFIG]}, [flag])
+    for unread in ("# ", "; ", "export "):
+        assert not runtime_probe.is_editable(
+            {**texts, DEFAULTS: unread + texts[DEFAULTS]}, [flag, "--cgroup-driver=cgroupfs"]
+        )
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        'A="--cgroup-driver=\\"cgroupfs\\" --container-runtime-endpoint=\\"unix:///run/crio/crio.sock\\""',
+        "A=--cgroup_driver 'cgroupfs' --container_runtime_endpoint /run/crio/crio.sock",
+        "A=--cgroup-driver=systemd\nA=--cgroup-driver=cgroupfs --container-runtime-endpoint=/run/crio/crio.sock",
+    ],
+)
+def test_flags_are_read_and_edited_however_they_are_written(text):
+    def read(text):
+        flags = runtime_settings.flags({DEFAULTS: text})
+        return runtime_settings.driver(["cgroupDriver: other"], flags), runtime_settings.socket((), flags)
+
+    assert read(text) == ("cgroupfs", "/run/crio/crio.sock")
+    edited = runtime_settings.with_driver(runtime_settings.with_runtime(text, "containerd"), "systemd")
+    assert read(edited) == ("systemd", "/run/containerd/containerd.sock")
 
 
 def pod(name, path="", **container):

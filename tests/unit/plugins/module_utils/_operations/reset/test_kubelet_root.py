@@ -22,6 +22,10 @@ MOUNTS = (
         ("KUBELET_EXTRA_ARGS=--root-dir={root}\n", True),
         ('KUBELET_KUBEADM_ARGS="--node-ip=192.0.2.21 --root-dir={root}/"\n', True),
         ('[Service]\nEnvironment="KUBELET_EXTRA_ARGS=--root-dir {root} --v=2"\n', True),
+        ("[Service]\nEnvironment=DATA={root}\nExecStart=/usr/bin/kubelet \\\n# why\n  --root-dir=${{DATA}}\n", True),
+        ("KUBELET_EXTRA_ARGS=--node-labels=a=#1 --root_dir='{root}'\n", True),
+        ("; KUBELET_EXTRA_ARGS=--root-dir={root}\nexport KUBELET_EXTRA_ARGS=--root-dir={root}\n", False),
+        ("KUBELET_EXTRA_ARGS=--root-dir='{root} 2'\n", False),
         ("# KUBELET_EXTRA_ARGS=--root-dir={root}\n", False),
         ("KUBELET_EXTRA_ARGS=--root-dir=/var/lib/kubelet\n", False),
     ],
@@ -70,7 +74,7 @@ def test_the_flag_may_be_in_any_environment_file(tmp_path: Path, monkeypatch: py
 def test_other_programs_may_use_the_same_names(
     own: str, other: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    (tmp_path / "flags").write_text(f"--root-dir={tmp_path}")
+    (tmp_path / "flags").write_text(f"KUBELET_EXTRA_ARGS=--root-dir={tmp_path}")
     monkeypatch.setattr(kubelet_root, "FLAG_FILES", [str(tmp_path / "flags")])
     (tmp_path / own).mkdir(parents=True)
     assert kubelet_root.state() == (str((tmp_path / own).parent),)
@@ -81,7 +85,7 @@ def test_other_programs_may_use_the_same_names(
 
 
 def test_a_link_to_another_disk_is_not_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    (tmp_path / "flags").write_text(f"--root-dir={tmp_path}")
+    (tmp_path / "flags").write_text(f"KUBELET_EXTRA_ARGS=--root-dir={tmp_path}")
     monkeypatch.setattr(kubelet_root, "FLAG_FILES", [str(tmp_path / "flags")])
     for name in ("8f14e45f-ceea-467f-a0e6-1c2d3e4f5a6b", "lost+found"):
         (tmp_path / "disk" / name).mkdir(parents=True)
