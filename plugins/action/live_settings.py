@@ -159,7 +159,8 @@ class Found:
         lines = "; ".join(by_hand.lines(by_hand.read(self.manual)))
         by_whom = (
             f"Static pod manifests were edited manually: {lines}. A run that changes the same component will stop. "
-            f"Set {MANUAL} to keep, which makes the edits cluster settings, or to drop."
+            f"Set {MANUAL} to keep, which makes flags and hostPath volumes cluster settings, or to drop. "
+            "Other edits need a kubeadm patch in kubeops_patches."
         )
         despite = [f"{text}, although {MANUAL} is keep. To keep it, edit that variable." for text in self.overridden]
         return [*taken, *despite, *([by_whom] if lines else []), *etcd_pin.stale_pins(self.kept.values())]
@@ -192,7 +193,8 @@ def compare(answer: Mapping[str, Any], variables: Mapping[str, Any]) -> Found:
     for own in ({**play, **hosts[host]} for host in groups.get(GROUP, []) if host in hosts):
         lost.update(live_settings.taken_away(live, own))
         overridden.update(dict.fromkeys(live_settings.overridden(to_keep, own)))
-    manual = answer["manual"] if REFUSE in policies else {}
+    unkept = by_hand.not_keepable(by_hand.read(answer["manual"])) if "keep" in policies else {}
+    manual = answer["manual"] if REFUSE in policies else unkept
     kept = {host: values for host, values in kept.items() if values}
     return Found(kept, lost, manual, live_settings.as_stored(live), tuple(overridden))
 

@@ -96,6 +96,11 @@ options:
         component is refused.
     type: dict
     default: {}
+  accept_losses:
+    description:
+      - Whether the first change to a node that someone else configured may remove settings that protect something.
+    type: bool
+    default: false
 """
 
 EXAMPLES = r"""

@@ -162,6 +162,10 @@ options:
         type: list
         elements: list
         default: []
+      adoption:
+        description: For a file that someone else wrote, whether settings that protect something may be lost.
+        type: str
+        choices: [refuse, accept]
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
 """

@@ -93,3 +93,19 @@ def test_a_setting_that_a_drop_in_replaces_is_refused(version: str, tmp_path: Pa
     (tmp_path / "a.toml").write_text(f"{header}max_container_log_line_size = 9\n")
     with pytest.raises(Refusal, match=r"a drop-in file replaces.*max_container_log_line_size"):
         tried(version, {"imports": [f"{tmp_path}/*.toml"], "plugins": {own: {"max_container_log_line_size": 5}}})
+
+
+def test_an_adopted_file_loses_nothing_unnoticed(version: str) -> None:
+    own = sections(version)[0]
+    theirs = RUNNER.run(["containerd", "config", "default"]).stdout.replace("oom_score = 0", "oom_score = -9")
+    hardened = theirs.replace("enable_selinux = false", "enable_selinux = true").replace("/var/lib/containerd", "/data")
+
+    def adopted(old: str, adoption: str, **overrides: Any) -> str:
+        new = files.config_files(Settings("containerd", version, "example.test/pause:3", overrides=overrides))
+        return " ".join(trial.run(trial.Trial(RUNNER, "containerd", old, new[0]["file"]["content"], [], adoption)))
+
+    assert adopted(theirs, "refuse").endswith("config.toml removes oom_score.")
+    with pytest.raises(Refusal, match=r"it removes plugins\S*\.enable_selinux, root\."):
+        adopted(hardened, "refuse")
+    assert "enable_selinux" in adopted(hardened, "accept")
+    assert "selinux" not in adopted(hardened, "refuse", root="/data", plugins={own: {"enable_selinux": True}})

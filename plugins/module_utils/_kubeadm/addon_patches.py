@@ -57,7 +57,9 @@ def plan(
         if patched := _due(runner, api, one, live, documents):
             wanted = replacement(patched, live, scales=any("replicas" in text for text in patches.values()))
             data = {"path": one.path, "live": live, "wanted": wanted}
-            steps.append(Step("update", str(one), "its kubeadm patches have changed; manual edits are replaced", data))
+            edits = ", ".join(name for fields in addons.manual_fields(live).values() for name in fields)
+            reason = "its kubeadm patches have changed" + (f"; manual edits are replaced: {edits}" if edits else "")
+            steps.append(Step("update", str(one), reason, data))
             diffs.append(named_diff(str(one), _shown(live), _shown(_put(api, one.path, wanted, "&dryRun=All"))))
     return Plan(tuple(steps), diffs=tuple(diffs))
 

@@ -8,6 +8,7 @@ The objects: cmd/kubeadm/app/phases/addons/dns/manifests.go and proxy/manifests.
 
 from __future__ import annotations
 
+import json
 import re
 import tempfile
 from collections.abc import Collection, Mapping, Sequence
@@ -26,6 +27,10 @@ NAMESPACE = "kube-system"
 APPS = "apps/v1"
 RBAC = "rbac.authorization.k8s.io/v1"
 TIMEOUT_SECONDS = 60.0
+# These field managers write kubeadm's add-ons, or only their status.
+OWN_MANAGERS = ("kubeadm", "kube-controller-manager", "kubelet")
+# Playbooks such as rotate_ca restart the add-ons with these.
+OWN_ANNOTATIONS = "metadata.annotations.kubeops.io/"
 
 
 class Object(NamedTuple):
@@ -76,6 +81,30 @@ def missing(
 def by_kubeadm(item: Mapping[str, Any]) -> bool:
     """Whether kubeadm has set any field of this object (pure)."""
     return any(entry.get("manager") == "kubeadm" for entry in item["metadata"].get("managedFields", ()))
+
+
+def manual_fields(item: Mapping[str, Any]) -> dict[str, list[str]]:
+    """The fields that kubeadm would overwrite, by the field manager that has set them (pure)."""
+    fields: dict[str, list[str]] = {}
+    for entry in item.get("metadata", {}).get("managedFields", []):
+        if entry.get("subresource") != "status" and entry.get("manager", "") not in OWN_MANAGERS:
+            foreign = [path for path in written_fields(entry.get("fieldsV1", {})) if OWN_ANNOTATIONS not in path]
+            if foreign:
+                fields.setdefault(entry.get("manager", ""), []).extend(foreign)
+    return fields
+
+
+def written_fields(fields: Mapping[str, Any], parent: str = "") -> list[str]:
+    """Paths in a fieldsV1: f: is a field, k: an item of a list by its key, v: by its value, the dot the object."""
+    found: list[str] = []
+    for key, inner in fields.items():
+        kind, _colon, name = key.partition(":")
+        if kind == "k":
+            name = ",".join(map(str, json.loads(name).values()))
+        if kind != ".":
+            path = f"{parent}.{name}" if kind == "f" else f"{parent}[{name}]"
+            found += written_fields(inner, path) or [path.lstrip(".")]
+    return found
 
 
 def steps(objects: Sequence[Object]) -> tuple[Step, ...]:

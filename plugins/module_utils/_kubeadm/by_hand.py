@@ -1,7 +1,7 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Flags and volumes that were added manually to a control plane's static pod manifests (pure).
+"""Settings that were added manually to a control plane's static pod manifests (pure).
 
 They are in the running pods, but not in what kubeadm generates from the cluster configuration.
 """
@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from .._core import paths, simple_yaml
+from .._core import losses, paths, simple_yaml
 
 Volume = dict[str, Any]
 
@@ -31,18 +31,22 @@ PER_NODE = (
 
 @dataclass(frozen=True)
 class Settings:
-    """Flags of a component by name without dashes, and its volumes as kubeadm's extraVolumes have them."""
+    """Flags of a component by name without dashes, and its volumes as kubeadm's extraVolumes have them.
+
+    others: the names of what only a kubeadm patch can add, such as a sidecar.
+    """
 
     flags: Mapping[str, Sequence[str]] = field(default_factory=dict)
     volumes: Mapping[str, Volume] = field(default_factory=dict)
+    others: Sequence[str] = ()
 
     def as_dict(self) -> dict[str, Any]:
         """Return plain data for results."""
-        return asdict(self)
+        return {name: value for name, value in asdict(self).items() if value or name != "others"}
 
     def __bool__(self) -> bool:
-        """Whether there are any flags or volumes."""
-        return bool(self.flags or self.volumes)
+        """Whether there are any."""
+        return bool(self.flags or self.volumes or self.others)
 
 
 # By node and component.
@@ -65,7 +69,25 @@ def settings(pod: Mapping[str, Any]) -> Settings:
         for volume in pod["spec"].get("volumes", [])
         if volume["name"] in mounts and volume.get("hostPath")
     }
-    return Settings(flags, volumes)
+    return Settings(flags, volumes, _others(pod["spec"]))
+
+
+def _others(spec: Mapping[str, Any]) -> list[str]:
+    """Only fields that the API server does not fill in for a mirror pod. kubeadm copies its session's proxy."""
+    container, *sidecars = spec["containers"]
+    variables = [entry["name"] for entry in container.get("env") or ()]
+    return [
+        *(f"container {sidecar['name']}" for sidecar in (*sidecars, *(spec.get("initContainers") or ()))),
+        *(f"env {name}" for name in variables if not name.lower().endswith("_proxy")),
+        *(f"volume {volume['name']}" for volume in spec.get("volumes") or () if not volume.get("hostPath")),
+        *(
+            name
+            for name in ("hostAliases", "dnsConfig", "lifecycle", "envFrom")
+            if spec.get(name) or container.get(name)
+        ),
+        *losses.settings(spec.get("securityContext") or {}, "spec.securityContext"),
+        *losses.settings(container.get("securityContext") or {}, "securityContext"),
+    ]
 
 
 def _volume(volume: Mapping[str, Any], mount: Mapping[str, Any]) -> Volume:
@@ -93,6 +115,7 @@ def added(live: Settings, generated: Iterable[Settings]) -> Settings:
             if name not in PER_NODE and all(list(values) != list(other.flags.get(name, ())) for other in others)
         },
         {name: volume for name, volume in live.volumes.items() if all(name not in other.volumes for other in others)},
+        [name for name in live.others if all(name not in other.others for other in others)],
     )
 
 
@@ -131,7 +154,16 @@ def lines(manual: Manual) -> list[str]:
 
 def _words(found: Settings) -> list[str]:
     flags = [f"--{name}={value}" for name, values in sorted(found.flags.items()) for value in values]
-    return [*flags, *(f"volume {name}" for name in sorted(found.volumes))]
+    return [*flags, *(f"volume {name}" for name in sorted(found.volumes)), *found.others]
+
+
+def not_keepable(manual: Manual) -> dict[str, dict[str, dict[str, Any]]]:
+    """Those settings that kubeadm's configuration has no place for, as plain data."""
+    found = {
+        node: {name: Settings(others=edits.others).as_dict() for name, edits in components.items() if edits.others}
+        for node, components in manual.items()
+    }
+    return {node: components for node, components in found.items() if components}
 
 
 def together(manual: Manual) -> dict[str, Settings]:

@@ -8,8 +8,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from typing import Any
 
-from .._core import paths
+from .._core import paths, simple_yaml
 from .._core.plan import Plan, Refused, Step, named_diff
 from .._etcd import initial_flags
 from .._host.systemd import environment
@@ -158,19 +159,31 @@ def leave_manual(wanted: Generated, live: Live, manual: by_hand.Manual, node: st
 
 def refuse_losing(planned: Plan, manual: by_hand.Manual) -> tuple[Refused, ...]:
     """Refuse to rewrite a manifest that has manual settings on this control plane or another one."""
-    rewritten = {step.data["name"] for step in planned.steps if step.action == MANIFEST}
-    lost = {node: {name: own[name] for name in own if name in rewritten} for node, own in manual.items()}
+    rewritten = {step.data["name"]: step.data["text"] for step in planned.steps if step.action == MANIFEST}
+    lost = {
+        node: {name: left for name in own if name in rewritten and (left := _unpatched(own[name], rewritten[name]))}
+        for node, own in manual.items()
+    }
     lines = by_hand.lines(lost)
     if not lines:
         return ()
+    fix = "set kubeops_manual_settings to keep (add them to the cluster configuration) or to drop (remove them)"
+    if by_hand.not_keepable(lost):
+        fix += ". keep covers only flags and hostPath volumes: put the others into a kubeadm patch in kubeops_patches"
     return (
         Refused(
             "manual_settings",
             f"this run would remove settings that were added manually to static pod manifests: {'; '.join(lines)}",
             "kubeops_manual_settings",
-            "set kubeops_manual_settings to keep (add them to the cluster configuration) or to drop (remove them)",
+            fix,
         ),
     )
+
+
+def _unpatched(edits: by_hand.Settings, manifest: str) -> by_hand.Settings:
+    """Without those that a new patch puts into the manifest."""
+    pod: Any = simple_yaml.parse(manifest)
+    return replace(edits, others=by_hand.added(edits, [by_hand.settings(pod)]).others)
 
 
 def _made_with(files: Generated | Live) -> made_with.MadeWith:
@@ -289,7 +302,8 @@ def _config_maps(wanted: Generated, live: Live) -> list[Change]:
             text = kubeconfig.with_server(text, server) if server and key == PROXY_KUBECONFIG else text
             if text.strip() not in (old.strip(), without_added_mode(without_found_resolver(old)).strip()):
                 own = {"name": name, "server": server} if server else {"name": name}
-                step = Step(CONFIG_MAP, f"ConfigMap {name}/{key}", "the ConfigMap differs from the settings", own)
+                reason = "the ConfigMap differs from the settings"
+                step = Step(CONFIG_MAP, f"ConfigMap {name}/{key}", reason, {**own, "data": {key: text}})
                 changes.append((step, old, text))
     return changes
 

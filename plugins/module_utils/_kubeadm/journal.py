@@ -22,6 +22,7 @@ from .._core import clock, files, locks, paths
 from .._core.errors import KubeopsError
 
 POLL_SECONDS = 0.5
+CONFIGURED = "configured"
 # The option lock_timeout of modules that wait for the lock.
 LOCK_TIMEOUT: dict[str, Any] = {"type": "int", "default": 300}
 # The files that this process has locked, with their descriptors. Its own lock does not count as another run.
@@ -49,6 +50,18 @@ def begin(operation: str, role: str) -> None:
     Path(paths.KUBEOPS).mkdir(mode=0o700, parents=True, exist_ok=True)
     entry = {"operation": operation, "role": role, "started": clock.now().isoformat(), "was_member": member}
     files.write_atomic(paths.UNFINISHED, json.dumps(entry) + "\n", mode=0o600)
+    mark_configured()
+
+
+def is_configured() -> bool:
+    """Whether this collection has written the node's manifests and kubelet files, and not someone else."""
+    return Path(paths.KUBEOPS, CONFIGURED).exists()
+
+
+def mark_configured() -> None:
+    """From now on, a setting that the inventory lacks was removed from it on purpose."""
+    Path(paths.KUBEOPS).mkdir(mode=0o700, parents=True, exist_ok=True)
+    Path(paths.KUBEOPS, CONFIGURED).touch(mode=0o600)
 
 
 def failed(message: str) -> None:

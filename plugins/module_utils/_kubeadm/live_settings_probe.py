@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -163,7 +164,7 @@ def manual_settings(
         if others and (component == "etcd" or own == version):
             live = by_hand.settings(pod)
             lasting = {name: values for name, values in live.flags.items() if not by_hand.is_of_rotation(str(values))}
-            added = by_hand.added(by_hand.Settings(lasting, live.volumes), others)
+            added = by_hand.added(replace(live, flags=lasting), others)
             if added:
                 found.setdefault(node, {})[component] = added.as_dict()
     return found

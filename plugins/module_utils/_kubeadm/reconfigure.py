@@ -23,6 +23,7 @@ from .._etcd import change
 from .._kube import api_object, static_pod
 from .._kube.api import AS_KUBEADM, ApiClient, admin, config_map_data, object_path
 from . import (
+    addons,
     command,
     component,
     config,
@@ -42,6 +43,7 @@ SERVED_TIMEOUT = 300.0
 PHASE_TIMEOUT = 120.0
 RESTART_TIMEOUT = 30.0
 POLL_SECONDS = 1.0
+KUBE_PROXY = object_path("daemonsets", "kube-proxy", NAMESPACE, "apps/v1")
 KUBE_PROXY_ANNOTATION = "kubeops.io/config-applied"
 STILL_FULL = (
     "etcd is full, so kubeadm's ConfigMaps are not updated yet. That follows when every member has room: after a "
@@ -215,7 +217,9 @@ def _config_maps(runner: Runner, steps: Sequence[Step], documents: Sequence[conf
     if by_name.keys() & {"kubeadm-config", "kubelet-config"}:
         with command.config_file(config.dump(documents)) as path:
             command.run(runner, ["init", "phase", "upload-config", "all", "--config", path], PHASE_TIMEOUT)
-    if "kube-proxy" in by_name:
+    if "kube-proxy" not in by_name:
+        return
+    if not _update_edited_kube_proxy([step for step in steps if step.data["name"] == "kube-proxy"]):
         # This phase uses the endpoint only as the server in kube-proxy's kubeconfig.
         server = urlsplit(by_name["kube-proxy"].data.get("server", "")).netloc
         own = {"ClusterConfiguration": {"controlPlaneEndpoint": server}} if server else {}
@@ -223,17 +227,22 @@ def _config_maps(runner: Runner, steps: Sequence[Step], documents: Sequence[conf
             config.dump([mappings.merge(one, own.get(one["kind"], {})) for one in documents])
         ) as path:
             command.run(runner, ["init", "phase", "addon", "kube-proxy", "--config", path], PHASE_TIMEOUT)
-        _restart_kube_proxy()
+    _restart_kube_proxy()
+
+
+def _update_edited_kube_proxy(steps: Sequence[Step]) -> bool:
+    """Write only the ConfigMap if the DaemonSet has manual edits, which kubeadm's phase would undo."""
+    data = {key: text for step in steps for key, text in step.data["data"].items()}
+    with admin() as api:
+        edited = addons.manual_fields(api.get(KUBE_PROXY) or {})
+        return bool(edited) and api.patch(addons.PROXY_CONFIG.path + AS_KUBEADM, {"data": data}) is not None
 
 
 def _restart_kube_proxy() -> None:
     """A changed ConfigMap restarts nothing; a changed pod template triggers a rolling restart."""
     annotation = {KUBE_PROXY_ANNOTATION: clock.now().isoformat(timespec="seconds")}
     with admin() as api:
-        api.patch(
-            object_path("daemonsets", "kube-proxy", NAMESPACE, "apps/v1") + AS_KUBEADM,
-            {"spec": {"template": {"metadata": {"annotations": annotation}}}},
-        )
+        api.patch(KUBE_PROXY + AS_KUBEADM, {"spec": {"template": {"metadata": {"annotations": annotation}}}})
 
 
 def _renew_certificate(runner: Runner, step: Step, documents: Sequence[config.Document], url: str) -> None:

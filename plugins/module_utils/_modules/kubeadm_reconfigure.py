@@ -26,6 +26,7 @@ from .._kubeadm import (
     drift,
     dry_start,
     encryption,
+    first_change,
     generate,
     guard,
     identity,
@@ -38,6 +39,7 @@ from .._kubeadm import (
     staged_patches,
 )
 from .._operations.etcd_instance import versions
+from .._operations.take_over.model import KEPT
 
 OPTIONS: dict[str, Any] = {
     "role": {"type": "str", "required": True, "choices": ["control_plane", "worker"]},
@@ -49,6 +51,7 @@ OPTIONS: dict[str, Any] = {
     "keep_kubelet_flags": {"type": "bool", "default": False},
     "recreate_addons": {"type": "bool", "default": False},
     "manual": {"type": "dict", "default": {}},
+    "accept_losses": {"type": "bool", "default": False},
     "patch_files": staged_patches.OPTION,
     "drain": {"type": "str", "choices": ["refuse", "request", "done"], "default": "refuse"},
     "lock_timeout": journal.LOCK_TIMEOUT,
@@ -84,13 +87,25 @@ def _worker(module: Call, node: config.Node) -> dict[str, Any]:
     planned = reconfigure.plan_worker(runner, node, extra, keep_flags=keep)
     # Until the control plane has uploaded its change, this is not the configuration that the kubelet will get.
     pending = module.check_mode and module.params["kubelet_config_pending"]
-    planned = planned if pending else _with_kubelet_checked(module, planned)
+    planned = planned if pending else _with_kubelet_checked(module, _accounted(module, planned))
     if _is_due(module, planned):
         reconfigure.kubelet(runner, planned)
+        journal.mark_configured()
         _verify(reconfigure.plan_worker(runner, node, extra, keep_flags=keep))
     if pending and not planned.changed:
         planned = drift.FOLLOW_KUBELET_CONFIG
     return {**_result(module, planned), "kubelet_config_changed": False}
+
+
+def _accounted(module: Call, planned: Plan) -> Plan:
+    """Name or refuse what someone else has set. A take-over has done that for the kubelet's configuration."""
+    if not planned.changed or journal.is_configured():
+        return planned
+    skipped = [
+        *installation.observe(Runner(module))["unread"],
+        *([paths.KUBELET_CONFIG] if Path(KEPT).is_dir() else []),
+    ]
+    return first_change.accounted(planned, skipped, accepted=module.params["accept_losses"])
 
 
 def _with_kubelet_checked(module: Call, planned: Plan) -> Plan:
@@ -204,7 +219,7 @@ def _settings(module: Call, client: api.ApiClient, cluster: config.Cluster, node
         )
     planned = drift.with_rename(drift.plan(wanted, live, names), wanted, live, identity.observe)
     refuse(drift.refuse_losing(planned, manual))
-    planned = _with_kubelet_checked(module, planned)
+    planned = _with_kubelet_checked(module, _accounted(module, planned))
     if restarted := reconfigure.restarted(planned):
         guard.require_spare(restarted)
     if "etcd" in restarted:
@@ -217,6 +232,7 @@ def _settings(module: Call, client: api.ApiClient, cluster: config.Cluster, node
         if "etcd" in restarted and own_etcd.prepare_for(static_pod.parse(wanted.manifests["etcd"]).version):
             guard.require_spare(restarted)
         done = reconfigure.act(runner, planned, documents, client.url)
+        journal.mark_configured()
         left = drift.plan(wanted, reconfigure.observe_control_plane(client), names)
         postponed = {step.target for step in planned.steps if step not in done.steps}
         _verify(replace(left, steps=tuple(step for step in left.steps if step.target not in postponed)))

@@ -42,6 +42,7 @@ SERVICE_OPTIONS: dict[str, Any] = {
 RUNTIME_OPTIONS: dict[str, Any] = {
     "name": {"type": "str", "required": True, "choices": list(trial.CONFIGS)},
     "must_apply": {"type": "list", "elements": "list", "default": []},
+    "adoption": {"type": "str", "choices": ["refuse", "accept"]},
 }
 OPTIONS: dict[str, Any] = {
     "files": {"type": "list", "elements": "dict", "required": True, "options": FILE_OPTIONS},
@@ -86,4 +87,4 @@ def _tested_by_runtime(transaction: Transaction, runtime: Mapping[str, Any] | No
     if new is None or new == old:
         return []
     settings = [tuple(keys) for keys in runtime["must_apply"]]
-    return trial.run(trial.Trial(transaction.runner, runtime["name"], old, new, settings))
+    return trial.run(trial.Trial(transaction.runner, runtime["name"], old, new, settings, runtime["adoption"] or ""))

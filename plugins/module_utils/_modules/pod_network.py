@@ -19,6 +19,7 @@ from .._kube.apply.kubectl import Kubectl
 from .._kube.apply.objects import Object, key
 from .._kube.daemon_set import DaemonSet
 from .._network.cni import calico, calico_kubespray, calico_probe, calico_settings
+from .._operations.migration import unmanaged_network
 from .._operations.repair import network
 from . import kube_apply
 
@@ -52,6 +53,8 @@ def run(module: Call) -> dict[str, Any]:
     kubectl = Kubectl(Runner(module), paths.ADMIN_CONF, force_conflicts=params["force_conflicts"], server=ready_url())
     if params["compare"] or params["restore"]:
         return _repair(module, replace(kubectl, force_conflicts=True), items, settings)
+    with admin() as api:
+        unmanaged_network.require_replaceable(api, items, kubectl.field_manager, accepted=kubectl.force_conflicts)
     agent = _agent(items, params["plugin"])
     if agent is None:
         return kube_apply.ensure(kubectl, items, module.check_mode).as_result()

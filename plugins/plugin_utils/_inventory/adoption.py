@@ -141,7 +141,10 @@ def settings(seen: Values, live: LiveCluster) -> Iterator[Setting]:
     for name, lost in sorted(unwritten.items()):
         yield Setting(name, None, f"{name} is not written, because it would undo {lost}. The cluster keeps its value.")
     if lines := by_hand.lines(manual):
-        comment = f"Manual changes to static pod manifests: {'; '.join(lines)}. Uncomment this to keep them:"
+        comment = f"Manual changes to static pod manifests: {'; '.join(lines)}. "
+        if by_hand.not_keepable(manual):
+            comment += "Those that are not flags or hostPath volumes need a kubeadm patch in kubeops_patches. "
+        comment += "Uncomment this to keep them:"
         yield Setting(live_settings.MANUAL, "keep", comment, offered=True)
 
 

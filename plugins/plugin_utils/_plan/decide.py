@@ -22,11 +22,14 @@ CLUSTER = "cluster"
 VERIFY = "cluster_verify"
 BACKUPS = "etcd_backup"
 NOT_CHECKED = "drift could not be checked"
-# Rules of kubeadm_reconfigure and of the container runtime that no earlier step of the run can satisfy.
+# Rules of the compared modules that no earlier step of the run can satisfy.
 REFUSED_SETTINGS = (
     "kubelet.drain",
     "settings.rejected",
+    "settings.lost",
     "manual_settings",
+    "apply.conflict",
+    "network.unmanaged",
     "rotation.unfinished",
     "runtime.in_use",
     "runtime.class",

@@ -19,6 +19,7 @@
     node: "{{ __worker_options.node }}"
     extra: "{{ __worker_options.extra }}"
     keep_kubelet_flags: "{{ __worker_options.keep_kubelet_flags }}"
+    accept_losses: "{{ __worker_options.accept_losses }}"
     kubelet_config_pending: "{{ __worker_options.kubelet_config_pending }}"
     patch_files: "{{ __worker_options.patch_files }}"
     drain: "{{ __worker_options.drain }}"

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping
@@ -24,6 +23,7 @@ from ..._kube.drain import model as drain_model
 from ..._kube.drain.act import BUDGETS
 from ..._kube.fields import below
 from ..._kubeadm import by_hand, cluster_configuration, lock_record, output, own_etcd, stored_configuration
+from ..._kubeadm.addons import manual_fields
 from ..._kubeadm.cluster_probe import component_summary, node_summary
 from ..._network import proxy_mode
 from ..._network.cni import compatibility
@@ -38,10 +38,6 @@ ADDONS = (
     ("configmaps", "coredns", ""),
     ("configmaps", "kube-proxy", ""),
 )
-# These field managers write kubeadm's add-ons, or only their status.
-OWN_MANAGERS = ("kubeadm", "kube-controller-manager", "kubelet")
-# Playbooks such as rotate_ca restart the add-ons with these.
-OWN_ANNOTATIONS = "metadata.annotations.kubeops.io/"
 # A node that reboots is back within this time.
 RETURN_SECONDS = 300
 PROXIES = f"{object_path('pods', '')}?labelSelector=k8s-app%3Dkube-proxy"
@@ -219,27 +215,8 @@ def _coredns(api: ApiClient) -> str:
 
 def _customised(api: ApiClient, resource: str, name: str, group: str) -> list[dict[str, Any]]:
     """Other field managers of an object that kubeadm overwrites, with their fields."""
-    item = api.get(object_path(resource, name, "kube-system", group)) or {}
-    fields: dict[str, list[str]] = {}
-    for entry in item.get("metadata", {}).get("managedFields", []):
-        if entry.get("subresource") != "status" and entry.get("manager", "") not in OWN_MANAGERS:
-            foreign = [path for path in written_fields(entry.get("fieldsV1", {})) if OWN_ANNOTATIONS not in path]
-            if foreign:
-                fields.setdefault(entry.get("manager", ""), []).extend(foreign)
+    fields = manual_fields(api.get(object_path(resource, name, "kube-system", group)) or {})
     return [{"object": f"{resource}/{name}", "manager": manager, "fields": own} for manager, own in fields.items()]
-
-
-def written_fields(fields: Mapping[str, Any], parent: str = "") -> list[str]:
-    """Paths in a fieldsV1: f: is a field, k: an item of a list by its key, v: by its value, the dot the object."""
-    found: list[str] = []
-    for key, inner in fields.items():
-        kind, _colon, name = key.partition(":")
-        if kind == "k":
-            name = ",".join(map(str, json.loads(name).values()))
-        if kind != ".":
-            path = f"{parent}.{name}" if kind == "f" else f"{parent}[{name}]"
-            found += written_fields(inner, path) or [path.lstrip(".")]
-    return found
 
 
 def cloud_controllers(pods: Iterable[Mapping[str, Any]]) -> list[dict[str, str]]:

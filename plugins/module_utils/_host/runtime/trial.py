@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import shutil
 from collections.abc import Sequence
@@ -13,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ..._core import clock, files, workdir
+from ..._core import clock, files, losses, workdir
 from ..._core.errors import KubeopsError, Refusal
 from ..._core.finding import some
 from ..._core.runner import Runner
@@ -38,13 +39,17 @@ _IMPORTS = re.compile(r"^imports = .*$", re.MULTILINE)
 
 @dataclass(frozen=True)
 class Trial:
-    """old, new: the text of the runtime's configuration file. settings: those that must take effect."""
+    """old, new: the text of the runtime's configuration file. settings: those that must take effect.
+
+    adoption: refuse or accept, for the loss of settings that protect something. Empty unless someone else wrote old.
+    """
 
     runner: Runner
     runtime: str
     old: str
     new: str
     settings: Sequence[Keys]
+    adoption: str = ""
 
 
 def run(trial: Trial) -> list[str]:
@@ -54,7 +59,30 @@ def run(trial: Trial) -> list[str]:
         return [_untested(trial, "it is not installed yet")]
     test = {"containerd": _containerd, "crio": _crio, "docker": _docker}[trial.runtime]
     with workdir.work_directory(workdir.room(), "runtime-trial-") as directory:
-        return test(trial, directory)
+        return [*test(trial, directory), *(_adopted(trial, directory) if trial.adoption else ())]
+
+
+def _adopted(trial: Trial, directory: str) -> list[str]:
+    """Name the settings that the old file loses. CRI-O keeps its files, and gets one more."""
+    try:
+        if trial.runtime == "containerd":
+            printed = trial.runner.run(["containerd", "config", "default"]).stdout
+            defaults = losses.settings(toml.loads(printed, table_arrays=True))
+            both = (
+                losses.settings({**_dump(trial, directory, text), "imports": ""}) for text in (trial.old, trial.new)
+            )
+            old, new = ({name: value for name, value in own.items() if value != defaults.get(name)} for own in both)
+        elif trial.runtime == "docker":
+            old, new = (losses.settings(json.loads(text.strip() or "{}")) for text in (trial.old, trial.new))
+        else:
+            return []
+        lost = losses.between(old, new)
+    except (ValueError, Refusal):
+        lost = [losses.UNREADABLE]
+    if trial.adoption == "refuse":
+        variables = f"{OVERRIDES}, kubeops_registry_mirrors, kubeops_registry_auth or kubeops_node_runtimes"
+        losses.require_none({CONFIGS[trial.runtime]: lost}, variables)
+    return [f"Replacing {CONFIGS[trial.runtime]} {losses.text(lost)}."] if lost else []
 
 
 def _parsed(text: str) -> dict[str, Any]:

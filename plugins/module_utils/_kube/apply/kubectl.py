@@ -15,7 +15,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from ..._core import clock
-from ..._core.errors import KubeopsError, LastingError
+from ..._core.errors import KubeopsError, LastingError, Refusal
 from ..._core.runner import Runner
 from .objects import Key, Object, as_list, custom_kinds, from_answer, key, prerequisites
 
@@ -77,11 +77,12 @@ class Kubectl:
         except KubeopsError as error:
             if "conflict" not in error.seen:
                 raise
-            raise KubeopsError(
+            raise Refusal(
                 "other field managers own fields that the manifest sets differently",
                 seen=error.seen,
                 fix="copy their values into the manifest, or overwrite them with -e cni_force_conflicts=true for the "
                 "pod network or -e addons_force_conflicts=true for add-ons (the module's option force_conflicts)",
+                rule="apply.conflict",
             ) from error
         return from_answer(answer)
 

@@ -24,6 +24,8 @@ _CARRIED = (
     "network", "ipv6network", "enableipv4", "enableipv6", "enablenftables", "--kube-subnet-mgr", "--healthz-ip",
     "--healthz-port", "--v", "cni.flannel", "cni.portmap", "cni.delegate.hairpinmode", "cni.delegate.isdefaultgateway",
 )  # fmt: skip
+# wireguard and ipsec encrypt, and extension runs any command.
+PLAIN_BACKENDS = ("vxlan", "host-gw", "ipip", "udp", "alloc")
 _USUAL = {TYPE: "vxlan", MASQUERADE: "true"}
 # Other values may be secret, such as a pre-shared key. Their digest is enough to compare them.
 SHOWN = (TYPE, PORT, "backend.vni", "backend.mtu", "backend.directrouting", MASQUERADE, *INTERFACE)
@@ -40,6 +42,11 @@ def unusual(daemon_set: Object, data: Mapping[str, str]) -> dict[str, str]:
         for name, value in sorted(found.items())
         if name not in _CARRIED and value != _USUAL.get(name)
     }
+
+
+def listed(settings: Mapping[str, str]) -> str:
+    """For messages: a result of unusual, without the values that may be secret."""
+    return ", ".join(f"{name}={value}" if name in SHOWN else name for name, value in settings.items())
 
 
 def _parsed(text: str) -> Object:

@@ -98,16 +98,18 @@ def _cluster_problems(host: Host, found: Mapping[str, Mapping[str, Any]]) -> Ite
     yield patched and not host.get("kubeops_patches"), f"the kubeadm patches of {some(patched)} would be lost", fix
     started = [name for name in found if (host.node_of(name).get("installation") or {}).get("start_overridden")]
     yield started, f"a drop-in sets the kubelet's ExecStart on {some(started)}", "move its flags to kubelet.env"
-    manual = "; ".join(manual_settings(host.live.get("manual") or {}))
-    yield manual, f"static pods were edited manually: {manual}", "set kubeops_manual_settings to keep or drop"
+    manual = "; ".join(manual_settings(host.live.get("manual") or {}, patched=bool(host.get("kubeops_patches"))))
+    fix = "set kubeops_manual_settings to keep or drop. Anything but flags and volumes is kept only by kubeops_patches"
+    yield manual, f"static pods were edited manually: {manual}", fix
 
 
-def manual_settings(manual: Mapping[str, Mapping[str, Mapping[str, Any]]]) -> list[str]:
-    """Manual edits, apart from the API servers' way to etcd."""
+def manual_settings(manual: Mapping[str, Mapping[str, Mapping[str, Any]]], *, patched: bool = False) -> list[str]:
+    """Manual edits, apart from the API servers' way to etcd. patched: create_cluster checks what the patches keep."""
 
     def others(found: by_hand.Settings) -> by_hand.Settings:
         flags = {name: values for name, values in found.flags.items() if name not in ETCD_CLIENT}
-        return by_hand.Settings(flags, {name: one for name, one in found.volumes.items() if "etcd-certs" not in name})
+        volumes = {name: one for name, one in found.volumes.items() if "etcd-certs" not in name}
+        return by_hand.Settings(flags, volumes, () if patched else found.others)
 
     nodes = by_hand.read(manual).items()
     return by_hand.lines({node: {name: others(one) for name, one in own.items() if others(one)} for node, own in nodes})

@@ -118,8 +118,11 @@ def externally_managed(host: Host) -> bool:
 
     It may contain settings that pods need and this role has no variable for, such as additional runtime handlers.
     """
-    managed = (host.node.get("runtime") or {}).get("managed", True)
-    return in_use(host) != "" and managed is False and not host.yes("container_runtime_adopt")
+    return _is_of_others(host) and not host.yes("container_runtime_adopt")
+
+
+def _is_of_others(host: Host) -> bool:
+    return in_use(host) != "" and (host.node.get("runtime") or {}).get("managed", True) is False
 
 
 def settings(host: Host) -> list[str]:
@@ -204,7 +207,14 @@ def tested_files(host: Host) -> dict[str, Any] | None:
     if wanted is None or (host.get("ansible_check_mode") and another_version(host)):
         return wanted
     settings = [list(keys) for keys in own_settings(host)]
-    return {**wanted, "runtime": {"name": host["kubeops_container_runtime"], "must_apply": settings}}
+    return {**wanted, "runtime": {"name": host["kubeops_container_runtime"], "must_apply": settings, **_adoption(host)}}
+
+
+def _adoption(host: Host) -> dict[str, str]:
+    """A take-over has turned the old file into variables."""
+    if not _is_of_others(host) or host.get("playbook_takes_over") or host.get("__take_over"):
+        return {}
+    return {"adoption": "accept" if host.setting("kubeops_manual_settings") == "drop" else "refuse"}
 
 
 def files(host: Host) -> dict[str, Any] | None:

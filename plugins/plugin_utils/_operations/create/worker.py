@@ -43,6 +43,7 @@ def settings(host: Host, *, reconfigured: PerHost = NO_RESULTS, drained: bool = 
         "node": node_of(host, "worker"),
         "extra": host["kubeops_kubeadm_extra"],
         "keep_kubelet_flags": not host.in_inventory("worker_kubelet_extra_args"),
+        "accept_losses": host.setting("kubeops_manual_settings") == "drop",
         "kubelet_config_pending": config_pending(host, reconfigured),
         "patch_files": patches(host),
         "drain": "done" if drained else drain(host),

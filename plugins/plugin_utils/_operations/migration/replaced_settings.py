@@ -12,7 +12,7 @@ from typing import Any
 
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
 from ....module_utils._operations.migration import calico_pools, flannel, flannel_settings
-from ....module_utils._operations.migration.flannel_settings import INTERFACE, SHOWN, TYPE, UNKNOWN
+from ....module_utils._operations.migration.flannel_settings import INTERFACE, PLAIN_BACKENDS, TYPE, UNKNOWN
 from ....module_utils._operations.migration.network_cluster import State
 from ....module_utils._operations.migration.network_model import CALICO, FLANNEL, Entry
 from ..._run.host import Host
@@ -20,8 +20,6 @@ from ..create import cluster
 
 CLUSTER = ("cluster",)
 POOL_GUIDE = "https://docs.tigera.io/calico/latest/networking/ipam/migrate-pools"
-# wireguard and ipsec encrypt, and extension runs any command.
-PLAIN_BACKENDS = ("vxlan", "host-gw", "ipip", "udp", "alloc")
 # What an IP pool has if it lacks the field, apart from false and empty values.
 POOL_DEFAULTS = {
     "ipipMode": "Never", "vxlanMode": "Never", "assignmentMode": "Automatic", "allowedUses": ["Workload", "Tunnel"],
@@ -70,8 +68,7 @@ def _flannel(host: Host, state: State, plugin: str) -> Iterator[Finding]:
         detected = Finding("migration.settings", WARNING, message, fix, CLUSTER)
         yield _loss(host, "migration.interface", message, fix) if chosen else detected
     if lost:
-        names = ", ".join(f"{name}={value}" if name in SHOWN else name for name, value in lost.items())
-        message = f"these settings of flannel are not carried over to {successor}: {names}"
+        message = f"these settings of flannel are not carried over to {successor}: {flannel_settings.listed(lost)}"
         fix = f"check that nothing depends on them; otherwise, {keep}"
         yield Finding("migration.settings", WARNING, message, fix, CLUSTER)
 

@@ -153,3 +153,28 @@ def test_the_flags_of_an_unfinished_rotation_stay(runs: str, gets: str, refused:
     )
     found = drift.refuse_rotation(Generated(manifests=wanted), Live(manifests=live))
     assert [one.rule for one in found] == (["rotation.unfinished"] if refused else [])
+
+
+ENV = "    env:\n    - name: {}\n      value: secret\n    image:"
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "others"),
+    [
+        ("    image:", ENV.format("GODEBUG"), ["env GODEBUG"]),
+        ("    image:", ENV.format("HTTPS_PROXY"), []),
+        ("  hostNetwork:", "  - image: kms:1\n    name: kms\n  hostNetwork:", ["container kms"]),
+        ("  volumes:\n", "  volumes:\n  - emptyDir: {}\n    name: socket\n", ["volume socket"]),
+        ("    image:", "    securityContext:\n      runAsUser: 9\n    image:", ["securityContext.runAsUser"]),
+        ("  hostNetwork:", "  dnsPolicy: ClusterFirst\n  securityContext: {}\n  hostNetwork:", []),
+    ],
+)
+def test_edits_that_only_a_patch_can_keep(old: str, new: str, others: list[str]) -> None:
+    edited = manifest().replace(old, new)
+    manual, live = by_hand.read(found(edited)), Live({"kube-apiserver": edited})
+    assert by_hand.lines(manual) == [f"kube-apiserver on cp1: {name}" for name in others]
+    kept = by_hand.read(by_hand.not_keepable(manual))
+    refusals = drift.refuse_losing(drift.plan(Generated({"kube-apiserver": manifest()}), live), kept)
+    assert ["kubeops_patches" in refused.fix for refused in refusals] == [True] * len(others)
+    patched = Generated({"kube-apiserver": manifest("v=2").replace(old, new)})
+    assert not drift.refuse_losing(drift.plan(patched, live), kept)

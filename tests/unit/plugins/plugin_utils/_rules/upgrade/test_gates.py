@@ -15,10 +15,10 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.cl
     cloud_controllers,
     deprecated,
     image_version,
-    written_fields,
 )
 from ansible_collections.kubeops.cluster.plugins.module_utils._health.upgrade.webhooks import touches, webhook_summary
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.drain.predict import Accepted
+from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.addons import written_fields
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.installation import environment_files
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.output import pinned
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.upgrade_path import UpgradeRequest
@@ -548,7 +548,7 @@ def test_certificates_outlast_the_upgrade(spare: float, status: str) -> None:
     assert {entry.rule: entry.status for entry in found.verdicts}["gate.certificates"] == status
 
 
-@pytest.mark.parametrize(("target", "rule"), [("1.35.5", "road"), ("1.39.0", "road")])
+@pytest.mark.parametrize(("target", "rule"), [("1.35.5", "road"), ("1.49.0", "road")])
 def test_downgrades_and_skipped_minors_are_refused(target: str, rule: str) -> None:
     assert verdicts(planned(*everything(), target=target))[rule] == "error"
 
