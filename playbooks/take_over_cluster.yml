@@ -66,6 +66,7 @@
   vars:
     playbook_takes_over: true
     container_runtime_adopt: true
+    __container_runtime_carried: true
   tasks:
     - name: Plan the change of the inventory
       kubeops.cluster.node_step:
@@ -256,6 +257,7 @@
   vars:
     <<: *moving
     container_runtime_adopt: "{{ inventory_hostname in __take_over.runtimes }}"
+    __container_runtime_carried: true
   roles:
     - kubeops.cluster.node_prep
     - kubeops.cluster.kubernetes_packages

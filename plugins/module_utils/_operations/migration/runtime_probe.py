@@ -80,7 +80,7 @@ def observe(runner: Runner, _settings: Mapping[str, Any]) -> State:
     return {
         "name": name,
         "managed": bool(name) and ownership.managed(name),
-        "kubelet_driver": runtime_settings.driver(*_settings(texts, flags)) or CGROUPFS,
+        "kubelet_driver": runtime_settings.driver(*_configs_and_flags(texts, flags)) or CGROUPFS,
         "runtime_driver": runtime_driver(client),
         "editable": is_editable(texts, flags) and kubelet_settings.config() == files.read_text(paths.KUBELET_CONFIG),
         "with_driver": [one for one in RUNTIME_FILES if _has_driver(one)],
@@ -115,11 +115,11 @@ def runtime_files(name: str) -> dict[str, str]:
 
 def kubelet_socket() -> str:
     """The endpoint of the kubelet, or its default."""
-    found = runtime_settings.socket(*_settings(kubelet_files(), kubelet_settings.running_flags()))
+    found = runtime_settings.socket(*_configs_and_flags(kubelet_files(), kubelet_settings.running_flags()))
     return found or paths.CRI_SOCKETS[CONTAINERD]
 
 
-def _settings(texts: Mapping[str, str], running: list[str]) -> tuple[list[str], list[str]]:
+def _configs_and_flags(texts: Mapping[str, str], running: list[str]) -> tuple[list[str], list[str]]:
     configs = [text for path, text in texts.items() if path.endswith(".yaml")]
     return configs, [*runtime_settings.flags(texts), *running]
 

@@ -31,7 +31,7 @@ def require_replaceable(api: ApiClient, items: Sequence[Object], manager: str, *
     if plugin == "flannel" and running and not accepted:
         managers = [entry.get("manager") for entry in running[place]["metadata"].get("managedFields", ())]
         if manager not in managers:
-            data = next((item["data"] for item in items if key(item).name == flannel.CONFIG), {})
+            data: dict[str, str] = next((item["data"] for item in items if key(item).name == flannel.CONFIG), {})
             _require_same(flannel.settings(api, running[place]), flannel_settings.unusual(agent, data))
 
 

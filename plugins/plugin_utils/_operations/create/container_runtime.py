@@ -212,7 +212,7 @@ def tested_files(host: Host) -> dict[str, Any] | None:
 
 def _adoption(host: Host) -> dict[str, str]:
     """A take-over has turned the old file into variables."""
-    if not _is_of_others(host) or host.get("playbook_takes_over") or host.get("__take_over"):
+    if not _is_of_others(host) or host.get("__container_runtime_carried"):
         return {}
     return {"adoption": "accept" if host.setting("kubeops_manual_settings") == "drop" else "refuse"}
 
