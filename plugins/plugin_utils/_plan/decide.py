@@ -43,6 +43,7 @@ HOUSEKEEPING = ("old_copies", "renew_certificates")
 ADDITIONS = {
     paths.CNI_CLEANUP: "deletes CNI results that a power cut has left empty; restarts nothing",
     paths.KEEPALIVED_RETRY: ADDS_RETRY,
+    paths.TMPFILES: "removes old copies of replaced files when they expire; restarts nothing",
     paths.LOGIND: "lets the kubelet delay a shutdown; restarts nothing",
 }
 # The parts that write them, and reload systemd for them.
