@@ -161,6 +161,19 @@ def test_renewal_includes_the_members(external: Cluster) -> None:
     assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks
 
 
+def test_the_timers_renew_the_certificates_of_members_and_api_servers(external: Cluster) -> None:
+    """With a validity of five years, those of one year are due."""
+    certificates = {"cp1": "/etc/kubernetes/kubeops/external-etcd/client.crt", "e2": "/etc/etcd/pki/server.crt"}
+    settings = "/etc/kubeops/renew-certificates.json"
+    for host in (*certificates, *MEMBERS, *certificates):
+        external.sh(host, "systemctl is-active kubeops-renew-certificates.timer")
+        external.sh(host, f"sed '/etcd_valid_for/s/[0-9]*s\"/1825d\"/' {settings} >/run/renewal.json")
+        external.sh(host, "/usr/local/lib/kubeops/renew-certificates /run/renewal.json")
+    for host, path in certificates.items():
+        external.sh(host, f"openssl x509 -noout -checkend {1000 * 86400} -in {path}")
+    external.assert_healthy(["cp1", "cp2", "w1"])
+
+
 def test_changed_settings_are_a_rolling_restart_that_keeps_every_id(external: Cluster) -> None:
     before = voters(external, "e1")
     external.extra_vars["etcd_settings"] = {"ETCD_SNAPSHOT_COUNT": "20000"}

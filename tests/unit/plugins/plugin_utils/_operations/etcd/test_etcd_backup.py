@@ -11,6 +11,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._etcd.ship import settings, unit
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd import etcd_backup
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.inputs import NO_RESULTS
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.observed import stamped
 
 from tests.etcd_hosts import refused, seen_by
 
@@ -162,6 +163,20 @@ def test_what_is_refused_before_anything_else(given: dict[str, str], message: st
 def test_an_empty_name_does_not_become_the_default(name: str | None, own: str, message: str) -> None:
     with refused(message):
         etcd_backup.refuse(seen_by(ROLE, {"cp1": {}}, kubeops_cluster_name=name, etcd_backup_cluster_name=own))
+
+
+@pytest.mark.parametrize(
+    ("state", "recipients", "message"),
+    [("absent", [], "only they have the key"), ("absent", ["ssh-ed25519 AAAA"], ""), ("complete", [], "")],
+)
+def test_a_new_cluster_gets_no_uploads_whose_key_the_job_would_lose(
+    monkeypatch: pytest.MonkeyPatch, state: str, recipients: list[str], message: str
+) -> None:
+    monkeypatch.setenv("AWX_ISOLATED_DATA_DIR", "/runner/artifacts/7")
+    facts = {"ansible_facts": {"kubeops_node": stamped({"kubernetes": {"state": state}})}}
+    given = {"etcd_backup_targets": [{"type": "s3"}], "etcd_backup_recipients": recipients}
+    with refused(message):
+        etcd_backup.refuse(seen_by(ROLE, {"cp1": facts}, kubeops_output_directory="/runner/output", **given))
 
 
 def test_the_timer_s_backup_waits_for_the_clock_and_does_not_pull_that_in() -> None:
