@@ -88,8 +88,9 @@ repeated at the end of the run.
 `patch_nodes`, `upgrade_cluster`, `migrate_cluster`, `renew_certificates`, `restore_etcd` and `rebuild_cluster` act on
 all nodes, so they refuse `node` there. In a file or an AWX survey, it only causes a warning.
 
-Your own variables are accepted if a template in the inventory uses them. If your playbook has plays of its own, the
-first two rows are only warnings, and the next four and the last are not checked. To skip these checks, add
+Your own variables are accepted if a template in the inventory uses them. If your playbook has plays of its own, they
+may read any variable, so only unknown and misspelled names are reported. Only an unknown `kubeops_*` variable can
+then be an error. To skip these checks, add
 `variables.unknown`, `variables.unused` or `variables.dry_run` to `preflight_ignore`.
 
 ## Variable precedence
