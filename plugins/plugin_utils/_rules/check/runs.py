@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from typing import Any
 
 from ....module_utils._core import columns
 from ....module_utils._kubeadm import run_record
@@ -30,7 +31,7 @@ class Runs:
 def of(seen: Seen) -> Runs:
     """From the nodes' files and the ConfigMap. Either may lack records that the other has."""
     locks = (node["lock"] for node in seen.nodes.values() if node.get("lock"))
-    lock = min(locks, key=lambda found: found["silent"], default={})
+    lock: Mapping[str, Any] = min(locks, key=lambda found: found["silent"], default={})
     texts = [text for source in (seen.cluster, *seen.nodes.values()) for text in source.get("runs") or ()]
     notes = [f"{host}: {node['notes']['runs']}" for host, node in seen.nodes.items() if "runs" in node["notes"]]
     if "runs" not in seen.cluster:
