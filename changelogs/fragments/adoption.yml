@@ -16,3 +16,5 @@ bugfixes:
     conflicts of the pod network before any change, and names the settings that flannel would lose, such as WireGuard.
   - Resets, runtime migrations and certificate checks read the kubelet's flags as systemd does.
   - The upgrade plan prints a command that disables a broken stanza of a ``.sources`` file.
+minor_changes:
+  - The translation of a Kubespray inventory leaves out Kubespray's defaults, and says what other values provided.

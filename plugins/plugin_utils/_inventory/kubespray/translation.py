@@ -5,14 +5,13 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
 from ..adoption import holds_secret
 from ..schema import BY_NAME
-from . import names
+from . import defaults, names
 from .table import ENTRIES, ETCD_TYPE, SOURCES, Entry, Values
 
 ENCRYPTED = "a value comes from Ansible Vault"
@@ -29,7 +28,6 @@ ALTERNATIVES = (
     "crio",
     "docker",
 )
-FEATURE = re.compile(r"_enabled$|^(enable|deploy)_")
 
 
 @dataclass(frozen=True)
@@ -156,14 +154,12 @@ def is_default(name: str, value: Any) -> bool:
 
 
 def untranslated(values: Values) -> dict[str, list[str]]:
-    """The other variables, by what replaces them; "" if nothing does. Those without effect in Kubespray are omitted."""
+    """The other variables, by what replaces them; "" if nothing does. Defaults and those without effect are omitted."""
     given = (values.get("kube_network_plugin", "calico"), values.get("container_manager", "containerd"))
     chosen = [decrypted(one) for one in given]
     unused = tuple(f"{name.replace('-', '_')}_" for name in ALTERNATIVES if name not in chosen)
     found: dict[str, list[str]] = {}
     for name, value in sorted(values.items()):
-        off = str(value).lower() == "false"
-        idle = value in (None, "", [], {}) or name.startswith(unused) or (off and FEATURE.search(name))
-        if name not in SOURCES and not idle:
-            found.setdefault("" if off else names.instead(name), []).append(name)
+        if name not in SOURCES and not name.startswith(unused) and not defaults.is_untouched(name, value):
+            found.setdefault("" if str(value).lower() == "false" else names.instead(name), []).append(name)
     return found

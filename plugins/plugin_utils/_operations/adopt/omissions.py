@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ..._inventory.groups import EVERYONE, LOCALHOST
-from ..._inventory.kubespray import names, table, translation
+from ..._inventory.kubespray import defaults, names, table, translation
 from ..._inventory.kubespray.table import Values
 from ..._inventory.kubespray.translation import Encrypted, Unreadable
 from ..._inventory.schema import GROUPS, PREFIX
@@ -59,6 +59,8 @@ def without_effect(theirs: Mapping[str, Values], result: Callable[[str, Values],
         idle.update(translation.overridden(values) if new else ())
         for name in new:
             others = {key: value for key, value in values.items() if key != name}
+            if name not in table.SOURCES and defaults.is_untouched(name, values[name]):
+                continue
             if translation.wants_stacked_etcd({name: values[name]}):
                 continue
             if name == "ip" and whole.get("kubeops_node_ip") == values[name]:

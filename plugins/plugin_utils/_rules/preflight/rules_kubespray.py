@@ -14,7 +14,7 @@ from typing import Any
 from ....module_utils._core.finding import ERROR, WARNING, Finding
 from ..._inventory import suggestions
 from ..._inventory.adoption import CONTROL_PLANE_TAINT
-from ..._inventory.kubespray import translation
+from ..._inventory.kubespray import defaults, translation
 from ..._inventory.kubespray.table import Values
 from ..._inventory.kubespray.translation import Translated
 from ..._inventory.model import Inventory
@@ -113,4 +113,5 @@ def _others(values: Values) -> Iterator[Finding]:
         yield Finding(IGNORED, WARNING, "this Kubespray setting is ignored", f"use {ours}", variable=", ".join(theirs))
     if rest:
         message = f"these Kubespray variables are ignored: {', '.join(rest)}"
+        message = " ".join([f"{message}.", *defaults.losses(rest)]).rstrip(".")
         yield Finding(OTHERS, WARNING, message, f"see {PAGE}; to hide this list, add {OTHERS} to preflight_ignore")

@@ -8,7 +8,12 @@ from typing import Any
 
 import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory import playbook_inputs
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.kubespray import names, table, translation
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.kubespray import (
+    defaults,
+    names,
+    table,
+    translation,
+)
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.model import Inventory, Surroundings
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._inventory.playbooks import BY_NAME
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.adopt import (
@@ -132,7 +137,7 @@ def test_a_control_plane_node_keeps_its_own_taint() -> None:
 
 def test_other_variables_are_named_and_secrets_are_not_shown() -> None:
     theirs = {
-        "https_proxy": "http://me:secret@proxy", "containerd_registry_auth": [{"password": "secret"}], "ndots": 2,
+        "https_proxy": "http://me:secret@proxy", "containerd_registry_auth": [{"password": "secret"}], "ndots": 5,
         "metallb_enabled": False, "kube_ovn_mtu": 1400,
     }  # fmt: skip
     written = str(inventory_files.texts(from_kubespray.adopted(GROUPS, dict.fromkeys(OURS, theirs), OURS), {}))
@@ -153,9 +158,9 @@ def test_preflight_has_nothing_left_to_say_about_the_written_inventory(etcd: str
 
 
 def test_only_their_variables_are_read() -> None:
-    variables = {"cluster_name": "shop", "ndots": 2, "etcd_data_dir": "/data", "backup_user": "me"}
+    variables = {"cluster_name": "shop", "ndots": 5, "etcd_data_dir": "/data", "backup_user": "me"}
     found = kubespray_variables.Reader(None, {"hostvars": {"cp1": variables}}, ["cluster_name"]).of_host("cp1")
-    assert found == {"cluster_name": translation.Encrypted("shop"), "ndots": 2}
+    assert found == {"cluster_name": translation.Encrypted("shop"), "ndots": 5}
 
 
 @pytest.mark.parametrize(
@@ -169,3 +174,25 @@ def test_only_their_variables_are_read() -> None:
 )
 def test_nodes_get_the_variables_of_k8s_cluster(groups: dict[str, list[str]], expected: list[str]) -> None:
     assert names.implicit_members(groups) == expected
+
+
+@pytest.mark.parametrize(
+    ("name", "default", "other"),
+    [
+        ("kube_cert_dir", "{{ kube_config_dir }}/ssl", "{{ kube_config_dir }}/pki"),
+        ("ndots", "2", 5),
+        ("deploy_coredns", True, False),
+        ("kube_api_anonymous_auth", "true", False),
+        ("kube_vip_services_enabled", False, True),
+    ],
+)
+def test_only_what_differs_from_kubesprays_defaults_is_listed(name: str, default: object, other: object) -> None:
+    assert translation.untranslated({name: default}) == {}
+    assert translation.untranslated({name: other}) == {"": [name]}
+
+
+def test_losses_are_named_with_protections_first() -> None:
+    assert list(defaults.losses(["kube_vip_services_enabled", "ndots", "calico_wireguard_enabled"])) == [
+        "Not provided: encryption of traffic between pods (calico_wireguard_enabled).",
+        "Not provided: addresses for Services of type LoadBalancer (kube_vip_services_enabled).",
+    ]
