@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Checks the cluster's health, for a weekly schedule: nodes, etcd, certificates, backups, versions, drift, DNS, pods,
-# load balancer, resources and webhooks. check_cluster_fail_on sets the level that fails the run.
+# load balancer, resources and webhooks, and says what must be patched. check_cluster_fail_on sets the level that fails.
 # Changes nothing, but may start test pods for some seconds.
 #
 #   ansible-playbook -i inventory/ha kubeops.cluster.check_cluster

@@ -89,6 +89,7 @@ def planned(here: host.Host, playbook: str, changes: Iterable[Change]) -> docume
         hosts=hosts,
         changes=tuple(changes),
         settings=settings_fingerprint.fingerprint(here.hostvars, hosts) if kept else "",
+        version=(here.get("__inventory_version") or {}).get("version", ""),
     )
 
 

@@ -42,7 +42,8 @@ def cluster(
     made.created(container_runtime_source="preinstalled")
     directory, keys = tmp_path_factory.mktemp("distribution"), Keys(tmp_path_factory.mktemp("k"))
     keys.make("lab")
-    publish(directory, "1", [Package(TOOL, number, {f"usr/bin/{TOOL}": ""}) for number in ("1", "2")], keys, "lab")
+    tools = [Package(TOOL, number, {f"usr/bin/{TOOL}": ""}) for number in ("1", "2")]
+    publish(directory, "1", [*tools, Package("bash", "0", {})], keys, "lab")  # every distribution offers bash
     with served(directory, f"{made.address('cp1').rpartition('.')[0]}.1") as url:
         for node in NODES:
             made.sh(node, "rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*")

@@ -26,7 +26,7 @@ from tests.lab.model import HOST_OCTET
 
 from . import outages, protected, repairs
 from .cluster import FULL, Cluster
-from .conftest import KEEP, is_old, own_lab, version_before
+from .conftest import KEEP, bundle_versions, is_old, own_lab, version_before
 from .fault_generator import access
 from .fault_generator.access import API_PORT, ClusterError, retried
 from .fault_generator.user import DEFAULT
@@ -62,6 +62,17 @@ LEFT = "find /etc/kubernetes /var/lib/etcd /var/lib/kubelet -type f 2>/dev/null;
 
 def minor(version: str) -> int:
     return int(version.split(".")[1])
+
+
+def minor_only(version: str) -> str:
+    """As kubeops_version, it must mean the same release."""
+    return version.rpartition(".")[0]
+
+
+def as_target(version: str) -> str:
+    """Only the minor version, unless the bundle has a newer patch release."""
+    newest = [each for each in bundle_versions() if minor(each) == minor(version)][-1]
+    return minor_only(version) if newest == version else version
 
 
 def now() -> str:
@@ -127,7 +138,9 @@ def test_the_next_run_completes_a_killed_creation_and_shows_no_secret(tour: Tour
     assert_no_key_is_exposed(tour, "cp1")
     assert_no_join_credentials(tour, tour.node_names)
     assert protected.has_timers(tour, "cp1") and tour.sh("cp1", f"ls {protected.SNAPSHOTS}/*.db")
-    assert tour.play("create_cluster").changed_tasks == set()
+    running = tour.inventory_vars()["kubeops_version"]
+    again = tour.play("create_cluster", kubeops_version=minor_only(running))
+    assert again.changed_tasks == set() and f"uses Kubernetes {running}: cp1 runs it" in " ".join(again.output.split())
     protected.store_secret(tour)
 
 
@@ -186,7 +199,7 @@ def test_an_inventory_is_written_from_one_node(tour: Tour, tmp_path: Path) -> No
 
 @step("plan_upgrade")
 def test_the_upgrade_is_planned(tour: Tour, version: str) -> None:
-    plan = result(tour, "plan_upgrade", kubeops_version=version)
+    plan = result(tour, "plan_upgrade", kubeops_version=as_target(version))
     assert plan["allowed"] and plan["road"]["target"] == version, plan["table"]
     assert len(plan["road"]["hops"]) == minor(version) - minor(tour.inventory_vars()["kubeops_version"])
 
@@ -203,7 +216,7 @@ def test_the_upgrade_is_rehearsed_without_a_restart(tour: Tour, version: str) ->
 def test_upgrade_by_one_minor_version(tour: Tour, version: str) -> None:
     """Only the long tests restart etcd. The kubelet waits for an API server without etcd, which takes 100 s."""
     tour.configure(kubeops_version=version)
-    tour.play("upgrade_cluster", upgrade_cluster_etcd=FULL)
+    tour.play("upgrade_cluster", upgrade_cluster_etcd=FULL, kubeops_version=as_target(version))
     assert Client(tour).api("GET", "/version")["gitVersion"] == f"v{version}"
     images = tour.kubectl("cp1", "-n kube-system get pods -o jsonpath='{.items[*].spec.containers[*].image}'").split()
     assert {image.rpartition(":")[2] for image in images if "/kube-" in image} == {f"v{version}"}
@@ -351,6 +364,12 @@ def test_the_weekly_check_passes(tour: Tour) -> None:
     found = result(tour, "check_cluster", check_cluster_fail_on="error", **ANY_HOST)
     passed = {name for name, status in statuses(found).items() if status == "ok"}
     assert passed >= {"nodes", "etcd", "certificates", "backups", "network", "protection"}, json.dumps(found, indent=2)
+    patches = {row["component"]: row for row in found["patches"]}
+    assert patches["Kubernetes"]["running"] == tour.inventory_vars()["kubeops_version"], patches
+    assert patches["etcd"]["running"] and patches["containerd"]["running"], patches
+    assert "pod network, add-ons" not in patches, "their images must have been read"
+    system = patches["operating system"]
+    assert system["status"] != "ok" and "no package source" in system["note"], system
     (drift,) = (check for check in found["checks"] if check["name"] == "drift")
     etcd_alone = ["/manifests/etcd.yaml" in finding["message"] for finding in drift["findings"]] == [True]
     assert drift["status"] == "ok" or (etcd_alone and not FULL), drift

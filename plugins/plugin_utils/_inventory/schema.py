@@ -492,9 +492,9 @@ VARIABLES: tuple[Variable, ...] = (
         "kubeops_manual_settings",
         "str",
         "refuse",
-        "How to handle flags and volumes that were added manually to the control plane's static pod manifests. C(keep) "
-        "adds them to the cluster configuration, and C(drop) removes them. With C(refuse) they stay, and a run that "
-        "would change the same component stops and lists them.",
+        "How to handle manual changes to static pod manifests. C(keep) adds flags and hostPath volumes to the cluster "
+        "configuration. With C(refuse) they stay, and a run that would change the same component stops and lists them. "
+        "C(drop) removes them, and accepts that an adopted node loses settings that protect something.",
         choices=("refuse", "keep", "drop"),
         same=True,
     ),
@@ -695,8 +695,8 @@ VARIABLES: tuple[Variable, ...] = (
         "kubeops_run_by",
         "str",
         "",
-        "Who runs the playbook, as O(kubeops_approvers) names people; empty means the user in AWX or on the "
-        "controller.",
+        "Who runs the playbook, for the cluster lock, the run's record and O(kubeops_approvers); empty means the user "
+        "in AWX or on the controller.",
         same=True,
     ),
 )

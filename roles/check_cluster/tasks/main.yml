@@ -66,6 +66,22 @@
     inputs: {started: "{{ __check_cluster_pods }}"}
   run_once: true
 
+- name: Look for package updates and pending reboots
+  kubeops.cluster.node_step: {function: "health/patches.py:facts"}
+  register: __check_cluster_pending
+  # An error becomes the status unknown in the table below.
+  failed_when: false
+
+- name: Compare the running versions with the newest
+  kubeops.cluster.node_step:
+    function: health/patches.py:table
+    inputs:
+      owner: "{{ __check_cluster_owner }}"
+      cluster_health: "{{ __check_cluster_whole }}"
+    per_host: {pending: __check_cluster_pending}
+  run_once: true
+  register: __check_cluster_patches
+
 - name: Show the result of each check, and what is wrong
   kubeops.cluster.role_plan:
     function: health/check.py:report
@@ -74,6 +90,7 @@
       owner: "{{ __check_cluster_owner }}"
       plan: "{{ __cluster_plan | default({}) }}"
       cluster_health: "{{ __check_cluster_whole }}"
+      patches: "{{ __check_cluster_patches }}"
     per_host: {node_health: __check_cluster_node, started: __check_cluster_pods}
   run_once: true
   register: __check_cluster

@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any
 
 from ..._core import side_by_side
-from ..._kube.api import ApiClient
+from ..._kube.api import ApiClient, object_path
 from ..._kubeadm import run_record
 from ..._network.cni import policies
 from .. import extensions, state
@@ -43,6 +43,7 @@ def look(expected: Expected) -> dict[str, Any]:
                 "job": partial(job.observe, api),
                 "network_policies": partial(policies.observe, api),
                 "runs": partial(run_record.in_cluster, api),
+                "images": partial(images, api),
                 "uid": partial(uid, api),
             }
         )
@@ -54,6 +55,23 @@ def look(expected: Expected) -> dict[str, Any]:
         found["versions"]["webhooks"] = webhooks
     read = {name: part for name, part in found.items() if name not in notes}
     return {**read, "notes": {name: short(text) for name, text in notes.items()}}
+
+
+def images(api: ApiClient) -> list[dict[str, str]]:
+    """The containers of all DaemonSets, and of the Deployments in kube-system."""
+    lists = (object_path("daemonsets", "", "", "apps/v1"), object_path("deployments", "", "kube-system", "apps/v1"))
+    fields = ("spec.template.spec.containers.name", "spec.template.spec.containers.image")
+    return [
+        {
+            "workload": item["metadata"]["name"],
+            "namespace": item["metadata"]["namespace"],
+            "container": container["name"],
+            "image": container.get("image", ""),
+        }
+        for path in lists
+        for item in api.items(path, fields)
+        for container in item["spec"]["template"]["spec"]["containers"]
+    ]
 
 
 def uid(api: ApiClient) -> str:

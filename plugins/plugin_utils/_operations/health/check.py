@@ -190,6 +190,7 @@ def report(
     owner: Result,
     plan: Result,
     cluster_health: Result,
+    patches: Result,
     node_health: PerHost,
     started: PerHost = NO_RESULTS,
 ) -> dict[str, Any]:
@@ -211,6 +212,7 @@ def report(
         kubespray=bool(owner.get("kubespray")),
         backup_settings=_backup_settings(host),
         controller=_on_controller(host),
+        patches=patches["rows"],
         pod_test=pod_test.outcome(host, started[host.name], probes),
         migration=_migration(host),
         half_changed=[name for name in took_part if (host.node_of(name).get("migration") or {}).get("pending")],
@@ -224,6 +226,7 @@ def report(
         hosts=tuple(seen.nodes),
         not_reached=tuple(seen.not_reached),
         checks=tuple(judge.check(seen, limits(host))),
+        patches=tuple(seen.patches),
         uid=str(seen.cluster.get("uid", "")),
         runs=runs.of(seen),
     )
@@ -237,7 +240,7 @@ def report(
             not_reached=list(made.not_reached),
             file=host["check_cluster_dest"],
         ),
-        "shown": document.lines(made),
+        "shown": [*document.lines(made), "", *patches["lines"]],
         "data": made.as_dict(),
         "written": {
             host["check_cluster_dest"]: made.as_json(),

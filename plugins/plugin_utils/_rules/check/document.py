@@ -13,7 +13,7 @@ from ....module_utils._core import columns, prometheus
 from ....module_utils._core.finding import ERROR, WARNING, table
 from ....module_utils._version.verdict import OK, UNKNOWN
 from . import runs
-from .model import Check
+from .model import Check, Row
 from .runs import Runs
 
 FORMAT = 1
@@ -33,6 +33,7 @@ class Document:
     not_reached: tuple[str, ...]
     checks: tuple[Check, ...]
     uid: str = ""
+    patches: tuple[Row, ...] = ()
     runs: Runs = field(default_factory=Runs)
 
     @property
@@ -56,6 +57,7 @@ class Document:
             "hosts": list(self.hosts),
             "not_reached": list(self.not_reached),
             "checks": [as_dict(one) for one in self.checks],
+            "patches": [dict(row) for row in self.patches],
             "measures": [{"check": one.name, **asdict(measure)} for one in self.checks for measure in one.measures],
             "runs": {**asdict(self.runs), "last": [json.loads(record.as_json()) for record in self.runs.last]},
         }

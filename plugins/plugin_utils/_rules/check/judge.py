@@ -20,7 +20,7 @@ from ....module_utils._version.judge import judge as judge_versions
 from ..._plan.decide import NOT_CHECKED
 from ..._plan.wording import readable
 from .. import migration
-from . import extensions, job, network_policies, protection, rebuild, renewal
+from . import extensions, job, network_policies, patches, protection, rebuild, renewal
 from .model import Check, Limits, Measure, Seen
 
 DAY, HOUR = 86400, 3600
@@ -194,7 +194,7 @@ def versions(seen: Seen, limits: Limits) -> Check:
         return Check("versions", title, "unknown", unread=_not_read(seen, "versions") or "the API is unreachable")
     running = {seen.names[host]: node["running"] for host, node in seen.nodes.items() if node["running"]}
     judged = judge_versions(observation(Versions(seen.cluster["versions"], running), {}), seen.now.date())
-    findings = list(judged.findings)
+    findings = [*judged.findings, *patches.findings(seen.patches)]
     support = judged.support
     end = support.get("end_of_life", "")
     if soon := ending_soon(support, seen.now.date(), limits):

@@ -103,7 +103,7 @@ def reported(live: dict[str, str], **facts: dict[str, Any]) -> dict[str, Any]:
     here = host("check_cluster", groups=groups, hostvars=hostvars, check_cluster_dest="check.json", **run)
     owner = check.ownership(here)
     given: Any = {"plan": {}, "cluster_health": {}, "node_health": NO_RESULTS}
-    return {**check.report(here, start={"began": 0}, owner=owner, **given), **owner}
+    return {**check.report(here, start={"began": 0}, owner=owner, patches={"rows": [], "lines": []}, **given), **owner}
 
 
 @pytest.mark.parametrize(
