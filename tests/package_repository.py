@@ -43,6 +43,11 @@ class Keys:
     def clearsign(self, name: str, text: str) -> str:
         return self._gpg("--local-user", name, "--clearsign", stdin=text)
 
+    def sign(self, name: str, text: str, at: datetime) -> str:
+        """A detached signature, made at that moment."""
+        clock = f"--faked-system-time={at:%Y%m%dT%H%M%S}"
+        return self._gpg(clock, "--local-user", name, "--armor", "--detach-sign", stdin=text)
+
     def _gpg(self, *words: str, stdin: str = "") -> str:
         argv = ["gpg", "--homedir", str(self.home), "--batch", "--yes", "--pinentry-mode", "loopback", *words]
         return subprocess.run(argv, input=stdin, capture_output=True, text=True, check=True).stdout

@@ -48,6 +48,7 @@ options:
       - swap
       - kernel_modules
       - missing_kernel_modules
+      - kernel_modules_offered
       - firewalls
       - load_balancer
       - sysctls
@@ -231,6 +232,11 @@ ansible_facts:
           returned: always
           version_added: 1.1.0
           sample: [vxlan]
+        kernel_modules_offered:
+          description: Whether dnf has the running kernel's C(kernel-modules-extra). Null if none is needed.
+          type: bool
+          returned: always
+          version_added: 1.3.0
         nvidia:
           description: NVIDIA's driver, container toolkit and GPU Operator. A missing version or toolkit is empty.
           type: dict

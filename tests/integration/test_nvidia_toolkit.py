@@ -28,7 +28,11 @@ PLAY = """\
     - include_role: {name: kubeops.cluster.node_prep, tasks_from: nvidia}
 """
 SPEC = "/var/run/cdi/nvidia.yaml"
-CTK = '#!/bin/sh\nmkdir -p /var/run/cdi\nreadlink /usr/lib64/libnvidia-ml.so.1 > "${3#--output=}"\n'
+CTK = """#!/bin/sh
+[ $1 = system ] && exit
+mkdir -p /var/run/cdi
+readlink /usr/lib64/libnvidia-ml.so.1 > "${3#--output=}"
+"""
 SMI = "#!/bin/sh\ngrep -q $(readlink /usr/lib64/libnvidia-ml.so.1 | cut -d. -f3-) /proc/driver/nvidia/version\n"
 
 pytestmark = [FULL_ONLY, pytest.mark.skipif(os.geteuid() != 0, reason="the lab and mounts need root")]

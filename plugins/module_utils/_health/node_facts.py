@@ -39,6 +39,7 @@ SCHEMA = 1
 THREADS = 8
 COMMAND_TIMEOUT = 10.0
 VERSION_TIMEOUT = 60.0  # several large binaries start at once, also on a busy node
+DNF_TIMEOUT = 60.0
 SOCKET_TIMEOUT = 1.0
 TIME_ERROR = 5  # adjtimex(2): the clock is not synchronised
 
@@ -72,6 +73,7 @@ VERSION_OPTIONS: Mapping[str, tuple[str, ...]] = {
     "haproxy": ("-v",),
     "keepalived": ("--version",),
     "etcd": ("--version",),
+    "iptables": ("--version",),
 }
 
 Section = Callable[[Runner], Any]
@@ -260,6 +262,22 @@ def disk_space(path: str) -> dict[str, int]:
     return {"total_mib": int(stat.f_blocks * unit), "free_mib": int(stat.f_bavail * unit)}
 
 
+def _kernel_modules_offered(runner: Runner) -> bool | None:
+    """Whether dnf has the running kernel's extra modules. None if no module is needed, or a repository is unreachable.
+
+    Rocky Linux and AlmaLinux publish only their latest point release.
+    """
+    needed = [name for name in MODULES if not name.startswith("ip_vs")]
+    if not runner.which("dnf") or Path(paths.KUBELET_CONF).exists() or not kernel.unavailable(needed):
+        return None
+    query = ["dnf", "--quiet", "--setopt=*.skip_if_unavailable=0", "repoquery"]
+    try:
+        result = runner.run([*query, f"kernel-modules-extra-{platform.release()}"], timeout=DNF_TIMEOUT)
+    except KubeopsError:
+        return None
+    return "kernel-modules-extra" in result.stdout
+
+
 def _binaries(runner: Runner) -> dict[str, dict[str, str | None]]:
     """Installed binaries; version is None if the binary does not print it, and error says why one did not run."""
     found = {name: path for name in VERSION_OPTIONS if (path := runner.which(name))}
@@ -336,6 +354,7 @@ SECTIONS: Mapping[str, Section] = {
     "swap": _swap,
     "kernel_modules": _kernel_modules,
     "missing_kernel_modules": lambda runner: kernel.unavailable(MODULES),
+    "kernel_modules_offered": _kernel_modules_offered,
     "firewalls": detect.enabled,
     "load_balancer": lambda _runner: kind.of_host(),
     "sysctls": _sysctls,

@@ -168,6 +168,12 @@ def oldest_external_etcd(version: KubeVersion, catalogue: Catalogue = KNOWN) -> 
     return before if version.patch < raised_in and least == floors(version.line).etcd else least
 
 
+def cgroup_driver_field(version: str, driver: str) -> dict[str, str]:
+    """The kubelet's setting. A kubelet that only asks the runtime is announced to reject it (KEP-4033)."""
+    since = CONTAINERD_2_REQUIRED_SINCE
+    return {} if numbers(version)[:2] >= (since.major, since.minor) else {"cgroupDriver": driver}
+
+
 def supported(today: date) -> tuple[Minor, ...]:
     """Minors that still get patches on that day, as far as the table knows."""
     return KNOWN.supported(today)

@@ -53,7 +53,10 @@ class Search:
     moment: datetime
     # Look for a later expiry date even if the key does not expire soon.
     always: bool = True
+    # For apt: keep the earlier copies of a renewed key in its file.
+    keep_copies: bool = False
     complaints: list[str] = field(default_factory=list)
+    offered: list[bytes] = field(default_factory=list)
 
     def renewal(self, named: Named) -> Renewal | None:
         """The key to write; None to keep the node's key."""
@@ -62,12 +65,25 @@ class Search:
         if self.repository.foreign:
             return self._extension(path, held, named)
         if named.content:
-            content = openpgp.as_named(path, named.content)
-            return None if read_bytes(path) == content else Renewal(path, content, openpgp.read(content)[0])
+            given = self._renewal(path, named.content, openpgp.read(named.content)[0])
+            return None if read_bytes(path) == given.content else given
         if not self.always and (not path or (held is not None and held.valid_at(self.moment + EARLY))):
             return None
         found = self._newest([named.url] if named.url else self.repository.key_urls(), held)
-        return Renewal(path, openpgp.as_named(path, found[0]), found[1]) if found else None
+        if found:
+            return self._renewal(path, *found)
+        if held is None:
+            return None
+        # The node may have only the renewed copy, and the repository the one that was valid when it was signed.
+        content = read_bytes(path) or b""
+        kept = self._renewal(path, content, held)
+        return kept if len(openpgp.read(kept.content)) > len(openpgp.read(content)) else None
+
+    def _renewal(self, path: str, content: bytes, key: PublicKey) -> Renewal:
+        if self.keep_copies:
+            held = [read_bytes(path) or b""] if held_key(path) else []
+            content = openpgp.with_older_copies(content, [*held, *self.offered])
+        return Renewal(path, openpgp.as_named(path, content), key)
 
     def _extension(self, path: str, held: PublicKey | None, named: Named) -> Renewal | None:
         """An unmanaged file gets only a later expiry date: it neither gains nor loses a key."""
@@ -80,7 +96,7 @@ class Search:
         found = (named.content, given) if given and _only(held, named.content) and given.outlives(held) else None
         for urls in ([named.url] if named.url else [], self.repository.key_urls()):
             found = found or self._newest(urls, held)
-        return Renewal(path, openpgp.as_named(path, found[0]), found[1]) if found else None
+        return self._renewal(path, *found) if found else None
 
     def _newest(self, urls: Iterable[str], held: PublicKey | None) -> tuple[bytes, PublicKey] | None:
         """Only the first source of a managed repository may supply a different key. Others may only extend it."""
@@ -109,6 +125,7 @@ class Search:
             raise ValueError("a signing key is fetched over https only")
         content = self.fetch(url)
         openpgp.read(content)
+        self.offered.append(content)
         return content
 
 

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
 from ..._core.errors import KubeopsError
@@ -29,10 +30,21 @@ def read(runner: Runner, repositories: Sequence[Repository], needed: Sequence[st
         raise KubeopsError(
             f"the package list of {', '.join(one.url for one in missing)} cannot be read",
             seen="\n".join([*known, failed]),
-            fix="check that the node can reach the repository. If the signature is invalid, set "
-            + key_setting(missing[0].name),
+            fix=_fix(failed, missing[0]),
         )
     return failed
+
+
+def _fix(failed: str, repository: Repository) -> str:
+    """sqv, which apt uses from Debian 13, rejects v3 signatures: https://github.com/kubernetes/release/issues/3869"""
+    errors = re.split(r"\n(?=Err:|[WE]:)", failed)
+    if any("Signature Packet v3" in error and _names(error, repository) for error in errors):
+        return (
+            "no key can help, because this node's apt rejects the outdated format of the repository's signature. Use "
+            "the repository of a newer version, a mirror that you sign yourself, or kubeops_package_source=bundle"
+        )
+    setting = key_setting(repository.name)
+    return f"check that the node can reach the repository. If the signature is invalid, set {setting}"
 
 
 def _names(failed: str, repository: Repository) -> bool:

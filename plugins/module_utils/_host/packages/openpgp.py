@@ -11,7 +11,7 @@ from __future__ import annotations
 import base64
 import hashlib
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime, timezone
 
@@ -67,6 +67,33 @@ def as_named(path: str, data: bytes) -> bytes:
         text = base64.encodebytes(data)
         return b"-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n" + text + b"-----END PGP PUBLIC KEY BLOCK-----\n"
     return data
+
+
+def with_older_copies(data: bytes, others: Iterable[bytes]) -> bytes:
+    """The keys in data, followed by those copies of them in other files that expire earlier. Unchanged without any.
+
+    A renewed key may have only its new self-signature. sqv, which apt uses from Debian 13, then rejects what was signed
+    before the renewal. gpgv takes the first copy, and rejects an expired one.
+    """
+    own = _copies(data)
+    renewed = {key.fingerprint: key for key in read(data)}
+    older = [
+        copy
+        for copy in dict.fromkeys(copy for other in others for copy in _copies(other))
+        if copy not in own and (key := read(copy)[0]).fingerprint in renewed and renewed[key.fingerprint].outlives(key)
+    ]
+    return b"".join([*own, *older]) if older else data
+
+
+def _copies(data: bytes) -> list[bytes]:
+    """Each primary key with its packets, with uniform packet headers."""
+    found: list[bytes] = []
+    for tag, body in _packets(_binary(data)):
+        if tag == PUBLIC_KEY:
+            found.append(b"")
+        if found:
+            found[-1] += bytes((0xC0 | tag, 0xFF)) + len(body).to_bytes(4, "big") + body
+    return found
 
 
 def _binary(data: bytes) -> bytes:

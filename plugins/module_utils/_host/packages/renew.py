@@ -45,7 +45,7 @@ class Keyring:
         )
 
     def _plan_one(self, repository: Repository, named: Named) -> Plan:
-        search = Search(repository, self.fetch, self.moment, self.always)
+        search = Search(repository, self.fetch, self.moment, self.always, bool(self.runner.which("apt-get")))
         renewal = search.renewal(named)
         held = held_key(repository.key)
         key = renewal.key if renewal else held

@@ -26,6 +26,8 @@ Object = Mapping[str, Any]
 RECORDED, TESTED = "kubeops.io/runtimes", "kubeops.io/tested-runtimes"
 TESTED_WITH = "kubeops.io/runtimes-tested-with"
 OURS = {"app.kubernetes.io/managed-by": "kubeops", "app.kubernetes.io/component": "node-runtime"}
+# The virtual machine counts towards the pod's limits. From the chart kata-deploy, for QEMU, which is Kata's default.
+OVERHEAD = {"kata": {"podFixed": {"cpu": "250m", "memory": "320Mi"}}}
 
 
 @dataclass
@@ -59,6 +61,7 @@ def runtime_class(name: str) -> dict[str, Any]:
         "metadata": {"name": name, "labels": OURS},
         "handler": name,
         "scheduling": {"nodeSelector": {LABEL + name: "true"}},
+        **({"overhead": OVERHEAD[name]} if name in OVERHEAD else {}),
     }
 
 
@@ -132,7 +135,8 @@ def _decide_class(changes: Changes, name: str, found: Object | None) -> None:
             rule="runtime.class",
         )
     selector = (found or {}).get("scheduling", {}).get("nodeSelector", {})
-    if not found or (is_ours(found) and selector.get(LABEL + name) != "true"):
+    lacks_overhead = name in OVERHEAD and "overhead" not in (found or {})
+    if not found or (is_ours(found) and (selector.get(LABEL + name) != "true" or lacks_overhead)):
         changes.classes.append(name)
     elif not selector:
         changes.warnings.append(

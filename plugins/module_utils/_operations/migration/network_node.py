@@ -52,11 +52,13 @@ class State(TypedDict):
 
     routes: the destinations that belong to no pod network, each with its interface.
     editable: whether the manifest of the controller manager can be edited, if the node has one.
+    iptables: whether it is installed. The kubelet's package only recommends it.
     """
 
     active: str
     routes: dict[str, str]
     editable: bool
+    iptables: bool
 
 
 def observe(runner: Runner, _settings: Settings) -> State:
@@ -67,6 +69,7 @@ def observe(runner: Runner, _settings: Settings) -> State:
         "active": next((_plugin(path) or str(path) for path in reset_probe.configurations()), ""),
         "routes": other_routes([route for one in shown for route in json.loads(one.stdout.strip() or "[]")]),
         "editable": manifest is None or network_settings.is_editable(manifest),
+        "iptables": bool(runner.which("iptables")),
     }
 
 
@@ -129,9 +132,9 @@ def _commands(runner: Runner, move: Move) -> Iterator[tuple[str, str]]:
     """
     targets = ["ACCEPT", *([PROXY_CHAIN] if "kube-ipvs0" in reset_probe.interfaces(runner) else ())]
     for source, destination in ((one, other) for one in move.subnets for other in move.subnets):
-        program = runner.which("ip6tables" if ":" in source else "iptables")
-        if program and (":" in source) == (":" in destination):
-            nat = f"{program} --wait -t nat"
+        program = "ip6tables" if ":" in source else "iptables"
+        if (":" in source) == (":" in destination):
+            nat = f"{runner.which(program) or program} --wait -t nat"
             for target in targets:
                 if target == PROXY_CHAIN:  # after a boot, it does not exist yet
                     yield f"-{nat} -N {target}", "/bin/true"

@@ -62,17 +62,24 @@ def network_manager(host: Host) -> dict[str, Any] | None:
 
 
 def packages(host: Host) -> dict[str, Any] | None:
-    """The time service and python3-cryptography, if they are requested and missing, and what an old kubeadm needs."""
+    """The time service and python3-cryptography, if they are requested and missing, and what Kubernetes needs."""
     time, python = host.node.get("time") or {}, host.node.get("python") or {}
     service = host["node_prep_time_sync_package"]
     missing = {
         service: host["node_prep_time_sync"] == "install" and time.get("service") not in (service, f"{service}d"),
         "python3-cryptography": host.yes("node_prep_python_cryptography") and not python.get("cryptography"),
+        "iptables": _needs_iptables(host),
     }
     wanted = [{"name": name} for name, due in missing.items() if due]
     if _needs_conntrack(host):
         wanted.append({"name": "conntrack", "dnf_name": "conntrack-tools"})
     return {"packages": wanted, **access(host)} if wanted else None
+
+
+def _needs_iptables(host: Host) -> bool:
+    """The CNI plugins call it, but the kubelet's package only recommends it (kubernetes/release, kubelet.spec)."""
+    joins = not host.member and host.setting("kubeops_package_source") == "repository"
+    return joins and host.node.get("binaries") is not None and "iptables" not in host.node["binaries"]
 
 
 def _needs_conntrack(host: Host) -> bool:

@@ -69,6 +69,9 @@ def no_room(new: Side, nodes: int) -> Finding:
 def obstacles(scene: Scene, state: State, entry: Entry) -> Iterator[Finding]:
     """Why this cluster cannot begin the change."""
     yield from replaced_settings.findings(scene.host, state, entry)
+    if lacking := tuple(host for host, node in scene.nodes.items() if not node["kinds"]["network"]["iptables"]):
+        message = "iptables is not installed, so pods would lose their source addresses during the migration"
+        yield Finding("migration.iptables", ERROR, message, "install the package iptables", lacking)
     if entry["old"]["plugin"] != entry["new"]["plugin"]:
         yield from _configurations(scene, entry["old"]["plugin"])
         if entry["new"]["plugin"] == CALICO:

@@ -165,7 +165,8 @@ def modules_package(facts: Facts, needed: Iterable[str], package_source: object)
     """
     missing = set(needed) & set(facts.get("missing_kernel_modules") or ())
     can_install = section(facts, "os").get("id") in DNF_SYSTEMS and package_source != "bundle"
-    return f"kernel-modules-extra-{facts['kernel']}" if missing and can_install and not facts.get("container") else ""
+    can_install &= facts.get("kernel_modules_offered") is not False and not facts.get("container")
+    return f"kernel-modules-extra-{facts['kernel']}" if missing and can_install else ""
 
 
 def _tunnel_modules(observed: Observed) -> list[str]:
@@ -179,6 +180,8 @@ def _install_modules(facts: Facts) -> str:
     system, release = section(facts, "os").get("id"), facts.get("kernel")
     if facts.get("container"):
         return "load them with modprobe on the host that runs this container"
+    if facts.get("kernel_modules_offered") is False:
+        return "no repository has them for this kernel: run `dnf install --best kernel kernel-modules-extra` and reboot"
     if system in DNF_SYSTEMS:
         command = f"dnf install kernel-modules-extra-{release}"
     elif system == "ubuntu":

@@ -31,6 +31,8 @@ RECOMMENDED = {
     Minor(1, 36): ((2, 2, 0), (2, 3, 0)),
     Minor(1, 37): ((2, 3, 0), (2, 4, 0)),
 }
+# The API server passes WebSockets on to the kubelet: https://github.com/Mirantis/cri-dockerd/issues/560
+WEBSOCKETS_SINCE = Minor(1, 36)
 ADVISED = pin("containerd").number
 
 
@@ -43,6 +45,8 @@ def gate(nodes: Sequence[Node], minors: Sequence[Minor], commands: Commands, mig
     known = [node for node in nodes if node.runtime in ("containerd", "crio") and numbers(node.runtime_version)]
     findings = [finding for node in known for finding in _findings(node, minors, commands, instead)]
     message = "Docker Engine needs cri-dockerd, and is not checked against the Kubernetes versions"
+    if any(minor >= WEBSOCKETS_SINCE for minor in minors):
+        message += f"; from {WEBSOCKETS_SINCE}, kubectl exec fails with a cri-dockerd before 0.4.8"
     fix = f"to change to containerd, {instead}"
     findings += [Finding(RULE, WARNING, message, fix, (node.name,)) for node in nodes if node.runtime == "docker"]
     missing = [minor for minor in minors if minor not in RECOMMENDED]

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._version import judge
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.model import observation_from_mapping
-from ansible_collections.kubeops.cluster.plugins.module_utils._version.releases import KNOWN
+from ansible_collections.kubeops.cluster.plugins.module_utils._version.releases import KNOWN, cgroup_driver_field
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.upgrade_path import Bundled, UpgradeRequest
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion, Minor
 
@@ -338,3 +338,8 @@ def test_newer_data_of_removals() -> None:
     assert removals.why_not_flag("kubelet", "cloud-config", target), "what was known before stays known"
     assert "Example" in [api.kind for api in removals.apis_between(Minor(1, 36), target)]
     assert removals.known_up_to == target
+
+
+def test_the_cgroup_driver_is_set_while_the_kubelet_accepts_it() -> None:
+    assert cgroup_driver_field("v1.38.2", "systemd") == {"cgroupDriver": "systemd"}
+    assert cgroup_driver_field("1.39.0", "systemd") == {}

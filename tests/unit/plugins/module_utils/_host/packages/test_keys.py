@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import shutil
+import subprocess
 from collections.abc import Sequence
 from datetime import datetime, timedelta, timezone
 from functools import partial
@@ -44,6 +45,16 @@ def texts(tmp_path_factory: pytest.TempPathFactory) -> dict[str, bytes]:
     return {"old": old.encode(), "new": new, "other": other, "both": new + other, "shared": old.encode() + other}
 
 
+@pytest.fixture(scope="module")
+def renewed(tmp_path_factory: pytest.TempPathFactory) -> dict[str, bytes]:
+    """A key that made a signature and expired, and its renewed copy."""
+    keys, then = Keys(tmp_path_factory.mktemp("k")), NOW - timedelta(days=10)
+    keys.make("kubernetes", "5d", then)
+    old, signature = keys.public("kubernetes"), keys.sign("kubernetes", "Release", then + timedelta(days=1))
+    keys.extend("kubernetes", "1y")
+    return {"old": old.encode(), "new": keys.public("kubernetes").encode(), "signature": signature.encode()}
+
+
 class Site:
     """Serves keys by minor version, returns 403 for one without a key, and does not respond while it is down."""
 
@@ -71,7 +82,7 @@ def planned(path: Path, site: Site, named: Named | None = None) -> Plan:
     [
         ("old", {33: "new"}, "new", 1),
         ("new", {33: "new"}, "", 1),
-        ("new", {33: "old"}, "", 1),
+        ("new", {33: "old"}, "new", 1),
         ("old", {33: "old", 34: "old", 35: "new"}, "new", 3),
         ("old", {35: "new"}, "new", 3),
         ("old", {33: "old", 34: "other", 35: "old"}, "", 6),
@@ -100,7 +111,9 @@ def test_what_a_repository_publishes(
     path.write_bytes(texts.get(held, b"garbage"))
     site = Site({MIRROR % minor: texts[name] for minor, name in published.items()})
     plan = planned(path, site)
-    assert [step.data["content"] for step in plan.steps] == ([texts[written]] if written else [])
+    firsts = [openpgp.read(step.data["content"])[:1] for step in plan.steps]
+    assert firsts == ([openpgp.read(texts[written])] if written else [])
+    assert all(len({key.fingerprint for key in openpgp.read(step.data["content"])}) == 1 for step in plan.steps)
     assert len(site.asked) == asked
     left = written or held
     assert bool(plan.warnings) == (left == "old"), plan.warnings
@@ -167,7 +180,7 @@ def test_a_repository_of_somebody_else(tmp_path: Path, texts: dict[str, bytes], 
     found = of_apt(str(tmp_path))
     keyring = Keyring(Runner(Programs()), Site({f"{url}Release.key": texts[published]}), NOW)
     keyring.apply(keyring.plan(found, {"kubernetes": Named(content=texts["other"])}))
-    assert openpgp.read(key.read_bytes()) == openpgp.read(texts["new" if replaced else "old"])
+    assert openpgp.read(key.read_bytes())[:1] == openpgp.read(texts["new" if replaced else "old"])
 
 
 @pytest.mark.parametrize(
@@ -184,7 +197,9 @@ def test_the_users_copy_renews_an_unmanaged_key(
     keyring = Keyring(Runner(Programs()), Site({}, away=True), NOW)
     plan = keyring.plan(of_apt(str(tmp_path / "sources.list.d")), {"sources": Named(content=texts[given])})
     keyring.apply(plan)
-    assert key.read_bytes() == texts[left] and len(plan.steps) == (left != held)
+    assert openpgp.read(key.read_bytes())[0] == openpgp.read(texts[left])[0]
+    assert left != held or key.read_bytes() == texts[held]
+    assert len(plan.steps) == (left != held)
 
 
 def test_ours_goes_where_somebody_else_has_the_same_repository(tmp_path: Path, texts: dict[str, bytes]) -> None:
@@ -229,3 +244,31 @@ def test_rpm_forgets_its_copy(tmp_path: Path, texts: dict[str, bytes]) -> None:
     assert [step.action for step in plan.steps] == ["replace key", "replace key in rpm"]
     keyring.apply(plan)
     assert keyring.plan([repository], {repository.name: Named()}) == Plan()
+
+
+@pytest.mark.parametrize("name", ["key.asc", "key.gpg"])
+@pytest.mark.parametrize("verifier", ["gpgv", "sqv"])
+@pytest.mark.parametrize("source", ["held", "repository", "named", "replaced"])
+def test_what_was_signed_before_a_renewal_stays_valid(
+    tmp_path: Path, renewed: dict[str, bytes], source: str, verifier: str, name: str
+) -> None:
+    if not (shutil.which(verifier) and shutil.which("apt-get")):
+        pytest.skip(f"no {verifier} or apt on this machine")
+    path = tmp_path / name
+    held = renewed["new" if source == "replaced" else "old"]
+    path.write_bytes(b"" if source == "repository" else openpgp.as_named(name, held))
+    site = Site({MIRROR % 33: renewed["new" if source == "held" else "old"], MIRROR % 34: renewed["new"]})
+    named = Named(content=renewed["new"]) if source == "named" else None
+    Keyring(Runner(Programs()), site, NOW).apply(planned(path, site, named))
+    assert not planned(path, site, named).steps
+
+    def accepted(keys: bytes) -> bool:
+        ring, signature, text = (tmp_path / file for file in ("ring.gpg", "Release.gpg", "Release"))
+        ring.write_bytes(openpgp.as_named(ring.name, keys))
+        signature.write_bytes(renewed["signature"])
+        text.write_text("Release")
+        done = subprocess.run([verifier, "--keyring", ring, signature, text], capture_output=True, check=False)
+        return done.returncode == 0
+
+    assert accepted(path.read_bytes())
+    assert verifier != "sqv" or not accepted(renewed["new"])

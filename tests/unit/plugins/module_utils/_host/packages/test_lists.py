@@ -81,3 +81,26 @@ def test_with_dnf(
             lists.read(runner, [repository], needed)
     else:
         assert bool(lists.read(runner, [repository], needed)) == failed
+
+
+# From https://github.com/kubernetes/release/issues/3869
+V3 = """\
+Err:4 https://pkgs.k8s.io/core:/stable:/v1.32/deb  InRelease
+  Sub-process /usr/bin/sqv returned an error code (1), error message is: Error: Policy rejected packet type  \
+Caused by:     Signature Packet v3 is not considered secure since 2021-02-01T00:00:00Z
+Err:5 https://pkgs.k8s.io/core:/stable:/v1.37/deb  InRelease
+  Connection failed
+"""
+
+
+@pytest.mark.parametrize(("minor", "advice"), [("1.32", "no key can help"), ("1.37", "can reach the repository")])
+def test_no_key_is_advised_for_a_rejected_format(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, minor: str, advice: str
+) -> None:
+    program = tmp_path / "apt-get"
+    program.write_text(f"#!/bin/sh\ncat <<'END'\n{V3}END\nexit 100\n")
+    program.chmod(0o755)
+    monkeypatch.setenv("PATH", f"{tmp_path}:/usr/bin:/bin")
+    repository = Repository("kubeops-kubernetes", f"https://pkgs.k8s.io/core:/stable:/v{minor}/deb/", "")
+    with pytest.raises(KubeopsError, match=advice):
+        lists.read(Runner(Programs()), [repository], needed=[repository.name])

@@ -170,3 +170,10 @@ def test_nvidia_under_crio_needs_an_oci_runtime_in_path(binaries: dict[str, Any]
     facts = {"runtime": {"name": "crio", "programs": {"crun": "/usr/libexec/crio/crun"}}, "binaries": binaries}
     found = found_about(facts, kubeops_node_runtimes=["nvidia"], kubeops_container_runtime="crio")
     assert any(one.rule == "node.runtime_binary" for one in found) == refused
+
+
+@pytest.mark.parametrize(("overhead", "applied"), [({}, ["kata"]), ({"overhead": {"podFixed": {"memory": "1Gi"}}}, [])])
+def test_kata_gets_an_overhead_unless_it_has_one(overhead: dict[str, Any], applied: list[str]) -> None:
+    found = classes.runtime_class("kata")
+    assert found.pop("overhead")["podFixed"]["memory"] == "320Mi"
+    assert classes.decide({"w1": handlers.parse(["kata"])}, {}, {"kata": {**found, **overhead}}).classes == applied

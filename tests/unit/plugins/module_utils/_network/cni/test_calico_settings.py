@@ -61,6 +61,12 @@ def test_a_new_cluster_and_its_second_run(settings: Settings, encapsulation: str
     assert configure(manifest(), Settings(), running(first)) == first[:2]
 
 
+def test_calico_3_33_does_not_wait_for_bird_either() -> None:
+    documents, health = manifest(), ["calico", "component", "node", "health", "--felix-ready"]
+    calico.container(documents[0])["readinessProbe"]["exec"]["command"] = [*health, "--bird-ready"]
+    assert calico.container(configure(documents, Settings(), None)[0])["readinessProbe"]["exec"]["command"] == health
+
+
 @pytest.mark.parametrize("settings", [Settings(), Settings("ipip")])
 @pytest.mark.parametrize("pool", ["ipip", "vxlan"])
 def test_a_cluster_from_the_plain_manifest_is_unchanged(settings: Settings, pool: str) -> None:

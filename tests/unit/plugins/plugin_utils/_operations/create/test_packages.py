@@ -397,7 +397,7 @@ def test_advice_for_another_version(change: bool, replace: str, advice: str) -> 
     ],
 )
 def test_packages_of_the_distribution(given: dict[str, Any], facts: dict[str, Any], names: list[str]) -> None:
-    found = node_prep.packages(node("node_prep", facts=facts, **given))
+    found = node_prep.packages(node("node_prep", facts={"binaries": {"iptables": {}}, **facts}, **given))
     assert [package["name"] for package in (found or {"packages": []})["packages"]] == names
 
 
@@ -412,7 +412,7 @@ def test_packages_of_the_distribution(given: dict[str, Any], facts: dict[str, An
     ],
 )
 def test_an_old_kubeadm_gets_conntrack(version: str, source: str, state: str, installed: bool) -> None:
-    facts = {"kubernetes": {"state": state}}
+    facts = {"kubernetes": {"state": state}, "binaries": {"iptables": {}}}
     found = node_prep.packages(node("node_prep", facts=facts, kubeops_version=version, kubeops_package_source=source))
     wanted = [{"name": "conntrack", "dnf_name": "conntrack-tools"}]
     assert (found or {}).get("packages") == (wanted if installed else None)
@@ -484,3 +484,12 @@ def test_only_the_kubeadm_of_a_failed_upgrade_is_downgraded(newer: list[str], re
     }
     here = node("kubernetes_packages", "complete", kubernetes_packages_version="1.35.6", facts={"binaries": binaries})
     assert (kubernetes_packages.packages(here) or {})["replace"] == replaced
+
+
+@pytest.mark.parametrize(
+    ("binaries", "source", "installed"),
+    [({}, "repository", True), ({"iptables": {}}, "repository", False), ({}, "bundle", False)],
+)
+def test_a_new_node_gets_iptables(binaries: dict[str, Any], source: str, installed: bool) -> None:
+    found = node_prep.packages(node("node_prep", facts={"binaries": binaries}, kubeops_package_source=source))
+    assert ({"name": "iptables"} in (found or {}).get("packages", ())) == installed

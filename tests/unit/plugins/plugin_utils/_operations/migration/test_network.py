@@ -37,7 +37,7 @@ def planned(running="flannel", *, stored=None, cluster=None, nodes=None, hosts=H
         "nodes": {name: {**node, "pod_cidrs": [f"10.244.{at}.0/24"], **own[name]} for at, name in enumerate(HOSTS)},
         "pools": [POOL] if running == "calico" else [], "flannel": FLANNEL, "flannel_settings": {}, **(cluster or {}),
     }  # fmt: skip
-    seen = {"active": running, "routes": {}, "editable": True}
+    seen = {"active": running, "routes": {}, "editable": True, "iptables": True}
     states = {
         name: {"name": name, "pending": own[name].get("pending", []), "kinds": {"network": {**seen, **own[name]}}}
         for name in hosts
@@ -127,6 +127,7 @@ CALICO, OTHER = {"kubeops_cni": "calico"}, {"kubeops_pod_subnet": "172.20.0.0/16
         ("routes", "172.20.5.0/24 (wg0)", {"nodes": {"w1": {"routes": {"172.20.5.0/24": "wg0"}}}, **OTHER}),
         ("routes", "172.16.0.0/12", {"nodes": {"w1": {"routes": {"172.16.0.0/12": "eth1"}}}, **OTHER}),
         ("finalizer", "wrangler", {"nodes": {"w1": {"finalizers": ["wrangler.cattle.io/node"]}}, **OTHER}),
+        ("iptables", "not installed", {"nodes": {"cp1": {"iptables": False}}, **OTHER}),
         ("layout", "kube-controller-manager", {"nodes": {"cp1": {"editable": False}}, **OTHER}),
         ("cni_configuration", "Multus", {"nodes": {"w1": {"active": "/etc/cni/net.d/00-multus.conf"}}, **CALICO}),
         ("calico", "BGP", {"kubeops_calico_encapsulation": "ipip", **CALICO}),

@@ -147,3 +147,10 @@ def test_a_disabled_memory_cgroup_is_refused_with_the_boot_option() -> None:
 def test_the_wanted_cgroup_version(has: int, wanted: Any, state: str, fix: str) -> None:
     found = found_about({"cgroup": {"version": has}, "kubernetes": {"state": state}}, kubeops_cgroup_version=wanted)
     assert [(one.rule, one.fix[: len(fix)]) for one in found] == ([("node.cgroup_version", fix)] if fix else [])
+
+
+def test_modules_that_no_repository_has_are_refused() -> None:
+    old = {"kernel": "6.12.0-55", "os": {"id": "rocky"}, "missing_kernel_modules": ["br_netfilter"]}
+    (finding,) = found_about({**old, "kernel_modules_offered": False})
+    assert (finding.rule, finding.level) == ("node.kernel_modules", "error") and "reboot" in finding.fix
+    assert not found_about({**old, "kernel_modules_offered": True})
