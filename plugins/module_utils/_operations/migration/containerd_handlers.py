@@ -18,7 +18,8 @@ _PART = re.compile(r"""["']([^"']*)["']|([\w-]+)""")
 _RUNC = r"""runtime_type["']?[ \t]*=[ \t]*["']io\.containerd\.runc\.v[12]["']"""
 _OWN_TYPE = re.compile(rf"""^[ \t]*["']?{_RUNC}""", re.MULTILINE)
 _ANY_TYPE = re.compile(rf"^[^#\n]*{_RUNC}", re.MULTILINE)
-_VALUE = re.compile(rf"""^([^#\n]*\b{KEY}["']?[ \t]*=[ \t]*)(?:true|false)""", re.MULTILINE)
+# containerd ignores the case of this key.
+_VALUE = re.compile(rf"""^([^#\n]*\b{KEY}["']?[ \t]*=[ \t]*)(?:true|false)""", re.MULTILINE | re.IGNORECASE)
 _INLINE = re.compile(r"^([ \t]*options[ \t]*=[ \t]*\{)[ \t]*(\}?)", re.MULTILINE)
 _DOTTED = re.compile(r"^[ \t]*options[ \t]*\.", re.MULTILINE)
 

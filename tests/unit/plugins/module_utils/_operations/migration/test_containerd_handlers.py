@@ -50,3 +50,8 @@ def test_there_and_back(nvidia):
 @pytest.mark.parametrize("text", [NVIDIA[0], f"[{AT}]\n  nvidia = {{ {TYPE} }}\n{RUNC}"])
 def test_a_handler_that_would_keep_cgroupfs_is_noticed(text):
     assert not runtime_settings.has_driver("containerd", [text])
+
+
+def test_another_spelling_of_the_key_is_changed_and_not_repeated():
+    text = runtime_settings.runtime_with_driver("containerd", RUNC.replace("Systemd", "systemd"), "systemd")
+    assert handlers(text)["runc"]["options"] == {"systemdCgroup": True}
