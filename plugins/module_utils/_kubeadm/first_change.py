@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Callable, Collection, Iterable
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any
@@ -48,8 +48,12 @@ def _of_step(step: Step, old: str, new: str) -> list[losses.Loss]:
         return losses.between(*(_flags(environment.flags_in(text)) for text in (old, new)))
     if step.action not in (drift.MANIFEST, drift.KUBELET) and step.target not in _COMPONENT_CONFIGS:
         return []
+    return of_yaml(old, new, _pod if step.action == drift.MANIFEST else losses.settings)
+
+
+def of_yaml(old: str, new: str, read: Callable[[Any], dict[str, str]] = losses.settings) -> list[losses.Loss]:
+    """What a YAML file loses. read: returns the settings of a document."""
     with suppress(simple_yaml.NotRead, LookupError, TypeError):
-        read = _pod if step.action == drift.MANIFEST else losses.settings
         return losses.between(read(simple_yaml.parse(old)), read(simple_yaml.parse(new)))
     return [losses.UNREADABLE]
 

@@ -14,13 +14,23 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from ..._core import clock, files, paths, selinux, simple_yaml
+from ..._core import clock, files, losses, paths, selinux, simple_yaml
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._etcd import initial_flags, programs
 from ..._host import duplicate_manifests, static_pods
 from ..._kube import kubeconfig, static_pod, upgrade_trial
-from ..._kubeadm import by_hand, command, generate, kubelet_drain, kubelet_settings, mounted_files, own_etcd, state
+from ..._kubeadm import (
+    by_hand,
+    command,
+    first_change,
+    generate,
+    kubelet_drain,
+    kubelet_settings,
+    mounted_files,
+    own_etcd,
+    state,
+)
 from ..._kubeadm.installation import environment_files
 from ..._pki import check, load
 from ..._version.version import minor_of, numbers
@@ -73,6 +83,7 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
     wanted, kubelet_note = _kubelet_config(runner, patches, kubelet if kubernetes.get("kubelet_healthy") else "")
     used = kubelet_settings.config()
     resets = kubelet_drain.resets({paths.KUBELET_CONFIG: wanted}) if wanted and used == kubelet else ()
+    lost = first_change.of_yaml(kubelet, wanted) if wanted and used == kubelet else ()
     return {
         "name": kubernetes.get("node_name", ""),
         "state": kubernetes.get("state", state.ABSENT),
@@ -91,6 +102,7 @@ def probe(runner: Runner, patches: str, disk_paths: Sequence[str] = ()) -> dict[
         "selinux": selinux.enforcing() is not None,
         "subordinate_ids": _subordinate_ids(runner),
         "kubelet_drift": kubelet_diff(kubelet, wanted),
+        "kubelet_losses": losses.text(loss for loss in lost if loss.protects),
         "kubelet_resets": [step.reason for step in resets],
         "kubelet_drift_note": kubelet_note,
         "installation": seen.get("installation") or {},
