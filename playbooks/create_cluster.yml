@@ -260,17 +260,13 @@
       ignore_unreachable: true
 
 # Timers come before the verification, because add_nodes resumes only nodes that have not passed it.
-- name: Certificates - renew them on a timer
-  hosts: "{{ ['control_plane'] | kubeops.cluster.hosts_due('if_host_changes') }}"
+- name: Timers - renew certificates, schedule backups and take the first
+  hosts: "{{ ['control_plane', 'etcd'] | kubeops.cluster.hosts_due('if_host_changes') }}"
   gather_facts: false
   tasks:
     - name: Renewal timer
       ansible.builtin.import_role: {name: kubeops.cluster.renew_certificates, tasks_from: timer, rolespec_validate: false}
 
-- name: Backups - schedule them, and take the first
-  hosts: "{{ ['control_plane', 'etcd'] | kubeops.cluster.hosts_due('if_host_changes') }}"
-  gather_facts: false
-  tasks:
     - name: Backup timer
       ansible.builtin.import_role: {name: kubeops.cluster.etcd_backup, tasks_from: timer, rolespec_validate: false}
 

@@ -104,8 +104,8 @@ def collection_name(name: str) -> str:
     if role not in roles() or name in role_variables(role) or name in playbook_variables.BY_NAME:
         return ""
     ending = name.removeprefix(f"{role}_")
-    words = (role,) if ending in MAIN_SETTING else (name, ending, f"package_{ending}")
-    words = (*words, *map(in_our_words, words), *(f"extra_{word}" for word in words))
+    words = [role] if ending in MAIN_SETTING else [name, ending, f"package_{ending}"]
+    words += [*map(in_our_words, words), *(f"extra_{word}" for word in words)]
     candidates = (f"{schema.PREFIX}{word}" for word in words)
     return next((candidate for candidate in candidates if candidate in role_variables(role)), "")
 
