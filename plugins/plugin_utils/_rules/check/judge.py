@@ -44,7 +44,8 @@ PATHS = {
 
 def check(seen: Seen, limits: Limits) -> list[Check]:
     """All checks, always in this order."""
-    return [one(seen, limits) for one in CHECKS]
+    # Nothing can be said about the backups of an externally managed etcd.
+    return [one(seen, limits) for one in CHECKS if seen.etcd_hosts or one is not rebuild.check]
 
 
 def _unread(seen: Seen, part: str) -> str:

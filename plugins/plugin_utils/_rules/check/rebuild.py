@@ -45,8 +45,6 @@ def check(seen: Seen, limits: Limits) -> Check:
 
 
 def _judged(seen: Seen, limits: Limits) -> Check:
-    if not seen.etcd_hosts:
-        return Check(NAME, TITLE, "does not apply: etcd is externally managed")
     if not any(node.get("kubernetes_cas") for node in seen.nodes.values()):
         why = "no control plane node was read, so the current keys are not known"
         return Check(NAME, TITLE, f"unknown: {why}", unread=why)
