@@ -139,7 +139,7 @@ variables.registry_mirror: a registry mirror is invalid
 variables.size: a size or a quantity is invalid
 variables.taint: a taint is invalid, or YAML has changed its value
 variables.type: a variable has the wrong type
-version.malformed: kubeops_version is not an exact upstream Kubernetes release
+version.malformed: kubeops_version is neither an upstream Kubernetes release nor a minor version
 version.missing: kubeops_version is not set
 vip.in_subnet: the virtual address is inside the pod or Service subnet
 vip.no_holder: no load balancer holds the virtual address

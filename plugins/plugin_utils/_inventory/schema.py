@@ -239,7 +239,7 @@ VARIABLES: tuple[Variable, ...] = (
         "str",
         "",
         "Container runtime version, such as 2.3.4. If empty, an existing cluster keeps its version until its packages "
-        "are patched, and a new cluster gets containerd 2.3: see container_runtime_source.",
+        "are patched, and a new cluster gets the newest containerd of its source: see container_runtime_source.",
     ),
     Variable(
         "kubeops_cgroup_driver",

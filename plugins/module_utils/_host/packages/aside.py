@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from ..._core import workdir
-from ..._core.runner import Result, Runner
+from ..._core.runner import Programs, Result, Runner
 
 CONNECT_SECONDS = 15
 # These hooks update the node's own records, such as the time of the last refresh, and take seconds on Ubuntu.
@@ -22,8 +22,8 @@ HOOKS = ("Pre-Invoke", "Post-Invoke", "Post-Invoke-Success", "Post-Invoke-Stats"
 class Apt(Runner):
     """A runner whose apt-get and apt-cache keep their lists in a directory. settings: more of apt.conf(5)."""
 
-    def __init__(self, runner: Runner, place: Path, settings: Mapping[str, object]) -> None:
-        super().__init__(runner._module)
+    def __init__(self, place: Path, settings: Mapping[str, object]) -> None:
+        super().__init__(Programs())
         self._configuration = place / "apt.conf"
         common = {
             "Dir::State::Lists": place / "lists",
@@ -61,4 +61,4 @@ def copied(runner: Runner) -> Iterator[Runner]:
         place.chmod(0o711)  # apt downloads as the user _apt
         for path in Path(own).glob("*_*"):
             shutil.copy2(path, place / "lists")
-        yield Apt(runner, place, {})
+        yield Apt(place, {})

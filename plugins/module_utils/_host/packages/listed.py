@@ -29,8 +29,7 @@ def minors(running: Sequence[KubeVersion], target: KubeVersion) -> list[Minor]:
 
 def versions(runner: Runner, url: str, lines: Sequence[Minor]) -> tuple[list[KubeVersion], str]:
     """The versions in the repositories below url, oldest first, and the package manager's errors."""
-    ask = _apt if runner.which("apt-get") else _dnf
-    listed, complaint = ask(runner, url, lines)
+    listed, complaint = _apt(url, lines) if runner.which("apt-get") else _dnf(runner, url, lines)
     return sorted(set(parsed(listed))), complaint
 
 
@@ -42,7 +41,7 @@ def parsed(listed: str) -> Iterator[KubeVersion]:
             yield KubeVersion.parse(version.strip().partition("-")[0])
 
 
-def _apt(runner: Runner, url: str, lines: Sequence[Minor]) -> tuple[str, str]:
+def _apt(url: str, lines: Sequence[Minor]) -> tuple[str, str]:
     """Nothing is installed from these lists, so they need no signing key."""
     with aside.directory() as directory:
         sources = directory / "sources.list"
@@ -54,7 +53,7 @@ def _apt(runner: Runner, url: str, lines: Sequence[Minor]) -> tuple[str, str]:
             "APT::Sandbox::User": "root",
             "Acquire::Retries": 0,
         }
-        apt = aside.Apt(runner, directory, settings)
+        apt = aside.Apt(directory, settings)
         __, complaint = _output(apt, ["apt-get", "update"])
         found, __ = _output(apt, ["apt-cache", "madison", PACKAGE])
     return found, complaint

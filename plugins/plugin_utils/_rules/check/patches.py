@@ -16,7 +16,7 @@ from typing import Any
 from ....module_utils._core import columns
 from ....module_utils._core.finding import WARNING, Finding, counted, some
 from ....module_utils._health.upgrade.cluster import image_version
-from ....module_utils._network.cni.compatibility import AGENTS
+from ....module_utils._network.cni.compatibility import AGENTS, published
 from ....module_utils._version import pins
 from ....module_utils._version.releases import KNOWN
 from ....module_utils._version.verdict import OK, UNKNOWN
@@ -232,7 +232,7 @@ def _upstream(name: str, running: str, sources: Sources) -> Offer:
 
 
 def _runtime(node: Node, sources: Sources) -> Patch:
-    """Patch releases of its minor version. A distribution backports fixes, so its packages are the newest there is."""
+    """A distribution backports fixes, so its own packages are not compared with upstream's releases."""
     name, __, running = node.runtime.partition("://")
     packages = [package for package in RUNTIME_PACKAGES.get(name, ()) if package in node.pending.get("runtime", {})]
     offered = [_release(version) for package in packages for version in node.pending["runtime"][package]]
@@ -243,7 +243,9 @@ def _runtime(node: Node, sources: Sources) -> Patch:
     elif node.from_bundle or not offered:
         offered, upstream = [], _upstream(name, running, sources)
         offer = replace(upstream, released="" if packages else upstream.released, unknown=_no_package(node, name))
-    version = max((version for version in offered if minor_of(version) == minor_of(running)), key=numbers, default="")
+    elif name != "docker" and "containerd" not in packages:
+        offer = replace(_upstream(name, running, sources), unknown=node.unknown, lacking="the repository lacks it")
+    version = _next_runtime(running, offered, offer.released if "containerd.io" in packages else "")
     command = sources.commands.playbook("patch_nodes", **{RUNTIME_VERSION: version}) if name != "docker" else ""
     row = judged(name or "container runtime", [running], replace(offer, version=version, command=command))
     steps = [step for step in node.pending.get("packages", ()) if step["target"] in packages and not node.from_bundle]
@@ -251,6 +253,14 @@ def _runtime(node: Node, sources: Sources) -> Patch:
         newest = steps[0]["reason"].rpartition(" ")[2]
         row = Patch(row.component, BEHIND, row.running, newest, command=sources.commands.playbook("patch_nodes"))
     return replace(row, hosts=(node.host,))
+
+
+def _next_runtime(running: str, offered: Sequence[str], released: str) -> str:
+    """The newest patch release. Docker's repository ends a minor version before upstream does: then the next one."""
+    by_minor = {numbers(version)[:2]: version for version in sorted(offered, key=numbers)}
+    same = by_minor.get(numbers(running)[:2], "")
+    later = [version for line, version in by_minor.items() if line > numbers(running)[:2]]
+    return later[0] if later and numbers(released) > max(numbers(same), numbers(running)) else same
 
 
 def _no_package(node: Node, name: str) -> str:
@@ -272,13 +282,14 @@ def _workloads(cluster: Row, sources: Sources) -> Iterator[Patch]:
     for name, running in found.items():
         offer = _upstream(name.lower(), min(running, key=numbers), sources)
         if name.lower() in (*sources.managed, *sources.addons):
-            offer = _pinned(name.lower(), offer, sources, is_network=name in AGENTS.values())
+            offer = _pinned(name.lower(), offer, sources, str(minor(cluster) or ""))
         yield judged(name, running, offer)
 
 
-def _pinned(name: str, upstream: Offer, sources: Sources, *, is_network: bool) -> Offer:
+def _pinned(name: str, upstream: Offer, sources: Sources, kubernetes: str) -> Offer:
     """What the collection installs. Only create_cluster imports a bundle's images."""
-    version = pins.pin(name).number
+    is_network = name not in sources.addons
+    version = (published(name, kubernetes) or pins.pin(name)).number
     playbooks = ["create_cluster"] if is_network or sources.bundle is not None else []
     command = " && ".join(map(sources.commands.playbook, [*playbooks, *([] if is_network else ["install_addons"])]))
     wanted = name if is_network else pins.pin(name).image.rpartition("/")[2].partition(":")[0]

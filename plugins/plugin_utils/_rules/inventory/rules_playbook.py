@@ -13,7 +13,7 @@ from datetime import date
 
 from ....module_utils._core import forms
 from ....module_utils._core.finding import ERROR, WARNING, Finding, some
-from ....module_utils._version.releases import NEWEST
+from ....module_utils._version.releases import RECOMMENDED
 from ....module_utils._version.version import KubeVersion
 from ..._inventory.groups import EVERYONE, Joining
 from ..._inventory.model import Inventory, Surroundings
@@ -178,7 +178,7 @@ def _required(inventory: Inventory, around: Surroundings, run: Run) -> Iterator[
             yield from version_form(inventory, around)
     elif run.variables and not given:
         name = run.variables[0]
-        example = SAMPLE_VALUES.get(name, f"{NEWEST}.0")
+        example = SAMPLE_VALUES.get(name, RECOMMENDED)
         fix = f"write {name}: {example} in the inventory, or pass -e {name}={example.strip('[]')}"
         yield Finding("playbook.variable", ERROR, "is required but not set", fix, variable=name)
 

@@ -114,6 +114,9 @@ def test_the_container_runtime() -> None:
     assert told(table(cluster(), pending=update, **old)["containerd"]) == ("behind", "2.2.0-2", "patch_nodes")
     assert told(table(cluster(), **old)["containerd"]) == ("behind", CONTAINERD, named), "it is held, or pinned"
     assert table(cluster(), pending={**PENDING, "runtime": {}})["containerd"].status == "unknown"
+    for package, expected in (("containerd.io", "2.3.1"), ("containerd", "2.2.0")):
+        ended = {**PENDING, "runtime": {package: ["2.4.0-1", "2.3.1-1", "2.3.0-1", "2.2.0-1"]}}
+        assert table(cluster(), pending=ended, **old)["containerd"].newest == expected
     versions = (("runc", "v1.3.0"), ("containerd", f"v{CONTAINERD}"), ("containerd", "v2.3.0"))
     files = tuple({"kind": "runtime", "arch": "amd64", "name": name, "version": version} for name, version in versions)
     for has, command in ((files, named), ((), "")):
@@ -133,6 +136,12 @@ def test_the_pod_network_and_add_ons() -> None:
     assert told(offline["flannel"]) == ("behind", FLANNEL.number, "")
     assert table(cluster(), replace(REPOSITORY, today=OLD))["flannel"].status == "unknown"
     assert table(cluster(flannel="latest"))["flannel"].status == "unknown"
+
+
+def test_calico_is_the_one_for_the_clusters_kubernetes() -> None:
+    agent = {"workload": "calico-node", "namespace": "kube-system", "container": "calico-node", "image": "node:v3.30.0"}
+    row = table({**cluster("1.33.4"), "images": [agent]}, replace(REPOSITORY, managed=["calico"]))["Calico"]
+    assert told(row) == ("behind", pins.pin("calico-previous").number, "create_cluster")
 
 
 def test_what_was_not_read_is_unknown() -> None:
