@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Shows the upgrade path to kubeops_version, what blocks it, and the expected disruption. Changes nothing.
 #
-#   ansible-playbook -i inventory/ha kubeops.cluster.plan_upgrade -e kubeops_version=1.36.3
+#   ansible-playbook -i inventory/ha kubeops.cluster.plan_upgrade -e kubeops_version=1.37.4
 ---
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml

@@ -2,7 +2,7 @@
 # Starts etcd and the API server of kubeops_version on a copy of the cluster's data, and shows what would fail. The
 # cluster is not touched.
 #
-#   ansible-playbook -i inventory/ha kubeops.cluster.rehearse_upgrade -e kubeops_version=1.36.3
+#   ansible-playbook -i inventory/ha kubeops.cluster.rehearse_upgrade -e kubeops_version=1.37.4
 ---
 - name: Inventory
   ansible.builtin.import_playbook: common/inventory.yml

@@ -2,7 +2,7 @@
 # Upgrades the cluster to kubeops_version, one minor version at a time. It plans first, and refuses an unsafe upgrade.
 # With three or more control plane nodes, the API stays available.
 #
-#   ansible-playbook -i inventory/ha kubeops.cluster.upgrade_cluster -e kubeops_version=1.36.3
+#   ansible-playbook -i inventory/ha kubeops.cluster.upgrade_cluster -e kubeops_version=1.37.4
 #
 # Other variables: upgrade_cluster_at_once, upgrade_cluster_canary, kubeops_approved_plan.
 ---

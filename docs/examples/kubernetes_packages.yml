@@ -6,4 +6,4 @@
   roles:
     - kubeops.cluster.container_runtime
     - role: kubeops.cluster.kubernetes_packages
-      kubernetes_packages_version: 1.36.3
+      kubernetes_packages_version: 1.37.4

@@ -5,4 +5,4 @@
   gather_facts: false
   roles:
     - role: kubeops.cluster.plan_upgrade
-      plan_upgrade_version: 1.36.3
+      plan_upgrade_version: 1.37.4

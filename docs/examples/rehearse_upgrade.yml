@@ -5,4 +5,4 @@
   gather_facts: false
   roles:
     - role: kubeops.cluster.rehearse_upgrade
-      rehearse_upgrade_version: 1.36.3
+      rehearse_upgrade_version: 1.37.4

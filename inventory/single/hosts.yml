@@ -4,7 +4,7 @@
 all:
   vars:
     ansible_user: root
-    kubeops_version: 1.36.3
+    kubeops_version: 1.37.4
     kubeops_load_balancer: none
   children:
     control_plane:

@@ -3,7 +3,7 @@
 ansible_user: root
 
 kubeops_cluster_name: production
-kubeops_version: 1.36.3
+kubeops_version: 1.37.4
 kubeops_cni: flannel
 control_plane_kubeconfig_dest: "{{ inventory_dir }}/kubeconfig"
 

@@ -3,7 +3,7 @@
 ansible_user: root
 
 kubeops_cluster_name: production
-kubeops_version: 1.36.3
+kubeops_version: 1.37.4
 
 # The load balancers run on dedicated hosts here, so port 6443 is free.
 kubeops_vip: 192.0.2.100

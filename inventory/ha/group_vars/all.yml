@@ -3,7 +3,7 @@
 ansible_user: root
 
 kubeops_cluster_name: production
-kubeops_version: 1.36.3
+kubeops_version: 1.37.4
 
 # haproxy and keepalived run on the control plane nodes. The virtual IP address must be unused and in the nodes' subnet,
 # and the endpoint's port must differ from the API servers' port.

@@ -3,7 +3,7 @@
 ansible_user: root
 
 kubeops_cluster_name: production
-kubeops_version: 1.36.3
+kubeops_version: 1.37.4
 # Windows workers need flannel, whose settings are chosen when the cluster is created.
 kubeops_cni: flannel
 

@@ -46,8 +46,9 @@ ENDPOINT = ("kubeops_vip", "kubeops_endpoint")
 BUNDLE = {
     "files": [
         *(
-            {"kind": "binary", "name": name, "version": "v1.36.3", "arch": "amd64"}
+            {"kind": "binary", "name": name, "version": version, "arch": "amd64"}
             for name in ("kubeadm", "kubelet", "kubectl")
+            for version in ("v1.36.3", "v1.37.4")
         ),
         {"kind": "manifest", "name": "flannel"},
     ]

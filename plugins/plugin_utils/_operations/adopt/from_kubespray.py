@@ -13,7 +13,7 @@ from ....module_utils._core.errors import Refusal
 from ....module_utils._version.releases import RECOMMENDED
 from ..._inventory import groups as other_groups
 from ..._inventory.adoption import CONTROL_PLANE_TAINT, Adopted, Setting
-from ..._inventory.kubespray import names, table, translation
+from ..._inventory.kubespray import defaults, names, table, translation
 from ..._inventory.kubespray.table import Values
 from ..._inventory.live_settings import KUBELET
 from ..._inventory.schema import BY_NAME, CONTROL_PLANE, GROUPS, WORKERS
@@ -145,6 +145,7 @@ def remarks(theirs: Mapping[str, Values]) -> Iterator[str]:
     for values in theirs.values():
         for ours, found in translation.untranslated({**everywhere, **values}).items():
             untranslated.setdefault(ours, set()).update(found)
+    yield from defaults.losses({name for others in untranslated.values() for name in others})
     for ours, others in sorted(untranslated.items(), key=lambda pair: not pair[0]):
         yield f"Not translated: {', '.join(sorted(others))}.{f' Use {ours}.' if ours else ''}"
 

@@ -19,6 +19,7 @@ from ....module_utils._host.hardening import profiles
 from ....module_utils._kubeadm import encryption
 from ....module_utils._kubeadm.lost_manifests import established
 from ....module_utils._operations.endpoint.plan import with_hosts
+from ....module_utils._version import releases
 from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.etcd_members import etcd_members
 from ..._inventory.live_settings import arguments
@@ -160,7 +161,7 @@ def files(host: Host) -> dict[str, Any] | None:
 def kubelet(host: Host) -> dict[str, Any]:
     """KubeletConfiguration of the cluster."""
     base = {
-        "cgroupDriver": host["kubeops_cgroup_driver"],
+        **releases.cgroup_driver_field(str(host.get("kubeops_version") or ""), host["kubeops_cgroup_driver"]),
         "failSwapOn": host["kubeops_swap"] != "tolerate",
         "serverTLSBootstrap": hardening.serving_certificates(host),
         **protection.limits_of_pods(host),

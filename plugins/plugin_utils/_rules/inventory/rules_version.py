@@ -35,7 +35,7 @@ def wanted(inventory: Inventory) -> KubeVersion | None:
 
 
 def version_form(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
-    """The version must be exact, so that the result does not depend on the day of the run."""
+    """The version must be exact. The playbooks have replaced a minor version with a release by now."""
     given = inventory.value("kubeops_version")
     if not inventory.hosts or wanted(inventory) is not None:
         return
@@ -47,7 +47,9 @@ def version_form(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
         message = f"is a vendor build ({vendor}), not an upstream Kubernetes release"
     elif isinstance(given, float):
         message += ": YAML reads it as a decimal number, and drops trailing zeros"
-    hint = f"write all three numbers, in quotes: kubeops_version: '{_example(given)}'"
+    elif forms.MINOR_VERSION.fullmatch(str(given)):
+        message += ": only the collection's playbooks look up the newest patch release, not its roles"
+    hint = f"write the version in quotes: kubeops_version: '{_example(given)}'"
     yield _version("version.malformed", shown(given), message, hint)
 
 

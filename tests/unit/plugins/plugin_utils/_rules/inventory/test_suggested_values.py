@@ -120,7 +120,7 @@ WITHOUT_VALUE = """
 """
 END = r"(?:, (?:as|and|or|in) | or |$)"
 FORMS = (
-    rf"(?:write|in quotes:) (?:all three numbers, in quotes: )?(?P<key>\"[^\"]+\"|[\w./-]+): (?P<value>.+?){END}",
+    rf"(?:write|in quotes:) (?:the version in quotes: )?(?P<key>\"[^\"]+\"|[\w./-]+): (?P<value>.+?){END}",
     r"set (?P<key>\w+) to .*such as (?P<value>\S+)$",
     r"set (?P<key>\w+)(?:, for example)? to (?P<value>\S+)$",
     r"did you mean (?P<value>\S+)\?",
