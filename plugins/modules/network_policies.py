@@ -14,6 +14,7 @@ version_added: 1.1.0
 author: kubeops.cluster contributors (@kubeops)
 description:
   - Manages the DaemonSet C(kubeops-network-policies) in C(kube-system), which runs only the firewall of kube-router.
+  - While it is installed, M(kubeops.cluster.pod_network) makes flannel wait for it.
   - It is not added to a cluster in which something else enforces NetworkPolicies.
   - Run it on one control plane node, except with O(state=cleaned).
 options:

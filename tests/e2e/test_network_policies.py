@@ -30,6 +30,7 @@ SECONDS = 60
 
 
 def apply(cluster: Cluster, version: str, kind: str, name: str, spec: dict[str, Any]) -> None:
+    spec = {**spec, "terminationGracePeriodSeconds": 0} if kind == "Pod" else spec
     item = {"apiVersion": version, "kind": kind, "metadata": {"name": name, "labels": {"name": name}}, "spec": spec}
     command = f"kubectl --kubeconfig /etc/kubernetes/admin.conf -n {NAMESPACE} apply -f -"
     cluster.sh("cp1", f"printf %s {shlex.quote(json.dumps(item))} | {command}")
@@ -51,7 +52,7 @@ def server(cluster: Cluster) -> Iterator[str]:
     cluster.kubectl("cp1", f"-n {NAMESPACE} wait --for=condition=Ready pods --all --timeout={SECONDS}s")
     address = json.loads(cluster.kubectl("cp1", f"-n {NAMESPACE} get pod server -o json"))["status"]["podIP"]
     yield f"http://{address}:{pods.PORT}/hostname"
-    cluster.kubectl("cp1", f"delete namespace {NAMESPACE} --wait=false")
+    cluster.kubectl("cp1", f"delete namespace {NAMESPACE} --timeout={SECONDS}s")
 
 
 def assert_reached_from(cluster: Cluster, url: str, *clients: str) -> None:
@@ -63,6 +64,47 @@ def assert_reached_from(cluster: Cluster, url: str, *clients: str) -> None:
         return {name for name, answer in answers.items() if answer.strip() == "server"}
 
     assert clock.watch(reaching, lambda found: found == set(clients), SECONDS) == set(clients)
+
+
+def attempts(cluster: Cluster, at_least: int = 5) -> list[str]:
+    """The answers that the pod "early" has got since its container started."""
+
+    def read() -> list[str]:
+        command = f"kubectl --kubeconfig /etc/kubernetes/admin.conf -n {NAMESPACE} logs early"
+        return [line for line in cluster.sh("cp1", command, check=False).splitlines() if line.startswith("answer=")]
+
+    found = clock.watch(read, lambda lines: len(lines) >= at_least, 3 * SECONDS)
+    assert len(found) >= at_least
+    return found
+
+
+def test_an_egress_rule_does_not_allow_ingress(cluster: Cluster, server: str) -> None:
+    assert_reached_from(cluster, server, "near", "far")
+    policy(cluster, "both", policyTypes=["Ingress", "Egress"], egress=[{}])
+    assert_reached_from(cluster, server)
+    policy(cluster, "both", policyTypes=["Ingress", "Egress"], egress=[{}], ingress=[{}])
+    assert_reached_from(cluster, server, "near", "far")
+    policy(cluster, "both", policyTypes=["Ingress", "Egress"], ingress=[{}])
+    assert_reached_from(cluster, server)
+
+
+def test_a_pod_is_isolated_from_its_start_and_after_a_reboot(cluster: Cluster, server: str) -> None:
+    early = {"matchLabels": {"name": "early"}}
+    policy(cluster, "early", podSelector=early, policyTypes=["Egress"])
+    assert_reached_from(cluster, server, "near", "far")
+    asking = f"while :; do echo answer=$(wget -q -T 1 -O - {server} 2>/dev/null); sleep 0.2; done"
+    container = {**pods.container("ask", TEST_IMAGE), "command": ["sh", "-c", asking]}
+    apply(cluster, "v1", "Pod", "early", {"nodeName": PLACES["far"], "containers": [container]})
+    assert set(attempts(cluster)) == {"answer="}
+
+    cluster.lab("stop", "--id", cluster.lab_id, PLACES["far"])
+    cluster.lab("start", "--id", cluster.lab_id, PLACES["far"])
+    restarted = "--for=jsonpath={.status.containerStatuses[0].restartCount}=1"
+    cluster.kubectl("cp1", f"-n {NAMESPACE} wait {shlex.quote(restarted)} pod/early --timeout={3 * SECONDS}s")
+    assert set(attempts(cluster)) == {"answer="}
+
+    policy(cluster, "early", podSelector=early, policyTypes=["Egress"], egress=[{}])
+    assert clock.until(lambda: "answer=server" in attempts(cluster), SECONDS)
 
 
 def create(cluster: Cluster, **variables: bool) -> bool:
@@ -82,7 +124,7 @@ def test_policies_block_and_allow_until_they_are_turned_off(cluster: Cluster, se
 
     assert create(cluster, kubeops_network_policies=False)
     assert_reached_from(cluster, server, "near", "far")
-    assert "KUBE-NWPLCY" not in cluster.sh("w1", f"test ! -e {policy_manifest.MARKER} && iptables-save")
+    assert "KUBE-ROUTER" not in cluster.sh("w1", f"test ! -e {policy_manifest.MARKER} && iptables-save")
     assert not create(cluster)
 
     assert create(cluster, kubeops_network_policies=True)

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -13,7 +14,8 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.runner import Runner
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import MERGE_PATCH, ApiClient
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.apply.kubectl import Kubectl
-from ansible_collections.kubeops.cluster.plugins.module_utils._modules import network_policies
+from ansible_collections.kubeops.cluster.plugins.module_utils._kube.apply.objects import as_list
+from ansible_collections.kubeops.cluster.plugins.module_utils._modules import network_policies, pod_network
 from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni import policies, policy_manifest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.api_session import CA, IDENTITY
 
@@ -68,3 +70,33 @@ def test_the_controller_follows_the_variable_and_the_age_of_the_cluster(server: 
     assert not kubectl.live(policy_manifest.objects())
     assert run("absent") == run("auto") == []
     assert run("present")[-1] == "enforce: they begin to apply in these namespaces: default"
+
+
+def test_flannel_waits_only_for_an_installed_controller(
+    server: tuple[ApiClient, Kubectl], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    api, kubectl = server
+    monkeypatch.setattr(pod_network, "admin", lambda: nullcontext(api))
+    monkeypatch.setattr(pod_network, "ready_url", str)
+    monkeypatch.setattr(pod_network, "Runner", str)
+    monkeypatch.setattr(pod_network, "Kubectl", lambda *_arguments, **_options: kubectl)
+    labels = {"app": "flannel"}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "kube-flannel", "image": "flannel"}]}}
+    agents = {
+        "apiVersion": "apps/v1",
+        "kind": "DaemonSet",
+        "metadata": {"name": "kube-flannel-ds", "namespace": "kube-system"},
+        "spec": {"selector": {"matchLabels": labels}, "template": template},
+    }
+    network = {**dict.fromkeys(pod_network.OPTIONS), "plugin": "flannel", "content": as_list([agents])}
+
+    def run(state: str) -> tuple[bool, int]:
+        call: Any = SimpleNamespace(params={**DEFAULTS, "state": state}, check_mode=False)
+        network_policies.ensure(call, api, kubectl)
+        call.params = network
+        changed = pod_network.run(call)["changed"]
+        live = api.get("/apis/apps/v1/namespaces/kube-system/daemonsets/kube-flannel-ds") or {}
+        return changed, len(live["spec"]["template"]["spec"].get("initContainers", ()))
+
+    states = ("absent", "present", "present", "absent")
+    assert list(map(run, states)) == [(True, 0), (True, 1), (False, 1), (True, 0)]

@@ -80,10 +80,14 @@ def _objects(module: Call) -> list[dict[str, Any]]:
 
 
 def _with_effect(decided: Plan, action: str, effect: str, seen: policies.Enforcement) -> Plan:
-    if not seen["namespaces"]:
-        return decided
-    step = Step(action, "NetworkPolicies", f"{effect} in these namespaces: {some(seen['namespaces'], NAMED)}")
-    return replace(decided, steps=(*decided.steps, step))
+    steps = list(decided.steps)
+    if "flannel" in seen["networks"]:
+        steps.append(Step("restart", "flannel's pods", "they wait for the controller only if it is installed"))
+    if seen["namespaces"]:
+        steps.append(
+            Step(action, "NetworkPolicies", f"{effect} in these namespaces: {some(seen['namespaces'], NAMED)}")
+        )
+    return replace(decided, steps=tuple(steps))
 
 
 def _refuse_left_out(api: ApiClient, in_run: list[str]) -> None:

@@ -18,7 +18,7 @@ from .._kube.apply import plan
 from .._kube.apply.kubectl import Kubectl
 from .._kube.apply.objects import Object, key
 from .._kube.daemon_set import DaemonSet
-from .._network.cni import calico, calico_kubespray, calico_probe, calico_settings
+from .._network.cni import calico, calico_kubespray, calico_probe, calico_settings, policies, policy_manifest
 from .._operations.migration import unmanaged_network
 from .._operations.repair import network
 from . import kube_apply
@@ -50,6 +50,10 @@ def run(module: Call) -> dict[str, Any]:
     if module.check_mode and not Path(paths.ADMIN_CONF).exists():
         first = calico_settings.configure(items, settings, None) if params["plugin"] == "calico" else items
         return plan.make(first, {}, {}).as_result()
+    if params["plugin"] == "flannel":
+        with admin() as api:
+            if policies.is_installed(api):
+                policy_manifest.make_flannel_wait(items)
     kubectl = Kubectl(Runner(module), paths.ADMIN_CONF, force_conflicts=params["force_conflicts"], server=ready_url())
     if params["compare"] or params["restore"]:
         return _repair(module, replace(kubectl, force_conflicts=True), items, settings)

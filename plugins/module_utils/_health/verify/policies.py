@@ -46,7 +46,7 @@ def require_blocked(api: ApiClient, servers: Sequence[pods.Pod], clients: Sequen
     # No policy keeps a node from its own pods.
     nodes = {f"{bracket(pod['address'])}:{pods.PORT}": pod["node"] for pod in servers}
     targets = [target for target, node in nodes.items() if process or node != own_node]
-    deny = {"policyTypes": ["Ingress"], "ingress": None, "egress": None}  # see policies.mixes_directions
+    deny = {"policyTypes": ["Ingress"], "ingress": None, "egress": None}
     api.patch(f"{POLICIES}/{pods.NAME}", {"spec": deny}, MERGE_PATCH)
 
     def all_blocked() -> bool:

@@ -15,9 +15,9 @@ from ..._core.finding import some
 from ..._kube import api_object
 from ..._kube.api import ApiClient, object_path
 from ..._kube.apply.kubectl import Kubectl
-from ..._kube.drain.model import selected
 from . import installed, policy_manifest
 from .policy_manifest import LABEL, NAME, NAMESPACE
+from .policy_scripts import COMMENT_LENGTH
 
 Object = Mapping[str, Any]
 
@@ -92,31 +92,9 @@ def restricts(spec: Object) -> bool:
 
 
 def mixes_directions(policy: Object) -> bool:
-    """Whether the controller lets more pass between the pods that a policy selects than the policy allows (pure).
-
-    kube-router has one chain for both directions of a policy (kubeBothPolicyType in pkg/controllers/netpol/pod.go).
-    So between these pods, a rule of either direction is enough.
-    """
-    spec = policy["spec"]
-
-    def own_ports(direction: str, side: str) -> set[str]:
-        rules = spec.get(direction) or ()
-        own = (rule for rule in rules if any(_has_own_pods(peer, policy) for peer in rule.get(side) or [{}]))
-        found = {str(port) for rule in own for port in rule.get("ports") or ["all"]}
-        return {"all"} if "all" in found else found
-
-    return len(spec.get("policyTypes", ())) > 1 and own_ports("ingress", "from") != own_ports("egress", "to")
-
-
-def _has_own_pods(peer: Object, policy: Object) -> bool:
-    """Whether the peer plainly includes pods that the policy selects."""
-    if block := peer.get("ipBlock"):
-        return bool(block["cidr"].endswith("/0") and not block.get("except"))
-    namespace = {"kubernetes.io/metadata.name": policy["metadata"]["namespace"]}
-    own, others = (one.get("podSelector", {}).get("matchLabels", {}).items() for one in (policy["spec"], peer))
-    in_other_namespace = "namespaceSelector" in peer and others and not own  # such as CoreDNS, by its label alone
-    overlaps = (own <= others or others <= own) and not in_other_namespace
-    return bool(overlaps and selected(peer.get("namespaceSelector", {}), namespace))
+    """Whether the name leaves no room in a rule's comment for the direction, which the controller needs (pure)."""
+    comment = "{namespace}/{name} ".format(**policy["metadata"])
+    return len(policy["spec"].get("policyTypes", ())) > 1 and len(comment) >= COMMENT_LENGTH
 
 
 def down(nodes: Iterable[Object], pods: Iterable[Object]) -> dict[str, str]:

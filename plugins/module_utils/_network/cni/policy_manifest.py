@@ -9,8 +9,11 @@ cloudnativelabs/kube-router. Its iptables rules and IP sets stay when it ends.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
+
+from . import bridge
+from . import policy_scripts as scripts
 
 NAME, NAMESPACE = "kubeops-network-policies", "kube-system"
 IMAGE = "docker.io/cloudnativelabs/kube-router:v2.12.1"
@@ -20,11 +23,14 @@ NODE_PORTS = "30000-32767"
 # The kubelet creates it for the pod, and it lasts until the next boot, as the rules do. It proves that the rules are
 # not those of another kube-router.
 MARKER = f"/run/{NAME}"
-CHAINS = r"KUBE-(ROUTER-(INPUT|FORWARD|OUTPUT)|POD-FW-|NWPLCY-)"
+STATE = f"/var/lib/{NAME}"
+CHAINS = r"KUBE-(ROUTER-(INPUT|FORWARD|OUTPUT|HOLD)|POD-FW-|NWPLCY-)"
 SETS = r"(inet6:)?KUBE-(SRC|DST)-"
 
 _RBAC = "rbac.authorization.k8s.io"
 _LOCK = "/run/xtables.lock"
+_CNI = "/var/lib/cni"
+_VOLUMES = {_LOCK: "xtables-lock", MARKER: "policies-run", STATE: "policies-state", _CNI: "cni-state"}
 _LOOPBACK = "127.0.0.1"
 # Run in pkg/cmd/kube-router.go watches these, whichever of its controllers are on.
 _WATCHED = {
@@ -38,7 +44,6 @@ def arguments(service_subnets: Sequence[str], node_ports: str) -> list[str]:
     """service_subnets: the cluster's own come first, one for each IP family.
 
     With IPVS, a pod's packets to Services are first delivered to its node, where they must pass unjudged.
-    --netpol-default-deny is not used: it rejects the first connections of every new pod, also without any policy.
     """
     own = {":" in subnet: subnet for subnet in reversed(service_subnets)}
     return [
@@ -89,23 +94,32 @@ def _object(version: str, kind: str, **fields: Any) -> dict[str, Any]:
 def _pod(image: str, args: Sequence[str]) -> dict[str, Any]:
     """kube-router refuses to run without root. Its image links iptables to the node's variant, so it is writable."""
     health = {"httpGet": {"host": _LOOPBACK, "port": HEALTH_PORT, "path": "/healthz"}}
-    container = {
+    controller = {
         "name": "controller",
         "image": image,
+        "command": ["sh", "-c", scripts.CONTROLLER, "kube-router"],
         "args": list(args),
-        "env": [{"name": "NODE_NAME", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}}],
+        "env": [
+            {"name": "NODE_NAME", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}},
+            *_env(RUN=MARKER, RESTORE=scripts.RESTORE, SPLIT=scripts.SPLIT),
+        ],
         "resources": {"requests": {"cpu": "25m", "memory": "64Mi"}},
-        "securityContext": {
-            "allowPrivilegeEscalation": False,
-            "capabilities": {"drop": ["ALL"], "add": ["NET_ADMIN", "NET_RAW"]},
-            "seccompProfile": {"type": "RuntimeDefault"},
-        },
+        "securityContext": _security("NET_ADMIN", "NET_RAW"),
         "readinessProbe": {**health, "periodSeconds": 2, "timeoutSeconds": 5, "failureThreshold": 10},
         "livenessProbe": {**health, "periodSeconds": 20, "timeoutSeconds": 5, "failureThreshold": 6},
-        "volumeMounts": [
-            {"name": "xtables-lock", "mountPath": _LOCK},
-            {"name": "marker", "mountPath": MARKER, "readOnly": True},
+        "volumeMounts": [_mount(_LOCK, writes=True), _mount(MARKER, writes=True)],
+    }
+    guard = {
+        "name": "guard",
+        "image": image,
+        "command": ["sh", "-c", scripts.GUARD],
+        "env": [
+            *_env(RUN=MARKER, STATE=STATE, CNI=_CNI, HOLD="KUBE-ROUTER-HOLD", BRIDGES=f"cni0 {bridge.INTERFACE}"),
+            *_env(OWNERS=scripts.OWNERS, COMMENT_LENGTH=str(scripts.COMMENT_LENGTH)),
         ],
+        "resources": {"requests": {"cpu": "10m", "memory": "16Mi"}},
+        "securityContext": _security("NET_ADMIN", "NET_RAW"),
+        "volumeMounts": [*(_mount(path, writes=True) for path in (_LOCK, MARKER, STATE)), _mount(_CNI)],
     }
     return {
         "hostNetwork": True,
@@ -114,9 +128,46 @@ def _pod(image: str, args: Sequence[str]) -> dict[str, Any]:
         "priorityClassName": "system-node-critical",
         "serviceAccountName": NAME,
         "enableServiceLinks": False,
-        "containers": [container],
-        "volumes": [
-            {"name": "xtables-lock", "hostPath": {"path": _LOCK, "type": "FileOrCreate"}},
-            {"name": "marker", "hostPath": {"path": MARKER, "type": "DirectoryOrCreate"}},
-        ],
+        "containers": [controller, guard],
+        "volumes": list(map(_volume, _VOLUMES)),
     }
+
+
+def make_flannel_wait(items: Iterable[Mapping[str, Any]]) -> None:
+    """Let flannel's pods wait for the controller, so that no pod starts without rules on a new or rebooted node."""
+    for item in items:
+        pod = item["spec"]["template"]["spec"] if item["kind"] == "DaemonSet" else {}
+        for image in [agent["image"] for agent in pod.get("containers", ()) if agent["name"] == "kube-flannel"]:
+            waiting = {
+                "name": "wait-for-network-policies",
+                "image": image,
+                "command": ["sh", "-c", scripts.WAIT],
+                "env": _env(RUN=MARKER, STATE=STATE, CONTROLLER=NAME),
+                "securityContext": _security(),
+                "volumeMounts": [_mount(MARKER), _mount(STATE)],
+            }
+            pod["initContainers"] = [*pod.get("initContainers", ()), waiting]
+            pod["volumes"] = [*pod.get("volumes", ()), _volume(MARKER), _volume(STATE)]
+
+
+def _env(**values: str) -> list[dict[str, str]]:
+    return [{"name": name, "value": value} for name, value in values.items()]
+
+
+def _security(*capabilities: str) -> dict[str, Any]:
+    """SELinux keeps the usual type of containers from the node's directories."""
+    return {
+        "allowPrivilegeEscalation": False,
+        "capabilities": {"drop": ["ALL"], **({"add": list(capabilities)} if capabilities else {})},
+        "seccompProfile": {"type": "RuntimeDefault"},
+        "seLinuxOptions": {"type": "spc_t"},
+    }
+
+
+def _mount(path: str, *, writes: bool = False) -> dict[str, Any]:
+    return {"name": _VOLUMES[path], "mountPath": path, **({} if writes else {"readOnly": True})}
+
+
+def _volume(path: str) -> dict[str, Any]:
+    kind = "FileOrCreate" if path == _LOCK else "DirectoryOrCreate"
+    return {"name": _VOLUMES[path], "hostPath": {"path": path, "type": kind}}

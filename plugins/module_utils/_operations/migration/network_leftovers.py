@@ -69,7 +69,11 @@ TRACES = {
         protocol=ownership.CALICO_PROTOCOL,
     ),
 }
-POLICIES = Traces((policy_manifest.MARKER,), rules=policy_manifest.CHAINS, sets=policy_manifest.SETS)
+POLICIES = Traces(
+    (policy_manifest.STATE, policy_manifest.MARKER),
+    rules=policy_manifest.CHAINS,
+    sets=policy_manifest.SETS,
+)
 
 
 def remove_pod_state(runner: Runner, plugin: str) -> None:

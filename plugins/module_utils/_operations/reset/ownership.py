@@ -79,6 +79,7 @@ PLACES = (
     Place(f"{CNI_STATE}/flannel"),
     Place("/run/flannel"),
     Place(policy_manifest.MARKER),
+    Place(policy_manifest.STATE),
     Place("/run/calico"),
     Place(CALICO_STATE),
     Place("/var/log/calico"),

@@ -26,10 +26,17 @@ from ..._run.host import Host
 from ..._run.inputs import PerHost, Result
 from ..._run.maintenance import succeeded
 from ..._run.step import COLLECTION, Steps, procedure
-from ..create import dns, network_rollout
+from ..create import dns, network_policies, network_rollout
 
 NETWORK, COREFILE, CACHE = "the pod network", "the Corefile", "the DNS cache"
+POLICIES = "the NetworkPolicy controller"
 display = Display()
+
+
+def _policies(host: Host) -> Result | None:
+    """The snapshot may be older than the controller, whose rules would keep new pods waiting for it."""
+    options = network_policies.controller(host) or {}
+    return options if options.get("state") == "present" else None
 
 
 def _corefile(host: Host) -> Result | None:
@@ -45,6 +52,7 @@ def _cache(host: Host) -> Result | None:
 
 # The module of each part, and its options.
 PARTS: Mapping[str, tuple[str, Callable[[Host], Result | None]]] = {
+    POLICIES: ("network_policies", _policies),
     NETWORK: ("pod_network", network_rollout.pod_network),
     COREFILE: ("cluster_dns", _corefile),
     CACHE: ("cluster_dns", _cache),

@@ -11,6 +11,7 @@ from dataclasses import replace
 from ....module_utils._core.finding import ERROR, WARNING, Finding, merge, some
 from ....module_utils._network.cni.policies import IGNORING, Enforcement
 from ....module_utils._network.cni.policy_manifest import LABEL, NAME, NAMESPACE
+from ....module_utils._network.cni.policy_scripts import COMMENT_LENGTH
 from .model import Check, Seen
 
 CLUSTER = ("cluster",)
@@ -49,8 +50,8 @@ def _ignored(found: Enforcement, seen: Seen) -> Iterator[Finding]:
 def _gaps(found: Enforcement, seen: Seen) -> Iterator[Finding]:
     hosts = {node: host for host, node in seen.names.items()}
     for node, reason in found["down"].items():
-        affected = f" in {some(found['namespaces'], 10)}" if found["namespaces"] else ""
-        message = f"the NetworkPolicy controller is not running, so new pods{affected} are not isolated: {reason}"
+        effect = "new pods may have no network" if found["namespaces"] else "a new policy would have no effect"
+        message = f"the NetworkPolicy controller is not running, so {effect}: {reason}"
         fix = (
             f"see why with kubectl -n {NAMESPACE} describe pods -l {LABEL}={NAME}. If its DaemonSet was changed or "
             f"deleted, run {seen.commands.playbook('create_cluster')}"
@@ -59,11 +60,11 @@ def _gaps(found: Enforcement, seen: Seen) -> Iterator[Finding]:
         yield Finding("network.policy_controller", level, message, fix, (hosts.get(node, node),))
     if found["installed"] and found["mixed"]:
         message = (
-            "between the pods that these NetworkPolicies select, traffic passes if either its ingress or its egress is "
-            f"allowed: {some(found['mixed'], 10)}"
+            "the names of these NetworkPolicies are too long, so between the pods that they select, traffic passes if "
+            f"either its ingress or its egress is allowed: {some(found['mixed'], 10)}"
         )
-        fix = "split each into one policy for Ingress and one for Egress"
-        yield Finding("network.policies_mixed", WARNING, message, fix, CLUSTER)
+        fix = f"shorten each namespace and name to {COMMENT_LENGTH - 3} characters in all"
+        yield Finding("network.policies_mixed", ERROR, message, fix, CLUSTER)
     if found["installed"] and found["namespaces"] and found["windows"]:
         message = "NetworkPolicies do not apply to pods on Windows nodes"
         fix = "keep pods that need isolation on Linux nodes"

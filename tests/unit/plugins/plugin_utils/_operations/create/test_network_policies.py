@@ -121,31 +121,6 @@ def test_a_policy_that_allows_everything_needs_no_enforcement(spec: dict[str, An
     assert policies.restricts(spec) == restricts
 
 
-def to(**peer: Any) -> dict[str, Any]:
-    return {"egress": [{"to": [peer]}]}
-
-
-@pytest.mark.parametrize(
-    ("spec", "mixed"),
-    [
-        ({}, False),
-        ({"egress": [{}]}, True),
-        ({"egress": [{}], "policyTypes": ["Egress"]}, False),
-        ({"egress": [{}], "ingress": [{"from": [{"podSelector": {}}]}]}, False),
-        ({"egress": [{}], "ingress": [{"ports": [{"port": 80}]}]}, True),
-        (to(ipBlock={"cidr": "0.0.0.0/0"}), True),
-        (to(ipBlock={"cidr": "10.1.0.0/24"}), False),
-        (to(namespaceSelector={}), True),
-        (to(namespaceSelector={"matchLabels": {"kubernetes.io/metadata.name": "kube-system"}}), False),
-        (to(namespaceSelector={}, podSelector={"matchLabels": {"k8s-app": "kube-dns"}}), False),
-        ({**to(podSelector={"matchLabels": {"app": "db"}}), "podSelector": {"matchLabels": {"app": "web"}}}, False),
-    ],
-)
-def test_policies_whose_directions_the_controller_mixes(spec: dict[str, Any], mixed: bool) -> None:
-    both = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}
-    assert policies.mixes_directions({"metadata": {"namespace": "shop"}, "spec": {**both, **spec}}) == mixed
-
-
 @pytest.mark.parametrize(
     ("seen", "declined", "status"),
     [
@@ -160,7 +135,7 @@ def test_policies_whose_directions_the_controller_mixes(spec: dict[str, Any], mi
         ({"namespaces": ["shop"], "networks": ["calico"], "others": ["calico"]}, (), "ok"),
         ({"namespaces": ["shop"], "installed": True}, (), "ok"),
         ({"namespaces": ["shop"], "installed": True, "down": {"w1": "CrashLoopBackOff"}}, (), "error"),
-        ({"namespaces": ["shop"], "installed": True, "mixed": ["shop/web"]}, (), "warning"),
+        ({"namespaces": ["shop"], "installed": True, "mixed": ["shop/web"]}, (), "error"),
         ({"installed": True, "down": {"w1": "CrashLoopBackOff"}}, (), "warning"),
         ({"namespaces": ["shop"], "installed": True, "windows": ["win1"]}, (), "warning"),
     ],

@@ -1,0 +1,179 @@
+# Copyright (c) kubeops.cluster contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What runs beside kube-router so that pods are isolated as Kubernetes specifies. The image has BusyBox and curl.
+
+The scripts read the rules that pod.go and policy.go in kube-router's pkg/controllers/netpol write. Before its version
+changes, run tests/integration/test_policy_traffic.py. In a pod's spec, two dollar signs in a row would become one.
+"""
+
+from __future__ import annotations
+
+# kube-router cuts a rule's comment here (maxCommentLen). The comment is "NAMESPACE/NAME DIRECTION".
+COMMENT_LENGTH = 120
+
+# kube-router has one chain for both directions of a policy, so between two pods that the policy selects, a rule of
+# either direction would be enough. This gives the egress rules a chain of their own, with the name's hash in lower
+# case. kube-router deletes that as stale in its next sync. The file "judged" gets the pods that have rules.
+SPLIT = r"""
+function egress(chain) { return "KUBE-NWPLCY-" tolower(substr(chain, 13)) }
+function is_policy(chain) { return chain ~ /^KUBE-NWPLCY-/ && length(chain) == 28 }
+function jump(side, chain) { print "-I", $2, 1, side, address[$2], "-m comment --comment \"" part[2] "\" -j", chain }
+{ line[NR] = $0 }
+$1 == "-X" { stale[$2] = 1 }
+$1 == "-A" && $2 == "KUBE-ROUTER-INPUT" && $NF ~ /^KUBE-POD-FW-/ {
+  split($0, part, "\""); split(part[2], word, " ")
+  address[$NF] = $(NF - 2)
+  print "pod", $(NF - 2), word[1] > judged
+}
+END {
+  printf "" > judged
+  for (number = 1; number <= NR; number++) {
+    $0 = line[number]; split($0, part, "\""); split(part[2], word, " ")
+    declared = substr($1, 2)
+    if (is_policy(declared) && !(declared in stale)) {
+      print; print ":" egress(declared), "- [0:0]"; print "policy" > judged
+    } else if ($1 == "-A" && is_policy($2)) {
+      if (word[2] !~ /^e/) print
+      if (word[2] !~ /^i/) { $2 = egress($2); print }
+    } else if ($1 == "-I" && is_policy($NF)) {
+      if ($4 != "-s") jump("-d", $NF)
+      if ($4 != "-d") jump("-s", egress($NF))
+    } else print
+  }
+}
+"""
+
+# Precedes iptables-restore and ip6tables-restore in kube-router's PATH.
+RESTORE = r"""#!/bin/sh
+set -e -o pipefail
+PATH=${PATH#*:} program=${0##*/}
+[ "$1" != --help ] || exec "$program" "$@"
+awk -v judged="$RUN/$program.new" "$SPLIT" | "$program" "$@"
+mv "$RUN/$program.new" "$RUN/$program.judged"
+touch "$RUN/changed"
+"""
+
+_API = r"""set -e
+account=/var/run/secrets/kubernetes.io/serviceaccount server=$KUBERNETES_SERVICE_HOST
+case $server in *:*) server="[$server]" ;; esac
+
+get() {
+  echo "Authorization: Bearer $(cat $account/token)" |
+    curl -gsS --connect-timeout 1 --max-time 3 --cacert $account/ca.crt -H @- \
+      "https://$server:$KUBERNETES_SERVICE_PORT$1"
+}
+"""
+
+# A connection that begins before kube-proxy's rules exist would hang for 30 seconds, while flannel waits.
+_CONTROLLER = r"""trap exit TERM
+until get /version > /dev/null; do sleep 0.2; done
+mkdir -p /kubeops
+for program in iptables-restore ip6tables-restore; do
+  printf %s "$RESTORE" > /kubeops/$program
+  chmod +x /kubeops/$program
+done
+PATH=/kubeops:$PATH exec /usr/local/bin/kube-router "$@"
+"""
+CONTROLLER = _API + _CONTROLLER
+
+# Prints the pods' subnets, "ADDRESS" for each pod that has its rules, and "ADDRESS NAMESPACE" for the others. The
+# runtime's record of a sandbox (cachedInfo in libcni) names an address's owner before the API does. The newest counts.
+OWNERS = r"""
+function argument(name) {
+  match($0, "\\[\"" name "\",\"[^\"]*")
+  return substr($0, RSTART + length(name) + 5, RLENGTH - length(name) - 5)
+}
+$1 == "pod" { judged[$2] = $3 }
+/"K8S_POD_NAMESPACE"/ && match($0, /"result":[{].*/) {
+  count = split(substr($0, RSTART), addresses, /"address":"/)
+  for (number = 2; number <= count; number++) {
+    address = addresses[number]; sub(/".*/, "", address); print address; sub(/\/.*/, "", address)
+    namespace[address] = argument("K8S_POD_NAMESPACE")
+    owner[address] = substr(namespace[address] "/" argument("K8S_POD_NAME"), 1, ENVIRON["COMMENT_LENGTH"] + 0)
+  }
+}
+END {
+  for (address in judged) if (!(address in owner)) print address
+  for (address in owner) print address, (judged[address] == owner[address] ? "" : namespace[address])
+}
+"""
+
+# kube-router learns a pod's address only after its containers have started. While the cluster has policies, this
+# drops a pod's new connections until it has rules, unless its namespace has no policy. TCP and DNS try again.
+# --netpol-default-deny would instead reject those of every new pod, also in a cluster without policies.
+# No nftables: the sets of the image's nft crash the older nft of Debian 12. IPVS forwards through the hook OUTPUT.
+_GUARD = r"""trap exit TERM
+cd "$RUN"
+
+has_no_policy() {
+  get "/apis/networking.k8s.io/v1/namespaces/$1/networkpolicies?limit=1&pretty=false" | grep -q '"items":\[\]}$'
+}
+
+pod_rules() {
+  asked= answer=
+  grep -sh '' ./*.judged $(ls -tr "$@" 2>/dev/null) | awk "$OWNERS" | sort -k 2 | while read -r address namespace; do
+    [ "$namespace" = "$asked" ] || { asked=$namespace answer=; has_no_policy "$namespace" || answer=wait; }
+    case $answer$address in
+      wait*) ;;
+      */*) printf '%s\n' "-A $HOLD-FROM -s $address -j DROP" "-A $HOLD-TO -d $address -j DROP" ;;
+      *) printf '%s\n' "-I $HOLD-FROM -s $address -j RETURN" "-I $HOLD-TO -d $address -j RETURN" ;;
+    esac
+  done
+}
+
+mangle() {
+  printf '%s\n' '*mangle' ":$HOLD -" ":$HOLD-FROM -" ":$HOLD-TO -"
+  for bridge in $bridges; do
+    echo "-A $HOLD -i $bridge -j $HOLD-FROM"
+    echo "-A $HOLD -o $bridge -m addrtype ! --src-type LOCAL --dst-type UNICAST -j $HOLD-TO"
+  done
+  printf '%s\n' "$1"
+  case $1 in *DROP*) ;; *) printf '%s\n' "-A $HOLD-FROM -j DROP" "-A $HOLD-TO -j DROP" ;; esac
+  echo COMMIT
+}
+
+update() {
+  bridges= rules=
+  if grep -q ^policy ./*.judged; then
+    rm -f "$STATE/no-policies"
+    bridges=$BRIDGES rules=$(pod_rules "$@")
+  else
+    touch "$STATE/no-policies"
+  fi
+  for file in *.judged; do
+    iptables=${file%-*} separator=.
+    [ $iptables = iptables ] || separator=:
+    mangle "$(printf '%s\n' "$rules" | grep -F $separator)" | $iptables-restore --wait --noflush
+    for hook in INPUT FORWARD OUTPUT; do
+      jump="$hook -m conntrack --ctstate NEW -j $HOLD"
+      $iptables --wait -t mangle -C $jump 2>/dev/null || $iptables --wait -t mangle -I $jump
+    done
+  done
+  touch ready
+}
+
+# The first call only links iptables to the node's variant, and does not pass its input on.
+iptables --version
+while :; do
+  set -- "$CNI"/results/*-eth0 "$CNI"/cache/results/*-eth0
+  if [ -e changed ] || [ "$*" != "$sandboxes" ]; then
+    sandboxes=$*
+    rm -f changed
+    [ ! -e iptables-restore.judged ] && [ ! -e ip6tables-restore.judged ] || update "$@"
+  fi
+  sleep 0.2
+done
+"""
+GUARD = _API + _GUARD
+
+# After a boot, no pod gets a network until flanneld has written /run/flannel/subnet.env. A node that has last seen
+# no policies does not depend on the controller.
+WAIT = r"""trap 'exit 1' TERM
+echo "Waiting for this node's pod of the DaemonSet kube-system/$CONTROLLER"
+tries=0
+until [ -e "$RUN/ready" ] || { [ -e "$STATE/no-policies" ] && [ $tries -ge 150 ]; }; do
+  sleep 0.2
+  tries=$((tries + 1))
+done
+"""
