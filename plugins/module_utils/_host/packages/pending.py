@@ -36,7 +36,8 @@ def look(runner: Runner, keep: Sequence[str], keep_minor: Sequence[str]) -> Pend
         failed = lists.read(reader, repositories.of_apt() if is_apt else repositories.of_dnf(), [])
         newer = newest.upgrade(reader, keep, check_mode=True, keep_minor=keep_minor).as_result()
         manager = of_node(reader)
-        installed = manager.observe(Wanted(tuple(map(Package, RUNTIMES)))).installed
+        installed = set(manager.observe(Wanted(tuple(map(Package, RUNTIMES)))).installed)
+        installed -= {"containerd"} if "containerd.io" in installed else set()  # which provides that name
         if failed:
             unknown = f"the package lists could not be refreshed: {' '.join(' '.join(failed.splitlines()[:2]).split())}"
         else:

@@ -246,7 +246,10 @@ def _runtime(node: Node, sources: Sources) -> Patch:
     elif name != "docker" and "containerd" not in packages:
         offer = replace(_upstream(name, running, sources), unknown=node.unknown, lacking="the repository lacks it")
     version = _next_runtime(running, offered, offer.released if "containerd.io" in packages else "")
-    command = sources.commands.playbook("patch_nodes", **{RUNTIME_VERSION: version}) if name != "docker" else ""
+    # With apt, the role would ask for the distribution's package.
+    package = {"container_runtime_packages": "containerd.io"} if "containerd.io" in packages else {}
+    variables = {RUNTIME_VERSION: version, **({} if node.from_bundle else package)}
+    command = sources.commands.playbook("patch_nodes", **variables) if name != "docker" else ""
     row = judged(name or "container runtime", [running], replace(offer, version=version, command=command))
     steps = [step for step in node.pending.get("packages", ()) if step["target"] in packages and not node.from_bundle]
     if steps:

@@ -112,7 +112,8 @@ def test_the_container_runtime() -> None:
     old, named = {"runtime": "containerd://2.2.0"}, f"patch_nodes -e kubeops_container_runtime_version={CONTAINERD}"
     update = {**PENDING, "packages": [{"target": "containerd.io", "reason": "2.2.0-1 to 2.2.0-2"}]}
     assert told(table(cluster(), pending=update, **old)["containerd"]) == ("behind", "2.2.0-2", "patch_nodes")
-    assert told(table(cluster(), **old)["containerd"]) == ("behind", CONTAINERD, named), "it is held, or pinned"
+    held = ("behind", CONTAINERD, f"{named} -e container_runtime_packages=containerd.io")
+    assert told(table(cluster(), **old)["containerd"]) == held
     assert table(cluster(), pending={**PENDING, "runtime": {}})["containerd"].status == "unknown"
     for package, expected in (("containerd.io", "2.3.1"), ("containerd", "2.2.0")):
         ended = {**PENDING, "runtime": {package: ["2.4.0-1", "2.3.1-1", "2.3.0-1", "2.2.0-1"]}}
