@@ -80,7 +80,11 @@ SOURCES = {
     "kube-router": Source(
         "cloudnativelabs/kube-router",
         image="docker.io/cloudnativelabs/kube-router",
-        copies=("roles/cni/defaults/main.yml", "roles/cni/meta/argument_specs.yml"),
+        copies=(
+            "roles/cni/defaults/main.yml",
+            "roles/cni/meta/argument_specs.yml",
+            "plugins/module_utils/_network/cni/policy_manifest.py",
+        ),
     ),
     "nvidia-device-plugin": Source("NVIDIA/k8s-device-plugin", image="nvcr.io/nvidia/k8s-device-plugin"),
     "windows-flanneld": Source("flannel-io/flannel", f"{DOWNLOAD}/flanneld.exe"),

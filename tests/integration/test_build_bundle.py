@@ -287,7 +287,7 @@ def test_images_of_addons_are_for_all_nodes(upstream: Upstream, monkeypatch: pyt
     done = upstream.build("-e", json.dumps({"bundle_images": True, "kubeops_extra_addons": ["dns-autoscaler"]}))
     assert done.returncode == 0, done.stdout
     for_nodes = [entry["name"] for entry in upstream.manifest().values() if entry.get("role") == "node"]
-    assert for_nodes == [pin("dns-autoscaler").image]
+    assert for_nodes == [pin("kube-router").image, pin("dns-autoscaler").image]
 
 
 @pytest.mark.skipif(not shutil.which("dpkg-deb"), reason="needs dpkg-deb")
