@@ -84,6 +84,7 @@ SOURCES = {
             "roles/cni/defaults/main.yml",
             "roles/cni/meta/argument_specs.yml",
             "plugins/module_utils/_network/cni/policy_manifest.py",
+            "plugins/modules/network_policies.py",
         ),
     ),
     "nvidia-device-plugin": Source("NVIDIA/k8s-device-plugin", image="nvcr.io/nvidia/k8s-device-plugin"),

@@ -16,6 +16,7 @@ security_fixes:
   - New clusters get the newest containerd from Docker's repository, which no longer publishes fixes for 2.3. To move an
     existing cluster from Docker's 2.3, set ``kubeops_container_runtime_version`` and run ``patch_nodes``.
 bugfixes:
+  - With apt, ``kubeops_container_runtime_version`` also changes a containerd that came from Docker's repository.
   - containerd 1.x is refused from Kubernetes 1.39, not 1.38.
   - Upgrades check the feature gates that kubeadm removed in 1.35, 1.36 and 1.37.
   - New Docker Engine nodes get cri-dockerd 0.4.12. With 0.4.3, ``kubectl exec`` fails from Kubernetes 1.36.

@@ -16,10 +16,11 @@ from .._host.packages import refresh
 from .._host.packages.configure import Configuration
 from .._host.packages.fetch import through
 from .._host.packages.install import Installation
-from .._host.packages.manager import of_node
+from .._host.packages.manager import Manager, of_node
 from .._host.packages.model import ANY, NOTHING, OLDER, Fallback, Package, Source, Wanted
 from .._host.packages.plan import DOWNLOAD, with_fallback
 
+OF_DOCKER = "containerd.io"
 SOURCE: dict[str, Any] = {
     "name": {"type": "str", "required": True},
     "url": {"type": "str", "required": True},
@@ -74,7 +75,7 @@ def run(module: Call) -> dict[str, Any]:
         manager = of_node(runner)
         lists = refresh.Refresh.from_params(runner, params, module.check_mode)
         configuration = Configuration(runner, manager, lists)
-        installation = Installation(manager, _wanted(params, manager.deb))
+        installation = Installation(manager, _wanted(params, manager))
         plan = installation.plan()
         refuse(plan.refusals)
         due = installation.due
@@ -94,11 +95,17 @@ def run(module: Call) -> dict[str, Any]:
     return _merged([*results, {**plan.as_result(), "changed": not downloads}])
 
 
-def _wanted(params: Mapping[str, Any], deb: bool) -> Wanted:
+def package_name(entry: Mapping[str, Any], manager: Manager) -> str:
+    """Docker's containerd has the same name for apt as for dnf. A node that has it keeps it."""
+    docker = entry["dnf_name"] == OF_DOCKER and OF_DOCKER in manager.observe(Wanted((Package(OF_DOCKER),))).installed
+    return str(entry["name"] if manager.deb and not docker else entry["dnf_name"] or entry["name"])
+
+
+def _wanted(params: Mapping[str, Any], manager: Manager) -> Wanted:
     return Wanted(
         packages=tuple(
             Package(
-                name=entry["name"] if deb else entry["dnf_name"] or entry["name"],
+                name=package_name(entry, manager),
                 version=entry["version"],
                 downloaded=entry["state"] == "downloaded",
                 deb=entry["deb"],
