@@ -43,6 +43,9 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.r
 
 NODES = {"cp1": 1, "w1": 2, "w2": 3}
 PORT, SECONDS = 8080, 0.15
+# A node's firewall may keep the company's server out of this port.
+DATABASE_PORT = 5432
+PRIVATE_UFW = "test -d /run/ufw$N || cp -a /run/ufw /run/ufw$N; mount --bind /run/ufw$N /etc/ufw; "
 SIZES = {"test_pod": 10, "large_packets": 1400}
 LAYOUTS = Path(__file__).with_name("unusual_nodes.yml")
 # The switch is also the gateway to a company's server.
@@ -68,6 +71,22 @@ for M in $PEERS; do
   bridge fdb add 02:00:00:00:01:0$M dev flannel.1 dst $NET.$M self permanent
   ip route add 10.244.$M.0/24 via 10.244.$M.0 dev flannel.1 onlink
 done
+iptables-restore <<END
+*filter
+-N KUBE-FORWARD
+-N FLANNEL-FWD
+-A FORWARD -j KUBE-FORWARD
+-A FORWARD -j FLANNEL-FWD
+-A KUBE-FORWARD -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
+-A FLANNEL-FWD -s 10.244.0.0/16 -j ACCEPT
+-A FLANNEL-FWD -d 10.244.0.0/16 -j ACCEPT
+COMMIT
+*nat
+-N FLANNEL-POSTRTG
+-A POSTROUTING -j FLANNEL-POSTRTG
+-A FLANNEL-POSTRTG -s 10.244.0.0/16 ! -d 10.244.0.0/16 -j MASQUERADE
+COMMIT
+END
 """,
 }
 
@@ -84,12 +103,16 @@ class Layout:
     switch: str = ""
     pods6: str = ""
     internal_ip: dict[str, str] = field(default_factory=dict)
+    faults: dict[str, dict[str, Any]] = field(default_factory=dict)
 
 
 class Cluster:
     def __init__(self, plugin: str, layout: Layout) -> None:
         assert os.getpid() == 1, "not in namespaces of its own"
         subprocess.run(["sh", "-ec", "mount -t tmpfs none /run"], check=True)
+        self.prefix = PRIVATE_UFW if "ufw" in layout.every else ""
+        if self.prefix:
+            subprocess.run(["sh", "-ec", "cp -a /etc/ufw /run/ufw; : > /run/ufw/sysctl.conf"], check=True)
         self.plugin, self.layout, self.bridge = plugin, layout, "cni0" if plugin == "flannel" else "kubeops0"
         start = "unshare --net sh -c 'ip link set lo up; sleep 600 >&- 2>&- & echo $!'"
         names = ["switch", "container", *NODES, *(f"pod-{name}" for name in NODES)]
@@ -103,7 +126,7 @@ class Cluster:
         self.sh("switch", "\n".join((SWITCH, *cards, layout.switch)))
         for name in NODES:
             self.sh(name, "\n".join((NODE, layout.lan, NETWORKS[plugin], layout.every, layout.w1 * (name == "w1"))))
-            self.servers.append(socket.create_server(("", KUBELET_PORT), backlog=1000))
+            self.servers += [socket.create_server(("", port), backlog=1000) for port in (KUBELET_PORT, DATABASE_PORT)]
             self.sh(f"pod-{name}", POD)
             server = socket.socket(type=socket.SOCK_DGRAM)
             server.bind(("", PORT))
@@ -128,7 +151,7 @@ class Cluster:
         }
         environment = {**os.environ, **{key: str(value) for key, value in variables.items()}}
         enter(self.pids[host])
-        script = script.replace("BRIDGE", self.bridge)
+        script = self.prefix * (host in NODES) + script.replace("BRIDGE", self.bridge)
         subprocess.run(["sh", "-ec", script], check=True, stdout=sys.stderr, env=environment)
 
     def address(self, host: str) -> str:
@@ -148,13 +171,19 @@ class Cluster:
         return {host: [one.result() for one in own] for host, own in every.items()}
 
     def working(self) -> set[str]:
-        """The pairs that reach each other: pods, nodes, a container of another tool, and the company's server."""
+        """The pairs that reach each other: pods, nodes, a container of another tool, the switch and the company."""
 
         def responds(pair: tuple[str, str]) -> bool:
             enter(self.pids[pair[0]])
+            if pair[0] == "switch":
+                return try_tcp(pair[1], DATABASE_PORT, 4 * SECONDS)[0] == OPEN
+            # Nothing listens on the switch or in a pod. A firewall's refusal looks the same, so faults use others.
             return try_tcp(pair[1], KUBELET_PORT, 4 * SECONDS)[0] in (OPEN, REFUSED)
 
-        pairs = [*product(NODES, (COMPANY, *map(self.address, NODES))), ("container", COMPANY)]
+        pods, addresses = [f"pod-{name}" for name in NODES], list(map(self.address, NODES))
+        six = [f"{self.layout.pods6}:{n}::2" for n in NODES.values() if self.layout.pods6]
+        pairs = [*product(NODES, (COMPANY, *addresses)), *product(pods, (COMPANY, "10.9.0.254", *six))]
+        pairs += [("container", COMPANY), *product(["switch"], addresses)]
         with ThreadPoolExecutor(len(pairs)) as pool:
             found = {" to ".join(pair) for pair, works in zip(pairs, pool.map(responds, pairs), strict=True) if works}
         small = [(host, one) for host, own in self.paths().items() for one in own if one["kind"] == "test_pod"]
@@ -205,11 +234,15 @@ class Cluster:
         return rank.ranked(self.evidence())
 
     def run(self, cause: Cause) -> None:
-        """Its scripts, without the module that would undo a harmful one."""
-        for command in (one for one in (cause.fix.command, cause.fix.then) if one and one.kind == SHELL):
+        """Its scripts, without the module that would undo a harmful one. No firewalld runs here."""
+        commands = (one for one in (cause.fix.command, cause.fix.then) if one and one.kind == SHELL)
+        for command in (one for one in commands if not one.words[0].startswith("firewall-cmd")):
             for host in command.on or [host for host in cause.hosts if host in NODES]:
                 self.sh(host, command.words[0] if command.repairs else f"({command.words[0]}) >/dev/null || true")
-        # What a host has learned during the outage expires by itself.
+        self.forget()
+
+    def forget(self) -> None:
+        """What a host has learned expires by itself."""
         for host in self.pids:
             self.sh(host, "ip neighbor flush all; ip route flush cache")
 
@@ -255,13 +288,19 @@ def damaged(plugin: str, fault: str) -> dict[str, Any]:
 def unusual(name: str, hosts: str, fault: str) -> dict[str, Any]:
     """A fault of these hosts among unusual nodes, and the commands of all findings."""
     cluster = Cluster("flannel", Layout(**yaml.safe_load(LAYOUTS.read_text())[name]))
-    for host in hosts.split():
-        cluster.sh(host, fault)
-    before, causes = cluster.working(), cluster.diagnose()
+    healthy = before = cluster.working()
+    if hosts:
+        for host in hosts.split():
+            cluster.sh(host, fault)
+        cluster.forget()
+        before = cluster.working()
+    causes = cluster.diagnose()
     for cause in causes:
         cluster.run(cause)
-    broken = sorted(before - cluster.working()) if causes else []
-    return {"worked": sorted(before), "causes": list(map(plain, causes)), "broken": broken, "works": cluster.works()}
+    after = cluster.working() if any(map(repairs, causes)) else before
+    pairs = {"healthy": healthy, "broken": before - after, "opened": after - before - healthy, "lost": healthy - after}
+    found = {key: sorted(own) for key, own in pairs.items()}
+    return {**found, "causes": list(map(plain, causes)), "works": cluster.works()}
 
 
 if __name__ == "__main__":

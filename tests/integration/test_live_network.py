@@ -20,7 +20,7 @@ from tools import paths
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
 WITHOUT_NODE_IP = "registered with the NAT card"
-HEALTHY = [name for name in yaml.safe_load(LAYOUTS.read_text()) if name != WITHOUT_NODE_IP]
+HEALTHY = {name: layout for name, layout in yaml.safe_load(LAYOUTS.read_text()).items() if name != WITHOUT_NODE_IP}
 DROP = "-p udp --dport 8472 -j DROP"
 # Where the fault is, its script, and the nodes that the first finding must name if no command can end it.
 FAULTS = {
@@ -30,7 +30,7 @@ FAULTS = {
     "all, in their firewalls": ("cp1 w1 w2", f"iptables -I INPUT {DROP}", []),
     "w1, in its routes": ("w1", "ip route flush dev flannel.1", []),
 }
-QUICK = (("mesh VPN", "all, between the hosts"), ("Docker Compose", "w1, between the hosts"), ("dual-stack", "none"))
+QUICK = (("mesh VPN", "all, between the hosts"), ("Docker", "w1, between the hosts"), ("two bonds", "none"))
 # Its own ARP requests would tell the others its address.
 KNOWS_PEERS = "for M in $PEERS; do ip neighbor replace 10.9.0.$M lladdr 02:00:00:00:04:0$M dev eth0; done"
 WRONG_MAC = "02:00:00:00:09:09"
@@ -44,6 +44,15 @@ def run(*arguments: str) -> dict[str, Any]:
 
 def diagnosed(plugin: str, fault: str) -> dict[str, Any]:
     return run("damaged", plugin, fault)
+
+
+def on_unusual_nodes(layout: str, hosts: str, script: str) -> dict[str, Any]:
+    if layout == "ufw" and not shutil.which("ufw"):
+        pytest.skip("ufw is not installed")
+    found = run("unusual", layout, hosts, script)
+    assert (found["broken"], found["opened"]) == ([], []), found
+    assert (f"container to {COMPANY}" in found["healthy"]) == (layout == "Docker")
+    return found
 
 
 @pytest.mark.parametrize("plugin", ["bridge", slow("flannel")])
@@ -141,17 +150,27 @@ def test_what_other_traffic_may_need_is_named_but_not_removed(plugin: str, words
     [(name, fault) if (name, fault) in QUICK else slow(name, fault) for name in HEALTHY for fault in FAULTS],
 )
 def test_on_unusual_nodes_no_command_breaks_what_works(layout: str, fault: str) -> None:
-    if layout == "ufw" and not shutil.which("ufw"):
-        pytest.skip("ufw is not installed")
     hosts, script, blamed = FAULTS[fault]
-    found = run("unusual", layout, hosts, script)
-    assert found["broken"] == [], found
-    assert (f"container to {COMPANY}" in found["worked"]) == (layout == "Docker Compose")
+    found = on_unusual_nodes(layout, hosts, script)
     assert (bool(found["causes"]), found["works"]) == (bool(script), not blamed), found
     if blamed:
         first = found["causes"][0]
         assert (first["hosts"], "pods on other nodes cannot be reached" in first["what"]) == (blamed, True), found
         assert not any(one["repairs"] for one in found["causes"]), found
+
+
+@FULL_ONLY
+@pytest.mark.parametrize(
+    ("layout", "name"), [(one, name) for one in HEALTHY for name in HEALTHY[one].get("faults", ())]
+)
+def test_a_fault_of_the_kind_that_users_report(layout: str, name: str) -> None:
+    fault = HEALTHY[layout]["faults"][name]
+    found = on_unusual_nodes(layout, fault["hosts"], fault["script"])
+    blamed = {host for one in found["causes"] if fault["finding"] in one["what"] for host in one["hosts"]}
+    assert (" ".join(sorted(blamed)), found["works"]) == (fault.get("blamed", fault["hosts"]), fault["works"]), found
+    assert {host for one in found["causes"] if one["repairs"] for host in one["hosts"]} <= blamed, found
+    if fault["works"]:
+        assert found["lost"] == fault.get("lost", []), found
 
 
 @FULL_ONLY
