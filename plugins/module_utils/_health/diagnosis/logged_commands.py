@@ -54,12 +54,22 @@ _ADVICE = r"^   (?:Fix|Risk|Run|Undo|Inspect): .*(?:\n {6}.*)*"
 _LISTINGS = r"^-A [A-Za-z]\S+ -.*|^-[r-][w-][xsS-].*"
 # A diagnosis wraps its evidence.
 _BREAK = r"\n {6}"
-_BETWEEN = rf"""\\*["']?,?(?:{_BREAK}|[ \t]+)|\\*["'],"""
-_START = r"""(?<![^\s"'\[,=(])"""
+_COLOR = r"\x1b\[[\d;]*m"
+_BETWEEN = rf"""(?:{_COLOR})?\\*["']?(?:[,:]?(?:{_BREAK}|[ \t\0]+|\\+[nt])|[,:]|&\w+=)"""
+_LONG = r"(?:(?<![\w-])|(?<=\\[nt])|(?<=\dm))--\w[\w.-]*"
+# Its value may follow without a space.
+_SHORT = r"""(?<![^\s"'`\[{,=(\0])-[A-Za-z]"""
 # Without quotes, nothing tells where a value with spaces ends. So it reaches to the next option.
 _OPTION = re.compile(
-    rf"{_ADVICE}|{_LISTINGS}|{_START}(?:--?[A-Za-z][\w.-]*(?:=|{_BETWEEN})|-[a-z])"
-    rf"""(?![\\"']*--[a-z])(?P<value>(?:{_BREAK}|(?![ ,][\\"']*--[a-z]).)+)""",
+    rf"""{_ADVICE}|{_LISTINGS}|(?:{_LONG}=|(?:{_LONG}{_BETWEEN}|{_SHORT}(?:=|{_BETWEEN})?)(?![ \\"']*--[a-z]))"""
+    rf"""(?P<value>(?:{_BREAK}|(?![ ,][\\"']*--[a-z]).)+)""",
+    re.MULTILINE,
+)
+# In a list or after a backslash, the value is on the next line. The runtime and journald write a prefix before each.
+_PREFIX = r"(?:\S+ std(?:out|err) [FP] |\S+ \S+ \S+\[\d+\]: )"
+_NEXT_LINE = re.compile(
+    rf"""(?:^{_PREFIX}?[ \t]*(?:- )?["']?--?\w[\w.-]*["',]*| --?\w[\w.-]*[ =]\\)"""
+    rf"""(?=\n(?:{_PREFIX}|(?!{_PREFIX}))(?![ \t"'-]*--[a-z])(?P<value>.+))""",
     re.MULTILINE,
 )
 # Switches, small numbers, durations, addresses, the cluster's paths, and the warning of pflag.
@@ -80,5 +90,5 @@ def spans(text: str) -> Iterator[tuple[int, int]]:
 
 def option_values(text: str) -> Iterator[tuple[int, int]]:
     """Where a log has the value of an option. The advice in a diagnosis has options too, but none from a log."""
-    found = (match for match in _OPTION.finditer(text) if match["value"])
+    found = (match for pattern in (_OPTION, _NEXT_LINE) for match in pattern.finditer(text) if match["value"])
     return (match.span("value") for match in found if not _PLAIN.fullmatch(match["value"]))
