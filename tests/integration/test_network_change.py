@@ -43,8 +43,9 @@ def rule(words: str) -> tuple[str, str]:
         (rule("INPUT -p tcp --syn --dport 22 -j REJECT"), "SSH stopped responding"),
         (rule("INPUT -s 10.9.0.1 -j DROP"), "SSH stopped responding"),
         (("false", "iptables -A INPUT -p tcp --dport 25 -j DROP"), "the change was undone"),
+        ((f"sleep {SECONDS + 1}; iptables -A INPUT -j ACCEPT", "iptables -D INPUT -j ACCEPT"), "took too long"),
     ],
-    ids=["harmless", "a peer is lost", "new logins are refused", "the session hangs", "a step fails"],
+    ids=["harmless", "a peer is lost", "new logins are refused", "the session hangs", "a step fails", "too slow"],
 )
 def test_it_is_undone_unless_ssh_and_the_peers_respond(tmp_path: Path, step: tuple[str, str], said: str) -> None:
     host = f"ansible_host=10.9.0.2 ansible_python_interpreter={sys.executable} ansible_ssh_private_key_file=key"

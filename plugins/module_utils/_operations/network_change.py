@@ -33,9 +33,7 @@ def apply(runner: Runner, steps: Sequence[Mapping[str, str]], peers: Sequence[st
     script = _watched(seconds)
     try:
         for step in steps:
-            runner.run(["sh", "-c", step["run"]], timeout=STEP_SECONDS)
-            # Only what was done is undone, the last step first.
-            files.write_atomic(str(script), f"{step.get('undo') or ':'}\n{script.read_text()}", mode=0o600)
+            _run(runner, step, script)
         if lost := clock.watch(lambda: _lost(before), lambda found: not found, PEER_SECONDS):
             raise KubeopsError("peers stopped responding", f"no response from {', '.join(lost)}")
     except KubeopsError as error:
@@ -43,6 +41,16 @@ def apply(runner: Runner, steps: Sequence[Mapping[str, str]], peers: Sequence[st
         seen = "; ".join(filter(None, (error.seen, undone.stderr.strip())))
         raise KubeopsError(f"the change was undone: {error.what}", seen, DIAGNOSE) from error
     return script.name
+
+
+def _run(runner: Runner, step: Mapping[str, str], script: Path) -> None:
+    """Only what was done is undone, the last step first. So a step must be all or nothing."""
+    runner.run(["sh", "-c", step["run"]], timeout=STEP_SECONDS)
+    undo, earlier = step.get("undo") or ":", files.read_text(str(script))
+    if earlier is None:  # the timer has undone the earlier steps
+        runner.run(["sh", "-c", undo], timeout=STEP_SECONDS)
+        raise KubeopsError("its steps took too long")
+    files.write_atomic(str(script), f"{undo}\n{earlier}", mode=0o600)
 
 
 def confirm(name: str) -> None:
