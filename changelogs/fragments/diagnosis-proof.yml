@@ -5,7 +5,10 @@ minor_changes:
 bugfixes:
   - diagnose_cluster - a command that removes or weakens something is printed only with proof. Routes and rules of VPNs,
     company networks and Docker are no longer blamed for a failure elsewhere, and the failing layer is shown instead.
-  - diagnose_cluster - healthy dual-stack flannel nodes get no finding.
+  - diagnose_cluster - no printed command deletes a firewall rule, moves or empties a file, removes a taint or a quota, lowers an
+    MTU, or skips an admission policy that works.
+  - diagnose_cluster - nftables rules about IPv4 addresses are understood, so healthy nodes with such a firewall are not blamed.
+  - diagnose_cluster - healthy dual-stack flannel nodes get no finding, and missing IPv6 routes to pods get one.
   - diagnose_cluster - a Node that is registered with a shared NAT address is told to set ``--node-ip``. The other nodes keep
     their address.
   - diagnose_cluster - a pod that leaks processes is named, and the limit stays.

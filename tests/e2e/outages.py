@@ -28,7 +28,6 @@ Steps = Callable[[Cluster], Iterator[float]]
 class Outage:
     """rules: the causes that must come first. names: text that the diagnosis must have.
 
-    before_undo: a node and a script that let the printed Undo command succeed.
     by_hand: if nothing can be proven, so that no repair may be printed: the script that ends the outage, by node.
     """
 
@@ -36,7 +35,6 @@ class Outage:
     rules: tuple[str, ...]
     steps: Steps
     names: str = ""
-    before_undo: tuple[str, str] = ("cp1", "true")
     by_hand: Mapping[str, str] | None = None
 
 
@@ -46,13 +44,12 @@ OUTAGES: dict[str, Outage] = {}
 def outage(
     *rules: str,
     names: str = "",
-    before_undo: tuple[str, str] = ("cp1", "true"),
     by_hand: Mapping[str, str] | None = None,
 ) -> Callable[[Steps], Steps]:
     """Add an outage to the table."""
 
     def added(steps: Steps) -> Steps:
-        OUTAGES[steps.__name__] = Outage(steps.__name__, rules, steps, names, before_undo, by_hand)
+        OUTAGES[steps.__name__] = Outage(steps.__name__, rules, steps, names, by_hand)
         return steps
 
     return added
@@ -113,7 +110,7 @@ def with_etcd_stopped(cluster: Cluster, node: str, script: str) -> None:
     until(cluster, node, "pgrep -x etcd", 240)
 
 
-@outage("start.disk", names=f"{DATA}/dump.sql", before_undo=("cp3", f"mount -o remount,size=2g {DATA}"))
+@outage("start.disk", names=f"{DATA}/dump.sql", by_hand={"cp3": f"rm {DATA}/dump.sql; systemctl restart kubelet"})
 def full_disk_under_etcd(cluster: Cluster) -> Iterator[float]:
     copy = f"rm -rf /root/etcd; cp -a {DATA} /root/etcd"
     small = f"mount -t tmpfs -o size=$(( $(du -sm /root/etcd | cut -f1) + 300 ))m,mode=700 tmpfs {DATA}"
@@ -130,7 +127,6 @@ def full_disk_under_etcd(cluster: Cluster) -> Iterator[float]:
     until(cluster, "cp3", f"grep -q 'no space left' /var/log/pods/*_etcd-*/etcd/*.log || {{ {grow}; false; }}")
     yield 5
     cluster.sh("cp1", f"{KUBECTL} get configmaps -o name | grep /grow- | xargs -r {KUBECTL} delete")
-    cluster.sh("cp3", f"rm /var/tmp/kubeops-moved{DATA}/dump.sql")
     until(cluster, "cp3", f"{KUBECTL} --server https://{cluster.address('cp3')}:6443 get --raw /readyz", 180)
     with_etcd_stopped(cluster, "cp3", f"{copy}; umount -l {DATA}; rm -rf {DATA}/*; cp -a /root/etcd/. {DATA}")
 

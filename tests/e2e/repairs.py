@@ -83,7 +83,6 @@ def end(cluster: Cluster, outage: Outage, directory: Path) -> None:
         pasted(cluster, command, directory / f"command-{number}.log")
     require_new_pod(cluster)
     for cause in (cause for cause in roots if cause["undo"]):
-        cluster.sh(*outage.before_undo)
         for command in (cause["undo"], *cause["commands"]):
             pasted(cluster, command, directory / "undo.log")
     next(steps, None)

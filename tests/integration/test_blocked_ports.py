@@ -72,6 +72,8 @@ def test_the_command_ends_the_outage_and_the_undo_brings_it_back(host: str, port
     "fault",
     [
         "iptables -A INPUT -s 10.9.0.7 -p tcp --dport 6443 -j ACCEPT; iptables -A INPUT -p tcp --dport 6443 -j REJECT",
+        slow("iptables -A INPUT -p tcp -s 10.9.0.0/24 --dport 6443 -j DROP"),
+        slow(nft("input", "ip saddr 10.9.0.0/24 tcp dport 6443 drop")),
         slow("iptables -A INPUT ! -s 10.9.0.7 -p tcp --dport 6443 -j DROP"),
         slow(f"{USUAL} iptables -A INPUT -j REJECT"),
         slow("iptables -P INPUT DROP"),

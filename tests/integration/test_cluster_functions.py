@@ -287,7 +287,10 @@ def test_a_policy_that_blocks_pods(cluster: Cluster, options: tuple[str, ...]) -
     policy(cluster.api, *options)
     cause = cluster.cause("admission")
     assert options[0] in cause.what
-    cluster.ends("admission", cause.fix.command)
+    run(cause.fix.command)
+    # Only a policy that cannot work is removed.
+    assert bool(cluster.api.delete(f"{api_service.BINDINGS}/{options[0]}")) == (options[0] != "no-parameter")
+    assert clock.until(lambda: not cluster.causes("admission"), 30, 0.2)
 
 
 def test_a_policy_that_running_pods_meet_is_no_finding(cluster: Cluster) -> None:
@@ -305,9 +308,7 @@ def test_a_quota_counts_only_if_it_blocks_more_than_one_application(cluster: Clu
         cluster.api.create(object_path("resourcequotas", "", namespace), body)
         status = {"status": {**body["spec"], "used": {"pods": "1"}}}
         cluster.api.patch(f"{object_path('resourcequotas', 'none', namespace)}/status", status)
-    fix = cluster.cause("admission").fix
-    cluster.ends("admission", fix.command)
-    run(fix.undo)
+    run(cluster.cause("admission").fix.command)
     assert all(cluster.api.delete(object_path("resourcequotas", "none", name)) for name in ("shop", SYSTEM))
     assert clock.until(lambda: not admission.check(cluster.api)["rejections"], 30, 0.2)
 
@@ -316,7 +317,7 @@ def test_a_quota_counts_only_if_it_blocks_more_than_one_application(cluster: Clu
     ("check", "path", "change"),
     [
         ("admission", f"namespaces/{SYSTEM}", {"metadata": {"labels": {admission.ENFORCE: "restricted"}}}),
-        ("scheduling", "nodes/w1", {"spec": {"unschedulable": True, "taints": [{"key": "a", "effect": "NoSchedule"}]}}),
+        ("scheduling", "nodes/w1", {"spec": {"unschedulable": True}}),
     ],
 )
 def test_the_undo_brings_the_outage_back(cluster: Cluster, check: str, path: str, change: Any) -> None:
@@ -326,6 +327,14 @@ def test_the_undo_brings_the_outage_back(cluster: Cluster, check: str, path: str
     run(fix.undo)
     assert cluster.cause(check).fix == fix
     cluster.ends(check, fix.command)
+
+
+def test_a_taint_on_every_node_is_named_but_stays(cluster: Cluster) -> None:
+    path = object_path("nodes", "w1")
+    cluster.api.patch(path, {"spec": {"taints": [{"key": "a", "effect": "NoSchedule"}]}})
+    run(cluster.cause("scheduling").fix.command)
+    assert "taint a" in cluster.cause("scheduling").evidence[0]
+    cluster.api.patch(path, {"spec": {"taints": None}})
 
 
 def test_a_finalizer_on_pods_of_several_applications(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -24,11 +24,10 @@ SEARCHED = (
     "/var/lib/systemd/coredump", paths.STATE, "/root", "/home", "/run",
 )  # fmt: skip
 SKIPPED = (f"{paths.ETCD_DATA}/member", f"{paths.STATE}/bundle")
-DESTINATIONS = ("/var/tmp", "/root", "/home", "/srv", "/mnt")
 SEARCH_SECONDS = 5.0
-MIN_FILE_MIB, SPARE_MIB, SHOWN = 10, 1024, 3
+MIN_FILE_MIB, SHOWN = 10, 3
 MIB = 1024 * 1024
-# Ansible would evaluate other names in a command as templates.
+# Ansible would evaluate other names as templates.
 PLAIN = re.compile(r"[\w/.,:@+-]+")
 
 
@@ -59,11 +58,8 @@ def _largest(full: str, device: int) -> list[LargeFile]:
     # Files directly in the full directory count too, such as /filler.
     found = {*_files(full, device, deadline, deep=False)}
     found.update(one for root in SEARCHED for one in _files(root, device, deadline))
-    swap, held = Path("/proc/swaps").read_text(encoding="utf-8").split(), _open_files(device)
-    return [
-        {"path": path, "mib": mib, "open": Path(path).stat().st_ino in held, "room": _room(device, mib)}
-        for mib, path in sorted((one for one in found if one[1] not in swap), reverse=True)[:SHOWN]
-    ]
+    swap = Path("/proc/swaps").read_text(encoding="utf-8").split()
+    return [{"path": path, "mib": mib} for mib, path in sorted(found, reverse=True) if path not in swap][:SHOWN]
 
 
 def _files(directory: str, device: int, deadline: float, *, deep: bool = True) -> Iterator[tuple[int, str]]:
@@ -78,20 +74,3 @@ def _files(directory: str, device: int, deadline: float, *, deep: bool = True) -
                 yield from _files(entry.path, device, deadline)
             elif stat.S_ISREG(found.st_mode) and (mib := found.st_blocks * 512 // MIB) >= MIN_FILE_MIB:
                 yield mib, entry.path
-
-
-def _open_files(device: int) -> set[int]:
-    """Their inodes. A container has other paths for the files of its volumes."""
-    found = set()
-    for process in Path("/proc").glob("[0-9]*"):
-        with suppress(OSError):  # the process has ended
-            for link in list((process / "fd").iterdir()):
-                with suppress(OSError):  # the file was closed
-                    opened = link.stat()
-                    found |= {opened.st_ino} if opened.st_dev == device else set()
-    return found
-
-
-def _room(device: int, mib: int) -> str:
-    usable = (path for path in DESTINATIONS if Path(path).is_dir() and Path(path).stat().st_dev != device)
-    return next((path for path in usable if disk_space(path)["free_mib"] > mib + SPARE_MIB), "")

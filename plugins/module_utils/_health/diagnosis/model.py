@@ -41,12 +41,10 @@ class NodeNetwork(TypedDict, total=False):
 
 
 class LargeFile(TypedDict):
-    """open: by a process. room: a directory on another disk, or empty."""
+    """A file on a full file system."""
 
     path: str
     mib: int
-    open: bool
-    room: str
 
 
 class NodeObject(TypedDict, total=False):

@@ -38,7 +38,7 @@ CULPRITS = (
     ("ServiceAccount", r'serviceaccount "([^"]+)" not found'),
 )
 NAMESPACED = ("ResourceQuota", "LimitRange", "PodSecurity", "ServiceAccount")
-_MALFUNCTION = re.compile(r"failed to configure (binding|policy)|compilation (error|failed)|denying all modifications")
+MALFUNCTION = re.compile(r"failed to configure (binding|policy)|compilation (error|failed)|denying all modifications")
 # diagnosis/extensions.py reports webhooks that are down.
 _NO_VERDICT = re.compile(r"failed calling webhook|not support dry run|not yet (ready|synced)|being terminated|User \"")
 
@@ -91,7 +91,7 @@ def is_outage(rejected: Sequence[Write], results: Mapping[Write, str], confirmed
     """Whether one culprit's rejections harm more than one application (pure). confirmed: it rejects real pods too."""
     purposes = [write.purpose for write in rejected]
     accepted = {write.purpose for write, error in results.items() if not error}
-    if SYSTEM in purposes or any(_MALFUNCTION.search(results[write]) for write in rejected):
+    if SYSTEM in purposes or any(MALFUNCTION.search(results[write]) for write in rejected):
         return True
     if DELETION in purposes and DELETION not in accepted:
         return True

@@ -5,13 +5,11 @@
 
 from __future__ import annotations
 
-import json
-import shlex
 from collections.abc import Iterator, Sequence
 
 from ....module_utils._kube.drain import extended
 from .model import CERTAIN, LIKELY, Cause, Evidence
-from .remedy import Fix, kubectl, query
+from .remedy import Fix, query
 
 RULE = "node.extended_resources"
 # The kind of a finding without a record. Some plugins offer nothing on purpose, so it must not hide other findings.
@@ -28,24 +26,12 @@ def lost(seen: Evidence) -> Iterator[Cause]:
         what = f"the node has lost {', '.join(one['resource'] for one in missing)}"
         lines = tuple(f"Node {node.name}: offers {extended.describe(one)}" for one in missing)
         certainty, kind = (CERTAIN, RULE) if proven else (LIKELY, UNPROVEN)
-        yield Cause(RULE, (node.host,), what, lines, _fix(node.name, missing, proven), certainty, kind)
+        yield Cause(RULE, (node.host,), what, lines, _fix(node.name, proven), certainty, kind)
 
 
-def _fix(name: str, missing: Sequence[extended.Shortage], proven: bool) -> Fix:
-    """The kubelet never removes a resource from the status, but sets it to 0, five minutes after its plugin ended."""
+def _fix(name: str, proven: bool) -> Fix:
     text = "check the driver for the running kernel (journalctl -k -b), and the log of the device plugin's pod"
-    accept = [extended.forget(name)] if proven else []
-    if gone := {one["resource"]: None for one in missing if not one["capacity"]}:
-        patch = json.dumps({"status": {"capacity": gone, "allocatable": gone}})
-        accept.append(f"patch node {name} --subresource=status --type=merge -p {shlex.quote(patch)}")
-    text += ". After the repair, run the stopped playbook again" if proven else ""
-    pods = query(f"get pods -A --field-selector spec.nodeName={name}")
-    if not accept:
-        return Fix(text, pods)
-    return Fix(
-        f"{text}. Run the last command only if the devices were removed on purpose. The kubelet may list them once "
-        "more in the next five minutes",
-        pods,
-        kubectl(*accept),
-        risk="after that command, maintenance no longer waits for these devices, and goes on to other nodes",
-    )
+    if proven:
+        text += ". After the repair, run the stopped playbook again. If the devices were removed on purpose, first run "
+        text += f"kubectl {extended.forget(name)}"
+    return Fix(text, query(f"get pods -A --field-selector spec.nodeName={name}"))

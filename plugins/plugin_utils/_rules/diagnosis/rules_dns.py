@@ -42,7 +42,11 @@ def loop(seen: Evidence) -> Iterator[Cause]:
                 "systemd-resolved: /run/systemd/resolve/resolv.conf), or correct forward in the ConfigMap coredns"
             )
             what = "CoreDNS is crash looping because it forwards queries to itself"
-            yield Cause("dns.loop", (node.host,), what, (line, servers), _bypass(seen) if local else Fix(fix, COREFILE))
+            # The Corefile is also that of the pods that work.
+            proven = local and all(map(_fails, seen.pods(DNS)))
+            yield Cause(
+                "dns.loop", (node.host,), what, (line, servers), _bypass(seen) if proven else Fix(fix, COREFILE)
+            )
 
 
 def _bypass(seen: Evidence) -> Fix:

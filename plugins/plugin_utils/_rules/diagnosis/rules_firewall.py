@@ -4,6 +4,7 @@
 """A host's firewall blocks traffic that the cluster needs (pure).
 
 Each connection that was seen to fail is followed through the rules of the hosts at both ends, and so is its reply.
+No rule is ever deleted, because nothing shows what else it keeps out.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import lru_cache
-from ipaddress import ip_address, ip_network
+from ipaddress import collapse_addresses, ip_address, ip_network
 
 from ....module_utils._core.finding import some
 from ....module_utils._health.diagnosis.rulesets import NFT
@@ -19,9 +20,9 @@ from .firewall import changes, flows, iptables, nftables
 from .firewall.changes import Opening
 from .firewall.flows import Flow
 from .firewall.model import NEW, Block, Packet, blocks
-from .live import routing
+from .live import routing, steps
 from .model import CERTAIN, LIKELY, Cause, Evidence, Node
-from .remedy import Fix, network_change, playbook, shell
+from .remedy import FIREWALL, Fix, network_change, playbook, shell
 
 KIND = "network.blocked"
 # The hooks of netfilter that a packet passes, by whether its source and its destination are the host itself.
@@ -50,7 +51,15 @@ def blocked(seen: Evidence, found: Sequence[Cause]) -> Iterator[Cause]:
             rules = {block.rule for __, block in failed}
             others = _hits(seen, node, [flow for flow in own if not flow.symptom])
             hidden = [(flow, block) for flow, block in others if block.sure and block.rule in rules]
-            yield _cause(node, failed, _fix(seen, node, [*failed, *hidden]))
+            cause = _cause(node, failed, _fix(seen, node, [*failed, *hidden]))
+            yield steps.unproven(cause) if all(_is_diverted(seen, flow) for flow, __ in failed) else cause
+
+
+def _is_diverted(seen: Evidence, flow: Flow) -> bool:
+    """A node that does not send from its own address may have a wrong route, and the rule may be right."""
+    own, source = (seen.node_objects.get(flow.source.name) or {}).get("addresses"), flow.packet.saddr
+    remote = flow.target is not None and flow.target is not flow.source
+    return bool(own and remote and source not in (*own, flow.source.address) and not flows.pod_subnet(seen, source))
 
 
 def _hits(seen: Evidence, node: Node, wanted: Sequence[Flow]) -> Iterator[Hit]:
@@ -117,51 +126,76 @@ def _quote(node: Node, block: Block) -> str:
 
 
 def _fix(seen: Evidence, node: Node, hits: Sequence[Hit]) -> Fix:
-    """A rule that keeps others out stays, and gets exceptions. A rule that only blocks is deleted."""
-    kept = [(flow, block) for flow, block in hits if _stays(block)]
-    deleted = {(block.table.tool, block.table.name, block.rule): block for __, block in hits if not _stays(block)}
-    exceptions = [changes.exception(block, one) for flow, block in kept for one in _openings(seen, node, flow, block)]
+    """The rule stays, and gets exceptions."""
+    if any(_skips_policies(block) for __, block in hits):
+        text = "move the rule behind the CNI plugin's chains, or narrow it. An exception would bypass NetworkPolicies"
+        return Fix(text, FIREWALL)
+    exceptions = [changes.exception(block, one) for flow, block in hits for one in _openings(seen, node, flow, block)]
     if None in exceptions:
         text = "create_cluster restores the cluster's rules in firewalld. If a policy of yours has this rule, change it"
         return Fix(text, playbook("create_cluster"))
     added = list(dict.fromkeys(filter(None, exceptions)))
-    removed = [changes.deletion(block) for block in sorted(deleted.values(), key=lambda block: block.rule.position)]
-    text = "delete the rule" if removed else "allow the cluster's traffic before this rule"
-    if not all(change.saved for change in (*removed, *added)):
+    text = "allow the cluster's traffic before this rule"
+    if not all(change.saved for change in added):
         text += ". This changes only the running firewall, so also correct the file or tool that set the rule"
+    if any(block.hook == "forward" and not block.by_default for __, block in hits):
+        text += ". If pods may reach hosts outside the cluster, allow that too"
     opened = "Only the addresses in the command get access"
-    if removed:
-        opened = "Everything that it blocks can pass again, also from outside the cluster"
-    elif any(flow.public and flow.target is node for flow, __ in kept):
+    if any(flow.public and flow.target is node for flow, __ in hits):
         opened = "The control plane endpoint is opened to every client, and other ports to the addresses in the command"
     return Fix(
         text,
-        network_change((change.command, change.undo) for change in (*removed, *added)),
+        network_change((change.command, change.undo) for change in added),
         risk=f"someone may have set the rule on purpose. {opened}",
-        undo=shell(" && ".join([*_unique(change.undo for change in added), *(change.undo for change in removed)])),
+        undo=shell(" && ".join(_unique(change.undo for change in added))),
     )
 
 
-def _stays(block: Block) -> bool:
-    return block.guards or not block.sure or bool(changes.manager(block))
+def _skips_policies(block: Block) -> bool:
+    """Whether an exception for pods would come before a chain that is not read, which has the NetworkPolicies."""
+    base = block.table.chains[block.chains[0]]
+    unread = any(rule.target and rule.target not in block.table.chains for rule in base)
+    return unread and not (block.packet.between_hosts or block.by_default)
 
 
 def _openings(seen: Evidence, node: Node, flow: Flow, block: Block) -> list[Opening]:
-    """Pods use any port, and their addresses change."""
-    packet, own = block.packet, flows.interfaces(node)
-    remote = [address for address in (packet.saddr, packet.daddr) if address not in own]
-    if pods := next(filter(None, (flows.pod_subnet(seen, address) for address in remote)), ""):
-        if packet.saddr in own:
-            return [Opening(daddr=pods)]
-        if packet.daddr in own or flows.pod_subnet(seen, packet.saddr):
-            return [Opening(saddr=pods)]
-        return [Opening(saddr=pods), Opening(daddr=pods)]
+    """Pods listen on any port, and their addresses change. The test calls only some of the nodes."""
+    packet = block.packet
+    if block.by_default and block.hook == "forward":
+        # As flannel does it, after all other rules: ForwardRules in its pkg/trafficmngr/iptables.
+        pods = flows.pod_subnet(seen, packet.saddr)
+        return [Opening(saddr=pods) if pods else Opening(daddr=flows.pod_subnet(seen, packet.daddr) or packet.daddr)]
+
+    def ends(address: str) -> list[str]:
+        if address in flows.interfaces(node):
+            return [""]
+        if pods := flows.pod_subnet(seen, address):
+            return [pods]
+        return _networks(_node_addresses(seen, address)) if flow.for_pods else [address]
+
     opening = Opening(packet.protocol, dport=packet.dport)
-    if packet.state != NEW:
+    if flows.pod_subnet(seen, flow.packet.daddr):
+        opening = Opening()
+    elif packet.state != NEW:
         opening = Opening(packet.protocol, sport=packet.sport)
     if flow.public and flow.target is node and not ip_address(packet.daddr).is_loopback:
         return [opening]
-    return [replace(opening, saddr=packet.saddr) if packet.daddr in own else replace(opening, daddr=packet.daddr)]
+    sources, targets = ends(packet.saddr), ends(packet.daddr)
+    if sources == targets == [""]:
+        sources = [packet.saddr]
+    return [replace(opening, saddr=source, daddr=target) for source in sources for target in targets]
+
+
+def _node_addresses(seen: Evidence, one: str) -> frozenset[str]:
+    """This one, and those of all nodes in its family."""
+    known = (flows.address(node) for node in seen.reachable if node.member)
+    return frozenset((one, *(address for address in known if address and (":" in address) == (":" in one))))
+
+
+@lru_cache(maxsize=4)
+def _networks(addresses: frozenset[str]) -> list[str]:
+    """The fewest networks that have exactly these addresses."""
+    return [str(network) for network in collapse_addresses(map(_network, addresses))]  # type: ignore[type-var]
 
 
 def _unique(texts: Iterable[str]) -> list[str]:

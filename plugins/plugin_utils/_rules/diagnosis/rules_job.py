@@ -5,21 +5,19 @@
 
 from __future__ import annotations
 
-import json
 import shlex
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from ....module_utils._core.finding import counted, some
-from ....module_utils._health.job.admission import APPLICATION, DELETION, ENFORCE, TEST_POD
+from ....module_utils._health.job.admission import APPLICATION, DELETION, ENFORCE, MALFUNCTION, TEST_POD
 from ....module_utils._kubeadm.api_service import NAME as MAINTENANCE
 from .model import API_SERVER, CLUSTER, LIKELY, POSSIBLE, RETRY_SECONDS, Cause, Evidence, Row
 from .remedy import (
     CREATE_CLUSTER,
     FIREWALL,
     REPAIR,
-    Command,
     Fix,
     container_log,
     journal,
@@ -35,6 +33,8 @@ FINALIZER = (
     "start the controller that owns the finalizer. Only if it is gone for good, do its cleanup yourself, and remove "
     "the finalizer with kubectl edit"
 )
+# Their pods need the host's network.
+PRIVILEGED = ("kube-system", "kube-flannel", "calico-system")
 UNCHECKED = "until you undo it, requests are admitted without its checks. Review what was created meanwhile"
 
 
@@ -46,17 +46,13 @@ def _hosts(seen: Evidence, names: Iterable[str]) -> tuple[str, ...]:
     return tuple(seen.by_name[name].host if name in seen.by_name else name for name in names)
 
 
-def _json(value: Any) -> str:
-    return shlex.quote(json.dumps(value))
-
-
 def admission(seen: Evidence) -> Iterator[Cause]:
     """A policy, webhook, quota or admission plugin rejects what the cluster needs."""
     for one in (one for one in _result(seen, "admission").get("rejections", ()) if one["outage"]):
         lines = (f"dry run: {one['message']}", *(f"{name} cannot create pods" for name in one["workloads"]))
         what = f"{culprit(one)} blocks {', '.join(one['blocks'])}"
         kind = "job.account" if one["kind"] == "ServiceAccount" else ""
-        yield Cause("job.admission", (CLUSTER,), what, lines, admit(one), kind=kind)
+        yield Cause("job.admission", (CLUSTER,), what, lines, admit(one, one["message"]), kind=kind)
 
 
 def culprit(one: Row) -> str:
@@ -69,12 +65,14 @@ def culprit(one: Row) -> str:
     return other.get(one["kind"], f"the {one['kind']} {one['name']}")
 
 
-def admit(one: Row) -> Fix:
-    """How to get past it."""
+def admit(one: Row, message: str) -> Fix:
+    """How to get past it. A policy that works also keeps out what it was written for, so it stays."""
     kind, name, namespace = one["kind"], shlex.quote(one["name"]), one["namespace"]
+    exempt = "correct it, or exempt what it blocks"
     if "configuration" in one:
-        skip, undo = (_match_condition(one, change) for change in ({"expression": "false"}, {"$patch": "delete"}))
-        return Fix("skip the webhook. Correct its policy, then undo this", skip, risk=UNCHECKED, undo=undo)
+        return Fix(exempt, query(f"get {one['configuration']} -o yaml"))
+    if kind == "PodSecurity" and namespace not in PRIVILEGED:
+        return Fix(f"make the pods meet the level in {ENFORCE}, or lower it", query(f"describe namespace {namespace}"))
     if kind == "PodSecurity":
         label = f"label --overwrite namespace {namespace} {ENFORCE}"
         undo = kubectl(f"{label}={one['level']}" if one["level"] else f"{label}-")
@@ -84,13 +82,12 @@ def admit(one: Row) -> Fix:
     if kind in ("", "webhook"):
         text = "correct the admission plugins in kubeops_api_server_extra_args. create_cluster applies the inventory"
         return Fix(text, CREATE_CLUSTER, risk="it restarts the API servers, and reverts manual changes to their flags")
-    # A binding that only warns would still deny while its parameter is missing (addConfigError in policy/validating).
-    return removal("correct it, or remove it for now", UNCHECKED, kind.lower(), one["name"], namespace)
-
-
-def _match_condition(hook: Row, change: Row) -> Command:
-    entry = {"name": hook["name"], "matchConditions": [{"name": "kubeops-bypass", **change}]}
-    return kubectl(f"patch {hook['configuration']} -p {_json({'webhooks': [entry]})}")
+    if MALFUNCTION.search(message):
+        # A binding that only warns would still deny without its parameter (addConfigError in policy/validating).
+        return removal("correct it, or remove it for now", UNCHECKED, kind.lower(), one["name"], namespace)
+    return Fix(
+        exempt, query(shlex.join(("describe", kind.lower(), one["name"], *(("-n", namespace) if namespace else ()))))
+    )
 
 
 def tokens(seen: Evidence) -> Iterator[Cause]:
@@ -174,13 +171,11 @@ def scheduling(seen: Evidence) -> Iterator[Cause]:
         for taint in usual:
             groups.setdefault(taint, []).append(name)
     if groups:
-        nodes = {taint: " ".join(names) for taint, names in groups.items()}
-        fix = Fix(
-            "let these nodes accept pods again",
-            kubectl(*(f"taint node {own} {taint}-" if taint else f"uncordon {own}" for taint, own in nodes.items())),
-            risk="someone may be keeping pods off them on purpose, for example for maintenance",
-            undo=kubectl(*(f"taint node {own} {taint}" if taint else f"cordon {own}" for taint, own in nodes.items())),
-        )
+        text = "remove the taint with kubectl taint node NAME KEY-, unless it reserves these nodes. Uncordon them too"
+        fix = Fix(text, query("get nodes -o custom-columns=NAME:.metadata.name,TAINTS:.spec.taints"))
+        if usual == ("",):
+            nodes, risk = " ".join(groups[""]), "someone may be keeping pods off them on purpose, for maintenance"
+            fix = Fix("uncordon them", kubectl(f"uncordon {nodes}"), risk=risk, undo=kubectl(f"cordon {nodes}"))
         lines = tuple(f"{some(own)}: {f'taint {taint}' if taint else 'cordoned'}" for taint, own in groups.items())
         what = "new pods cannot be scheduled, because every Ready node is cordoned or tainted"
         yield Cause("job.scheduling", (CLUSTER,), what, lines, fix)

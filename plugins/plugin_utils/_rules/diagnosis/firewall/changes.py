@@ -11,7 +11,6 @@ from dataclasses import dataclass
 
 from .....module_utils._health.diagnosis.rulesets import NFT
 from .....module_utils._host.firewall.model import PROTOCOLS
-from . import iptables
 from .model import Block
 
 FIREWALLD, UFW = "firewalld", "ufw"
@@ -52,22 +51,6 @@ def manager(block: Block) -> str:
     return UFW if any(re.match(r"ufw6?-user-", chain) for chain in block.chains) else ""
 
 
-def deletion(block: Block) -> Change:
-    """Delete one rule. The undo puts it back at its position."""
-    table, rule = block.table, block.rule
-    if table.tool != NFT:
-        tool, words = (table.tool, "-w", "-t", table.name), iptables.words(rule.text)[2:]
-        undo = [*tool, "-I", rule.chain, str(rule.position), *words]
-        return Change(shlex.join([*tool, "-D", rule.chain, *words]), shlex.join(undo))
-    chain = shlex.join([*table.name.split(), rule.chain])
-    # After a reload, the handle can be that of another rule.
-    unchanged = f"nft -as list chain {chain} | grep -Fw {shlex.quote(f'{rule.text} # handle {rule.handle}')}"
-    place = f"insert rule {chain}" if rule.position == 1 else f"add rule {chain} index {rule.position - 2}"
-    return Change(
-        f"{unchanged} && nft delete rule {chain} handle {rule.handle}", f"nft {place} {shlex.quote(rule.text)}"
-    )
-
-
 def exception(block: Block, opening: Opening) -> Change | None:
     """Accept this traffic before the rule is reached; None if no single command does that."""
     if manager(block) == FIREWALLD:
@@ -81,7 +64,7 @@ def exception(block: Block, opening: Opening) -> Change | None:
 def _iptables(block: Block, opening: Opening) -> Change:
     words = opening.words(protocol="-p", saddr="-s", daddr="-d", sport="--sport", dport="--dport")
     tool, rule = f"{block.table.tool} -w -t {block.table.name}", shlex.join([block.chains[0], *words, "-j", "ACCEPT"])
-    return Change(f"{tool} -I {rule}", f"{tool} -D {rule}")
+    return Change(f"{tool} {'-A' if block.by_default else '-I'} {rule}", f"{tool} -D {rule}")
 
 
 def _nft(block: Block, opening: Opening) -> Change:
@@ -99,13 +82,13 @@ def _nft(block: Block, opening: Opening) -> Change:
 
 def _ufw(block: Block, opening: Opening) -> Change:
     """ufw skips a rule that differs from another only in its action, so the destination is always given."""
-    hook = block.table.hooks[block.chains[0]]
+    hook, place = block.hook, "" if block.by_default else " prepend"
     source = opening.saddr or (block.packet.saddr if hook == "output" and opening.protocol else "any")
     target = opening.daddr or (block.packet.daddr if hook == "input" and opening.protocol else "any")
     words = [*opening.words(protocol="proto"), "from", source, *opening.words(sport="port")]
     rule = shlex.join([*words, "to", target, *opening.words(dport="port")])
     tool, allow = "ufw route" if hook == "forward" else "ufw", "allow out" if hook == "output" else "allow"
-    return Change(f"{tool} prepend {allow} {rule}", f"{tool} delete {allow} {rule}", saved=True)
+    return Change(f"{tool}{place} {allow} {rule}", f"{tool} delete {allow} {rule}", saved=True)
 
 
 def _firewalld(block: Block, opening: Opening) -> Change | None:

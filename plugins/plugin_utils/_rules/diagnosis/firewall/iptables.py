@@ -35,25 +35,24 @@ def parse(tool: str, name: str, lines: Sequence[str]) -> Table:
             if policy != "-":
                 table.hooks[chain] = chain.lower()
             if policy == "DROP":
-                table.policies[chain] = Rule(chain, 0, f"-P {chain} DROP", DROP)
+                table.policies[chain] = Rule(chain, f"-P {chain} DROP", DROP)
         else:
-            rules = table.chains.setdefault(line.split()[1], [])
-            rules.append(_rule(line, len(rules) + 1))
+            table.chains.setdefault(line.split()[1], []).append(_rule(line))
     return table
 
 
-def words(line: str) -> list[str]:
+def _words(line: str) -> list[str]:
     """The arguments of a rule. Unlike a shell, iptables-save also escapes apostrophes within double quotes."""
     return [plain or re.sub(r"\\(.)", r"\1", quoted) for quoted, plain in _WORD.findall(line)]
 
 
-def _rule(line: str, position: int) -> Rule:
-    __, chain, *rest = words(line)
+def _rule(line: str) -> Rule:
+    __, chain, *rest = _words(line)
     end = max((at for at, word in enumerate(rest[:-1]) if word in ("-j", "-g")), default=len(rest))
     target, matches = "".join(rest[end + 1 : end + 2]), tuple(_matches(iter(rest[:end])))
     if target in VERDICTS or target in CONTINUING:
-        return Rule(chain, position, line, VERDICTS.get(target, ""), matches)
-    return Rule(chain, position, line, GOTO if rest[end] == "-g" else JUMP, matches, target)
+        return Rule(chain, line, VERDICTS.get(target, ""), matches)
+    return Rule(chain, line, GOTO if rest[end] == "-g" else JUMP, matches, target)
 
 
 def _matches(given: Iterator[str]) -> Iterator[Match]:

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from fnmatch import fnmatchcase
 from ipaddress import ip_address, ip_network
@@ -75,20 +75,18 @@ class Match:
             return ip_address(actual) in ip_network(value, strict=False)
         if self.field in ("iif", "oif"):
             return fnmatchcase(actual, value)
-        return PROTOCOLS.get(value, value.lower()) == actual
+        return (PROTOCOLS.get(value, value) if self.field == "protocol" else value).lower() == actual
 
 
 @dataclass(frozen=True)
 class Rule:
-    """position: in its chain, from 1; 0 for the chain's policy. target: the chain of a jump."""
+    """target: the chain of a jump."""
 
     chain: str
-    position: int
     text: str
     verdict: str
     matches: tuple[Match, ...] = ()
     target: str = ""
-    handle: str = ""
 
 
 @dataclass
@@ -110,7 +108,6 @@ class Block:
     Attributes:
         chains: those that the packet has entered, starting with the base chain.
         sure: False if an earlier rule that is not understood may have accepted the packet.
-        guards: whether the rule ends a list of what is allowed, so that deleting it would admit everyone.
     """
 
     table: Table
@@ -118,63 +115,53 @@ class Block:
     packet: Packet
     chains: tuple[str, ...]
     sure: bool
-    guards: bool
+
+    @property
+    def by_default(self) -> bool:
+        """Whether the policy of an iptables chain drops the packet, because no rule is about it."""
+        return self.rule.text.startswith("-P ")
+
+    @property
+    def hook(self) -> str:
+        """That of its base chain."""
+        return self.table.hooks[self.chains[0]]
 
 
 def blocks(table: Table, hooks: tuple[str, ...], packet: Packet) -> Iterator[Block]:
-    """The rules that block the packet, including those that would do so once the earlier ones are deleted."""
+    """The first rule of each base chain that blocks the packet."""
     for chain, hook in table.hooks.items():
         if hook in hooks and table.family in ("", packet.family):
             walk = _Walk(table, replace(packet, oif="") if hook == "prerouting" else packet)
-            decided = yield from walk.through(chain)
-            if not decided and chain in table.policies:
-                yield walk.block(table.policies[chain])
+            rule = walk.through(chain) or table.policies.get(chain)
+            if rule and rule.verdict == DROP:
+                yield Block(table, rule, walk.packet, tuple(walk.entered), walk.sure)
 
 
 @dataclass
 class _Walk:
-    """allowing: the rules on the way that accept other packets. The kernel rejects loops of chains."""
+    """The kernel rejects loops of chains."""
 
     table: Table
     packet: Packet
     sure: bool = True
     entered: list[str] = field(default_factory=list)
-    allowing: list[Rule] = field(default_factory=list)
 
-    def through(self, chain: str) -> Generator[Block, None, bool]:
-        """Return whether the packet's fate is decided."""
+    def through(self, chain: str) -> Rule | None:
+        """The rule that decides the packet's fate."""
         self.entered.append(chain)
         passes = self.packet.between_hosts and chain.startswith(NETWORK_POLICIES)
         self.sure = self.sure and (passes or chain in self.table.chains)
         for rule in filter(self._applies, self.table.chains.get(chain, ())):
-            if rule.verdict == DROP:
-                block = self.block(rule)
-                yield block
-                if block.guards:
-                    return True
-            elif rule.verdict == ACCEPT or (rule.target and (yield from self.through(rule.target))):
-                return True
-            elif rule.verdict in (RETURN, GOTO):
+            if rule.verdict in (ACCEPT, DROP):
+                return rule
+            if rule.target and (decisive := self.through(rule.target)):
+                return decisive
+            if rule.verdict in (RETURN, GOTO):
                 break
-        return False
+        return None
 
     def _applies(self, rule: Rule) -> bool:
         results = {match.holds(self.packet) for match in rule.matches}
         if rule.verdict not in ("", DROP) and not all(results):
             self.sure = self.sure and False in results
-            if not rule.chain.startswith("KUBE-") and not rule.target.startswith("KUBE-"):
-                self.allowing.append(rule)
         return all(results)
-
-    def block(self, rule: Rule) -> Block:
-        return Block(self.table, rule, self.packet, tuple(self.entered), self.sure, self._guards(rule))
-
-    def _guards(self, rule: Rule) -> bool:
-        if not rule.position or any(match.negated and match.field in ("saddr", "daddr") for match in rule.matches):
-            return True
-        if not any(match.field in ("sport", "dport", "saddr", "daddr") for match in rule.matches):
-            return bool(self.allowing)
-        return any(map(self._allows_other_hosts, self.allowing))
-
-    def _allows_other_hosts(self, rule: Rule) -> bool:
-        return all(match.holds(self.packet) or match.field in ("", "saddr", "daddr", "iif") for match in rule.matches)

@@ -32,26 +32,21 @@ def parse(tool: str, name: str, lines: Sequence[str]) -> Table:
     """One table, whose name starts with its family."""
     table = Table(tool, name, FAMILIES.get(name.split(maxsplit=1)[0], ""))
     sets = {f"@{found}": elements for found, elements in _SET.findall("\n".join(lines))}
-    chain, position = "", 0
+    chain = ""
     for line in lines:
         if line.startswith("chain "):
-            chain, position = line.split()[1], 0
+            chain = line.split()[1]
             table.chains[chain] = []
         elif line == "}":
             chain = ""
         elif chain and (hook := re.match(r"type \w+ hook (\w+)", line)) and "flags dormant" not in lines:
             table.hooks[chain] = hook[1]
             if "policy drop" in line:
-                table.policies[chain] = Rule(chain, 0, "policy drop", DROP)
-        elif chain and (rule := re.fullmatch(r"(.*) # handle (\d+)", line)):
-            position += 1
-            branches = _branches(_NO_CONDITION.sub("", rule[1]).strip())
-            for branch in branches:
+                table.policies[chain] = Rule(chain, "policy drop", DROP)
+        elif chain and (rule := re.fullmatch(r"(.*) # handle \d+", line)):
+            for branch in _branches(_NO_CONDITION.sub("", rule[1]).strip()):
                 verdict, target, conditions = _verdict(branch)
-                # A rule with several verdicts cannot be deleted for one of them, so it counts as a policy.
-                place = position if len(branches) == 1 else 0
-                matches = tuple(_matches(conditions, sets))
-                table.chains[chain].append(Rule(chain, place, rule[1], verdict, matches, target, rule[2]))
+                table.chains[chain].append(Rule(chain, rule[1], verdict, tuple(_matches(conditions, sets)), target))
     return table
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import partial
 
 from ..located import LARGE, LOCAL
@@ -25,6 +26,7 @@ ETHERNET = ("", "veth", "bond", "vlan", "macvlan", "bridge")
 SET = "ip link set dev {} {}"
 # The options are those of tc-netem(8).
 IMPAIRS = re.compile(r"qdisc (netem .*\b(loss|delay|corrupt|rate)\b|blackhole )|\blimit 0[pb]")
+DROPS_ALL = re.compile(r"qdisc (netem .*\bloss 100%|blackhole )|\blimit 0[pb]")
 
 
 def _kind(role: str) -> str:
@@ -70,10 +72,8 @@ def detached(scene: Scene) -> Iterator[Cause]:
                 change.append(Step(f"ip link add {bridge} up type bridge", f"ip link del {bridge}"))
                 change += [steps.addition("ip address", (gateway_of(one), "dev", port["bridge"])) for one in cidrs]
             if found[name]["master"] != port["bridge"]:
-                attach = (
-                    f"ip link set dev {veth} master {bridge} && ip link set dev {veth} type bridge_slave hairpin on"
-                )
-                change.append(Step(attach, f"ip link set dev {veth} nomaster"))
+                change.append(Step(f"ip link set dev {veth} master {bridge}", f"ip link set dev {veth} nomaster"))
+                change.append(Step(f"ip link set dev {veth} type bridge_slave hairpin on"))
                 lines.append(node.quote(name, f"belongs to the pod {port['pod']}, and is not a port of {bridge}"))
             elif found[name]["isolated"] and scene.fails(node, LOCAL):
                 change.append(steps.swap("ip link set dev {} type bridge_slave isolated {}", name, old="on", new="off"))
@@ -130,6 +130,12 @@ def mtu(scene: Scene) -> Iterator[Cause]:
         cause = Cause("pods.mtu", (node.host,), what, tuple(lines), fix, certainty, "live.pod_network")
         # A VPN's MTU follows from the network below it.
         tunnelled = scene.uplink(node) in wrong and network["links"][scene.uplink(node)]["kind"] not in ETHERNET
+        if any(right < own[name] for name, right in wrong.items()):
+            # Pods keep the MTU that they started with, and other traffic may need the larger one.
+            text = (
+                "lower it if no other traffic needs it. Then restart the CNI plugin's pod, and recreate the other pods"
+            )
+            cause = replace(cause, fix=Fix(text, LINKS))
         yield steps.unproven(cause, LINKS) if tunnelled else cause
 
 
@@ -149,6 +155,8 @@ def queues(scene: Scene) -> Iterator[Cause]:
                 fix = steps.network_fix("delete it", [Step(f"tc qdisc del {shlex.join(place)}", undo)])
                 what = f"a queueing discipline ({found[1]}) on {found[3]} drops or delays packets"
                 kind, certainty = _kind(roles.get(found[3], "")), CERTAIN if scene.fails(node, *TRAFFIC) else LIKELY
+                if not (DROPS_ALL.search(line) and found[3] in roles):
+                    fix = Fix("delete it, unless it shapes traffic on purpose", inspect("tc -statistics qdisc"))
                 yield Cause(RULE, (node.host,), what, (node.quote("tc", line),), fix, certainty, kind)
         for place_text in network["dropping_filters"] if scene.fails(node, *TRAFFIC) else ():
             what = f"a traffic control filter on {place_text.split()[1]} drops packets"

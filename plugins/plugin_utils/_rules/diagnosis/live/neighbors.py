@@ -76,7 +76,9 @@ def flannel(scene: Scene) -> Iterator[Cause]:
             yield Cause("node.link", (node.host,), what, (line,), fix, LIKELY, "live.pod_network")
         elif own:
             what = f"the neighbor or FDB entries of {tunnel(node)} are missing or wrong"
-            fix = steps.network_fix("write them as flannel does", [step for __, step in own], risk="")
+            fix = steps.network_fix(
+                "write them as flannel does", [step for __, change in own for step in change], risk=""
+            )
             lines = tuple(node.quote(tunnel(node), line) for line, __ in own[:5])
             yield Cause(RULE, (node.host,), what, lines, fix, kind="live.pod_network")
 
@@ -109,8 +111,8 @@ def _device_fault(scene: Scene, node: Node, usual: str | None) -> str:
     return ""
 
 
-def _wrong_entries(scene: Scene, node: Node, peers: list[Node]) -> Iterator[tuple[str, tuple[str, Step]]]:
-    """By peer: what is wrong, and the step that corrects it. With DirectRouting, a peer has no entries."""
+def _wrong_entries(scene: Scene, node: Node, peers: list[Node]) -> Iterator[tuple[str, tuple[str, list[Step]]]]:
+    """By peer: what is wrong, and the steps that correct it. With DirectRouting, a peer has no entries."""
     network, device = node.live["network"], tunnel(node)
     if network["neighbors"] is None or network["fdb"] is None:
         return
@@ -122,7 +124,16 @@ def _wrong_entries(scene: Scene, node: Node, peers: list[Node]) -> Iterator[tupl
         address, mac, host = bare(link["addresses"][0]), link["mac"], scene.addresses(peer)[0]
         own = (bare(one) for other in links(peer).values() for one in other["addresses"])
         if macs.get(address) != mac or (hosts.get(mac) != host and hosts.get(mac, "") not in own):
-            neighbor = shlex.join(("ip", "neighbor", "replace", address, "lladdr", mac, "dev", device))
-            fdb = shlex.join(("bridge", "fdb", "replace", mac, "dev", device, "dst", host, "self", "permanent"))
+            change = [
+                _replaced(f"ip neighbor {{}} {address} lladdr {{}} dev {shlex.quote(device)}", macs.get(address), mac),
+                _replaced(
+                    f"bridge fdb {{}} {mac} dev {shlex.quote(device)} dst {{}} self permanent", hosts.get(mac), host
+                ),
+            ]
             line = f"{peer.host} has {mac} at {host}, but the entries lead to {macs.get(address, 'nothing')}"
-            yield peer.host, (f"{line} at {hosts.get(macs.get(address, ''), 'no host')}", Step(f"{neighbor} && {fdb}"))
+            yield peer.host, (f"{line} at {hosts.get(macs.get(address, ''), 'no host')}", change)
+
+
+def _replaced(template: str, old: str | None, new: str) -> Step:
+    undo = template.format("replace" if old else "del", shlex.quote(old or new))
+    return Step(template.format("replace", shlex.quote(new)), undo)

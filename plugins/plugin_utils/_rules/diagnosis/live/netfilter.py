@@ -103,7 +103,7 @@ def _foreign(node: Node) -> dict[tuple[str, str, str], tuple[Table, Rule]]:
             skips = table.name == "nat" and rule.chain in table.hooks and re.search("-j (ACCEPT|RETURN)", rule.text)
             own = OWN.search(rule.text) or OWN_IN_KUBE_CHAINS.match(rule.text) or OF_MIGRATION.search(rule.text)
             managed = "firewalld" in table.name or rule.chain.startswith(MANAGED_CHAINS)
-            if (skips or HARMFUL.search(rule.text)) and rule.position and not (own or managed):
+            if (skips or HARMFUL.search(rule.text)) and not (own or managed):
                 found[table.name, rule.chain, rule.text] = table, rule
     return found
 

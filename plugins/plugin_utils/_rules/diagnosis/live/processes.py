@@ -95,7 +95,7 @@ def limits(scene: Scene) -> Iterator[Cause]:
                     limit.startswith("Memory") and unit["memory"] >= NEARLY * value and value < SMALL * LIMITS[limit][2]
                 )
                 if reached or tiny or (tight and scene.fails(node, *ANY)):
-                    yield _lifted(node, name, unit, limit)
+                    yield _lifted(node, name, unit, limit, harms=reached or scene.fails(node, *ANY))
         yield from _open_files(node)
         yield from (_pod_processes(node, one) for one in node.live.get("full_cgroups", ()))
 
@@ -119,7 +119,7 @@ def _pod_processes(node: Node, full: FullCgroup) -> Cause:
     return Cause("node.limit", (node.host,), what, tuple(lines), fix, kind="live.node")
 
 
-def _lifted(node: Node, name: str, unit: Unit, limit: str) -> Cause:
+def _lifted(node: Node, name: str, unit: Unit, limit: str, *, harms: bool) -> Cause:
     setting, lifted, needed = LIMITS[limit]
     saved = [one for one in unit["settings"] if one["name"] == setting]
     change = [steps.edit(one["path"], f"/^ *{setting} *=/s/^/#/") for one in saved]
@@ -127,7 +127,7 @@ def _lifted(node: Node, name: str, unit: Unit, limit: str) -> Cause:
     if not saved and setting != "LimitNOFILE":
         change = [Step(f"systemctl set-property {name} {setting}={lifted}")]
     # A service that has reached a generous limit may be leaking.
-    if change and unit["limits"][limit] < SMALL * needed:
+    if change and harms and unit["limits"][limit] < SMALL * needed:
         change = [Step("", "systemctl daemon-reload"), *change, Step("systemctl daemon-reload")]
         risk = f"{steps.ON_PURPOSE}. This restarts {name}"
         fix = steps.fix("remove the limit", [*change, Step(f"systemctl restart {name}")], risk)

@@ -82,7 +82,8 @@ def _leads_to(scene: Scene, node: Node, route: Route, name: str, cidr: str) -> b
 def _wanted(scene: Scene, node: Node, name: str, cidr: str) -> tuple[str, ...]:
     """Empty if no route is expected, or if another finding says why there is none."""
     found = scene.seen.node_objects[name]
-    device = scene.bridge(node) if name == node.name else tunnel(node) or scene.uplink(node)
+    vxlan = tunnel(node, ":" in cidr)
+    device = scene.bridge(node) if name == node.name else vxlan or scene.uplink(node)
     link = links(node).get(device)
     if not (link and "UP" in link["flags"] and found["ready"]):
         return ()
@@ -94,7 +95,7 @@ def _wanted(scene: Scene, node: Node, name: str, cidr: str) -> tuple[str, ...]:
         return (cidr, "via", via[0], "proto", str(bridge.PROTOCOL)) if via else ()
     peer = scene.seen.by_name.get(name)
     both_run = peer and all(steps.restart(scene.seen, one, FLANNEL) for one in (node, peer))
-    if both_run and tunnel(node) and link["addresses"] and ":" not in cidr:
+    if both_run and vxlan and link["addresses"]:
         return cidr, "via", bare(cidr), "dev", device, "onlink"
     return ()
 
@@ -150,17 +151,16 @@ def _is_obstacle(scene: Scene, node: Node, packet: Packet, way: Way, later: list
     # The packet filter translates a Service's address, and the packet is then routed again.
     if packet.name == "Services" or not later or later[0].discards or later[0].next_hop == way.next_hop:
         return False
+    if packet.name == "pods" and scene.plugin(node) and later[0].route:
+        return any(within(later[0].route.to, one) for one in scene.ranges("pod_subnet"))
     direct = later[0].route and (not later[0].route.get("via") or packet.name == "pods")
-    return bool(direct) and scene.has_healthy and not _carries_traffic(scene, node, way)
+    return bool(direct) and scene.has_healthy and not _carries_traffic(scene, node, packet, way)
 
 
-def _carries_traffic(scene: Scene, node: Node, way: Way) -> bool:
-    """Whether the node reaches another through the same next hop, or a healthy node has the same rule."""
+def _carries_traffic(scene: Scene, node: Node, packet: Packet, way: Way) -> bool:
+    """Whether the node reaches another through the same next hop, or a healthy node has the same policy route."""
     healthy = [one for one in scene.nodes if one.host not in scene.failing and "network" in one.live][:SHOWN]
-    rules = {
-        line for one in healthy for text in one.live["network"]["rules"].values() for line in (text or "").split("\n")
-    }
-    if way.rule in rules and not STANDARD_RULE.match(way.rule):
+    if not STANDARD_RULE.match(way.rule) and any(way in ways(one, packet.source, packet.target) for one in healthy):
         return True
     reached = [one for one in (*scene.seen.control_planes, *healthy) if scene.reaches(node, one)]
     pairs = ((own, to) for one in reached for own, to in zip(scene.addresses(node), scene.addresses(one)))

@@ -61,9 +61,10 @@ def configuration(node: Node) -> str:
     return bridge.NETWORK if copied == BRIDGE else copied
 
 
-def tunnel(node: Node) -> str:
-    """The name of flannel's VXLAN device for IPv4; empty if there is none."""
-    return next((name for name, link in links(node).items() if name.startswith("flannel.") and link["tunnel"]), "")
+def tunnel(node: Node, ipv6: bool = False) -> str:
+    """The name of flannel's VXLAN device; empty if there is none."""
+    prefix = "flannel-v6." if ipv6 else "flannel."
+    return next((name for name, link in links(node).items() if name.startswith(prefix) and link["tunnel"]), "")
 
 
 @dataclass(frozen=True)

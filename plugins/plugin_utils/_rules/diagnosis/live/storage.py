@@ -13,10 +13,10 @@ from .....module_utils._core import paths
 from .....module_utils._health.diagnosis.disk import is_exhausted, is_full
 from .....module_utils._health.diagnosis.live.model import Directory, Mount, Storage
 from .....module_utils._health.diagnosis.live.storage import EXECUTED, MIN_FREE_INODES, WRITTEN, is_below
-from .. import rules_disk
 from ..located import START
 from ..model import CERTAIN, LIKELY, Cause, Node
 from ..remedy import Fix, inspect
+from ..rules_disk import make_room
 from . import steps
 from .scene import Scene
 from .steps import Step
@@ -139,6 +139,9 @@ def _flags(node: Node, path: str, directory: Directory, mount: Mount) -> Cause |
         return None
     whole = new == "rw" and mount["read_only"]
     lines = (node.quote(f"mount {point}", old),)
+    if new == "exec" and point != path:
+        text = f"give {path} a mount of its own without noexec. The rest of {point} may need that protection"
+        return Cause(RULE, (node.host,), what, lines, Fix(text, inspect(f"findmnt --target {path}")), kind=KIND)
     if whole and mount["type"] not in IN_MEMORY:
         text = "the kernel does this after disk errors, and writing could then destroy data. Check the disk and the "
         text += f"file system. If there are no errors, run mount -o remount,rw {point}"
@@ -168,11 +171,7 @@ def _space(node: Node, path: str, directory: Directory, mount: Mount) -> Cause |
     largest = node.large_files.get(path) or ()
     sizes = ", ".join(f"{file['path']} ({file['mib']} MiB)" for file in largest)
     free = node.quote(point, f"{directory['free_kib']} of {directory['total_kib']} KiB free")
-    fix = (
-        next(filter(None, (rules_disk.freed(node, file) for file in largest)), None)
-        or _grown(node, mount, "size", directory["total_kib"] * 1024, MIN_TMPFS_KIB * 1024)
-        or Fix("free space, or enlarge it", inspect(f"du -xah --max-depth=3 {shlex.quote(point)} | sort -h | tail"))
-    )
+    fix = _grown(node, mount, "size", directory["total_kib"] * 1024, MIN_TMPFS_KIB * 1024) or make_room(point)
     evidence = (free, node.quote("largest files", sizes) if sizes else "")
     return Cause("start.disk", (node.host,), f"the file system of {path} is full", evidence, fix, kind=KIND)
 

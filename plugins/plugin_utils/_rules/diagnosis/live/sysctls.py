@@ -11,13 +11,15 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 
 from .....module_utils._core.finding import some
 from ..located import START
 from ..model import CERTAIN, LIKELY, Cause, Node
-from ..remedy import inspect
+from ..remedy import Fix, inspect
 from ..rules_pods import PROXY
 from . import steps
+from .routing import routes
 from .scene import ANY, TRAFFIC, Scene
 from .steps import Step
 
@@ -79,7 +81,7 @@ def required(scene: Scene) -> Iterator[Cause]:
             yield _cause(node, what, dict.fromkeys(off, "1"), "live.pod_network")
         six = "net/ipv6/conf/all/forwarding"
         if own.get(six) == "0" and any(":" in one for one in scene.pod_cidrs(node)):
-            yield _cause(node, "IPv6 forwarding is disabled, so pod traffic is dropped", {six: "1"}, "live.pod_network")
+            yield _ipv6_forwarding(node, six)
         if "sysctls" in node.live and scene.plugin(node) and scene.seen.pods_on(node, PROXY):
             yield from _bridged(node, own)
         silent = [path for name in ("all", *devices) if own.get(path := f"net/ipv4/conf/{name}/arp_ignore") == "8"]
@@ -89,12 +91,23 @@ def required(scene: Scene) -> Iterator[Cause]:
         yield from _exhausted(node, own)
 
 
+def _ipv6_forwarding(node: Node, path: str) -> Cause:
+    """With accept_ra 1, forwarding removes the default routes that router advertisements have brought."""
+    cause = _cause(node, "IPv6 forwarding is disabled, so pod traffic is dropped", {path: "1"}, "live.pod_network")
+    if any(route.get("proto") == "ra" for route in routes(node)):
+        text = f"set accept_ra to 2 on the uplink, or the node loses its IPv6 default route. Then set {_dotted(path)}=1"
+        return replace(cause, fix=Fix(text, inspect("ip -6 route; grep . /proc/sys/net/ipv6/conf/*/accept_ra")))
+    return cause
+
+
 def _bridged(node: Node, own: Mapping[str, str]) -> Iterator[Cause]:
     what = "bridged traffic bypasses netfilter, so Services fail between pods on this node"
     if own.get(BRIDGED) == "0":
         yield _cause(node, what, {BRIDGED: "1"}, "live.pod_network")
     elif BRIDGED not in own:
-        fix = steps.fix("load it. create_cluster loads it at boot", [Step("modprobe br_netfilter")], risk="")
+        step = Step("modprobe br_netfilter", "echo 0 | tee /proc/sys/net/bridge/bridge-nf-call-*")
+        risk = "the firewall then also filters other bridges, such as those of virtual machines"
+        fix = steps.network_fix("load it. create_cluster loads it at boot", [step], risk)
         line = node.quote("br_netfilter", "the kernel module is not loaded")
         yield Cause(RULE, (node.host,), what, (line,), fix, kind="live.pod_network")
 

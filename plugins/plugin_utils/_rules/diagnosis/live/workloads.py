@@ -62,7 +62,7 @@ def _not_created(scene: Scene, one: Workload) -> Cause:
         fix = Fix("a dry run of its pod passes now, so let its controller try again", _retry(one))
         return Cause(RULE, (CLUSTER,), lacks, (event,), fix, LIKELY, "live.lacking")
     what = f"{rules_job.culprit(one['culprit'])} rejects its pods, so {lacks}"
-    fix = rules_job.admit(one["culprit"])
+    fix = rules_job.admit(one["culprit"], one["rejection"])
     without = [
         node.host for node in scene.nodes if one["kind"] == "DaemonSet" and not scene.seen.pods_on(node, one["app"])
     ]
@@ -86,12 +86,12 @@ def _excluded(scene: Scene, one: Workload, workloads: Sequence[Workload]) -> Ite
     calls, undo, lines = [], [], []
     for node in nodes:
         found = one["excluded"][node.name]
-        for key, value in found["labels"].items():
+        for key in found["labels"]:
             lines.append(f"its nodeSelector has {key}={one['selector'][key]}, and the Node {node.name} does not")
             if scene.seen.pods(one["app"]):
-                label = f"label --overwrite node {node.name} {key}"
+                label = f"label node {node.name} {key}"
                 calls.append(f"{label}={one['selector'][key]}")
-                undo.append(f"{label}-" if value is None else f"{label}={value}")
+                undo.append(f"{label}-")
             else:
                 calls.append(_patch(one, nodeSelector={key: None}))
                 undo.append(_patch(one, nodeSelector={key: one["selector"][key]}))
@@ -103,6 +103,9 @@ def _excluded(scene: Scene, one: Workload, workloads: Sequence[Workload]) -> Ite
         undo.append(_patch(one, tolerations=one["tolerations"]))
     risk = "someone may be keeping it off these nodes on purpose. A label also affects other pods"
     fix = Fix("let its pods run there", kubectl(*dict.fromkeys(calls)), risk=risk, undo=kubectl(*dict.fromkeys(undo)))
+    if scene.seen.pods(one["app"]) and any(any(one["excluded"][node.name]["labels"].values()) for node in nodes):
+        text = "correct its nodeSelector, or the Node's label if no other pod needs its present value"
+        fix = Fix(text, query("get nodes --show-labels"))
     what = f"{_name(one)} has no pod on the node, because its selector or tolerations exclude it"
     yield Cause(RULE, tuple(node.host for node in nodes), what, tuple(lines), fix, kind=KIND)
 

@@ -66,12 +66,12 @@ def test_a_wrong_host_name_explains_the_unusable_certificate() -> None:
     assert "/etc/hostname" not in name["commands"][0]
 
 
-@pytest.mark.parametrize(("limit", "tasks", "found"), [(40, 39, True), (40, 12, False), (8, 0, True)])
-def test_a_limit_that_is_reached_is_removed_from_its_drop_in(limit: int, tasks: int, found: bool) -> None:
+@pytest.mark.parametrize(("limit", "tasks", "found"), [(40, 39, [True]), (40, 12, []), (8, 0, [False])])
+def test_a_limit_that_is_reached_is_removed_from_its_drop_in(limit: int, tasks: int, found: list[bool]) -> None:
     setting = {"path": "/etc/systemd/system/containerd.service.d/z.conf", "name": "TasksMax", "value": str(limit)}
     unit = {"limits": {"TasksMax": limit}, "tasks": tasks, "memory": 0, "settings": [setting]}
-    commands = [one["commands"][0] for one in causes({"live": {"units": {"containerd": unit}}})]
-    assert [setting["path"] in line for line in commands] == ([True] if found else [])
+    every = causes({"live": {"units": {"containerd": unit}}})
+    assert [setting["path"] in str(one["commands"]) for one in every] == found
 
 
 @pytest.mark.parametrize(
@@ -166,6 +166,21 @@ def host(number: int, mtu: int = 1500, plugin: str = "flannel", network: Data | 
 
 def failing(node: Data) -> Data:
     return {**node, "facts": {"kubernetes": {"kubelet_healthy": False}}}
+
+
+@pytest.mark.parametrize(("queue", "deleted"), [("loss 100%", True), ("delay 5ms", False)])
+def test_only_a_queue_that_drops_everything_is_deleted(queue: str, deleted: bool) -> None:
+    node = host(2, network={"qdiscs": [f"qdisc netem 8001: dev eth0 root refcnt 2 limit 1000 {queue}"]})
+    found = causes({**node, "peers": with_address(VIP)["peers"]})[0]
+    assert ("netem" in found["what"], bool(found["commands"])) == (True, deleted)
+
+
+@pytest.mark.parametrize(("origin", "enabled"), [("static", True), ("ra", False)])
+def test_ipv6_forwarding_does_not_cost_the_default_route(origin: str, enabled: bool) -> None:
+    node = host(2, network={"routes": {"4": "", "6": f"default via fe80::1 dev eth0 proto {origin}"}})
+    node["live"]["sysctls"] = {"values": "net/ipv6/conf/all/forwarding=0", "settings": []}
+    found = causes(node, cluster={"nodes": {"w1": {"pod_cidrs": ["fd00::/64"]}}})[0]
+    assert (found["rule"], bool(found["commands"])) == ("pods.forwarding", enabled)
 
 
 def test_some_nodes_may_lack_jumbo_frames() -> None:

@@ -2,7 +2,7 @@
 """Commands that must not be printed. tests/e2e/test_outages.py runs those that must."""
 
 import pytest
-from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import rank
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis import rank, rules_job
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._rules.diagnosis.model import Evidence, Node
 
 USAGE = {
@@ -54,19 +54,22 @@ def test_a_member_with_a_small_quota_does_not_lower_that_of_the_others():
     assert str(8 * 2**30) in rank.as_dict(rank.ranked(seen)[0], seen.access)["commands"][0]
 
 
+@pytest.mark.parametrize("path", ["/home/data/ibdata1", "/var/log/kafka/orders-0/00000000.log"])
+def test_a_large_file_is_named_but_stays(path):
+    facts = {"kubernetes": JOINED, "disk": {"/": {"free_mib": 0, "total_mib": 9000}}}
+    found = first({"facts": facts, "large_files": {"/": [{"path": path, "mib": 99}]}})
+    assert (path in found["evidence"][1], found["commands"]) == (True, [])
+
+
 @pytest.mark.parametrize(
-    ("path", "held", "room", "verb"),
+    ("culprit", "repairs"),
     [
-        ("/root/dump", False, "/srv", "mv"),
-        ("/root/dump", True, "/srv", None),
-        ("/root/dump", False, "", None),
-        ("/var/log/big.log", True, "/srv", "truncate"),
-        ("/var/log/journal/a/system.journal", True, "", None),
-        ("/var/log/a;reboot", False, "/srv", None),
+        ({"kind": "webhook", "configuration": "validatingwebhookconfiguration policy"}, False),
+        ({"kind": "PodSecurity", "namespace": "shop"}, False),
+        ({"kind": "PodSecurity", "namespace": "kube-system"}, True),
+        ({"kind": "LimitRange", "namespace": "shop"}, False),
     ],
 )
-def test_only_unused_files_are_moved_and_only_logs_are_emptied(path, held, room, verb):
-    facts = {"kubernetes": JOINED, "disk": {"/": {"free_mib": 0, "total_mib": 9000}}}
-    found = first({"facts": facts, "large_files": {"/": [{"path": path, "mib": 99, "open": held, "room": room}]}})
-    assert [f"{verb} " in line for line in found["commands"]] == ([True] if verb else [])
-    assert bool(found["risk"]) == bool(verb)
+def test_a_policy_that_works_stays(culprit, repairs):
+    fix = rules_job.admit({"name": "own", "namespace": "", "level": "baseline", **culprit}, "denied the request")
+    assert fix.command.repairs == repairs
