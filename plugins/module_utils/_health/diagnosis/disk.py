@@ -59,7 +59,7 @@ def _largest(full: str, device: int) -> list[LargeFile]:
     found = {*_files(full, device, deadline, deep=False)}
     found.update(one for root in SEARCHED for one in _files(root, device, deadline))
     swap = Path("/proc/swaps").read_text(encoding="utf-8").split()
-    return [{"path": path, "mib": mib} for mib, path in sorted(found, reverse=True) if path not in swap][:SHOWN]
+    return [LargeFile(path=path, mib=mib) for mib, path in sorted(found, reverse=True) if path not in swap][:SHOWN]
 
 
 def _files(directory: str, device: int, deadline: float, *, deep: bool = True) -> Iterator[tuple[int, str]]:
