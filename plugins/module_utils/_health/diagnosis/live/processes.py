@@ -22,7 +22,7 @@ from .model import BLOCKED, FROZEN, STOPPED, FullCgroup, Process, Unit
 # Linux shortens the names to 15 characters.
 NAMES = (
     "kubelet", "containerd", "containerd-shim", "crio", "conmon", "dockerd", "cri-dockerd", "kube-proxy", "flanneld",
-    "calico-node", "bird", "cilium-agent", "kube-router", "coredns", "node-cache", "etcd", "kube-apiserver",
+    "calico-node", "calico", "bird", "cilium-agent", "kube-router", "coredns", "node-cache", "etcd", "kube-apiserver",
     "kube-controller", "kube-scheduler", "haproxy", "keepalived", "kube-vip", "systemd-journal", "systemd-resolve",
     "dbus-daemon", "dbus-broker",
 )  # fmt: skip

@@ -19,7 +19,7 @@ from .steps import Step
 KINDS = {
     "kube-proxy": "live.services",
     **dict.fromkeys(("coredns", "node-cache", "systemd-resolve"), "live.dns"),
-    **dict.fromkeys(("flanneld", "calico-node", "bird", "cilium-agent"), "live.pod_network"),
+    **dict.fromkeys(("flanneld", "calico-node", "calico", "bird", "cilium-agent"), "live.pod_network"),
     # Existing traffic goes on without it, and beside flannel it only enforces NetworkPolicies.
     "kube-router": "live.lacking",
     **dict.fromkeys(
