@@ -42,6 +42,7 @@ action_groups:
     - fleet_check
     - kube_apply
     - kube_proxy_mode
+    - kube_proxy_pod
     - kubeadm_init
     - kubeadm_join
     - kubeadm_rebuild

@@ -22,6 +22,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
+import yaml
+
 from tools import paths
 
 STAND_IN = """
@@ -122,7 +124,7 @@ exec(__import__("importlib.machinery").machinery.SourceFileLoader(__name__, __fi
 SHARED_CODE = ("module_utils", "plugin_utils")
 
 DECISIONS = ("node_step", "role_plan")
-REHEARSED = ("load_balancer", "patch_nodes", "plan_upgrade", "remove_node", "upgrade_cluster")
+REHEARSED = ("load_balancer", "patch_nodes", "plan_upgrade", "remove_node", "rolling_update", "upgrade_cluster")
 # Every module of Ansible's own, except those that only steer the run.
 BUILTIN = re.compile(r"ansible\.builtin\.(?!include_|import_|(?:assert|debug|fail|meta|set_fact):)(\w+):")
 
@@ -156,6 +158,13 @@ def playbook(name: str, **variables: Any) -> dict[str, Any]:
 def role(name: str, tasks: str = "main") -> dict[str, Any]:
     """A task that includes one of the collection's roles."""
     return {"include_role": {"name": f"kubeops.cluster.{name}", "tasks_from": tasks}}
+
+
+def rolling(tasks: str) -> list[dict[str, Any]]:
+    """Tasks that include a part of the role rolling_update, as an upgrade does."""
+    upgrade = yaml.safe_load((paths.ROOT / "roles/upgrade_cluster/tasks/main.yml").read_text())[0]
+    settings = {**role("upgrade_cluster", "variables")["include_role"], "public": True}
+    return [{"include_role": settings}, {**role("rolling_update", tasks), "vars": upgrade["vars"]}]
 
 
 class Call(NamedTuple):

@@ -10,8 +10,8 @@ import yaml
 from tools import paths, role_tasks
 
 
-def play(role: str, module: str, **variables: object) -> str:
-    """A playbook with the role's only task that calls this module, and with the role's variables.
+def play(role: str, module: str, *callers: str, **variables: object) -> str:
+    """A playbook with the role's only task that calls this module, and with the variables of the role and its callers.
 
     Call it when the test file is imported, so that a missing task is noticed even if the test is skipped.
     """
@@ -19,6 +19,8 @@ def play(role: str, module: str, **variables: object) -> str:
     assert len(found) == 1, f"The role {role} has {len(found)} tasks that call {module}."
     known = {}
     for folder in ("defaults", "vars"):
-        known.update(yaml.safe_load((paths.ROOT / "roles" / role / folder / "main.yml").read_text()))
+        for name in (*callers, role):
+            for file in (paths.ROOT / "roles" / name / folder).glob("main.yml"):
+                known.update(yaml.safe_load(file.read_text()))
     tasks = [{"kubeops.cluster.node_facts": {}}, {**found[0].content, "vars": found[0].variables}]
     return json.dumps([{"hosts": "all", "gather_facts": False, "vars": {**known, **variables}, "tasks": tasks}])

@@ -9,6 +9,7 @@ import json
 import shutil
 import subprocess
 from collections.abc import Callable, Iterable, Mapping
+from functools import cache
 from typing import Any, Protocol, Union
 
 from ansible.errors import AnsibleActionFail
@@ -22,6 +23,7 @@ from ..module_utils._version.model import component_version
 from ..module_utils._version.releases import KNOWN
 from ..module_utils._version.upgrade_path import Bundled, UpgradeRequest
 from ..module_utils._version.version import KubeVersion
+from ..plugin_utils._inventory.cluster_nodes import node_names
 from ..plugin_utils._operations.upgrade.upgrade_order import batch_lines, paced, upgrade_order
 from ..plugin_utils._rules.upgrade import patch
 from ..plugin_utils._rules.upgrade.gates import Limits, is_blocked
@@ -44,6 +46,7 @@ class Hop(Protocol):
 
 
 Made = Union[UpgradePlan, patch.PatchPlan]
+Order = Callable[[Hop], dict[str, Any]]
 
 
 class ActionModule(OnceForAllHosts):
@@ -54,12 +57,12 @@ class ActionModule(OnceForAllHosts):
         result: dict[str, Any] = super().run(tmp, task_vars)
         __, given = self.validate_argument_spec(argument_spec=SPEC)
         try:
-            made = planned(task_vars or {}, given) if given["work"] is None else patched(task_vars or {}, given)
-            result["order"] = ordering(task_vars or {}, given)(made.path.hops[0]) if made.path.hops else {}
+            order = ordering(task_vars or {}, given)
+            made = (planned if given["work"] is None else patched)(task_vars or {}, given, order)
+            result["order"] = order(made.path.hops[0]) if made.path.hops else {}
         except (ValueError, KeyError) as error:
-            raise AnsibleActionFail(
-                f"The upgrade cannot be planned. Seen: {error}. Fix: correct that value."
-            ) from error
+            name = "migration" if given["migration"] else "upgrade" if given["work"] is None else "patching"
+            raise AnsibleActionFail(f"The {name} cannot be planned. Seen: {error}. Fix: correct that value.") from error
         return concluded(result, made, given["fail"])
 
 
@@ -71,6 +74,7 @@ SPEC: dict[str, Any] = {
     "migration": {"type": "dict"},
     "available": {"type": "list", "elements": "str", "default": []},
     "bundle": {"type": "dict", "default": {}},
+    "down": {"type": "list", "elements": "str", "default": []},
     "workers": {"type": "str", "choices": ["every_hop", "last_hop"], "default": "every_hop"},
     "workers_at_once": {"type": "raw", "default": 1},
     "max_unavailable": {"type": "raw", "default": 0},
@@ -91,37 +95,45 @@ SPEC: dict[str, Any] = {
 }
 
 
-def planned(variables: Mapping[str, Any], given: Mapping[str, Any]) -> UpgradePlan:
+def planned(variables: Mapping[str, Any], given: Mapping[str, Any], order: Order) -> UpgradePlan:
     """The plan. Raises ValueError or KeyError where something given is malformed."""
     require_known(given["groups"], variables["groups"]["all"])
-    order = ordering(variables, given)
-    seen, wanted = observed(variables, given["cluster"]), options(given, lambda hop: order(hop)["drains"])
+    seen = observed(variables, given["cluster"], down(variables, given))
+    wanted = options(given, lambda hop: order(hop)["drains"])
     if not given["cluster"]:
         return plan_without_cluster(seen, given["cluster_error"], wanted)
     return plan(seen, clients(), wanted, clock.now().date())
 
 
-def patched(variables: Mapping[str, Any], given: Mapping[str, Any]) -> patch.PatchPlan:
+def patched(variables: Mapping[str, Any], given: Mapping[str, Any], order: Order) -> patch.PatchPlan:
     """The plan for patching nodes without changing the Kubernetes version."""
     require_known(given["groups"], variables["groups"]["all"])
     require_reasons(given["skip"])
-    order = ordering(variables, given)
     migration = patch.Migration.of(given["migration"]) if given.get("migration") else None
     wanted = patch.Options(limits(given), given["skip"], lambda hop: order(hop)["drains"], accepted(given), migration)
-    seen = observed(variables, given["cluster"])
+    seen = observed(variables, given["cluster"], down(variables, given))
     if not given["cluster"]:
         return patch.plan_without_cluster(seen, given["cluster_error"], wanted)
     names = {host: fact["name"] for host, fact in facts(variables).items()}
     return patch.plan(seen, {names[host]: work for host, work in given["work"].items() if host in names}, wanted)
 
 
-def observed(variables: Mapping[str, Any], cluster: Mapping[str, Any]) -> Seen:
-    """Facts of this play's reachable hosts. Older facts from a fact cache are ignored."""
-    nodes = facts(variables)
-    gone = [host for host in variables["ansible_play_hosts_all"] if host not in variables["ansible_play_hosts"]]
-    unjoined = [host for host in variables["ansible_play_hosts"] if host not in nodes]
+def down(variables: Mapping[str, Any], given: Mapping[str, Any]) -> dict[str, str]:
+    """Node names of the hosts that were left out because they are down."""
+    hosts = [host for host in given.get("down", ()) if host not in variables["ansible_play_hosts"]]
+    return dict(zip(hosts, node_names(hosts, variables["hostvars"])))
+
+
+def observed(variables: Mapping[str, Any], cluster: Mapping[str, Any], left_out: Mapping[str, str]) -> Seen:
+    """Facts of this play's reachable hosts. Older facts from a fact cache are ignored. left_out: see down()."""
+    nodes, known = facts(variables), {*variables["ansible_play_hosts"], *left_out}
+    gone = tuple(host for host in variables["ansible_play_hosts_all"] if host not in known)
+    unjoined = tuple(host for host in variables["ansible_play_hosts"] if host not in nodes)
     other_run = runs.other(cluster.get("run", {}))
-    return Seen(cluster, {fact["name"]: fact for fact in nodes.values()}, tuple(gone), tuple(unjoined), other_run)
+    versions = {node["name"]: node["version"] for node in cluster.get("nodes", ()) if node["name"] in left_out.values()}
+    if versions:
+        cluster = {**cluster, "nodes": [node for node in cluster["nodes"] if node["name"] not in versions]}
+    return Seen(cluster, {fact["name"]: fact for fact in nodes.values()}, gone, unjoined, other_run, versions)
 
 
 def facts(variables: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
@@ -140,19 +152,26 @@ def require_known(groups: Iterable[Mapping[str, Any]], hosts: Iterable[str]) -> 
             raise ValueError(f"group {group.get('name', 'without a name')}: the inventory has no host {unknown[0]}")
 
 
-def ordering(variables: Mapping[str, Any], given: Mapping[str, Any]) -> Callable[[Hop], dict[str, Any]]:
+def ordering(variables: Mapping[str, Any], given: Mapping[str, Any]) -> Order:
     """The order in which upgrade_cluster processes the nodes of a step."""
     nodes = [{"host": host, "name": fact["name"]} for host, fact in facts(variables).items()]
     control_planes = variables["groups"].get("control_plane", [])
     pace = {"at_once": given["workers_at_once"], **{name: given[name] for name in PACE}}
     pace["capacity"] = given.get("cluster", {}).get("capacity")
+    pace["down"] = len(down(variables, given))
     workers = variables["groups"].get("windows_workers") or ()
     windows = [node["host"] for node in nodes if node["host"] in workers]
     if windows:  # they follow all others, whose kube-proxy and DNS they use
         linux = [node["host"] for node in nodes if node["host"] not in windows]
         last = [{"name": "workers", "hosts": linux}, {"name": "windows_workers", "hosts": windows}]
         pace["groups"] = [*given["groups"], *last]
-    return lambda hop: upgrade_order(hop.as_dict(), nodes, control_planes, **pace)
+
+    # A plan asks several times for each step, and a simulation of many nodes takes seconds.
+    @cache
+    def order(servers: tuple[str, ...], kubelets: tuple[str, ...]) -> dict[str, Any]:
+        return upgrade_order({"control_planes": servers, "kubelets": kubelets}, nodes, control_planes, **pace)
+
+    return lambda hop: order(*(tuple(hop.as_dict()[part]) for part in ("control_planes", "kubelets")))
 
 
 def clients() -> dict[str, str]:

@@ -32,6 +32,11 @@ options:
     type: bool
     default: false
     version_added: 1.2.0
+  only_down:
+    description: Return only C(down), the workers that are not waited for. It is empty unless most workers are up.
+    type: bool
+    default: false
+    version_added: 2.0.0
 """
 
 EXAMPLES = r"""
@@ -75,12 +80,15 @@ from ..module_utils._health.upgrade.assemble import absent_components
 
 def main() -> None:
     """Parse options and run."""
-    spec = {"settle_timeout": {"type": "int", "default": 0}, "capacity": {"type": "bool", "default": False}}
+    switch = {"type": "bool", "default": False}
+    spec = {"settle_timeout": {"type": "int", "default": 0}, "capacity": switch, "only_down": switch}
     run_module(AnsibleModule(argument_spec=spec, supports_check_mode=True), observe)
 
 
 def observe(module: AnsibleModule) -> dict[str, Any]:
     """The cluster, for exit_json."""
+    if module.params["only_down"]:
+        return {"changed": False, "down": settle.down_workers(cluster.health()["nodes"])}
     timeout = module.params["settle_timeout"]
     if timeout and absent_components(settle.settled(cluster.health, settle.cluster_is_healthy, timeout)):
         settle.settled(cluster.health, settle.cluster_is_healthy, settle.MIRROR_PODS_SECONDS)

@@ -45,6 +45,12 @@ options:
     description: The manifest of a bundle, from which versions of Kubernetes, etcd and CoreDNS are taken.
     type: dict
     default: {}
+  down:
+    description: Hosts that are down. Those that have left the play are no part of the plan.
+    type: list
+    elements: str
+    default: []
+    version_added: 2.0.0
   workers:
     description: Whether workers are upgraded at every step, or as late as the version skew policy allows.
     type: str
@@ -54,6 +60,7 @@ options:
     description:
       - Workers in a batch, as a number or a percentage of the group's workers, rounded down to at least one.
       - V(auto) takes as many workers of one zone as PodDisruptionBudgets and free capacity allow.
+      - V(gradual) is the same after one canary, for at most a tenth of the workers.
     type: raw
     default: 1
   max_unavailable:

@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from itertools import accumulate
 from typing import Any
 
 from . import typical
@@ -13,17 +15,22 @@ from .decide import CLUSTER, Change
 
 
 def of_upgrade(planned: Mapping[str, Any]) -> Iterator[Change]:
-    """Convert the result of upgrade_plan: one change for each component of each node, or its patching changes."""
-    yield from (Change(**change) for change in planned.get("changes") or ())
-    steps = [step for hop in planned["road"]["hops"] for step in hop["steps"]]
-    for step in steps:
-        change = (
-            f"upgrade {step['component']} from {step['from']} to {step['to']}"
-            if step["from"]
-            else (f"install {step['component']} {step['to']}")
-        )
-        seconds = round(planned["disruption"]["seconds"] / len(steps))
-        yield Change("upgrade_cluster", step["node"] or CLUSTER, change, step["why"], seconds)
+    """Convert the result of upgrade_plan: one change for each component of each node, or its patching changes.
+
+    Their seconds add up to the plan's estimate, which knows the batches.
+    """
+    steps = (step for hop in planned["road"]["hops"] for step in hop["steps"])
+    changes = [*(Change(**change) for change in planned.get("changes") or ()), *map(_of_step, steps)]
+    weights = [0, *accumulate(change.seconds for change in changes)]
+    for change, before, after in zip(changes, weights, weights[1:]):
+        start, end = (planned["disruption"]["seconds"] * weight // max(1, weights[-1]) for weight in (before, after))
+        yield replace(change, seconds=end - start)
+
+
+def _of_step(step: Mapping[str, str]) -> Change:
+    component, old, new = step["component"], step["from"], step["to"]
+    change = f"upgrade {component} from {old} to {new}" if old else f"install {component} {new}"
+    return Change("upgrade_cluster", step["node"] or CLUSTER, change, step["why"], seconds=1)
 
 
 def of_results(stage: str, results: Mapping[str, Mapping[str, Any]]) -> Iterator[Change]:

@@ -7,7 +7,7 @@ argument_specs:
     description:
       - Compares the inventory with the settings that C(create_cluster) refuses to change. It makes the cluster accept
         both states, then drains, changes, tests and uncordons each node, and removes the old state at the end.
-      - Nodes are drained and watched by the role C(upgrade_cluster). Its variables for pace, drains, hooks, error
+      - Nodes are drained and watched as in the role C(upgrade_cluster). Its variables for pace, drains, hooks, error
         budget and maintenance window also apply here.
       - An interrupted run can be run again. Until the last node, the old values in the inventory lead back.
     author: kubeops.cluster contributors

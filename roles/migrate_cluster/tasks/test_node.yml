@@ -22,7 +22,7 @@
     inputs:
       due: "{{ __migrate_cluster_plan.due }}"
       order: "{{ plan_upgrade_result.order | default({}) }}"
-      batch: "{{ __upgrade_cluster_batch }}"
+      batch: "{{ __rolling_update_batch }}"
       reboots: "{{ __migrate_cluster_plan.reboots }}"
 
 - name: Check that no pod has started in the old network

@@ -6,7 +6,7 @@ argument_specs:
     description:
       - Drains and patches each node that has newer packages in its repositories, another container runtime than
         C(kubeops_container_runtime_version), or a pending reboot. Other nodes are left alone.
-      - Nodes are drained, restarted and watched by the role C(upgrade_cluster). Its variables for pace, drains, hooks,
+      - Nodes are drained, restarted and watched as in the role C(upgrade_cluster). Its variables for pace, drains, hooks,
         error budget and maintenance window also apply here.
       - An interrupted run can simply be run again.
     author: kubeops.cluster contributors

@@ -9,7 +9,7 @@ plan_upgrade_patches: "{{ kubeops_patches | default('') }}"
 plan_upgrade_available: []
 plan_upgrade_workers: every_hop
 # The same settings as upgrade_cluster.
-plan_upgrade_workers_at_once: "{{ upgrade_cluster_at_once | default(1) }}"
+plan_upgrade_workers_at_once: "{{ upgrade_cluster_at_once | default('gradual') }}"
 plan_upgrade_max_unavailable: "{{ upgrade_cluster_max_unavailable | default(0) }}"
 plan_upgrade_canary: "{{ upgrade_cluster_canary | default(0) }}"
 plan_upgrade_groups: "{{ upgrade_cluster_groups | default([]) }}"

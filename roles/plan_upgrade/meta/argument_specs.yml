@@ -49,8 +49,8 @@ argument_specs:
         description: Whether workers are upgraded at every step, or as late as the version skew policy allows.
       plan_upgrade_workers_at_once:
         type: raw
-        default: "{{ upgrade_cluster_at_once | default(1) }}"
-        description: Workers that are drained at the same time, as a number, a percentage of their group, or C(auto).
+        default: "{{ upgrade_cluster_at_once | default('gradual') }}"
+        description: Workers that are drained at the same time. Defaults to C(upgrade_cluster_at_once).
       plan_upgrade_max_unavailable:
         type: raw
         default: "{{ upgrade_cluster_max_unavailable | default(0) }}"

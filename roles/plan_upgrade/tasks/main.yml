@@ -4,6 +4,11 @@
   kubeops.cluster.role_plan: {function: "upgrade/upgrade_steps.py:refuse_request"}
   run_once: true
 
+# An upgrade has done this before its first plan.
+- name: Leave out workers that are down
+  ansible.builtin.include_tasks: skip_down.yml
+  when: __rolling_update_operation is undefined
+
 - name: Observe nodes and cluster
   ansible.builtin.import_tasks: observe.yml
 
@@ -21,7 +26,6 @@
     - plan_upgrade_package_source == 'repository'
     - plan_upgrade_available | length == 0
 
-# The rules and the upgrade path of the module version_skew, together with the gates and the order of the nodes.
 - name: Plan the upgrade
   kubeops.cluster.upgrade_plan:
     cluster: "{{ __plan_upgrade_seen.cluster | default({}, true) }}"
@@ -34,6 +38,7 @@
     unpin_etcd: "{{ __plan_upgrade_options.unpin_etcd }}"
     trial: "{{ __plan_upgrade_options.trial }}"
     fail: false
+    down: "{{ __plan_upgrade_down.hosts | default([]) }}"
     workers: "{{ plan_upgrade_workers }}"
     workers_at_once: "{{ plan_upgrade_workers_at_once }}"
     max_unavailable: "{{ plan_upgrade_max_unavailable }}"

@@ -12,14 +12,14 @@
     __plan_upgrade_source: "{{ lookup('kubeops.cluster.module_options', 'create/repositories.py:of_upgrade') }}"
     __plan_upgrade_options: >-
       {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:node_facts',
-                plan_only=__upgrade_cluster_playbook is undefined) }}
+                plan_only=__rolling_update_operation is undefined) }}
 
 - name: Observe the cluster
   kubeops.cluster.upgrade_cluster_facts:
     settle_timeout: "{{ plan_upgrade_settle_timeout }}"
-    capacity: >-
-      {{ plan_upgrade_workers_at_once == 'auto'
-         or 'auto' in plan_upgrade_groups | default([], true) | map(attribute='at_once', default=1) | list }}
+    capacity: "{{ __plan_upgrade_options.capacity }}"
+  vars:
+    __plan_upgrade_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:cluster_facts') }}"
   run_once: true
   register: __plan_upgrade_seen
   # The plan reports this failure, together with the nodes' own findings, such as expired certificates.

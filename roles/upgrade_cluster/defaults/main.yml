@@ -24,7 +24,7 @@ upgrade_cluster_manifests_timeout: 300
 upgrade_cluster_snapshot: true
 upgrade_cluster_snapshot_prove: "{{ kubeops_external_etcd | default({}, true) | length == 0 }}"
 upgrade_cluster_snapshot_directory: "{{ etcd_backup_directory | default('/var/lib/kubeops/etcd-snapshots') }}"
-upgrade_cluster_at_once: 1
+upgrade_cluster_at_once: gradual
 upgrade_cluster_max_unavailable: 0
 upgrade_cluster_canary: 0
 upgrade_cluster_groups: []

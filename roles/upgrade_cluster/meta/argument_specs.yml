@@ -12,7 +12,7 @@ argument_specs:
       - After the downloads, apt needs no repository. dnf does, unless C(keepcache) is set. A bundle also brings crictl
         and the CNI plugins.
     author: kubeops.cluster contributors
-    options:
+    options: &options
       upgrade_cluster_package_source:
         type: str
         choices: [repository, bundle, preinstalled]
@@ -133,10 +133,13 @@ argument_specs:
         description: Directory on the node for the backup before each minor version.
       upgrade_cluster_at_once:
         type: raw
-        default: 1
+        default: gradual
         description: >-
           Workers upgraded at the same time, a number or a percentage of the group's. With C(auto), a batch has as many
-          workers of one zone as PodDisruptionBudgets and free capacity allow. Nodes without a zone label count as one
+          workers of one zone as PodDisruptionBudgets and free capacity allow, and never all replicas of a workload.
+          C(gradual) is the same, after one canary and for at most a tenth of the workers. With fewer than 20 workers,
+          or without drains, it means one at a time.
+          Nodes without a zone label count as one
           zone, and a worker with a pod that fits nowhere else is drained alone. The simulation covers requests, pod
           counts, taints, node selectors, affinity, volumes and spreading by zone, but not host ports or other rules
           between pods on one node. It runs once for each minor version, and is not part of a signed plan.
@@ -262,3 +265,6 @@ argument_specs:
           groups run on all hosts. C(upgrade_cluster_hop) has C(from), C(to) and C(kind), which is C(rollback) in a
           rollback. The group is C(control_plane), C(workers), or a name from C(upgrade_cluster_groups). C(drained_node)
           runs after the new kubelet and the OS packages are installed.
+  variables:
+    short_description: Validate the settings that patch_nodes and migrate_cluster share with an upgrade
+    options: *options

@@ -3,15 +3,15 @@
 - name: Plan the remaining upgrade
   ansible.builtin.include_role:
     name: kubeops.cluster.plan_upgrade
-    tasks_from: "{{ __upgrade_cluster_plan }}"
-  vars:
-    plan_upgrade_workers_at_once: "{{ upgrade_cluster_at_once }}"
-    plan_upgrade_max_unavailable: "{{ upgrade_cluster_max_unavailable }}"
-    plan_upgrade_canary: "{{ upgrade_cluster_canary }}"
-    plan_upgrade_groups: "{{ upgrade_cluster_groups }}"
 
-# plan_upgrade_dest and plan_upgrade_fail let a plan pass that refuses; an upgrade never does.
-- name: Refuse an unsafe upgrade
-  kubeops.cluster.role_plan: {function: "upgrade/refused_plan.py:refuse"}
+- name: Check that every kubelet supports the API servers of the next minor version
+  kubeops.cluster.version_skew:
+    observed: "{{ __upgrade_cluster_options.observed }}"
+  vars:
+    ansible_become: false
+    __upgrade_cluster_options: >-
+      {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:skew', seen=__plan_upgrade_seen) }}
+  delegate_to: localhost
+  become: false
   run_once: true
-  when: not plan_upgrade_result.allowed
+  when: __upgrade_cluster_options | length > 0

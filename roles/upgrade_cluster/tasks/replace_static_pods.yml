@@ -24,7 +24,7 @@
       version: "{{ __upgrade_cluster_pods.version | default('') }}"
       api_ready: "{{ __upgrade_cluster_pods.api_ready | default(true) }}"
       # A rollback on request has no participants.
-      load_balancers: "{{ __upgrade_cluster_run.load_balancers | default([]) }}"
+      load_balancers: "{{ __rolling_update_run.load_balancers | default([]) }}"
   when: __upgrade_cluster_due.plan | length > 0
 
 - name: Run the hook after_node

@@ -18,7 +18,7 @@
     playbook: upgrade_cluster
     changes: "{{ __upgrade_cluster_rollback.changes }}"
   run_once: true
-  when: __upgrade_cluster_mode == 'rollback'
+  when: upgrade_cluster_mode == 'rollback'
 
 - name: Return API servers that an interrupted run left out of the load balancers
   kubeops.cluster.node_step: {function: "nodes/maintenance.py:resume"}

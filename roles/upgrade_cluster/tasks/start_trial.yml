@@ -1,25 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Start only if all nodes are healthy
-  ansible.builtin.include_tasks: check_health.yml
-  vars:
-    __upgrade_cluster_hop_begun: false
-
-- name: Refuse a trial without every control plane
-  kubeops.cluster.role_plan: {function: "upgrade/upgrade_trial.py:require_control_planes"}
-  run_once: true
-
-- name: Download the new version to the control planes
-  ansible.builtin.include_tasks: prepare_node.yml
-  when: inventory_hostname in groups['control_plane']
-
-- name: Take a snapshot of etcd
-  ansible.builtin.include_tasks: snapshot_etcd.yml
-  when: upgrade_cluster_snapshot | bool
-
-- name: Stop if too many requests failed
-  ansible.builtin.include_tasks: check_error_budget.yml
-
 - name: Start the trial on one control plane at a time
   ansible.builtin.include_tasks: start_trial_on_node.yml
   loop: "{{ plan_upgrade_result.order.control_planes }}"
@@ -50,7 +30,7 @@
   kubeops.cluster.role_plan:
     function: upgrade/upgrade_trial.py:failure
     inputs:
-      run: "{{ __upgrade_cluster_run }}"
+      run: "{{ __rolling_update_run }}"
       budget: "{{ __upgrade_cluster_trial_budget }}"
     per_host: {failures: __upgrade_cluster_trial_failure}
   run_once: true

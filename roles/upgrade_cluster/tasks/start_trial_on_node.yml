@@ -20,7 +20,7 @@
     state: asked
     budget: "{{ upgrade_cluster_error_budget }}"
     url_budget: "{{ upgrade_cluster_url_budget }}"
-  delegate_to: "{{ __upgrade_cluster_run.probe_host }}"
+  delegate_to: "{{ __rolling_update_run.probe_host }}"
   run_once: true
   register: __upgrade_cluster_trial_budget
   # The next task turns this failure into a rollback.
@@ -30,7 +30,7 @@
   kubeops.cluster.role_plan:
     function: upgrade/upgrade_trial.py:failure
     inputs:
-      run: "{{ __upgrade_cluster_run }}"
+      run: "{{ __rolling_update_run }}"
       budget: "{{ __upgrade_cluster_trial_budget }}"
     per_host: {failures: __upgrade_cluster_trial_failure}
   run_once: true

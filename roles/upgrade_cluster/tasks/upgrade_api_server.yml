@@ -1,48 +1,40 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
+# On one control plane node: its API server, and its other static pods.
 ---
-- name: Continue only if all nodes are healthy
-  ansible.builtin.include_tasks: check_health.yml
+- name: Install the target kubeadm
+  ansible.builtin.include_tasks: install_binaries.yml
+  vars:
+    __upgrade_cluster_programs: [kubeadm]
 
-- name: Upgrade the API server, and the other static pods of its node
-  when: inventory_hostname == __upgrade_cluster_host
-  block:
-    - name: "Install the target kubeadm on {{ __upgrade_cluster_host }}"
-      ansible.builtin.include_tasks: install_binaries.yml
-      vars:
-        __upgrade_cluster_programs: [kubeadm]
+- name: Check what kubeadm has to upgrade
+  kubeops.cluster.kubeadm_upgrade:
+    version: "{{ __upgrade_cluster_options.version }}"
+    patches: "{{ __upgrade_cluster_options.patches }}"
+    etcd_upgrade: "{{ __upgrade_cluster_options.etcd_upgrade }}"
+    ignore_preflight: "{{ __upgrade_cluster_options.ignore_preflight }}"
+    certificate_renewal: "{{ __upgrade_cluster_options.certificate_renewal }}"
+    manifests_timeout: "{{ __upgrade_cluster_options.manifests_timeout }}"
+  vars:
+    __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:kubeadm') }}"
+  check_mode: true
+  changed_when: false
+  register: __upgrade_cluster_due
 
-    - name: Check what kubeadm has to upgrade
-      kubeops.cluster.kubeadm_upgrade:
-        version: "{{ __upgrade_cluster_options.version }}"
-        patches: "{{ __upgrade_cluster_options.patches }}"
-        etcd_upgrade: "{{ __upgrade_cluster_options.etcd_upgrade }}"
-        ignore_preflight: "{{ __upgrade_cluster_options.ignore_preflight }}"
-        certificate_renewal: "{{ __upgrade_cluster_options.certificate_renewal }}"
-        manifests_timeout: "{{ __upgrade_cluster_options.manifests_timeout }}"
-      vars:
-        __upgrade_cluster_options: "{{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:kubeadm') }}"
-      check_mode: true
-      changed_when: false
-      register: __upgrade_cluster_due
+- name: Run the hook before_node
+  ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.before_node }}"
+  when:
+    - upgrade_cluster_hooks.before_node is defined
+    - __upgrade_cluster_due.plan | length > 0
 
-    - name: Run the hook before_node
-      ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.before_node }}"
-      when:
-        - upgrade_cluster_hooks.before_node is defined
-        - __upgrade_cluster_due.plan | length > 0
+# The same module with the same options, in maintenance.
+- name: Upgrade the control plane
+  kubeops.cluster.node_step:
+    function: upgrade/upgrade_steps.py:kubeadm
+    inputs: {load_balancers: "{{ __rolling_update_run.load_balancers }}"}
+  when: __upgrade_cluster_due.plan | length > 0
 
-    # The same module with the same options, in maintenance.
-    - name: Upgrade the control plane
-      kubeops.cluster.node_step:
-        function: upgrade/upgrade_steps.py:kubeadm
-        inputs: {load_balancers: "{{ __upgrade_cluster_run.load_balancers }}"}
-      when: __upgrade_cluster_due.plan | length > 0
-
-    - name: Run the hook after_node
-      ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.after_node }}"
-      when:
-        - upgrade_cluster_hooks.after_node is defined
-        - __upgrade_cluster_due.plan | length > 0
-
-- name: Stop if too many requests failed
-  ansible.builtin.include_tasks: check_error_budget.yml
+- name: Run the hook after_node
+  ansible.builtin.include_tasks: "{{ upgrade_cluster_hooks.after_node }}"
+  when:
+    - upgrade_cluster_hooks.after_node is defined
+    - __upgrade_cluster_due.plan | length > 0

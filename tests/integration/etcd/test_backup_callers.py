@@ -14,7 +14,7 @@ from tests.ansible_module import REPOSITORY
 from tests.integration.etcd import test_backup_role
 from tests.integration.etcd.test_backup_role import DEAD, SNAPSHOTS, Site
 from tests.integration.etcd.test_complete_backup import opened
-from tests.rehearsal import playbook, role
+from tests.rehearsal import playbook, role, rolling
 
 pytestmark = test_backup_role.pytestmark
 site = test_backup_role.site
@@ -76,7 +76,7 @@ def test_a_removal_keeps_the_newest_backup(site: Site) -> None:
 
 
 def test_an_upgrade_needs_a_test_restore_but_no_target(site: Site) -> None:
-    backup = on_all(role("upgrade_cluster", "snapshot_etcd"))
+    backup = on_all(*rolling("snapshot_etcd"))
     code, said = run(site, backup, etcd_backup_targets=[DEAD])
     assert code == 0 and "with the keys for a rebuild" in said, said
     code, said = run(site, backup, etcd_backup_bin_dir=str(site.folder))

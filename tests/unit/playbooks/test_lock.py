@@ -17,7 +17,7 @@ UNLOCKED = {
     "check_cluster", "check_fleet", "configure_awx", "diagnose_cluster", "drill_restore", "issue_kubeconfig",
     "list_backups", "plan_upgrade", "ship_backup", "verify_windows",
 }  # fmt: skip
-# Through create_cluster, or the role upgrade_cluster; the role maintain_etcd locks only if something is due.
+# Through create_cluster, or the role rolling_update; the role maintain_etcd locks only if something is due.
 INDIRECT = {"add_nodes", "maintain_etcd", "migrate_cluster", "patch_nodes", "upgrade_cluster"}
 
 

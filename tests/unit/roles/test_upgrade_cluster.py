@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.cluster import FULL_ONLY
-from tests.rehearsal import Rehearsal, role
+from tests.rehearsal import Rehearsal, role, rolling
 
 HOP = {"from": "1.35.6", "to": "1.36.3"}
 PROXY = "http://127.0.0.1:3128"
@@ -40,7 +40,7 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
     stage = Rehearsal(tmp_path, {"control_plane": ["cp1"], "workers": ["w1"]})
     facts = {"kubeops_upgrade": {"binaries": {"kubeadm": "1.35.6"}}, "cacheable": True}
     run = stage.run(
-        [{"set_fact": facts}, role("upgrade_cluster", "prepare_node")],
+        [{"set_fact": facts}, role("upgrade_cluster", "prepare")],
         plan_upgrade_result={"road": {"hops": [HOP]}},
         upgrade_cluster_package_source="repository",
         upgrade_cluster_bin_dir=str(installed.parent),
@@ -66,15 +66,15 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
 @FULL_ONLY
 def test_packages_of_the_system_come_through_the_proxy(tmp_path: Path) -> None:
     """And nothing else that is done on a drained node goes there."""
-    stage = Rehearsal(tmp_path, {"workers": ["w1"]}, decisions=())
+    stage = Rehearsal(tmp_path, {"control_plane": [], "workers": ["w1"]}, decisions=())
     run = stage.run(
-        [role("upgrade_cluster", "upgrade_node")],
-        upgrade_cluster_hop={"to": ""},
+        rolling("node"),
+        __rolling_update_stages=[],
         upgrade_cluster_os_packages=True,
         upgrade_cluster_group="workers",
-        __upgrade_cluster_batch=["w1"],
+        __rolling_update_batch=["w1"],
         kubeops_https_proxy=PROXY,
-        __upgrade_cluster_version="1.36.3",
+        __rolling_update_version="1.36.3",
     )
     assert run.returncode == 0, run.stdout
     assert [call.module for call in stage.calls if call.asked.get("proxy") == PROXY] == ["newest_packages"]

@@ -21,7 +21,7 @@ def test_a_url_that_fails_already_stops_the_run_after_the_clean_up(tmp_path: Pat
     stage = patching(tmp_path, **{"api_probe responding": {"failed": True}})
     assert stage.run(PATCH, upgrade_cluster_urls=URLS).returncode != 0
     assert [call.asked["state"] for call in stage.calls[-4:]] == ["schedulable", "stopped", "responding", "released"]
-    assert [call.asked["capacity"] for call in stage.calls if call.module == "upgrade_cluster_facts"] == [False]
+    assert [call.asked["capacity"] for call in stage.calls if "capacity" in call.asked] == [False]
 
 
 @FULL_ONLY
@@ -35,7 +35,7 @@ def test_the_budget_is_checked_before_and_after_each_batch(tmp_path: Path) -> No
     start = ["stopped", "responding", "started", "asked"]
     assert [one["state"] for one in asked] == [*start, *batch, *batch, "asked", "stopped"]
     assert (asked[2]["urls"], int(asked[3]["url_budget"])) == (URLS, 10)
-    assert [call.asked["capacity"] for call in stage.calls if call.module == "upgrade_cluster_facts"] == [True]
+    assert [call.asked["capacity"] for call in stage.calls if "capacity" in call.asked] == [True]
 
 
 @FULL_ONLY

@@ -14,10 +14,16 @@ import pytest
 from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.upgrade.upgrade import MOMENTS
 
 from tests.e2e.cluster import FULL_ONLY
-from tests.rehearsal import STAND_IN, Call, Rehearsal, role
+from tests.rehearsal import STAND_IN, Call, Rehearsal, role, rolling
 
 GROUPS = {"control_plane": ["cp1", "cp2"], "workers": ["w1"], "load_balancers": ["lb1", "lb2"]}
-HOP = {"from": "1.35.6", "to": "1.36.3", "control_planes": ["cp1", "cp2"], "kubelets": ["cp1", "cp2", "w1"]}
+HOP = {
+    "kind": "minor",
+    "from": "1.35.6",
+    "to": "1.36.3",
+    "control_planes": ["cp1", "cp2"],
+    "kubelets": ["cp1", "cp2", "w1"],
+}
 ROLE = "kubeops.cluster.upgrade_cluster"
 ORDER = {
     "control_planes": ["cp1"],
@@ -27,17 +33,22 @@ ORDER = {
     "drains": [["cp1"], ["w1"]],
     "left_out": [],
     "most": 0,
+    "canary": 0,
 }
 PLAN = {"allowed": True, "run": "ctl 7 99", "road": {"hops": [HOP], "target": "1.36.3"}, "order": ORDER, "verdicts": []}
+PLAN["disruption"] = {"seconds": 600}
+# What patch_nodes passes.
+NO_STAGES = {"__rolling_update_stages": [], "__rolling_update_static_pods": []}
 # Which option says what a call is for, where it is not the state.
 DETAIL = {"hook": "moment", "container_runtime": "step"}
 # The facts that are known when the first control plane is upgraded.
-KNOWN = {
+KNOWN: dict[str, Any] = {
     "plan_upgrade_result": {**PLAN, "verdicts": [{"rule": "gate.nodes", "status": "skipped"}]},
     "upgrade_cluster_package_source": "bundle",
     "__upgrade_cluster_programs": [],
-    "__upgrade_cluster_run": {
+    "__rolling_update_run": {
         "absent": [],
+        "down": [],
         "unjoined_hosts": [],
         "load_balancers": ["lb1", "lb2"],
         "probe_host": "cp1",
@@ -54,10 +65,14 @@ def server_states(stage: Rehearsal) -> list[tuple[Any, ...]]:
 @FULL_ONLY
 def test_a_load_balancer_that_dies_is_named_and_the_others_get_the_api_server_back(tmp_path: Path) -> None:
     stage = Rehearsal(tmp_path, GROUPS, ["lb2"], {"kubeadm_upgrade": {"plan": ["upgrade"]}})
-    turns = {"include_role": {"name": ROLE, "tasks_from": "upgrade_api_server"}, "loop": ["cp1", "cp2"]}
-    turns.update(loop_control={"loop_var": "__upgrade_cluster_host"}, vars={"upgrade_cluster_group": "control_plane"})
+    settings, turns = rolling("turns")
+    turns["vars"].update(__rolling_update_batches=[["cp1"], ["cp2"]], upgrade_cluster_group="control_plane")
+    turns["vars"].update(__rolling_update_work="upgrade_api_server")
+    order = {**ORDER, "control_planes": ["cp1", "cp2"]}
+    known = {**KNOWN, "plan_upgrade_result": {**KNOWN["plan_upgrade_result"], "order": order}}
+    begun = {"set_fact": {"__rolling_update_next": {"closed": ""}}}
     end = {"debug": {"msg": "the account"}, "run_once": True}
-    run = stage.run([{"any_errors_fatal": True, "block": [turns], "always": [end]}], **KNOWN)
+    run = stage.run([settings, begun, {"any_errors_fatal": True, "block": [turns], "always": [end]}], **known)
     assert run.returncode != 0
     said = " ".join(run.stdout.split())
     assert "the load balancer lb2 could not be updated for the maintenance of cp1" in said, said
@@ -82,8 +97,8 @@ def test_a_worker_that_may_fail_blocks_no_other_node(tmp_path: Path) -> None:
     known = {**KNOWN, "plan_upgrade_result": plan, "upgrade_cluster_max_fail": 1, **places}
     known.pop("__upgrade_cluster_programs")
     stage = Rehearsal(tmp_path, {"workers": ["w1", "w2"], "control_plane": []})
-    step = {"any_errors_fatal": True, "block": [role("upgrade_cluster", "upgrade_to_version")]}
-    run = stage.run([step], **known, __upgrade_cluster_index=0)
+    step = {"any_errors_fatal": True, "block": rolling("step")}
+    run = stage.run([step], **known, __rolling_update_index=0)
     assert "w1/v1.36.3/kubeadm not found" in " ".join(run.stdout.split()), run.stdout
     assert [call.host for call in stage.calls if call.module == "kubelet_upgrade"] == ["w2"], run.stdout
 
@@ -92,7 +107,14 @@ def test_a_worker_that_may_fail_blocks_no_other_node(tmp_path: Path) -> None:
 def test_hooks_run_once_around_each_group_of_workers(tmp_path: Path) -> None:
     """However many batches it has. A failed hook stops the run, even if workers may fail."""
     groups = [{"name": "gpu", "batches": [["w1"], ["w2"]]}, {"name": "workers", "batches": [["w3"]]}]
-    order = {**ORDER, "kubelets": [], "groups": groups, "batches": [["w1"], ["w2"], ["w3"]], "drains": []}
+    order = {
+        **ORDER,
+        "control_planes": [],
+        "kubelets": [],
+        "groups": groups,
+        "batches": [["w1"], ["w2"], ["w3"]],
+        "drains": [],
+    }
     moments = ("before_group", "after_group", "before_node")
     for moment in moments:
         hook = {"kubeops.cluster.stand_in": {"role": "hook", "moment": f"{moment} {{{{ upgrade_cluster_group }}}}"}}
@@ -100,12 +122,13 @@ def test_hooks_run_once_around_each_group_of_workers(tmp_path: Path) -> None:
         (tmp_path / f"{moment}.yml").write_text(json.dumps([hook, failure]))
     stage = Rehearsal(tmp_path, {"control_plane": [], "workers": ["w1", "w2", "w3"]})
     run = stage.run(
-        [role("upgrade_cluster", "upgrade_to_version")],
+        [{"any_errors_fatal": True, "block": rolling("step")}],
+        **NO_STAGES,
         **{**KNOWN, "plan_upgrade_result": {**PLAN, "order": order, "road": {"hops": [PATCH_HOP]}}},
         upgrade_cluster_hooks={moment: f"{tmp_path}/{moment}.yml" for moment in moments},
         upgrade_cluster_max_fail=3,
-        __upgrade_cluster_index=0,
-        __upgrade_cluster_version="1.36.3",
+        __rolling_update_index=0,
+        __rolling_update_version="1.36.3",
     )
     assert run.returncode != 0
     hooks = [call.asked["moment"] for call in stage.calls if call.module == "hook" and call.host == "w2"]
@@ -133,7 +156,7 @@ def planned(**answers: dict[str, Any]) -> dict[str, dict[str, Any]]:
     """Answers up to the plan, where a run that was killed has worked on the cluster."""
     return {
         "upgrade_node_facts": {"ansible_facts": {"kubeops_upgrade": {"name": "cp1"}}},
-        "upgrade_cluster_facts": {"cluster": {"nodes": [], "run": {"holder": "ctl 5 11"}}},
+        "upgrade_cluster_facts": {"cluster": {"nodes": [], "api_servers": {}, "run": {"holder": "ctl 5 11"}}},
         "upgrade_plan": PLAN,
         **answers,
     }
@@ -172,8 +195,11 @@ def test_a_cluster_at_the_version_is_cleaned_up_and_verified(tmp_path: Path) -> 
 
 # Who does what, in order: a module, role or hook, and its state, step or moment.
 COURSE = """
+cp1: upgrade_cluster_facts
 cp1 w1: preflight, upgrade_node_facts
-cp1: upgrade_cluster_facts, upgrade_plan, submit_plan, node_drain schedulable, api_probe stopped,
+cp1: upgrade_cluster_facts, upgrade_plan
+localhost: version_skew
+cp1: submit_plan, node_drain schedulable, api_probe stopped,
   api_probe started, nodes_ready, node_drain drainable
 cp1 w1: hook before_hop of a hop, bundle_install, container_runtime download
 cp1: nodes_ready
@@ -273,6 +299,7 @@ def test_windows_workers_have_their_turn_with_a_role_of_their_own(tmp_path: Path
 
 # The same turns, without all that brings another Kubernetes.
 PATCHED = """
+cp1: upgrade_cluster_facts
 cp1 w1: preflight, upgrade_node_facts
 cp1: upgrade_cluster_facts
 cp1 w1: patch_facts
@@ -355,11 +382,11 @@ def test_the_end_of_the_maintenance_window(tmp_path: Path, fails: bool, code: in
 
 @FULL_ONLY
 def test_a_worker_that_is_a_load_balancer_hands_over_the_virtual_address_before_it_reboots(tmp_path: Path) -> None:
-    stage = Rehearsal(tmp_path, {"workers": ["lb1", "w1"]}, builtins=STAND_IN)
-    known = {**KNOWN, "plan_upgrade_result": {"road": {"hops": [PATCH_HOP]}}, "__upgrade_cluster_version": "1.36.3"}
+    stage = Rehearsal(tmp_path, {"control_plane": [], "workers": ["lb1", "w1"]}, builtins=STAND_IN)
+    known = {**KNOWN, "plan_upgrade_result": {"road": {"hops": [PATCH_HOP]}}, "__rolling_update_version": "1.36.3"}
     known.update(upgrade_cluster_group="workers", upgrade_cluster_reboot=True, upgrade_cluster_drain=False)
-    known["__upgrade_cluster_batch"] = ["lb1", "w1"]
-    run = stage.run([role("upgrade_cluster", "upgrade_node")], **known)
+    known["__rolling_update_batch"] = ["lb1", "w1"]
+    run = stage.run(rolling("node"), **known, **NO_STAGES)
     assert run.returncode == 0, run.stdout
     calls = [(call.module, call.host) for call in stage.calls if call.module in ("virtual_address", "reboot")]
     assert calls[0] == ("virtual_address", "lb1")

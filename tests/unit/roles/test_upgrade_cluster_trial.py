@@ -32,7 +32,7 @@ def test_a_failed_trial_is_rolled_back(tmp_path: Path, fails: str, tried: list[s
     plan = {**PLAN, "order": {**ORDER, "control_planes": ["cp1", "cp2"]}}
     plan["road"] = {"hops": [{**HOP, "kind": "minor", "kubelets": []}], "target": "1.36.3"}
     facts = {"ansible_facts": {"kubeops_upgrade": {"name": "cp1", "binaries": {"kubeadm": "1.35.6"}}}}
-    answers: dict[str, Any] = planned(upgrade_plan=plan, kubeops_version=IN_TRIAL, upgrade_node_facts=facts)
+    answers: dict[str, Any] = planned(upgrade_plan=plan, control_plane_version=IN_TRIAL, upgrade_node_facts=facts)
     hook = '[{"kubeops.cluster.stand_in": {"role": "hook"}, "when": "upgrade_cluster_hop.kind != \'rollback\'"}]'
     (tmp_path / "hook.yml").write_text(hook)
     (tmp_path / "manifest.json").write_text("{}")
@@ -59,11 +59,11 @@ def test_a_failed_trial_is_rolled_back(tmp_path: Path, fails: str, tried: list[s
 @FULL_ONLY
 def test_a_rollback_on_request_needs_no_plan_of_an_upgrade(tmp_path: Path) -> None:
     """The API may be down, so nothing else comes before the rollback."""
-    stage = Rehearsal(tmp_path, {"control_plane": ["cp1"]}, answers={"kubeops_version": IN_TRIAL})
+    stage = Rehearsal(tmp_path, {"control_plane": ["cp1"]}, answers={"control_plane_version": IN_TRIAL})
     run = stage.run([role("upgrade_cluster")], upgrade_cluster_mode="rollback", kubeops_bundle=str(tmp_path))
     assert run.returncode == 0, run.stdout
     calls = [call for call in stage.calls if call.module not in ("cluster_lock", "static_pods", "load_balancer_server")]
-    rolled_back = ["kubeops_version"] * 2
+    rolled_back = ["control_plane_version"] * 2
     assert [call.module for call in calls] == [
         "control_plane_version", "submit_plan", *rolled_back, "preflight", "cluster_verify",
     ]  # fmt: skip

@@ -41,6 +41,7 @@ class Seen:
         unreachable: inventory hosts that are unreachable.
         unjoined: reachable inventory hosts that have not joined the cluster.
         other_run: describes another upgrade in progress; empty if there is none.
+        down: kubelet versions of the workers that are left out because they are down. cluster lacks these nodes.
     """
 
     cluster: Mapping[str, Any]
@@ -48,6 +49,7 @@ class Seen:
     unreachable: tuple[str, ...] = ()
     unjoined: tuple[str, ...] = ()
     other_run: str = ""
+    down: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def control_planes(self) -> list[str]:

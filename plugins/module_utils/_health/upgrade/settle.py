@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from ..._core import clock
@@ -27,6 +27,13 @@ def node_is_healthy(facts: Mapping[str, Any]) -> bool:
     """Whether the node's kubelet and API server, if any, are healthy, and its manifests were compared."""
     healthy = facts["kubelet_healthy"] is not False and facts["api_ready"] is not False
     return healthy and not facts["drift_passes"]
+
+
+def down_workers(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
+    """The workers that a run can go on without. If half of them are down, that is an outage, and there are none."""
+    workers = [node for node in nodes if CONTROL_PLANE not in node["roles"]]
+    down = [node["name"] for node in workers if node["long_down"]]
+    return down if 2 * len(down) < len(workers) else []
 
 
 def cluster_is_healthy(cluster: Mapping[str, Any]) -> bool:

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
@@ -16,6 +17,8 @@ from .storage import Item
 ZONE = "topology.kubernetes.io/zone"
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 CORDON_TAINT = model.CORDON_TAINT["key"]
+LONGHORN = "Longhorn's volumes"
+STATELESS = ("ReplicaSet/", "ReplicationController/")
 POD_FIELDS = (*model.POD_FIELDS, "spec.nodeSelector", "spec.topologySpreadConstraints")
 
 
@@ -23,7 +26,7 @@ def summary(nodes: Sequence[Item], pods: Iterable[Item], budgets: Iterable[Item]
     """Amounts are thousandths of their unit.
 
     zones, free: by node. allowed: disruptions by budget. pods: those that a drain evicts. places: lists of nodes; each
-    pod has the index of the one where it may run.
+    pod has the index of the one where it may run. spare: by workload, how many replicas may be evicted together.
     """
     free = {_name(node): amounts(node.get("status", {}).get("allocatable")) for node in nodes}
     found = [(pod, item["spec"]) for item in pods if (pod := model.pod(item)).node in free and not pod.finished]
@@ -38,6 +41,7 @@ def summary(nodes: Sequence[Item], pods: Iterable[Item], budgets: Iterable[Item]
             "node": pod.node,
             "requests": dict(requests(spec)),
             "budgets": [budget.key for budget in index.covering(pod) if budget.guards(pod)],
+            "workload": _workload(pod),
             "apart": pod.workload if pod.apart else "",
             "place": places.index(pod, spec),
         }
@@ -48,9 +52,29 @@ def summary(nodes: Sequence[Item], pods: Iterable[Item], budgets: Iterable[Item]
         "zones": {_name(node): _labels(node).get(ZONE, "") for node in nodes},
         "free": {name: dict(left) for name, left in free.items()},
         "allowed": {budget.key: budget.allowed for budget in known},
+        "spare": _spare([pod for pod, __ in found if not (pod.stays or pod.deleting)], index),
         "pods": evicted,
         "places": [sorted(names) for names in places.indexes],
     }
+
+
+def _workload(pod: model.Pod) -> str:
+    """Longhorn's instance managers each have a budget and an owner of their own, but hold replicas of the same data."""
+    return LONGHORN if pod.owner.startswith("InstanceManager/") else pod.workload
+
+
+def _spare(pods: Sequence[model.Pod], budgets: model.Budgets) -> dict[str, int]:
+    """With a budget, one ready replica stays. Without, half of them do, and all but one if they may hold data."""
+    ready = Counter(_workload(pod) for pod in pods if pod.ready)
+    spare: dict[str, int] = {}
+    for pod in pods:
+        workload = _workload(pod)
+        if workload and workload not in spare:
+            if workload != LONGHORN and any(budgets.covering(pod)):
+                spare[workload] = ready[workload] - 1
+            else:
+                spare[workload] = ready[workload] // 2 if pod.owner.startswith(STATELESS) else 1
+    return spare
 
 
 class _Places:

@@ -48,7 +48,7 @@ def newest(host: Host) -> dict[str, Any]:
 def of_upgrade(host: Host) -> dict[str, Any]:
     """The repository whose signing key the plan of an upgrade checks. patch_nodes needs none, and has no version."""
     source = host.get("upgrade_cluster_package_source") or host["plan_upgrade_package_source"]
-    if source != "repository" or host.get("__upgrade_cluster_playbook") == "patch_nodes":
+    if source != "repository" or host.get("__rolling_update_operation") == "patch_nodes":
         return {"repository": {}}
     key = host.get("kubeops_repository_key") or ""
     url = host.get("kubeops_repository_url") or host["plan_upgrade_repository_url"]

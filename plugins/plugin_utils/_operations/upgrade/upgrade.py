@@ -1,26 +1,26 @@
 # Copyright (c) kubeops.cluster contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An upgrade: its hosts, its stop conditions, and its messages."""
+"""An upgrade, patch or migration: its hosts, its stop conditions, and its messages."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
+from ....module_utils._core import clock
 from ....module_utils._core.errors import KubeopsError, Refusal
 from ....module_utils._core.finding import WARNING, some
 from ..._inventory.cluster_nodes import cluster_nodes, node_names
 from ..._inventory.etcd_pin import etcd_pin
 from ..._rules.upgrade import installed, network
-from ..._rules.upgrade.patch import MIGRATION
 from ..._run.host import Host, unique
 from ..._run.inputs import Result
 from ..._run.run_result import reported
-from . import application_urls, maintenance_window
-from .upgrade_order import AUTO
+from . import application_urls, maintenance_window, progress
+from .upgrade_order import AUTO, sizes
 
 # When hooks run.
 MOMENTS = ("before_hop", "after_hop", "before_group", "after_group", "before_node", "drained_node", "after_node")
@@ -30,6 +30,23 @@ COUNTED = {"requests": "requests", "failed_requests": "failed", "longest_outage"
 OTHER_HOST = "another host failed"
 MODES = ("upgrade", "trial", "rollback")
 GO_ON = "then run the same playbook again to resume."
+OPERATIONS = {"upgrade_cluster": "upgrade", "patch_nodes": "patching", "migrate_cluster": "migration"}
+# The number of names in a line about the nodes.
+NAMED = 10
+
+
+class Turn(TypedDict):
+    """closed: why the rest waits for the next run, or empty. began: when the step's first worker began, or 0."""
+
+    closed: str
+    progress: str
+    began: float
+    shown: list[str]
+
+
+def operation(host: Host) -> str:
+    """What messages call this run."""
+    return OPERATIONS[host.get("__rolling_update_operation", "upgrade_cluster")]
 
 
 def hops(host: Host) -> list[dict[str, Any]]:
@@ -58,9 +75,8 @@ def refuse_request(host: Host) -> None:
 
 def refuse_batches(host: Host) -> None:
     """Automatic batches assume that pods move to other nodes."""
-    groups = [one for one in host.get("upgrade_cluster_groups") or () if isinstance(one, Mapping)]
-    sizes = [host.get("upgrade_cluster_at_once"), *(one.get("at_once") for one in groups)]
-    if AUTO in sizes and not host.yes("upgrade_cluster_drain"):
+    wanted = sizes(host.get("upgrade_cluster_at_once"), host.get("upgrade_cluster_groups") or ())
+    if AUTO in wanted and not host.yes("upgrade_cluster_drain"):
         raise Refusal(
             f"the batch size {AUTO} needs drains, or all replicas of an application could stop together",
             seen="upgrade_cluster_drain is false",
@@ -112,18 +128,29 @@ def refuse_hooks(host: Host) -> None:
         raise KubeopsError(f"upgrade_cluster_hooks: {fault}. {fix}")
 
 
-def participants(host: Host, *, seen: Result) -> dict[str, Any]:
+def down_hosts(host: Host, *, found: Result) -> dict[str, list[str]]:
+    """The hosts that the run goes on without; none if no other host would remain. found: of upgrade_cluster_facts."""
+    down, present = found.get("down") or (), host["ansible_play_hosts"]
+    workers = [name for name in present if down and name not in host.group(CONTROL_PLANE)]
+    hosts = [node["host"] for node in cluster_nodes(workers, host.hostvars) if node["name"] in down]
+    return {"hosts": hosts if len(hosts) < len(present) else []}
+
+
+def participants(host: Host, *, seen: Result, down: Sequence[str] = ()) -> dict[str, Any]:
     """Who takes part, once the plan allows the upgrade. Other functions get the result as `run`.
 
     seen: the result of upgrade_cluster_facts.
-    absent: unreachable workers. unjoined_hosts: hosts that have not joined. nodes: names of all others.
+    down: workers that are left out because they are down. absent: other unreachable workers.
+    unjoined_hosts: hosts that have not joined. nodes: names of all others.
     probe_host: the control plane that measures the API. stops: versions that this run goes to.
     """
     present, control_planes = host["ansible_play_hosts"], host.group(CONTROL_PLANE)
     unjoined_hosts = [name for name in present if host.hostvars[name]["ansible_facts"]["kubeops_upgrade"]["name"] == ""]
     members = [name for name in present if name not in unjoined_hosts]
+    expected = {*present, *control_planes, *down}
     return {
-        "absent": [name for name in host["ansible_play_hosts_all"] if name not in (*present, *control_planes)],
+        "absent": [name for name in host["ansible_play_hosts_all"] if name not in expected],
+        "down": [name for name in down if name not in present],
         "unjoined_hosts": unjoined_hosts,
         "nodes": node_names(members, host.hostvars),
         "probe_host": probe_host(host, members),
@@ -163,14 +190,16 @@ def hop(host: Host, *, index: int) -> dict[str, str]:
 def announcement(host: Host) -> str:
     """Versions, and the hosts in their order."""
     ahead, turns = hops(host)[0], order(host)
-    batches = ", then ".join(" and ".join(batch) for batch in turns["batches"])
+    batches = turns["batches"]
+    workers = ", then ".join(" and ".join(batch) for batch in batches)
+    if (count := sum(map(len, batches))) > NAMED:
+        workers = f"{count} in {len(batches)} batches"
     runtime = f"; with the container runtime {host.get('kubeops_container_runtime_version', '')}"
-    way = f"From {ahead['from']} to {ahead['to']}" if ahead["to"] else "No Kubernetes upgrade"
-    way = "Migration" if ahead.get("kind") == MIGRATION else way
+    way = operation(host).capitalize() + (f" from {ahead['from']} to {ahead['to']}" if ahead["to"] else "")
     control_planes = turns["control_planes"] if ahead["to"] else turns["kubelets"]
     return (
         f"{way}: control planes {', '.join(control_planes) or 'none'}; "
-        f"workers {batches or 'none'}; left out {', '.join(turns['left_out']) or 'none'}"
+        f"workers {workers or 'none'}; left out {some(turns['left_out'], NAMED) or 'none'}"
         f"{runtime if ahead['to'] and host.yes('upgrade_cluster_runtime') else ''}"
     )
 
@@ -202,22 +231,33 @@ def _in_the_way(host: Host, left_out: Sequence[str], index: int) -> bool:
 
 def failed(host: Host, run: Result) -> list[str]:
     """Hosts that failed in this run, and control planes that were unreachable from the start."""
-    others = (*host["ansible_play_hosts"], *run["absent"], *run["unjoined_hosts"])
+    others = {*host["ansible_play_hosts"], *run["absent"], *run["down"], *run["unjoined_hosts"]}
     return [name for name in host["ansible_play_hosts_all"] if name not in others]
 
 
 def next_turn(
-    host: Host, *, run: Result, readiness: Result, control_plane: str, batch: Sequence[str]
-) -> dict[str, str]:
-    """Refuse to continue with broken nodes. closed: why the rest waits for the next run, or empty.
+    host: Host, *, run: Result, readiness: Result, batch: Sequence[str], static_pods: bool, previous: Result
+) -> Turn:
+    """Refuse to continue with broken nodes, and say how far the run is.
 
-    readiness: the result of nodes_ready. control_plane, batch: what comes next; at most one of them is not empty.
+    readiness: the result of nodes_ready. batch: the hosts that come next, if any. static_pods: whether only those are
+    replaced there. previous: the last result of this function.
     """
-    refuse_broken(host, run, readiness, batch)
-    why = maintenance_window.closed(host)
-    further = "".join(f", then the upgrade to {hop['to']}" for hop in hops(host)[1:])
-    left = waiting(host, control_plane, batch) if why else []
-    return {"closed": f"{why} Left for the next run: {', '.join(left)}{further}." if why else ""}
+    control_plane, drained = (batch[0], []) if static_pods else ("", list(batch))
+    refuse_broken(host, run, readiness, drained)
+    if why := maintenance_window.closed(host):
+        further = "".join(f", then the upgrade to {hop['to']}" for hop in hops(host)[1:])
+        left = f"Left for the next run: {', '.join(waiting(host, control_plane, drained))}{further}."
+        return {"closed": f"{why} {left}", "progress": "", "began": 0, "shown": []}
+    if not batch:
+        return {"closed": "", "progress": "", "began": 0, "shown": []}
+    now, is_worker = clock.now().timestamp(), batch[0] not in host.group(CONTROL_PLANE)
+    began = (previous.get("began") or now) if is_worker else 0
+    text = progress.text(
+        host["plan_upgrade_result"], batch, static_pods=static_pods, worked=now - began if began else 0
+    )
+    line = f"{operation(host).capitalize()}: {text}: {some(list(batch), NAMED)}"
+    return {"closed": "", "progress": text, "began": began, "shown": [line]}
 
 
 def waiting(host: Host, control_plane: str = "", batch: Sequence[str] = ()) -> list[str]:
@@ -247,10 +287,11 @@ def refuse_broken(host: Host, run: Result, readiness: Result, batch: Sequence[st
         seen = f" {json.dumps(not_ready)}" if not_ready else ""
         raise KubeopsError(
             f"{', '.join(broken)} failed or are not Ready{seen}; at most {most} workers may fail "
-            f"(upgrade_cluster_max_fail; no canary may fail). The upgrade has stopped. Repair these nodes, {GO_ON}"
+            f"(upgrade_cluster_max_fail; no canary may fail). The {operation(host)} has stopped. "
+            f"Repair these nodes, {GO_ON}"
         )
     if host.get("upgrade_cluster_group", CONTROL_PLANE) != CONTROL_PLANE:
-        _refuse_too_many_away(host, [*broken, *run["absent"]], batch)
+        _refuse_too_many_away(host, [*broken, *run["absent"], *run["down"]], batch)
 
 
 def may_fail(host: Host, batch: Sequence[str]) -> int:
@@ -262,7 +303,7 @@ def may_fail(host: Host, batch: Sequence[str]) -> int:
         return most
     batches = order(host)["batches"]
     before = batches[: batches.index(list(batch))]
-    canary = int(host["upgrade_cluster_canary"])
+    canary = order(host)["canary"]
     # The batch before this one was part of it.
     return 0 if before and sum(map(len, before[:-1])) < canary else most
 
@@ -271,9 +312,9 @@ def _refuse_too_many_away(host: Host, away: list[str], batch: Sequence[str]) -> 
     most = order(host)["most"]
     if 0 < most < len(unique(away, batch)):
         raise KubeopsError(
-            f"{', '.join(away)} failed, are not Ready or were unreachable, and upgrading {', '.join(batch)} would make "
+            f"{', '.join(away)} failed, are not Ready or were unreachable, and draining {', '.join(batch)} would make "
             f"more than {host['upgrade_cluster_max_unavailable']} workers unavailable "
-            f"(upgrade_cluster_max_unavailable). The upgrade has stopped. Repair these nodes first, {GO_ON}"
+            f"(upgrade_cluster_max_unavailable). The {operation(host)} has stopped. Repair these nodes first, {GO_ON}"
         )
 
 

@@ -6,14 +6,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from typing import Any, Optional, Union
+from typing import Any, Union
 
+from ....module_utils._core.finding import some
 from .zone_batches import Simulation
 
 Size = Union[int, str]
-# Divides hosts into batches of a size; None stands for AUTO.
-Cut = Callable[[Sequence[str], Optional[int]], list[list[str]]]
+# Divides hosts into batches of a size: a number, AUTO or GRADUAL.
+Cut = Callable[[Sequence[str], Size], list[list[str]]]
 AUTO = "auto"
+# AUTO after one canary, for at most one in SHARE workers.
+GRADUAL, SHARE = "gradual", 10
+SHOWN_BATCHES = 15
 GROUP = ("name", "hosts", "at_once")
 
 
@@ -26,10 +30,12 @@ def upgrade_order(
     canary: int = 0,
     groups: Iterable[Mapping[str, Any]] = (),
     capacity: Mapping[str, Any] | None = None,
+    down: int = 0,
 ) -> dict[str, Any]:
     """The hosts of one step of the upgrade path: control plane nodes one at a time, and workers in batches.
 
     A batch never mixes groups, or canaries with other workers. Raises ValueError for an invalid size or group.
+    capacity: without it, GRADUAL means one at a time. down: workers that count as unavailable all the time.
     """
     hosts = {str(node["name"]): str(node["host"]) for node in nodes}
     kubelets = [hosts[name] for name in hop["kubelets"] if name in hosts]
@@ -37,15 +43,21 @@ def upgrade_order(
     due = [hosts[name] for name in hop["control_planes"] if name in hosts]
     alone = [host for host in kubelets if host in control_planes]
     most = bound(max_unavailable, len(workers))
+    if workers and 0 < most <= down:
+        raise ValueError(f"upgrade_cluster_max_unavailable is {max_unavailable}, and {down} worker(s) are down already")
+    room = most - down if most else len(workers)
+    share = sum(host not in control_planes for host in hosts.values()) // SHARE if capacity else 1
     names = {host: name for name, host in hosts.items()}
     simulation = Simulation(capacity) if capacity else None
 
-    def cut(members: Sequence[str], length: int | None) -> list[list[str]]:
-        found = _batches([names[host] for host in members], length, most or len(workers), simulation)
+    def cut(members: Sequence[str], length: Size) -> list[list[str]]:
+        found = _batches([names[host] for host in members], length, room, share, simulation)
         return [[hosts[name] for name in batch] for batch in found]
 
+    chosen = paced(groups)
+    canary = max(canary, int(share > 1 and GRADUAL in sizes(at_once, chosen)))
     first = cut(alone, 1)
-    parts = list(_parts(workers, paced(groups), at_once, max(0, canary), cut))
+    parts = list(_parts(workers, chosen, at_once, canary, cut))
     batches = [batch for part in parts for batch in part["batches"]]
     return {
         "control_planes": [host for host in hosts.values() if host in control_planes and host not in due] + due,
@@ -53,6 +65,7 @@ def upgrade_order(
         "batches": batches,
         "groups": [part for part in parts if part["batches"]],
         "most": most,
+        "canary": canary,
         "drains": [[names[host] for host in batch] for batch in (*first, *batches)],
         "left_out": [name for name in dict.fromkeys([*hop["control_planes"], *hop["kubelets"]]) if name not in hosts],
         **({"reasons": [simulation.reasons.get(names[batch[0]], "") for batch in batches]} if simulation else {}),
@@ -61,10 +74,17 @@ def upgrade_order(
 
 def batch_lines(order: Mapping[str, Any]) -> list[str]:
     """The batches of workers as text, if the plan has chosen their sizes."""
-    return [
-        f"  {number}. {', '.join(batch)}{f' ({reason})' if reason else ''}"
+    lines = [
+        f"  {number}. {some(batch, 6)}{f' ({reason})' if reason else ''}"
         for number, (batch, reason) in enumerate(zip(order.get("batches", ()), order.get("reasons", ())), 1)
     ]
+    more = len(lines) - SHOWN_BATCHES
+    return [*lines[:SHOWN_BATCHES], f"  and {more} more"] if more > 1 else lines
+
+
+def sizes(at_once: Size, groups: Iterable[object]) -> list[Size]:
+    """All batch sizes that were asked for."""
+    return [at_once, *(group["at_once"] for group in groups if isinstance(group, Mapping) and "at_once" in group)]
 
 
 def paced(groups: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
@@ -106,19 +126,25 @@ def _parts(
         members = [host for host in left if host in group["hosts"]]
         left = [host for host in left if host not in members]
         wanted = group.get("at_once", at_once)
-        length = None if wanted == AUTO else size(wanted, len(members))
+        length = wanted if wanted in (AUTO, GRADUAL) else size(wanted, len(members))
         # A batch never mixes canaries with other nodes.
         batches = [*cut(members[:canary], length), *cut(members[canary:], length)]
         yield {"name": group.get("name", "workers"), "batches": batches}
         canary = max(0, canary - len(members))
 
 
-def _batches(nodes: Sequence[str], length: int | None, most: int, simulation: Simulation | None) -> list[list[str]]:
-    if length is None:
+def _batches(
+    nodes: Sequence[str], length: Size, most: int, share: int, simulation: Simulation | None
+) -> list[list[str]]:
+    if length == GRADUAL:
+        length = AUTO if share > 1 else 1
+        if simulation and 1 < share < most:
+            return list(simulation.batches(nodes, share, "a tenth of the workers"))
+    if length == AUTO:
         if simulation is None:
             raise ValueError(f"the batch size {AUTO} needs the capacity that upgrade_cluster_facts reads")
         return list(simulation.batches(nodes, most))
-    found = list(_cut(nodes, min(length, most)))
+    found = list(_cut(nodes, min(int(length), most)))
     if simulation:
         for batch in found:
             simulation.drain(batch)

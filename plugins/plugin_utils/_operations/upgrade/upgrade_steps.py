@@ -29,7 +29,8 @@ from ..._run.run_result import reported
 from ..._run.step import Steps, cluster_step_on_demand, on_demand
 from ..create.control_plane import patches, patches_directory
 from ..create.images import configuration
-from .upgrade import hops, mode, order, skipped, unpins_etcd
+from .upgrade import CONTROL_PLANE, hops, mode, order, skipped, unpins_etcd
+from .upgrade_order import AUTO, GRADUAL, SHARE, sizes
 
 ON_WORKERS = ("kube-proxy", "coredns", "pause")
 # States of the module control_plane_version.
@@ -64,6 +65,33 @@ def _target(host: Host, *, plan_only: bool) -> dict[str, str]:
         "source": str(host.get("upgrade_cluster_package_source") or host["plan_upgrade_package_source"]),
         "bin_dir": _bin_dir(host),
     }
+
+
+def cluster_facts(host: Host) -> dict[str, bool]:
+    """The capacity is large, so it is read only if batches depend on it."""
+    wanted = sizes(host["plan_upgrade_workers_at_once"], host["plan_upgrade_groups"] or ())
+    workers = {*host["ansible_play_hosts"]} - {*host.group(CONTROL_PLANE)}
+    grows = GRADUAL in wanted and len(workers) >= 2 * SHARE and host.yes("plan_upgrade_drain")
+    return {"capacity": AUTO in wanted or grows}
+
+
+def skew(host: Host, *, seen: Result) -> dict[str, Any] | None:
+    """All kubelets, also those that the run leaves out, beside the API servers of the next minor version."""
+    steps = hops(host)
+    is_due = host["plan_upgrade_result"]["allowed"] and steps and steps[0]["kind"] == "minor"
+    if not is_due or mode(host) == TRIAL or {"skew.kubelet", "gate.down"} & {*skipped(host)}:
+        return None
+    cluster = seen["cluster"]
+    servers = {name: {"kube-apiserver": steps[0]["to"]} for name in cluster["api_servers"]}
+    nodes = [
+        {
+            "name": node["name"],
+            "control_plane": node["name"] in servers,
+            "components": {"kubelet": node["version"], **servers.get(node["name"], {})},
+        }
+        for node in cluster["nodes"]
+    ]
+    return {"observed": {"nodes": nodes}}
 
 
 def plan(host: Host) -> dict[str, Any]:
@@ -241,7 +269,13 @@ def unpin_etcd(_host: Host) -> dict[str, Any]:
     return {"state": "etcd_unpinned"}
 
 
+def kube_proxy(host: Host) -> dict[str, Any]:
+    """Options of kube_proxy_pod."""
+    return {"node": node_names([host.name], host.hostvars)[0]}
+
+
 STEPS: Steps = {
+    "upgrade_kube_proxy": cluster_step_on_demand("upgrade_cluster", "kube_proxy_pod", kube_proxy),
     "upgrade_unpin_etcd": cluster_step_on_demand("upgrade_cluster", "control_plane_version", unpin_etcd),
     "upgrade_static_pods": on_demand(
         "upgrade_cluster", "control_plane_version", static_pods, disrupts=static_pods_disruption

@@ -24,6 +24,7 @@ class Simulation:
         self.reasons: dict[str, str] = {}
         self._zones: Mapping[str, str] = capacity["zones"]
         self._allowed: Mapping[str, int] = capacity["allowed"]
+        self._spare: Mapping[str, int] = capacity["spare"]
         self._places: Sequence[Sequence[str]] = capacity["places"]
         self._free: dict[str, Counter[str]] = {name: Counter(free) for name, free in capacity["free"].items()}
         self._pods: dict[str, dict[str, Pod]] = {name: {} for name in self._free}
@@ -35,26 +36,31 @@ class Simulation:
         for node in batch:
             self._empty(node, batch)
 
-    def batches(self, nodes: Sequence[str], most: int) -> Iterator[list[str]]:
-        """Divide and drain these nodes, zone by zone. A batch has at least one node, and not more than most."""
+    def batches(
+        self, nodes: Sequence[str], most: int, cap: str = "upgrade_cluster_max_unavailable"
+    ) -> Iterator[list[str]]:
+        """Divide and drain these nodes, zone by zone. A batch has at least one node, and not more than most.
+
+        cap: what to call that limit.
+        """
         for zone in dict.fromkeys(self._zones[node] for node in nodes):
             left = [node for node in nodes if self._zones[node] == zone]
             while left:
-                batch, limit = self._grown(left, most)
+                batch, limit = self._grown(left, most, cap)
                 left = [node for node in left if node not in batch]
                 where = f"zone {zone}" if zone else "no zone"
                 self.reasons[batch[0]] = f"{where}; limited by {limit}" if limit else where
                 yield batch
 
-    def _grown(self, nodes: Sequence[str], most: int) -> tuple[list[str], str]:
+    def _grown(self, nodes: Sequence[str], most: int, cap: str) -> tuple[list[str], str]:
         """The first node and all that can join it, and the first reason why one cannot."""
-        guarded = {node: Counter(key for pod in self._pods[node].values() for key in pod["budgets"]) for node in nodes}
+        guarded = {node: self._counted(node) for node in nodes}
         batch, evicted = [nodes[0]], guarded[nodes[0]]
         if limit := self._empty(nodes[0], batch):
             return batch, limit
         for node in nodes[1:]:
             if len(batch) >= most:
-                return batch, "upgrade_cluster_max_unavailable"
+                return batch, cap
             why = self._exceeded(evicted, guarded[node]) or self._empty(node, {*batch, node}, all_or_none=True)
             limit = limit or why
             if not why:
@@ -62,13 +68,22 @@ class Simulation:
                 evicted.update(guarded[node])
         return batch, limit
 
+    def _counted(self, node: str) -> Counter[str]:
+        """The node's pods by budget and by workload."""
+        return Counter(key for pod in self._pods[node].values() for key in (*pod["budgets"], pod["workload"]) if key)
+
     def _exceeded(self, evicted: Counter[str], more: Counter[str]) -> str:
-        """The budget that the batch and one more node would exceed together.
+        """The budget or workload that the batch and one more node would exceed together.
 
         A node that exceeds a budget on its own has to wait for replacements in any batch.
         """
         for key, count in more.items():
-            if evicted[key] and evicted[key] + count > self._allowed[key]:
+            if not evicted[key]:
+                continue
+            if key in self._spare:
+                if evicted[key] + count > self._spare[key]:
+                    return f"the replicas of {key}"
+            elif evicted[key] + count > self._allowed[key]:
                 return f"PodDisruptionBudget {key}, which allows {self._allowed[key]} disruption(s)"
         return ""
 

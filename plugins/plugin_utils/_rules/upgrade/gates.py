@@ -19,6 +19,8 @@ from ....module_utils._health.upgrade.assemble import CONTROL_PLANE, Seen
 from ....module_utils._kube.drain import facts as drain_facts
 from ....module_utils._kube.drain import predict
 from ....module_utils._kubeadm.by_hand import is_of_rotation
+from ....module_utils._version import skew
+from ....module_utils._version.model import component_version
 from ....module_utils._version.verdict import SKIPPED, Obstacle, Verdict, unread, verdict
 from ....module_utils._version.version import Minor
 from . import installed
@@ -61,7 +63,7 @@ def gates(seen: Seen, limits: Limits, target: Minor, etcd_copies: int = 1, idle:
     members = seen.cluster["etcd"]["members"]
     no_members = "" if members else "the etcd members could not be listed"
     return [
-        verdict("gate.alone", "no other upgrade is in progress", KUBEADM_UPGRADE, _alone(seen)),
+        verdict("gate.alone", "no other run is in progress", KUBEADM_UPGRADE, _alone(seen)),
         *_node_gates(seen, limits, etcd_copies, idle),
         verdict("gate.etcd", "every etcd member is healthy", ETCD_FAQ, _etcd(seen), no_members),
         verdict(
@@ -90,14 +92,25 @@ def gates(seen: Seen, limits: Limits, target: Minor, etcd_copies: int = 1, idle:
             _cloud(seen, target),
         ),
         verdict("gate.customisations", "CoreDNS and kube-proxy have no manual changes", ADDONS, _customisations(seen)),
+        *([_down_skew(seen, target)] if seen.down and not idle else ()),
         *installed.gates({} if idle else seen.nodes),
     ]
+
+
+def _down_skew(seen: Seen, target: Minor) -> Verdict:
+    """A worker that is down may start at any time, with the kubelet that it has."""
+    versions = {name: component_version(version) for name, version in seen.down.items() if version}
+    behind = tuple(name for name, old in versions.items() if target > old.line.plus(skew.behind_allowed(old)))
+    message = f"the worker is down, and its kubelet would be too old for the API servers of {target}"
+    fix = "repair it and run the upgrade again, or remove it from the cluster with remove_node"
+    found = [Finding("gate.down", ERROR, message, fix, behind)] if behind else []
+    return verdict("gate.down", "workers that are down can be upgraded later", f"{skew.POLICY}#kubelet", found)
 
 
 def _node_gates(seen: Seen, limits: Limits, etcd_copies: int = 1, idle: bool = False) -> list[Verdict]:
     """The gates that also work when the API is unreachable."""
     room = "there is disk space for images and for kubeadm's etcd backup"
-    certificates = "no certificate expires during the upgrade"
+    certificates = "no certificate expires during the run"
     unknown = unread("the files", list(dict.fromkeys((*seen.unobserved, *seen.unreachable))))
     return [
         verdict("gate.observed", "every node was checked", KUBEADM_UPGRADE, _observed(seen, idle)),
@@ -195,6 +208,9 @@ def _observed(seen: Seen, idle: bool) -> Iterator[Finding]:
 
 
 def _nodes(seen: Seen) -> Iterator[Finding]:
+    if seen.down:
+        fix = "when it is Ready again, run the same playbook to catch it up"
+        yield Finding("gate.nodes", WARNING, "the worker is down, so the run goes on without it", fix, tuple(seen.down))
     for name, facts in seen.nodes.items():
         if facts["busy"]:
             message = "another run, or a kubeadm process left by one, is still changing this node"
@@ -209,7 +225,7 @@ def _nodes(seen: Seen) -> Iterator[Finding]:
             left_out = node["name"] not in seen.nodes and CONTROL_PLANE not in node["roles"]
             yield Finding("gate.nodes", WARNING if left_out else ERROR, "the node is not Ready", fix, (node["name"],))
         elif node["unschedulable"]:
-            fix = "run kubectl uncordon if this is not intended; the upgrade leaves the node cordoned"
+            fix = "run kubectl uncordon if this is not intended; the run leaves the node cordoned"
             yield Finding("gate.nodes", WARNING, "the node is cordoned", fix, (node["name"],))
 
 
@@ -408,7 +424,10 @@ def _not_compared(note: str) -> str:
 def _kubelet_drift(name: str, facts: Mapping[str, Any]) -> Iterator[Finding]:
     """Every node gets the cluster's configuration with its own settings. Most differences are harmless."""
     fix = "move the change into kubeops_kubelet_config or kubeops_node_kubelet_config, and run create_cluster.yml"
-    if facts["kubelet_drift"]:
+    if lost := facts.get("kubelet_losses"):
+        message = f"the upgrade overwrites the kubelet's config.yaml, which {lost}"
+        yield KubeletDrift("gate.drift", ERROR, message, fix, (name,))
+    elif facts["kubelet_drift"]:
         message = "the kubelet's config.yaml differs from the cluster's: the upgrade overwrites it (see the diff)"
         yield KubeletDrift("gate.drift", WARNING, message, fix, (name,))
     elif facts["kubelet_drift_note"]:

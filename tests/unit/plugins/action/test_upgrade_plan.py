@@ -28,7 +28,7 @@ def test_groups(groups: list[dict[str, Any]], message: str) -> None:
         upgrade_plan.require_known(groups, HOSTS)
         return
     with pytest.raises(ValueError, match=message):
-        upgrade_plan.planned({"groups": {"all": HOSTS}}, {"groups": groups})
+        upgrade_plan.require_known(groups, HOSTS)
 
 
 def test_hosts_that_are_no_node_or_do_not_answer() -> None:
@@ -38,8 +38,20 @@ def test_hosts_that_are_no_node_or_do_not_answer() -> None:
         "ansible_play_hosts": [*names],
         "hostvars": {host: {"ansible_facts": {"kubeops_upgrade": {"name": name}}} for host, name in names.items()},
     }
-    seen = upgrade_plan.observed(variables, {})
+    seen = upgrade_plan.observed(variables, {}, {})
     assert (list(seen.nodes), seen.unreachable, seen.unjoined) == (["cp1", "worker-1"], ("w2",), ("w9",))
+
+
+def test_a_worker_that_is_down_is_no_part_of_the_plan() -> None:
+    facts = {"ansible_facts": {"kubeops_upgrade": {"name": "cp1"}}}
+    variables = {
+        "ansible_play_hosts_all": ["cp1", "w1", "w2"],
+        "ansible_play_hosts": ["cp1"],
+        "hostvars": {"cp1": facts, "w1": {"kubeops_node_name": "worker-1"}},
+    }
+    cluster = {"nodes": [{"name": name, "version": "v1.35.6"} for name in ("cp1", "worker-1", "w2")]}
+    seen = upgrade_plan.observed(variables, cluster, upgrade_plan.down(variables, {"down": ["w1"]}))
+    assert (seen.down, seen.unreachable, seen.unobserved) == ({"worker-1": "v1.35.6"}, ("w2",), ["w2"])
 
 
 def test_windows_workers_come_last_in_batches_of_their_own() -> None:

@@ -27,14 +27,20 @@ ORDER = {
     "batches": [["w1"], ["w2", "w3"], ["w4"], ["w5"]],
     "left_out": [],
     "most": 0,
+    "canary": 0,
 }
-RUN = {"absent": [], "unjoined_hosts": [], "probe_host": "cp1"}
+RUN = {"absent": [], "down": [], "unjoined_hosts": [], "probe_host": "cp1"}
 
 
 def planned(hops: int = 1, skipped: str = "", **order: Any) -> dict[str, Any]:
     """The variable plan_upgrade_result."""
     verdicts = [{"rule": "gate.nodes", "status": "ok"}, {"rule": skipped, "status": "skipped"}]
-    return {"road": {"hops": [HOP] * hops, "target": "1.38.0"}, "order": {**ORDER, **order}, "verdicts": verdicts}
+    return {
+        "road": {"hops": [HOP] * hops, "target": "1.38.0"},
+        "order": {**ORDER, **order},
+        "verdicts": verdicts,
+        "disruption": {"seconds": 3600 * hops},
+    }
 
 
 def host(**given: Any) -> Host:
@@ -49,7 +55,6 @@ def host(**given: Any) -> Host:
         "ansible_play_hosts": hosts,
         "ansible_check_mode": False,
         "plan_upgrade_result": planned(),
-        "upgrade_cluster_canary": "0",
         "upgrade_cluster_container_runtime": "containerd",
         "upgrade_cluster_hops": "0",
         "upgrade_cluster_load_balancer": "external",
@@ -140,7 +145,8 @@ def test_stops(wanted: int | str, check: bool, stops: int) -> None:
 
 
 def test_an_upgrade_step_is_announced() -> None:
-    said = "From 1.35.6 to 1.36.3: control planes cp1, cp2; workers w1, then w2 and w3, then w4, then w5; left out none"
+    workers = "workers w1, then w2 and w3, then w4, then w5"
+    said = f"Upgrade from 1.35.6 to 1.36.3: control planes cp1, cp2; {workers}; left out none"
     assert upgrade.announcement(host()) == said
     nobody = planned(control_planes=[], batches=[], left_out=["w1", "w2"])
     runtime = {"upgrade_cluster_runtime": "true", "kubeops_container_runtime_version": "2.1.4"}
@@ -148,8 +154,8 @@ def test_an_upgrade_step_is_announced() -> None:
     assert upgrade.announcement(host(plan_upgrade_result=nobody, **runtime)).endswith(said)
     patched = planned(kubelets=["cp2"], batches=[["w1"]])
     patched["road"]["hops"] = [{**HOP, "from": "", "to": ""}]
-    said = "No Kubernetes upgrade: control planes cp2; workers w1; left out none"
-    assert upgrade.announcement(host(plan_upgrade_result=patched)) == said
+    said = "Migration: control planes cp2; workers w1; left out none"
+    assert upgrade.announcement(host(plan_upgrade_result=patched, __rolling_update_operation="migrate_cluster")) == said
 
 
 @pytest.mark.parametrize(
@@ -179,27 +185,26 @@ def test_a_hop_that_has_nobody_else_to_upgrade() -> None:
 
 
 def test_a_worker_that_was_never_there_did_not_fail() -> None:
-    left = {"absent": ["w2"], "unjoined_hosts": ["w4"]}
-    assert upgrade.failed(host(ansible_play_hosts=["cp1", "w1", "w5"]), left) == ["cp2", "w3"]
+    left = {"absent": ["w2"], "unjoined_hosts": ["w4"], "down": ["w5"]}
+    assert upgrade.failed(host(ansible_play_hosts=["cp1", "w1"]), left) == ["cp2", "w3"]
 
 
 @pytest.mark.parametrize(
     ("canary", "index", "most"),
     [
-        ("0", 1, 2),
         (0, 1, 2),
-        ("1", 0, 2),
-        ("1", 1, 0),
+        (1, 0, 2),
+        (1, 1, 0),
         (2, 1, 0),
-        ("1", 2, 2),
+        (1, 2, 2),
         # Three workers in two batches.
-        ("3", 2, 0),
-        ("3", 3, 2),
+        (3, 2, 0),
+        (3, 3, 2),
     ],
 )
-def test_no_canary_may_fail(canary: int | str, index: int, most: int) -> None:
+def test_no_canary_may_fail(canary: int, index: int, most: int) -> None:
     """Nodes are checked before each batch, so the first batch is checked before the second."""
-    here = host(upgrade_cluster_canary=canary, upgrade_cluster_group="workers")
+    here = host(plan_upgrade_result=planned(canary=canary), upgrade_cluster_group="workers")
     assert upgrade.may_fail(here, ORDER["batches"][index]) == most
 
 
@@ -245,7 +250,7 @@ def test_workers_that_failed_count_as_away(
         upgrade_cluster_group=group,
         upgrade_cluster_max_unavailable="40%",
     )
-    away = f"upgrading {', '.join(batch)} would make more than 40% workers unavailable"
+    away = f"draining {', '.join(batch)} would make more than 40% workers unavailable"
     assert (away in refused(upgrade.refuse_broken, here, {**RUN, "absent": absent}, {}, batch)) is not room
 
 
@@ -271,14 +276,16 @@ def test_the_end_of_the_window_names_what_is_left(monkeypatch: pytest.MonkeyPatc
     monkeypatch.setattr(clock, "now", lambda: datetime(2026, 12, 23, 4, 12, tzinfo=timezone.utc))
     window = {"upgrade_cluster_not_before": "22:00", "upgrade_cluster_time_zone": "Europe/Berlin"}
     here = host(plan_upgrade_result=planned(2, kubelets=[]), **window)
-    next_turn = partial(upgrade.next_turn, run=RUN, readiness={"skipped": True}, control_plane="", batch=["w5"])
-    assert next_turn(here) == {"closed": ""}
+    next_turn = partial(
+        upgrade.next_turn, run=RUN, readiness={"skipped": True}, batch=["w5"], static_pods=False, previous={}
+    )
+    assert not next_turn(here)["closed"]
     late = Host({**here.variables, "upgrade_cluster_not_after": "5:00"})
     said = (
         "The maintenance window is 22:00 to 05:00, and it is 05:12 CET. Left for the next run: w5, then the upgrade to"
     )
-    assert next_turn(late) == {"closed": f"{said} 1.36.3."}
-    assert next_turn(Host({**late.variables, "ansible_check_mode": True})) == {"closed": ""}
+    assert next_turn(late)["closed"] == f"{said} 1.36.3."
+    assert not next_turn(Host({**late.variables, "ansible_check_mode": True}))["closed"]
 
 
 @pytest.mark.parametrize(
@@ -406,3 +413,30 @@ def test_the_service_and_urls_follow_the_endpoint(service: dict[str, Any], said:
 )
 def test_invalid_urls_are_refused_first(urls: Any, said: str) -> None:
     assert said in refused(upgrade.refuse_request, host(upgrade_cluster_hooks={}, upgrade_cluster_urls=urls))
+
+
+@pytest.mark.parametrize(
+    ("hops", "batch", "static_pods", "worked", "said"),
+    [
+        (1, ["cp1"], True, 0, "control plane 1 of 2, about 60 min left: cp1"),
+        (1, ["cp1"], False, 0, "node 1 of 7, about 45 min left: cp1"),
+        (1, ["w1"], False, 0, "node 3 of 7, about 30 min left: w1"),
+        (1, ["w2", "w3"], False, 120, "nodes 4-5 of 7, about 6 min left: w2, w3"),
+        (2, ["w5"], False, 360, "node 7 of 7 to 1.36.3, about 18 min left: w5"),
+    ],
+)
+def test_the_time_left_follows_the_plan_and_then_the_workers(
+    hops: int, batch: list[str], static_pods: bool, worked: int, said: str
+) -> None:
+    here = host(plan_upgrade_result=planned(hops, kubelets=CONTROL_PLANES))
+    previous = {"began": clock.now().timestamp() - worked if worked else 0}
+    turn = upgrade.next_turn(here, run=RUN, readiness={}, batch=batch, static_pods=static_pods, previous=previous)
+    assert turn["shown"] == [f"Upgrade: {said}"]
+
+
+@pytest.mark.parametrize(
+    ("present", "down"), [(["cp1", "w1", "w2"], ["w1"]), (["w1", "w2"], ["w1"]), (["w1"], []), (["cp1", "w2"], [])]
+)
+def test_workers_that_are_down_are_left_out_unless_no_host_would_remain(present: list[str], down: list[str]) -> None:
+    found = {"down": ["node-w1", "node-cp1"]}
+    assert upgrade.down_hosts(host(ansible_play_hosts=present), found=found) == {"hosts": down}

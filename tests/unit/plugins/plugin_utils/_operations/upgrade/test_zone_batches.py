@@ -65,7 +65,8 @@ def apart(key: str) -> Item:
 
 TAINTED = {"zone_b": {"taints": [{"key": "gpu", "effect": "NoSchedule"}]}}
 CASES: dict[str, tuple[list[Item], Item, str]] = {
-    "nothing limits": (pods("a1 a2 a3", "1"), {}, WHOLE_ZONES),
+    "nothing limits": (pods("a1 a2 a3", "1", "Job"), {}, WHOLE_ZONES),
+    "all replicas": (pods("a1 a2 a3", "1"), {}, SPLIT),
     "budget": (pods("a1 a2 a3"), {"allowed": 2}, SPLIT),
     "a later node joins": (pods("a1 a2"), {"allowed": 1}, "a1 a3, a2, b1 b2"),
     "moved pods count": (pods("a1 b1"), {"allowed": 1}, "a1 a2 a3, b1, b2"),
@@ -103,6 +104,41 @@ def test_the_plan_shows_batches_before_its_conclusion() -> None:
         "",
         "Go.",
     ]
+
+
+def large(count: int, running: Sequence[Item] = (), **pace: Any) -> Item:
+    """The default pace, without zones and budgets."""
+    names = [f"w{number}" for number in range(count)]
+    nodes = [{"metadata": {"name": name}, "status": {**READY, "allocatable": {"pods": "110"}}} for name in names]
+    given = {"at_once": "gradual", "capacity": capacity.summary(nodes, running, [], []), **pace}
+    hosts = [{"name": name, "host": name} for name in names]
+    return upgrade_order({"control_planes": [], "kubelets": names}, hosts, [], **given)
+
+
+@pytest.mark.parametrize(
+    ("count", "pace", "sizes", "canary"),
+    [
+        (19, {}, [1] * 19, 0),
+        (41, {}, [1, *[4] * 10], 1),
+        (41, {"capacity": None}, [1] * 41, 0),
+        (41, {"max_unavailable": 3, "down": 1}, [1, *[2] * 20], 1),
+        (40, {"at_once": "25%"}, [10] * 4, 0),
+    ],
+)
+def test_the_default_pace(count: int, pace: Item, sizes: list[int], canary: int) -> None:
+    found = large(count, **pace)
+    assert (list(map(len, found["batches"])), found["canary"]) == (sizes, canary)
+
+
+@pytest.mark.parametrize(("kind", "together"), [("ReplicaSet", 2), ("StatefulSet", 1), ("InstanceManager", 1)])
+def test_replicas_without_a_budget_are_spread_over_batches(kind: str, together: int) -> None:
+    second = large(50, pods("w1 w2 w3 w4 w5", kind=kind))["batches"][1]
+    assert (len(second), len({*second} & {"w1", "w2", "w3", "w4", "w5"})) == (5, together)
+
+
+def test_workers_that_are_down_may_leave_no_room_for_a_batch() -> None:
+    with pytest.raises(ValueError, match="is 1, and 1 worker"):
+        large(5, max_unavailable=1, down=1)
 
 
 def test_auto_needs_the_capacity() -> None:

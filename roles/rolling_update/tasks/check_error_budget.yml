@@ -5,6 +5,6 @@
     state: asked
     budget: "{{ upgrade_cluster_error_budget }}"
     url_budget: "{{ upgrade_cluster_url_budget }}"
-  delegate_to: "{{ __upgrade_cluster_run.probe_host }}"
+  delegate_to: "{{ __rolling_update_run.probe_host }}"
   run_once: true
   any_errors_fatal: true

@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+- name: Install the new software on Linux
+  when: not __upgrade_cluster_windows
+  block:
+    - name: Set the sandbox image of the new version
+      ansible.builtin.replace:
+        path: "{{ __upgrade_cluster_options.path }}"
+        regexp: "{{ __upgrade_cluster_options.regexp }}"
+        # ansible-lint takes the lookup's result for a string, which has a method of this name.
+        replace: "{{ __upgrade_cluster_options.replace }}"  # noqa: jinja[invalid]
+      vars:
+        __upgrade_cluster_options: >-
+          {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:sandbox') }}
+      register: __upgrade_cluster_sandbox
+      when:
+        - not upgrade_cluster_runtime | bool
+        - __upgrade_cluster_options | length > 0
+
+    # Not a handler: it must run while this node is drained, before its kubelet restarts.
+    - name: Restart the container runtime with the new sandbox image  # noqa: no-handler
+      kubeops.cluster.runtime_restart:
+        units: "{{ __upgrade_cluster_options.units }}"
+        sockets: "{{ __upgrade_cluster_options.sockets }}"
+      vars:
+        __upgrade_cluster_options: >-
+          {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:runtime_restart') }}
+      when: __upgrade_cluster_sandbox is changed
+
+    - name: Install the target kubeadm
+      ansible.builtin.include_tasks: install_binaries.yml
+      vars:
+        __upgrade_cluster_programs: [kubeadm]
+
+    - name: Update the kubelet's configuration
+      kubeops.cluster.kubeadm_upgrade:
+        version: "{{ __upgrade_cluster_options.version }}"
+        patches: "{{ __upgrade_cluster_options.patches }}"
+        etcd_upgrade: "{{ __upgrade_cluster_options.etcd_upgrade }}"
+        ignore_preflight: "{{ __upgrade_cluster_options.ignore_preflight }}"
+        certificate_renewal: "{{ __upgrade_cluster_options.certificate_renewal }}"
+        manifests_timeout: "{{ __upgrade_cluster_options.manifests_timeout }}"
+      vars:
+        __upgrade_cluster_options: >-
+          {{ lookup('kubeops.cluster.module_options', 'upgrade/upgrade_steps.py:kubeadm') }}
+
+    - name: Install the target kubelet and kubectl
+      ansible.builtin.include_tasks: install_binaries.yml
+      vars:
+        __upgrade_cluster_programs: [kubelet, kubectl]
+
+- name: Install the new software on Windows
+  ansible.builtin.include_role:
+    name: kubeops.cluster.windows_worker
+    tasks_from: upgrade
+  vars:
+    windows_worker_version: "{{ upgrade_cluster_hop.to }}"
+    windows_worker_step: install
+    windows_worker_allow_runtime_change: "{{ upgrade_cluster_runtime | bool }}"
+  when: __upgrade_cluster_windows
+
+# A node that is down uses up the one unavailable pod that the rollout of kube-proxy allows, so the rollout stalls
+# (rollingUpdate in pkg/controller/daemon/update.go).
+- name: Replace the node's outdated kube-proxy
+  kubeops.cluster.node_step: {function: "upgrade/upgrade_steps.py:kube_proxy"}
+  when: __rolling_update_run.down | length > 0 and not __upgrade_cluster_windows

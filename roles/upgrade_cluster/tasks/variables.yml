@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Has no tasks. A role includes it to get and validate this role's variables.
+---
+[]
