@@ -26,8 +26,12 @@ from tests import api_server, busy_cluster
 from tests.ansible_module import REPOSITORY
 from tests.busy_cluster import Item
 
+from . import large_hosts
+
 SIZES = sorted(int(count) for count in os.environ.get("KUBEOPS_BENCH_NODES", "50,500").split(","))
 COMMIT = os.environ.get("KUBEOPS_BENCH_COMMIT", "")
+CURRENT = "this checkout"
+SMALLEST_POD_MB = 0.004
 BLOCK, TRANSACTION = 50, 100
 COSTS = ("MiB", "CPU s", "MB read")
 MEMORY = {"MiB": 200}
@@ -112,11 +116,24 @@ def measure(code: Code, root: Path, session: Session, size: int) -> Iterator[tup
     costs, found = code.call(root, "simulation", facts["cluster"]["drain"]) if facts else ({}, {})
     assert not costs or len(found["blockers"]) == 10 * size
     yield "drain simulation", costs
+    if code.name == CURRENT:  # these call functions, which another commit may lack
+        yield from measure_parts(code, root, size)
     drain = {"batches": [[names[-1]]], "delete_empty_dir": True, "grace_period": 0, "timeout": 900}
     yield "node_drain drainable", code.call(root, "node_drain", {**drain, "state": "drainable"})[0]
     costs, found = code.call(root, "node_drain", drain)
     assert not costs or len(found["evicted"][names[-1]]) == 30
     yield "node_drain drained", costs
+
+
+def measure_parts(code: Code, root: Path, size: int) -> Iterator[tuple[str, Costs]]:
+    """The other places that list all pods. Each must have seen them."""
+    costs, found = code.call(root, "pod_addresses_info", {"node_ranges": True})
+    assert not costs or found["pods"] == {}
+    yield "pod_addresses_info", costs
+    for subject in ("rotate_ca", "migrate_cluster", "runtime_classes", "check_fleet"):
+        costs, __ = code.call(root, subject, {})
+        assert not costs or costs["MB read"] > 30 * size * SMALLEST_POD_MB, (subject, costs)
+        yield subject, costs
 
 
 def restore(directory: Path, session: Session, size: int, kubelet_port: int) -> None:
@@ -146,7 +163,7 @@ def main() -> None:
         directory, root = Path(name), Path(name, "node")
         kubelet.bind((api_server.LOOPBACK, 0))  # a port that refuses connections
         port = kubelet.getsockname()[1]
-        codes = [Code("this checkout", os.environ["ANSIBLE_COLLECTIONS_PATH"])]
+        codes = [Code(CURRENT, os.environ["ANSIBLE_COLLECTIONS_PATH"])]
         codes += [Code(COMMIT, checked_out(COMMIT, directory / "earlier"))] if COMMIT else []
         found: dict[Code, dict[str, dict[int, Costs]]] = {code: {} for code in codes}
         with api_server.running(directory) as session:
@@ -161,4 +178,5 @@ def main() -> None:
                         found[code].setdefault(subject, {})[size] = costs
                     restore(directory, session, size, port)
     for code in codes:
-        print(*render(code.name, found[code]), sep="\n")
+        print(*render(code.name, found[code]), sep="\n", flush=True)
+    large_hosts.main()

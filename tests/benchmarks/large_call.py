@@ -53,6 +53,37 @@ def simulation() -> dict[str, Any]:
     return {"blockers": [(blocker.rule, blocker.pod) for blocker in found]}
 
 
+def rotate_ca(client: Any) -> None:
+    """Its four lists of all pods. The nodes' keys and the times of publication are made up."""
+    publish, tokens, model, operated = (
+        load(f"module_utils._operations.ca_rotation.{name}") for name in ("publish", "tokens", "model", "operator_pods")
+    )
+    published = {item["metadata"]["name"]: publish.NEVER for item in client.items("/api/v1/namespaces")}
+    load("modules.ca_publish")._refusals(client, "all", operated.Restart(client, published, 0, 1).observe())
+    publish.left_behind(client, "all", published)
+    tokens.legacy([], client.each(tokens.LIVE_PODS), model.SigningKey())
+
+
+def migrate_cluster(client: Any) -> None:
+    sides = {"old": "10.1.0.0/16", "new": "10.200.0.0/14"}
+    entry = {name: {"plugin": "bridge", "subnets": [subnet]} for name, subnet in sides.items()}
+    settings = {"entry": entry, "forward": True, "masks": {}}
+    load("module_utils._operations.migration.network_cluster").require_unused(None, client, settings)
+
+
+def runtime_classes(client: Any) -> None:
+    changes = load("module_utils._host.runtime.classes").Changes(unused=["gvisor"])
+    load("module_utils._modules.runtime_classes")._require_unused(client, changes)
+
+
+def check_fleet(client: Any) -> None:
+    load("plugin_utils._operations.fleet.probe")._budgets(client)
+
+
+# The parts of playbooks that list all pods, in modules that need more of a node than this benchmark has.
+PARTS = {part.__name__: part for part in (rotate_ca, migrate_cluster, runtime_classes, check_fleet)}
+
+
 def main(root: Path, subject: str) -> None:
     resource.setrlimit(resource.RLIMIT_CPU, (CPU_LIMIT_SECONDS, CPU_LIMIT_SECONDS))
     move_paths(root)
@@ -67,6 +98,10 @@ def main(root: Path, subject: str) -> None:
     atexit.register(report)
     if subject == "simulation":
         print(json.dumps(simulation()))
+    elif subject in PARTS:
+        with load("module_utils._kube.api").admin() as client:
+            PARTS[subject](client)
+        print("{}")
     elif subject == "diagnosis":  # the part of node_evidence that reads the API
         print(json.dumps(load("module_utils._health.diagnosis.cluster").collect()))
     else:

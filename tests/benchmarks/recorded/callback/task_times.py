@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Writes the processor time of each task, workers included, as JSON to the file in KUBEOPS_TASK_TIMES.
 
-Other work on the machine does not count. Its keys are tasks, a list of action and seconds, and mib, the memory of the
-largest process.
+Other work on the machine does not count. Its keys are tasks, a list of action and seconds; starts, each task's name and
+the seconds before it; and mib, the memory of the largest process.
 """
 
 from __future__ import annotations
@@ -34,10 +34,12 @@ class CallbackModule(CallbackBase):  # type: ignore[misc]  # ansible-core carrie
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         self._began: list[tuple[str, float]] = []
+        self._starts: list[tuple[str, float]] = []
         self._ended: dict[int, float] = {}
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         self._began.append((task.action, used()))
+        self._starts.append((task.name, used()))
 
     def v2_runner_on_ok(self, result: Any) -> None:
         self._ended[len(self._began) - 1] = used()
@@ -47,7 +49,7 @@ class CallbackModule(CallbackBase):  # type: ignore[misc]  # ansible-core carrie
     def v2_playbook_on_stats(self, stats: Any) -> None:
         tasks = [[action, self._ended.get(place, began) - began] for place, (action, began) in enumerate(self._began)]
         kib = max(resource.getrusage(who).ru_maxrss for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
-        found = json.dumps({"tasks": tasks, "mib": kib // 1024})
+        found = json.dumps({"tasks": tasks, "starts": self._starts, "mib": kib // 1024})
         Path(os.environ["KUBEOPS_TASK_TIMES"]).write_text(found, encoding="utf-8")
 
 
