@@ -9,7 +9,7 @@
     playbook_id: plan_upgrade
     playbook_needs: [control_plane, workers, windows_workers]
     playbook_requires: [control_plane]
-    playbook_variables: [kubeops_version, plan_upgrade_version]
+    playbook_variables: [kubeops_version]
 
 - name: Plan - show the steps of an upgrade
   hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.group_pattern(groups) }}"

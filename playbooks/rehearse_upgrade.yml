@@ -9,7 +9,7 @@
   vars:
     playbook_id: rehearse_upgrade
     playbook_needs: [control_plane]
-    playbook_variables: [kubeops_version, rehearse_upgrade_version]
+    playbook_variables: [kubeops_version]
 
 - name: Lock
   ansible.builtin.import_playbook: common/lock.yml

@@ -11,7 +11,7 @@
   vars:
     playbook_needs: [control_plane, workers, windows_workers]
     playbook_requires: [control_plane]
-    playbook_variables: [kubeops_version, plan_upgrade_version]
+    playbook_variables: [kubeops_version]
 
 - name: Upgrade - plan, then upgrade one minor version at a time
   hosts: "{{ ['control_plane', 'workers', 'windows_workers'] | kubeops.cluster.group_pattern(groups) }}"

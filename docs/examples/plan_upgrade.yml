@@ -5,4 +5,4 @@
   gather_facts: false
   roles:
     - role: kubeops.cluster.plan_upgrade
-      plan_upgrade_version: 1.37.4
+      kubeops_version: 1.37.4

@@ -5,4 +5,4 @@
   gather_facts: false
   roles:
     - role: kubeops.cluster.rehearse_upgrade
-      rehearse_upgrade_version: 1.37.4
+      kubeops_version: 1.37.4

@@ -33,7 +33,7 @@ from jinja2 import pass_context
 @pass_context
 def use_exact_version(context: Mapping[str, Any], hosts: Any) -> Any:
     """Apply the rule; see DOCUMENTATION."""
-    hostvars = context.get("hostvars") or {}  # --syntax-check and --list-hosts have none
+    hostvars: Any = context.get("hostvars") or {}  # --syntax-check and --list-hosts have none
     results = (raw(hostvars, host).get("__inventory_version") for host in hostvars)
     if version := next((result.get("version") for result in results if result), None):
         override(hostvars, "kubeops_version", str(version))

@@ -84,7 +84,7 @@ class TestControlPlanes:
         skip = {"gate.drift": "the patch is new"}
         sockets = five.kubectl("cp1", "describe nodes").count("cri-socket")
         run = upgrade(
-            five, upgrade_cluster_patches=str(tmp_path), plan_upgrade_skip=skip, upgrade_cluster_manifests_timeout=120
+            five, kubeops_patches=str(tmp_path), plan_upgrade_skip=skip, upgrade_cluster_manifests_timeout=120
         )
         assert "kube-scheduler has exited" in run.refusals and "flag: --no-such-flag" in run.refusals, run.tail()
         assert f"it was rolled back to v{five.version} and is ready" in run.refusals, run.tail()

@@ -54,6 +54,7 @@ OTHER_WORDS = {
     "container_manager": "container_runtime",
     "(decryption|identity)_file": "backup_key",
     "encryption_file": "encryption_config",
+    "workers_at_once": "at_once",
     "handlers": "node_runtimes",
 }
 # After the name of a role, these words stand for its main setting.
@@ -99,14 +100,14 @@ def in_our_words(name: str) -> str:
 
 
 def collection_name(name: str) -> str:
-    """The kubeops_ variable that a role reads for a name with that role's prefix, such as cni_pod_subnet; or ""."""
+    """The shared variable that a role reads for a name with that role's prefix, such as cni_pod_subnet; or ""."""
     role = prefix_of(name)
     if role not in roles() or name in role_variables(role) or name in playbook_variables.BY_NAME:
         return ""
     ending = name.removeprefix(f"{role}_")
     words = [role] if ending in MAIN_SETTING else [name, ending, f"package_{ending}"]
     words += [*map(in_our_words, words), *(f"extra_{word}" for word in words)]
-    candidates = (f"{schema.PREFIX}{word}" for word in words)
+    candidates = (f"{prefix}{word}" for prefix in (schema.PREFIX, "upgrade_cluster_") for word in words)
     return next((candidate for candidate in candidates if candidate in role_variables(role)), "")
 
 

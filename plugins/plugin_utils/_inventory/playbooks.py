@@ -115,8 +115,8 @@ COMPONENT_SETTINGS = ("*_extra_args", "*_feature_gates", "*_kubelet_config", "*_
 ONLY_UPGRADES = (
     "upgrade_cluster_reboot", "upgrade_cluster_reboot_if_required", "upgrade_cluster_os_packages",
     "upgrade_cluster_runtime", "upgrade_cluster_hops", "upgrade_cluster_etcd", "upgrade_cluster_snapshot*",
-    "upgrade_cluster_certificate_renewal", "upgrade_cluster_manifests_timeout", "plan_upgrade_version",
-    "upgrade_cluster_mode", "upgrade_cluster_unpin_etcd", "upgrade_cluster_ignore_preflight", "kubeops_version",
+    "upgrade_cluster_certificate_renewal", "upgrade_cluster_manifests_timeout",
+    "upgrade_cluster_mode", "upgrade_cluster_unpin_etcd", "kubeops_version",
 )  # fmt: skip
 
 # Advised for several playbooks.

@@ -212,7 +212,7 @@ def _refuse_ignored_names(host: Host) -> None:
     prefix = f"{Path(host.get('role_path', '')).name}_"
     for name in (name for name in host.variables if name.startswith(prefix)):
         meant = playbook_inputs.collection_name(name)
-        if meant and host[name] != host.setting(meant):
+        if meant and host[name] != host.get(meant):
             raise AnsibleError(f"{name}: the collection has no such variable. Fix: rename it to {meant}.")
 
 

@@ -1,22 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-plan_upgrade_version: "{{ kubeops_version }}"
-plan_upgrade_package_source: "{{ kubeops_package_source | default('repository') }}"
-plan_upgrade_repository_url: "{{ kubeops_repository_url | default('https://pkgs.k8s.io/core:/stable:') }}"
-plan_upgrade_bundle: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
-plan_upgrade_patches: "{{ kubeops_patches | default('') }}"
 # Versions that can be installed, instead of querying the repository or the bundle.
 plan_upgrade_available: []
 plan_upgrade_workers: every_hop
-# The same settings as upgrade_cluster.
-plan_upgrade_workers_at_once: "{{ upgrade_cluster_at_once | default('gradual') }}"
-plan_upgrade_max_unavailable: "{{ upgrade_cluster_max_unavailable | default(0) }}"
-plan_upgrade_canary: "{{ upgrade_cluster_canary | default(0) }}"
-plan_upgrade_groups: "{{ upgrade_cluster_groups | default([]) }}"
-plan_upgrade_drain: "{{ upgrade_cluster_drain | default(true) }}"
-plan_upgrade_delete_empty_dir: "{{ upgrade_cluster_delete_empty_dir | default(false) }}"
-plan_upgrade_evict_unmanaged: "{{ upgrade_cluster_evict_unmanaged | default(false) }}"
-plan_upgrade_etcd: "{{ upgrade_cluster_etcd | default(true) }}"
 plan_upgrade_end_of_life: warning
 
 # Rules and gates to skip, each with a reason: {gate.webhooks: "the webhook's team is on call"}

@@ -13,27 +13,23 @@ argument_specs:
         Cilium, flannel and Weave Net. They recognize ingress-nginx by its image name.
     author: kubeops.cluster contributors
     options:
-      plan_upgrade_version:
+      kubeops_version:
         type: str
         required: true
         description: Exact target version of Kubernetes, such as C(1.36.3).
-      plan_upgrade_package_source:
+      kubeops_package_source:
         type: str
         choices: [repository, bundle, preinstalled]
-        default: "{{ kubeops_package_source | default('repository') }}"
         description: Source of the Kubernetes binaries.
-      plan_upgrade_repository_url:
+      kubeops_repository_url:
         type: str
-        default: "{{ kubeops_repository_url | default('https://pkgs.k8s.io/core:/stable:') }}"
         description: >-
           Base URL of the package repositories for each minor version, which are queried for available versions.
-      plan_upgrade_bundle:
+      kubeops_bundle:
         type: str
-        default: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
         description: Directory of the bundle on the controller.
-      plan_upgrade_patches:
+      kubeops_patches:
         type: str
-        default: "{{ kubeops_patches | default('') }}"
         description: Directory of kubeadm patches on the controller, for the comparison of manifests. Empty means none.
       plan_upgrade_available:
         type: list
@@ -47,35 +43,32 @@ argument_specs:
         choices: [every_hop, last_hop]
         default: every_hop
         description: Whether workers are upgraded at every step, or as late as the version skew policy allows.
-      plan_upgrade_workers_at_once:
+      upgrade_cluster_at_once:
         type: raw
-        default: "{{ upgrade_cluster_at_once | default('gradual') }}"
-        description: Workers that are drained at the same time. Defaults to C(upgrade_cluster_at_once).
-      plan_upgrade_max_unavailable:
+        description: Workers that are drained at the same time.
+      upgrade_cluster_max_unavailable:
         type: raw
-        default: "{{ upgrade_cluster_max_unavailable | default(0) }}"
         description: Maximum size of any batch, as a number or a percentage of all workers. 0 means no limit.
-      plan_upgrade_canary:
+      upgrade_cluster_canary:
         type: int
-        description: Number of workers to upgrade first. Defaults to C(upgrade_cluster_canary).
-      plan_upgrade_groups:
+        description: Number of workers to upgrade first.
+      upgrade_cluster_groups:
         type: list
         elements: dict
-        description: Worker groups with their own batch size. Defaults to C(upgrade_cluster_groups).
-      plan_upgrade_drain:
+        description: Worker groups with their own batch size.
+      upgrade_cluster_drain:
         type: bool
         description: >-
           Whether nodes are drained, and the plan checks that they can be. Defaults to C(upgrade_cluster_drain), or else
           true.
-      plan_upgrade_delete_empty_dir:
+      upgrade_cluster_delete_empty_dir:
         type: bool
         description: >-
-          Whether to evict pods with an emptyDir volume, whose data is lost. Defaults to
-          C(upgrade_cluster_delete_empty_dir).
-      plan_upgrade_evict_unmanaged:
+          Whether to evict pods with an emptyDir volume, whose data is lost.
+      upgrade_cluster_evict_unmanaged:
         type: bool
-        description: Whether to evict pods that no controller recreates. Defaults to C(upgrade_cluster_evict_unmanaged).
-      plan_upgrade_etcd:
+        description: Whether to evict pods that no controller recreates.
+      upgrade_cluster_etcd:
         type: bool
         description: Whether kubeadm also upgrades stacked etcd. Defaults to C(upgrade_cluster_etcd), or else true.
       plan_upgrade_end_of_life:

@@ -14,39 +14,39 @@
 
 - name: Read available versions from the repository
   kubeops.cluster.package_versions:
-    repository_url: "{{ plan_upgrade_repository_url }}"
+    repository_url: "{{ kubeops_repository_url | default('https://pkgs.k8s.io/core:/stable:', true) }}"
     running: "{{ (__plan_upgrade_seen.cluster | default({})).api_servers | default({}) | dict2items | map(attribute='value') | list }}"
-    target: "{{ plan_upgrade_version }}"
+    target: "{{ kubeops_version }}"
   run_once: true
   # With --limit, the run may contain only Windows workers.
   delegate_to: "{{ groups['control_plane'][0] if inventory_hostname in groups['windows_workers'] | default([]) else omit }}"
   register: __plan_upgrade_listed
   environment: "{{ __plan_upgrade_environment }}"
   when:
-    - plan_upgrade_package_source == 'repository'
+    - kubeops_package_source | default('repository', true) == 'repository'
     - plan_upgrade_available | length == 0
 
 - name: Plan the upgrade
   kubeops.cluster.upgrade_plan:
     cluster: "{{ __plan_upgrade_seen.cluster | default({}, true) }}"
     cluster_error: "{{ __plan_upgrade_seen.msg | default('', true) }}"
-    target: "{{ plan_upgrade_version }}"
+    target: "{{ kubeops_version }}"
     available: "{{ plan_upgrade_available or __plan_upgrade_listed.versions | default([], true) }}"
     bundle: "{{ __plan_upgrade_options.bundle }}"
     release_data: "{{ __plan_upgrade_options.release_data | default(omit) }}"
-    etcd_upgrade: "{{ plan_upgrade_etcd }}"
+    etcd_upgrade: "{{ __plan_upgrade_etcd }}"
     unpin_etcd: "{{ __plan_upgrade_options.unpin_etcd }}"
     trial: "{{ __plan_upgrade_options.trial }}"
     fail: false
     down: "{{ __plan_upgrade_down.hosts | default([]) }}"
     workers: "{{ plan_upgrade_workers }}"
-    workers_at_once: "{{ plan_upgrade_workers_at_once }}"
-    max_unavailable: "{{ plan_upgrade_max_unavailable }}"
-    canary: "{{ plan_upgrade_canary }}"
-    groups: "{{ plan_upgrade_groups }}"
-    drain: "{{ plan_upgrade_drain }}"
-    delete_empty_dir: "{{ plan_upgrade_delete_empty_dir }}"
-    evict_unmanaged: "{{ plan_upgrade_evict_unmanaged }}"
+    workers_at_once: "{{ __plan_upgrade_workers_at_once }}"
+    max_unavailable: "{{ __plan_upgrade_max_unavailable }}"
+    canary: "{{ __plan_upgrade_canary }}"
+    groups: "{{ __plan_upgrade_groups }}"
+    drain: "{{ __plan_upgrade_drain }}"
+    delete_empty_dir: "{{ __plan_upgrade_delete_empty_dir }}"
+    evict_unmanaged: "{{ __plan_upgrade_evict_unmanaged }}"
     end_of_life: "{{ plan_upgrade_end_of_life }}"
     skip: "{{ plan_upgrade_skip }}"
     disk_free_mib: "{{ plan_upgrade_disk_free_mib }}"

@@ -15,19 +15,16 @@ argument_specs:
         them.
     author: kubeops.cluster contributors
     options:
-      rehearse_upgrade_version:
+      kubeops_version:
         type: str
         # !unsafe, or Ansible would require kubeops_version even if this variable is set.
-        default: !unsafe "{{ kubeops_version }}"
         description: Version to rehearse.
-      rehearse_upgrade_package_source:
+      kubeops_package_source:
         type: str
         choices: [repository, bundle, preinstalled]
-        default: "{{ kubeops_package_source | default('repository') }}"
         description: Source of binaries and images. C(preinstalled) is refused.
-      rehearse_upgrade_patches:
+      kubeops_patches:
         type: str
-        default: "{{ kubeops_patches | default('') }}"
         description: Directory of kubeadm patches, on the controller.
       rehearse_upgrade_memory:
         type: int

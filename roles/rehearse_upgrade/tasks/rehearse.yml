@@ -15,7 +15,6 @@
     loop_var: __rehearse_upgrade_tasks
   vars:
     plan_upgrade_result: {road: {hops: [{to: "{{ __rehearse_upgrade.version }}"}]}}
-    upgrade_cluster_package_source: "{{ rehearse_upgrade_package_source }}"
 
 - name: Test the new version
   when: not ansible_check_mode

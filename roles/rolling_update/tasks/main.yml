@@ -93,7 +93,7 @@
         - name: Start measuring API availability
           kubeops.cluster.api_probe:
             state: started
-            server: "{{ upgrade_cluster_endpoint }}"
+            server: "{{ kubeops_endpoint | default('', true) }}"
             urls: "{{ upgrade_cluster_urls or [] }}"
             hours: 72
           delegate_to: "{{ __rolling_update_run.probe_host }}"

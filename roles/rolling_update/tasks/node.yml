@@ -152,7 +152,7 @@
 - name: Continue to measure API availability after a reboot
   kubeops.cluster.api_probe:
     state: running
-    server: "{{ upgrade_cluster_endpoint }}"
+    server: "{{ kubeops_endpoint | default('', true) }}"
     hours: 72
   when:
     - __rolling_update_rebooted.rebooted | default(false) and not __rolling_update_resumes

@@ -1,13 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-upgrade_cluster_package_source: "{{ kubeops_package_source | default('repository') }}"
-upgrade_cluster_bundle: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
-upgrade_cluster_bundle_on_node: "{{ kubeops_bundle_on_node | default('') }}"
-upgrade_cluster_image_repository: "{{ kubeops_image_repository | default('registry.k8s.io') }}"
 upgrade_cluster_bin_dir: /usr/bin
-upgrade_cluster_container_runtime: "{{ kubeops_container_runtime | default('containerd') }}"
-upgrade_cluster_endpoint: "{{ kubeops_endpoint | default('') }}"
-upgrade_cluster_load_balancer: "{{ kubeops_load_balancer | default('haproxy') }}"
 # An etcd beside the API servers has no quorum while one of two restarts.
 upgrade_cluster_error_budget: >-
   {{ 10 if groups['control_plane'] | length > (1 if groups['etcd'] | default([]) or kubeops_external_etcd | default({}, true) else 2) else -1 }}
@@ -15,8 +8,6 @@ upgrade_cluster_urls: []
 upgrade_cluster_url_budget: 10
 upgrade_cluster_mode: upgrade
 upgrade_cluster_hops: 0
-upgrade_cluster_ignore_preflight: "{{ kubeops_ignore_preflight | default([]) }}"
-upgrade_cluster_patches: "{{ kubeops_patches | default('') }}"
 upgrade_cluster_etcd: true
 upgrade_cluster_unpin_etcd: false
 upgrade_cluster_certificate_renewal: true

@@ -13,39 +13,32 @@ argument_specs:
         and the CNI plugins.
     author: kubeops.cluster contributors
     options: &options
-      upgrade_cluster_package_source:
+      kubeops_package_source:
         type: str
         choices: [repository, bundle, preinstalled]
-        default: "{{ kubeops_package_source | default('repository') }}"
         description: Source of the Kubernetes binaries.
-      upgrade_cluster_bundle:
+      kubeops_bundle:
         type: str
-        default: "{{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle') }}"
         description: Directory of the bundle on the controller.
-      upgrade_cluster_bundle_on_node:
+      kubeops_bundle_on_node:
         type: str
-        default: "{{ kubeops_bundle_on_node | default('') }}"
         description: Directory where nodes see the bundle. Empty copies from the controller.
-      upgrade_cluster_image_repository:
+      kubeops_image_repository:
         type: str
-        default: "{{ kubeops_image_repository | default('registry.k8s.io') }}"
         description: Registry that images are pulled from, without a bundle.
       upgrade_cluster_bin_dir:
         type: str
         default: /usr/bin
         description: Directory of kubeadm, kubelet and kubectl, where they come from a bundle.
-      upgrade_cluster_container_runtime:
+      kubeops_container_runtime:
         type: str
         choices: [containerd, crio, docker]
-        default: "{{ kubeops_container_runtime | default('containerd') }}"
         description: Container runtime into which images are imported.
-      upgrade_cluster_endpoint:
+      kubeops_endpoint:
         type: str
-        default: "{{ kubeops_endpoint | default('') }}"
         description: Control plane endpoint (C(host:port)) at which API availability is measured.
-      upgrade_cluster_load_balancer:
+      kubeops_load_balancer:
         type: str
-        default: "{{ kubeops_load_balancer | default('haproxy') }}"
         description: With C(haproxy), API servers are taken out of it before they stop.
       upgrade_cluster_error_budget:
         type: int
@@ -86,14 +79,12 @@ argument_specs:
         type: int
         default: 0
         description: Stop after this many minor versions. 0 means all.
-      upgrade_cluster_ignore_preflight:
+      kubeops_ignore_preflight:
         type: list
         elements: str
-        default: []
         description: Names of kubeadm's preflight errors to treat as warnings.
-      upgrade_cluster_patches:
+      kubeops_patches:
         type: str
-        default: "{{ kubeops_patches | default('') }}"
         description: Directory of kubeadm patches on the controller. Empty means none.
       upgrade_cluster_etcd:
         type: bool

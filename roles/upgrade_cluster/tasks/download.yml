@@ -2,19 +2,19 @@
 # Binaries go to a directory of their version, so nothing that runs is replaced. rehearse_upgrade uses this file too.
 ---
 - name: Copy from the bundle
-  when: upgrade_cluster_package_source == 'bundle'
+  when: kubeops_package_source | default('repository', true) == 'bundle'
   environment: "{{ __upgrade_cluster_environment }}"
   block:
     # Unpacking images keeps disks busy, and etcd waits for its disk: never on two members at once.
     - name: Copy images and binaries to control planes, one at a time
       kubeops.cluster.bundle_install:
-        bundle: "{{ upgrade_cluster_bundle }}"
-        bundle_on_node: "{{ upgrade_cluster_bundle_on_node }}"
+        bundle: "{{ __upgrade_cluster_bundle }}"
+        bundle_on_node: "{{ kubeops_bundle_on_node | default('', true) }}"
         kubernetes_version: "{{ upgrade_cluster_hop.to }}"
         kinds: [binary, image]
         control_plane: true
         bin_dir: "{{ __upgrade_cluster_release }}"
-        runtime: "{{ upgrade_cluster_container_runtime }}"
+        runtime: "{{ kubeops_container_runtime | default('containerd', true) }}"
         socket: "{{ __upgrade_cluster_options.socket }}"
         allow_version_change: true
       vars:
@@ -25,13 +25,13 @@
 
     - name: Copy images and binaries to all workers
       kubeops.cluster.bundle_install:
-        bundle: "{{ upgrade_cluster_bundle }}"
-        bundle_on_node: "{{ upgrade_cluster_bundle_on_node }}"
+        bundle: "{{ __upgrade_cluster_bundle }}"
+        bundle_on_node: "{{ kubeops_bundle_on_node | default('', true) }}"
         kubernetes_version: "{{ upgrade_cluster_hop.to }}"
         kinds: [binary, image]
         control_plane: false
         bin_dir: "{{ __upgrade_cluster_release }}"
-        runtime: "{{ upgrade_cluster_container_runtime }}"
+        runtime: "{{ kubeops_container_runtime | default('containerd', true) }}"
         socket: "{{ __upgrade_cluster_options.socket }}"
         allow_version_change: true
       vars:
@@ -40,7 +40,7 @@
       when: inventory_hostname not in groups['control_plane']
 
 - name: Download from the repository and the registry
-  when: upgrade_cluster_package_source != 'bundle'
+  when: kubeops_package_source | default('repository', true) != 'bundle'
   environment: "{{ __upgrade_cluster_environment }}"
   block:
     - name: Download packages

@@ -2,7 +2,7 @@
 # Installs the binaries in __upgrade_cluster_programs, which download.yml has brought to the node.
 ---
 - name: Install from the bundle
-  when: upgrade_cluster_package_source == 'bundle'
+  when: kubeops_package_source | default('repository', true) == 'bundle'
   block:
     - name: Install the binaries from the bundle
       ansible.builtin.copy:
@@ -19,8 +19,8 @@
     # To where the role kubernetes_packages installed them.
     - name: Install tools and CNI plugins
       kubeops.cluster.bundle_install:
-        bundle: "{{ upgrade_cluster_bundle }}"
-        bundle_on_node: "{{ upgrade_cluster_bundle_on_node }}"
+        bundle: "{{ __upgrade_cluster_bundle }}"
+        bundle_on_node: "{{ kubeops_bundle_on_node | default('', true) }}"
         kubernetes_version: "{{ upgrade_cluster_hop.to }}"
         kinds: [tool, cni_plugins]
         bin_dir: "{{ __upgrade_cluster_options.bin_dir }}"
@@ -33,8 +33,8 @@
     # All are in place now, so this only reads them. repair_cluster compares the binaries with these checksums.
     - name: Record the checksums of the new binaries
       kubeops.cluster.bundle_install:
-        bundle: "{{ upgrade_cluster_bundle }}"
-        bundle_on_node: "{{ upgrade_cluster_bundle_on_node }}"
+        bundle: "{{ __upgrade_cluster_bundle }}"
+        bundle_on_node: "{{ kubeops_bundle_on_node | default('', true) }}"
         kubernetes_version: "{{ upgrade_cluster_hop.to }}"
         kinds: [binary]
         bin_dir: "{{ __upgrade_cluster_options.bin_dir }}"
@@ -53,4 +53,4 @@
     kubernetes_packages_step: install
     kubernetes_packages_names: "{{ __upgrade_cluster_programs }}"
     kubernetes_packages_allow_version_change: true
-  when: upgrade_cluster_package_source != 'bundle'
+  when: kubeops_package_source | default('repository', true) != 'bundle'

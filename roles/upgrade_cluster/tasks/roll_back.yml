@@ -27,12 +27,12 @@
 # The kubelet may have deleted them as unused.
 - name: Import the images of the previous version
   kubeops.cluster.bundle_install:
-    bundle: "{{ upgrade_cluster_bundle }}"
-    bundle_on_node: "{{ upgrade_cluster_bundle_on_node }}"
+    bundle: "{{ __upgrade_cluster_bundle }}"
+    bundle_on_node: "{{ kubeops_bundle_on_node | default('', true) }}"
     kubernetes_version: "{{ __upgrade_cluster_options.kubernetes_version }}"
     kinds: [image]
     control_plane: true
-    runtime: "{{ upgrade_cluster_container_runtime }}"
+    runtime: "{{ kubeops_container_runtime | default('containerd', true) }}"
     socket: "{{ __upgrade_cluster_options.socket }}"
   vars:
     __upgrade_cluster_options: >-

@@ -10,3 +10,5 @@ __upgrade_cluster_failed_task: "{{ (ansible_failed_task | default({})).name | de
 __upgrade_cluster_environment: >-
   {{ kubeops_http_proxy | default('')
      | kubeops.cluster.proxy_environment(kubeops_https_proxy | default(''), kubeops_no_proxy | default('')) }}
+__upgrade_cluster_bundle: >-
+  {{ kubeops_bundle | default(lookup('ansible.builtin.env', 'KUBEOPS_BUNDLE') or '/var/lib/kubeops/bundle', true) }}

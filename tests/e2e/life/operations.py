@@ -100,7 +100,7 @@ def failed_upgrade(attempt: Attempt) -> None:
     write(directory / "kube-scheduler+json.json", json.dumps(patch))
     variables = {
         "kubeops_version": _next_version(attempt),
-        "upgrade_cluster_patches": str(directory),
+        "kubeops_patches": str(directory),
         "upgrade_cluster_manifests_timeout": 120,
         "plan_upgrade_skip": {"gate.drift": "the patch is new"},
     }

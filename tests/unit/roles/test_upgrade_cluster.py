@@ -42,7 +42,7 @@ def test_everything_is_fetched_through_the_proxy_and_no_program_is_replaced(
     run = stage.run(
         [{"set_fact": facts}, role("upgrade_cluster", "prepare")],
         plan_upgrade_result={"road": {"hops": [HOP]}},
-        upgrade_cluster_package_source="repository",
+        kubeops_package_source="repository",
         upgrade_cluster_bin_dir=str(installed.parent),
         kubeops_https_proxy=PROXY,
         __upgrade_cluster_releases=str(tmp_path),

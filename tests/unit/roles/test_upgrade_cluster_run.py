@@ -44,7 +44,7 @@ DETAIL = {"hook": "moment", "container_runtime": "step"}
 # The facts that are known when the first control plane is upgraded.
 KNOWN: dict[str, Any] = {
     "plan_upgrade_result": {**PLAN, "verdicts": [{"rule": "gate.nodes", "status": "skipped"}]},
-    "upgrade_cluster_package_source": "bundle",
+    "kubeops_package_source": "bundle",
     "__upgrade_cluster_programs": [],
     "__rolling_update_run": {
         "absent": [],
@@ -146,7 +146,7 @@ def test_a_node_that_has_the_kubeadm_of_the_hop_already_needs_no_package_of_it(t
     facts = {"kubeops_upgrade": {"binaries": {"kubeadm": "1.36.3"}}, "cacheable": True}
     places = {"__upgrade_cluster_releases": str(releases), "upgrade_cluster_bin_dir": str(installed.parent)}
     stage = Rehearsal(tmp_path, {"control_plane": [], "workers": ["w1"]})
-    known = {**KNOWN, "upgrade_cluster_package_source": "repository"}
+    known = {**KNOWN, "kubeops_package_source": "repository"}
     run = stage.run([{"set_fact": facts}, role("upgrade_cluster", "download")], **known, **places)
     assert run.returncode == 0, run.stdout
     assert (releases / "v1.36.3/kubeadm").read_text() == installed.read_text()

@@ -224,13 +224,15 @@ def network(host: Host) -> str:
 
 def verification(host: Host) -> dict[str, Any]:
     """Options of the module cluster_verify."""
-    same = ("version", "endpoint", "api_port", "stacked_etcd", "dns", "timeout")
+    same = ("version", "stacked_etcd", "dns", "timeout")
     return {
         "nodes": nodes(host),
         "whole": host.joining is None,
         "pod_network": host["kubeops_cni"] != "none",
         "network": network(host),
         **_node_ranges(host),
+        "endpoint": host["kubeops_endpoint"],
+        "api_port": host["kubeops_api_port"],
         **{name: host[f"cluster_verify_{name}"] for name in same},
     }
 

@@ -47,12 +47,12 @@ def newest(host: Host) -> dict[str, Any]:
 
 def of_upgrade(host: Host) -> dict[str, Any]:
     """The repository whose signing key the plan of an upgrade checks. patch_nodes needs none, and has no version."""
-    source = host.get("upgrade_cluster_package_source") or host["plan_upgrade_package_source"]
+    source = host["kubeops_package_source"]
     if source != "repository" or host.get("__rolling_update_operation") == "patch_nodes":
         return {"repository": {}}
     key = host.get("kubeops_repository_key") or ""
-    url = host.get("kubeops_repository_url") or host["plan_upgrade_repository_url"]
-    wanted = {"url": url, "version": str(host["plan_upgrade_version"]), "signed_by": keyring(KUBERNETES, key)}
+    url = host.setting("kubeops_repository_url")
+    wanted = {"url": url, "version": str(host["kubeops_version"]), "signed_by": keyring(KUBERNETES, key)}
     return {"repository": {**wanted, **access(host)}}
 
 

@@ -198,8 +198,8 @@ def _listed(names: list[str] | None) -> str:
 
 def _local_images(scene: Scene, name: str) -> list[str] | None:
     """Without those that containerd has, or gets from the bundle."""
-    state, from_bundle = seen(scene, name), scene.host.get("upgrade_cluster_package_source") == "bundle"
-    bundled = manifest(scene.host["upgrade_cluster_bundle"]).get("files", ()) if from_bundle else ()
+    state, from_bundle = seen(scene, name), scene.host.get("kubeops_package_source") == "bundle"
+    bundled = manifest(scene.host["kubeops_bundle"]).get("files", ()) if from_bundle else ()
     there = {*state["imported"], *(file["name"] for file in bundled)}
     found = state["local_images"]
     return None if found is None else [image for image in found if qualified(image) not in there]

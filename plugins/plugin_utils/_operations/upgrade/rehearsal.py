@@ -22,14 +22,14 @@ PATCHES = f"{paths.STATE}/rehearsal"
 
 def chosen(host: Host) -> dict[str, Any]:
     """Select the control plane for the rehearsal, and the paths of its binaries and patches."""
-    if host[f"{ROLE}_package_source"] == "preinstalled":
+    if host["kubeops_package_source"] == "preinstalled":
         raise Refusal(
             "A rehearsal must install the new version's binaries, but no package source is configured",
             "kubeops_package_source is preinstalled",
             "run with -e kubeops_package_source=bundle (docs/bundle.md) or repository",
             rule="preinstalled",
         )
-    version = str(host[f"{ROLE}_version"]).removeprefix("v")
+    version = str(host["kubeops_version"]).removeprefix("v")
     return {
         "host": next(name for name in host.group("control_plane") if name in host["ansible_play_hosts"]),
         "version": version,

@@ -169,7 +169,7 @@ def probe_host(host: Host, members: Sequence[str]) -> str:
 def load_balancers(host: Host, seen: Result) -> list[str]:
     """Hosts with a haproxy for the API servers. Control planes that have not joined yet have none."""
     control_planes = host.group(CONTROL_PLANE)
-    if host["upgrade_cluster_load_balancer"] != "haproxy" or len(control_planes) < 2:
+    if host["kubeops_load_balancer"] != "haproxy" or len(control_planes) < 2:
         return []
     joined = {node["name"] for node in seen["cluster"]["nodes"]}
     nodes = cluster_nodes(control_planes, host.hostvars)

@@ -39,7 +39,7 @@ ETCD_PATCHED, TRIAL = "etcd_patched", "trial"
 
 def refuse_request(host: Host) -> None:
     """Refuse a plan without a package source, or with a file that cannot be read."""
-    if host["plan_upgrade_package_source"] == "preinstalled":
+    if host["kubeops_package_source"] == "preinstalled":
         raise Refusal(
             "An upgrade must install new binaries, but no package source is configured",
             "kubeops_package_source is preinstalled",
@@ -62,16 +62,16 @@ def _target(host: Host, *, plan_only: bool) -> dict[str, str]:
     if plan_only and kubespray.control_planes(host["groups"]):
         return {}
     return {
-        "source": str(host.get("upgrade_cluster_package_source") or host["plan_upgrade_package_source"]),
+        "source": str(host["kubeops_package_source"]),
         "bin_dir": _bin_dir(host),
     }
 
 
 def cluster_facts(host: Host) -> dict[str, bool]:
     """The capacity is large, so it is read only if batches depend on it."""
-    wanted = sizes(host["plan_upgrade_workers_at_once"], host["plan_upgrade_groups"] or ())
+    wanted = sizes(host["__plan_upgrade_workers_at_once"], host["__plan_upgrade_groups"] or ())
     workers = {*host["ansible_play_hosts"]} - {*host.group(CONTROL_PLANE)}
-    grows = GRADUAL in wanted and len(workers) >= 2 * SHARE and host.yes("plan_upgrade_drain")
+    grows = GRADUAL in wanted and len(workers) >= 2 * SHARE and host.yes("__plan_upgrade_drain")
     return {"capacity": AUTO in wanted or grows}
 
 
@@ -96,7 +96,7 @@ def skew(host: Host, *, seen: Result) -> dict[str, Any] | None:
 
 def plan(host: Host) -> dict[str, Any]:
     """The files that the plan reads, and its mode."""
-    manifest = f"{host['plan_upgrade_bundle']}/manifest.json" if host["plan_upgrade_package_source"] == "bundle" else ""
+    manifest = f"{host['kubeops_bundle']}/manifest.json" if host["kubeops_package_source"] == "bundle" else ""
     return {
         "bundle": _content(host, manifest, json.loads),
         "release_data": _content(host, host["plan_upgrade_release_data"], yaml.safe_load),
@@ -172,10 +172,8 @@ def kubeadm(host: Host) -> dict[str, Any]:
         "version": hops(host)[0]["to"],
         "patches": patches_directory(patches(host)),
         "etcd_upgrade": host["upgrade_cluster_etcd"],
-        **{
-            name: host[f"upgrade_cluster_{name}"]
-            for name in ("ignore_preflight", "certificate_renewal", "manifests_timeout")
-        },
+        "ignore_preflight": host["kubeops_ignore_preflight"],
+        **{name: host[f"upgrade_cluster_{name}"] for name in ("certificate_renewal", "manifests_timeout")},
     }
 
 
@@ -206,7 +204,7 @@ def sandbox(host: Host) -> dict[str, Any] | None:
     runtime = host["ansible_facts"].get("kubeops_upgrade", {}).get("runtime") or {}
     if not runtime.get("managed") or host.get("container_runtime_sandbox_image"):
         return None
-    name, __, tag = sandbox_image(host["upgrade_cluster_image_repository"], hops(host)[0]["to"]).rpartition(":")
+    name, __, tag = sandbox_image(host["kubeops_image_repository"], hops(host)[0]["to"]).rpartition(":")
     others = "|".join(map(re.escape, sorted(set(PAUSE.values()) - {tag})))
     return {
         "path": WRITTEN[runtime["name"]],
@@ -217,13 +215,13 @@ def sandbox(host: Host) -> dict[str, Any] | None:
 
 def runtime_restart(host: Host) -> dict[str, Any]:
     """Containers keep running."""
-    runtime = RUNTIMES[host["upgrade_cluster_container_runtime"]]
+    runtime = RUNTIMES[host["kubeops_container_runtime"]]
     return {"units": list(runtime.units), "sockets": [runtime.socket]}
 
 
 def runtime_socket(host: Host) -> dict[str, str]:
     """Where images are imported or pulled."""
-    return {"socket": RUNTIMES[host["upgrade_cluster_container_runtime"]].socket}
+    return {"socket": RUNTIMES[host["kubeops_container_runtime"]].socket}
 
 
 def images(host: Host) -> dict[str, str]:
@@ -232,7 +230,7 @@ def images(host: Host) -> dict[str, str]:
     if unpins_etcd(host):  # the variable has the cluster's settings from before this run
         extra = merge(extra, {"ClusterConfiguration": {"etcd": {"local": {"imageTag": ""}}}})
     version, socket = host["upgrade_cluster_hop"]["to"], f"unix://{runtime_socket(host)['socket']}"
-    return {"configuration": configuration(version, host["upgrade_cluster_image_repository"], socket, extra)}
+    return {"configuration": configuration(version, host["kubeops_image_repository"], socket, extra)}
 
 
 def worker_images(_host: Host, *, listed: Result) -> dict[str, Any]:

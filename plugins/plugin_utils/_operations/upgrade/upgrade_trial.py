@@ -120,8 +120,8 @@ def _nothing_to_roll_back(running: list[str], wanted: str) -> dict[str, Any]:
 def rollback_images(host: Host, *, planned: Result) -> dict[str, Any] | None:
     """The previous version, if the bundle has its images."""
     version = planned["hop"]["to"]
-    files = manifest(host["upgrade_cluster_bundle"]).get("files", ())
+    files = manifest(host["kubeops_bundle"]).get("files", ())
     bundled = any(f"v{version}" in file.get("kubernetes", ()) for file in files)
-    if host["upgrade_cluster_package_source"] != "bundle" or not bundled:
+    if host["kubeops_package_source"] != "bundle" or not bundled:
         return None
-    return {"kubernetes_version": version, "socket": RUNTIMES[host["upgrade_cluster_container_runtime"]].socket}
+    return {"kubernetes_version": version, "socket": RUNTIMES[host["kubeops_container_runtime"]].socket}

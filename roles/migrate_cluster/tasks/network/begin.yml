@@ -30,8 +30,8 @@
       vars:
         # The inventory may already name another runtime.
         __kubeops_container_runtime: >-
-          {{ __migrate_cluster_node_state.state.kinds.runtime.name or upgrade_cluster_container_runtime }}
-      when: upgrade_cluster_package_source == 'bundle'
+          {{ __migrate_cluster_node_state.state.kinds.runtime.name or kubeops_container_runtime | default('containerd', true) }}
+      when: kubeops_package_source | default('repository', true) == 'bundle'
 
     - name: Apply its manifest beside the old network
       kubeops.cluster.node_step:

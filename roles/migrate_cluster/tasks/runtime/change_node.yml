@@ -13,7 +13,7 @@
 
     - name: Import the images of the bundle into containerd
       ansible.builtin.include_role: {name: kubeops.cluster.kubernetes_packages, tasks_from: bundle}
-      when: upgrade_cluster_package_source == 'bundle'
+      when: kubeops_package_source | default('repository', true) == 'bundle'
 
     - name: Check again that the cluster can spare this node, and hand over etcd leadership
       kubeops.cluster.node_step: {function: "nodes/maintenance.py:guard"}

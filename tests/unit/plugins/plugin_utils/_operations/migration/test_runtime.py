@@ -184,7 +184,7 @@ def test_the_plan_names_what_depends_on_the_old_runtime(tmp_path):
         "cp1": {"local_images": images, "imported": ["docker.io/library/copied:2"], "beside": ["jenkins"]},
         "w1": {"mounting": ["logs/agent-x"], "local_images": None, "managed": False},
     }
-    found = planned(CONTAINERD, seen=seen, upgrade_cluster_package_source="bundle", upgrade_cluster_bundle=tmp_path)
+    found = planned(CONTAINERD, seen=seen, kubeops_package_source="bundle", kubeops_bundle=tmp_path)
     said = {(one["rule"], *one["hosts"]): one["message"].rpartition("; ")[2] for one in found["findings"]}
     assert said["migration.local_images", "cp1"].endswith(": shop:1")
     assert said["migration.local_images", "w1"].endswith(": unknown")

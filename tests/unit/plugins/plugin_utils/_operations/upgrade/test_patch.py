@@ -71,7 +71,7 @@ def test_unknown_work_is_refused() -> None:
         Refusal,
         match=r"patch_nodes_only has the unknown value 'reboot'\. Fix: use one or more of packages, runtime, reb",
     ):
-        patch.refuse_request(host(patch_nodes_only="reboot", plan_upgrade_patches=""))
+        patch.refuse_request(host(patch_nodes_only="reboot", kubeops_patches=""))
 
 
 def test_kubernetes_is_kept_from_updates() -> None:

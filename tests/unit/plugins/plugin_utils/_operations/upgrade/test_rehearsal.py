@@ -25,8 +25,8 @@ def host(**given: Any) -> Host:
         "inventory_hostname": "cp2",
         "groups": {"control_plane": ["cp1", "cp2", "cp3"]},
         "ansible_play_hosts": ["cp2", "cp3"],
-        "rehearse_upgrade_version": "v1.36.3",
-        "rehearse_upgrade_package_source": "bundle",
+        "kubeops_version": "v1.36.3",
+        "kubeops_package_source": "bundle",
         "rehearse_upgrade_fail": True,
     }
     return Host({**variables, **given})
@@ -37,7 +37,7 @@ def test_the_first_control_plane_that_answers() -> None:
     assert (chosen["host"], chosen["version"], chosen["patches"]) == ("cp2", "1.36.3", "")
     assert chosen["kubeadm"] == "/var/lib/kubeops/releases/v1.36.3/kubeadm"
     with pytest.raises(Refusal, match="preinstalled"):
-        rehearsal.chosen(host(rehearse_upgrade_package_source="preinstalled"))
+        rehearsal.chosen(host(kubeops_package_source="preinstalled"))
 
 
 def test_patches_do_not_replace_those_of_the_control_plane(tmp_path: Any) -> None:

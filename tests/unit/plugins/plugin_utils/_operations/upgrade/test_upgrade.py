@@ -55,9 +55,9 @@ def host(**given: Any) -> Host:
         "ansible_play_hosts": hosts,
         "ansible_check_mode": False,
         "plan_upgrade_result": planned(),
-        "upgrade_cluster_container_runtime": "containerd",
+        "kubeops_container_runtime": "containerd",
         "upgrade_cluster_hops": "0",
-        "upgrade_cluster_load_balancer": "external",
+        "kubeops_load_balancer": "external",
         "upgrade_cluster_max_fail": "2",
         "upgrade_cluster_not_after": "",
         "upgrade_cluster_not_before": "",
@@ -133,7 +133,7 @@ def test_load_balancers_are_those_of_the_cluster(
     """Whether they are part of this run or not; cp2 has not joined yet."""
     seen = {"cluster": {"nodes": [{"name": "node-cp1"}, {"name": "node-w1"}]}}
     groups = {"control_plane": control_planes, "load_balancers": own}
-    here = host(groups=groups, upgrade_cluster_load_balancer=kind, ansible_play_hosts=["w1"])
+    here = host(groups=groups, kubeops_load_balancer=kind, ansible_play_hosts=["w1"])
     assert upgrade.load_balancers(here, seen) == asked
 
 

@@ -54,7 +54,7 @@ def test_the_etcd_image_that_will_run_is_pulled(unpin: str, tag: str) -> None:
     here = host(
         kubeops_kubeadm_extra={"ClusterConfiguration": {"etcd": {"local": pin}}},
         upgrade_cluster_hop={"to": "1.34.3"},
-        upgrade_cluster_container_runtime="containerd",
+        kubeops_container_runtime="containerd",
         upgrade_cluster_unpin_etcd=unpin,
     )
     __, cluster = yaml.safe_load_all(steps.images(here)["configuration"])
@@ -74,7 +74,7 @@ def test_all_of_a_bundle_comes_with_an_upgrade() -> None:
     tasks = [task for file in files for task in yaml.safe_load(file.read_text())[0]["block"]]
     kinds = {kind for task in tasks for kind in task.get("kubeops.cluster.bundle_install", {}).get("kinds", ())}
     assert kinds == set(yaml.safe_load(bundle_install.DOCUMENTATION)["options"]["kinds"]["default"])
-    assert steps.runtime_socket(host(upgrade_cluster_container_runtime="crio")) == {"socket": "/run/crio/crio.sock"}
+    assert steps.runtime_socket(host(kubeops_container_runtime="crio")) == {"socket": "/run/crio/crio.sock"}
     assert steps.tools(host()) == {"tools": None, "bin_dir": "/usr/bin", "cni_bin_dir": None}
     told = {"kubernetes_packages_tools": ["crictl", "ctr"], "kubernetes_packages_cni_bin_dir": "/usr/lib/cni"}
     assert list(steps.tools(host(**told)).values()) == [["crictl", "ctr"], "/usr/bin", "/usr/lib/cni"]
@@ -98,7 +98,7 @@ def test_what_stops_with_static_pods(state: str, api_ready: bool, disruption: Di
 def test_what_the_plan_gets(tmp_path: Path) -> None:
     (tmp_path / "manifest.json").write_text('{"files": []}')
     (tmp_path / "broken.yml").write_text("a: b: c")
-    bundle = {"plan_upgrade_package_source": "bundle", "plan_upgrade_bundle": str(tmp_path)}
+    bundle = {"kubeops_package_source": "bundle", "kubeops_bundle": str(tmp_path)}
     dest = {"plan_upgrade_dest": "plan.json"}
     found = steps.plan(host("plan_upgrade", **bundle, **dest))
     assert found["bundle"] == {"files": []}
@@ -109,7 +109,7 @@ def test_what_the_plan_gets(tmp_path: Path) -> None:
 
 def test_an_upgrade_has_to_know_where_programs_come_from() -> None:
     with pytest.raises(Refusal, match="kubeops_package_source=bundle"):
-        steps.refuse_request(host(plan_upgrade_package_source="preinstalled"))
+        steps.refuse_request(host(kubeops_package_source="preinstalled"))
 
 
 @pytest.mark.parametrize("blank", [None, ""])

@@ -68,7 +68,7 @@ def test_a_pin_that_only_the_cluster_has_is_a_warning() -> None:
 )
 def test_the_sandbox_image_becomes_that_of_a_new_node(name: str, version: str, before: str) -> None:
     facts = {"kubeops_upgrade": {"runtime": {"name": name, "managed": True}}}
-    options = upgrade_steps.sandbox(host(ansible_facts=facts, upgrade_cluster_image_repository="mirror:5000/k8s"))
+    options = upgrade_steps.sandbox(host(ansible_facts=facts, kubeops_image_repository="mirror:5000/k8s"))
     assert options
 
     def written(kubernetes: str) -> str:

@@ -30,7 +30,7 @@ def found(groups: dict[str, list[str]], **how: Any) -> dict[str, str]:
         ({"needs": []}, {}),
         ({"requires": ["control_plane"], "hosts": ["w1"], "needs": ["workers"]}, {}),
         ({"requires": ["etcd"]}, {"groups.no_control_plane": "error"}),
-        ({"variables": ["kubeops_version", "plan_upgrade_version"]}, {"playbook.variable": "error"}),
+        ({"variables": ["kubeops_version", "kubeops_version"]}, {"playbook.variable": "error"}),
         ({"named": {"node": ["cp1"]}}, {}),
         ({"named": {"node": []}}, {"playbook.hosts": "error"}),
         ({"named": {"node": ["cp1", "all"]}}, {"playbook.hosts": "error"}),
@@ -48,8 +48,8 @@ def test_nothing_to_do(how: dict[str, Any], expected: dict[str, str]) -> None:
 
 
 def test_a_variable_by_either_name() -> None:
-    run = Run(["workers"], ["w1"], variables=["kubeops_version", "plan_upgrade_version"])
-    given = Inventory(GROUPS, {"w1": {"plan_upgrade_version": "1.36.3"}})
+    run = Run(["workers"], ["w1"], variables=["kubeops_version", "kubeops_version"])
+    given = Inventory(GROUPS, {"w1": {"kubeops_version": "1.36.3"}})
     assert check(given, run) == []
 
 
@@ -59,11 +59,11 @@ def test_a_variable_by_either_name() -> None:
         ({"kubeops_version": "V1.36.3"}, ["'1.36.3'"]),
         ({"kubeops_version": "v1.36"}, []),
         ({"kubeops_version": "v1.37.0-rc.1"}, []),
-        ({"kubeops_version": 1.4, "plan_upgrade_version": "1.36.3"}, []),
+        ({"kubeops_version": 1.4, "kubeops_version": "1.36.3"}, []),
     ],
 )
 def test_a_target_version_that_cannot_be_read(variables: dict[str, object], meant: list[str]) -> None:
-    run = Run(["workers"], ["w1"], variables=["kubeops_version", "plan_upgrade_version"])
+    run = Run(["workers"], ["w1"], variables=["kubeops_version", "kubeops_version"])
     findings = check(Inventory(GROUPS, {"w1": variables}), run)
     assert [one.fix.rpartition("kubeops_version: ")[2] for one in findings if one.level == "error"] == meant
 
