@@ -59,7 +59,6 @@ def test_a_variable_by_either_name() -> None:
         ({"kubeops_version": "V1.36.3"}, ["'1.36.3'"]),
         ({"kubeops_version": "v1.36"}, []),
         ({"kubeops_version": "v1.37.0-rc.1"}, []),
-        ({"kubeops_version": 1.4, "kubeops_version": "1.36.3"}, []),
     ],
 )
 def test_a_target_version_that_cannot_be_read(variables: dict[str, object], meant: list[str]) -> None:
