@@ -151,14 +151,15 @@ class Cluster:
         for name in NAMESPACES:
             self.api.create(object_path("namespaces", ""), {"metadata": {"name": name}})
 
-    def sandbox(self, node: Node, namespace: str, name: str, app: str = "") -> Pod:
+    def sandbox(self, node: Node, namespace: str, name: str, app: str = "", **container: Any) -> Pod:
         """A pod whose containers run, and whose address the API does not know yet."""
         self.count += 1
         addresses = (f"10.244.{node.number}.{self.count}", f"fd00:{node.number}::{self.count}")
         pod = Pod(name, namespace, {"app": app or name}, node, addresses, Namespace(self.stack))
-        spec = {"nodeName": node.name, "containers": [{"name": "main", "image": "main"}]}
+        spec = {"nodeName": node.name, "containers": [{"name": "main", "image": "main", **container}]}
         metadata = {"name": name, "labels": pod.labels}
         self.api.create(object_path("pods", "", namespace), {"metadata": metadata, "spec": spec})
+        self.set_status(pod, hostIP=node.addresses[0])
         node.network.sh(f"ip link add veth{self.count} up master cni0 type veth peer eth0 netns {pod.network.pid}")
         pod.network.sh(
             "sysctl -qw net.ipv6.conf.eth0.accept_dad=0; ip link set eth0 up;"
@@ -185,10 +186,11 @@ class Cluster:
         path.write_text(json.dumps(record, separators=(",", ":")))
 
     def report(self, pod: Pod) -> Pod:
-        addresses = {"podIP": pod.addresses[0], "podIPs": [{"ip": address} for address in pod.addresses]}
-        status = {"status": {"phase": "Running", "hostIP": pod.node.addresses[0], **addresses}}
-        self.api.patch(f"{object_path('pods', pod.name, pod.namespace)}/status", status, MERGE_PATCH)
+        self.set_status(pod, phase="Running", podIP=pod.addresses[0], podIPs=[{"ip": ip} for ip in pod.addresses])
         return pod
+
+    def set_status(self, pod: Pod, **status: Any) -> None:
+        self.api.patch(f"{object_path('pods', pod.name, pod.namespace)}/status", {"status": status}, MERGE_PATCH)
 
 
 @contextmanager

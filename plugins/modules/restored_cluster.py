@@ -88,6 +88,7 @@ before:
     - C(access) has the keys in etcd of its bootstrap tokens, users' bindings and namespaces.
     - C(revoked) and C(network) are what an unfinished restore has saved.
     - C(dns_cache) says whether the kubelet uses the DNS cache.
+    - C(network_policies) says whether the NetworkPolicy controller has run on the node.
     - C(node_networks) has the pod CIDRs of each Node, and whether a migration has labelled it.
     - C(uid) is that of the namespace C(kube-system).
   returned: with V(observed) and V(saved)
@@ -114,6 +115,7 @@ targets:
 """
 
 from functools import partial
+from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -126,6 +128,7 @@ from ..module_utils._core.runner import Runner
 from ..module_utils._etcd import argspec
 from ..module_utils._etcd.gateway import first_answer
 from ..module_utils._kubeadm.privileged import privileged
+from ..module_utils._network.cni import policy_manifest
 from ..module_utils._operations.restored import access, before, installed, nodes, trust, update, verify
 from ..module_utils._operations.restored.model import Machines, digest
 
@@ -138,6 +141,7 @@ def _observed(module: AnsibleModule) -> dict[str, Any]:
     summary = {"nodes": sorted(found.nodes), "settings": hashes, "saved": bool(before.saved().nodes)}
     keys = {"access": list(found.access), "revoked": before.revoked(), "uid": found.uid}
     network: dict[str, Any] = {"network": before.network(), "dns_cache": before.uses_dns_cache()}
+    network["network_policies"] = Path(policy_manifest.STATE).exists()
     network["node_networks"] = {name: nodes.network(node) for name, node in found.nodes.items()}
     return {
         "changed": saving,

@@ -20,6 +20,7 @@ from typing import Any
 import pytest
 from ansible_collections.kubeops.cluster.plugins.module_utils._core import clock
 from ansible_collections.kubeops.cluster.plugins.module_utils._kube.api import object_path
+from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni import policies as enforcement
 from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni import policy_manifest
 from ansible_collections.kubeops.cluster.plugins.module_utils._network.cni.policy_scripts import COMMENT_LENGTH
 
@@ -178,6 +179,36 @@ def test_a_new_pod_is_isolated_before_the_api_knows_its_address(cluster: Cluster
     successor = replace(plain, name="successor")
     cluster.record(successor)
     assert clock.until(lambda: talks(successor, pods[3]) == {False}, SECONDS, 0), "it has the rules of the old pod"
+
+
+def test_a_post_start_hook_has_what_the_policies_allow(cluster: Cluster, pods: list[Pod]) -> None:
+    rules = {direction: [{side: PEERS[:1], "ports": []}] for direction, side in SIDES.items()}
+    enforce(cluster, pods, policy("own", **rules))
+    hook = {"postStart": {"exec": {"command": ["wait-for-network"]}}}
+    pod = cluster.sandbox(cluster.nodes[0], "shop", "hooked", lifecycle=hook)
+    path = object_path("pods", pod.name, pod.namespace)
+    for _ in range(3):
+        assert eventually_talks(pod, pods[2])
+        assert (cluster.api.get(path) or {})["status"]["podIPs"] == [{"ip": address} for address in pod.addresses]
+        cluster.set_status(pod, podIP=None, podIPs=None)  # as the kubelet does until the hook has ended
+        for _ in range(40):
+            assert not any(connected([(pod, address, PORTS[0]) for address in pods[3].addresses], 0.05))
+    assert eventually_talks(pod, pods[2])
+
+
+@pytest.mark.parametrize("direction", SIDES)
+def test_named_ports_that_open_all_ports_are_reported(cluster: Cluster, pods: list[Pod], direction: str) -> None:
+    ports = [{"name": "http", "containerPort": PORTS[0]}]
+    named = cluster.report(cluster.sandbox(cluster.nodes[0], "shop", f"named-{direction}", ports=ports))
+    path = object_path("networkpolicies", "", "shop", "networking.k8s.io/v1")
+    attempts = [(pods[0], named.addresses[0], port) for port in PORTS]
+    for port, is_open in (("http", False), ("typo", True), (PORTS[0], False)):
+        cluster.api.delete(path)
+        rule = {SIDES[direction]: PEERS[:1], "ports": [{"port": port}]}
+        cluster.api.create(path, policy("named", policyTypes=[direction.title()], **{direction: [rule]}))
+        time.sleep(2)
+        assert clock.until(lambda wanted=[True, is_open]: connected(attempts) == wanted, SECONDS, 0)
+        assert enforcement.observe(cluster.api)["unresolved"] == ["shop/named"] * is_open
 
 
 @pytest.mark.parametrize("stopped", [["controller"], ["controller", "guard"]], ids="+".join)

@@ -31,6 +31,7 @@ _RBAC = "rbac.authorization.k8s.io"
 _LOCK = "/run/xtables.lock"
 _CNI = "/var/lib/cni"
 _VOLUMES = {_LOCK: "xtables-lock", MARKER: "policies-run", STATE: "policies-state", _CNI: "cni-state"}
+_HOLD = "KUBE-ROUTER-HOLD"
 _LOOPBACK = "127.0.0.1"
 # Run in pkg/cmd/kube-router.go watches these, whichever of its controllers are on.
 _WATCHED = {
@@ -67,10 +68,11 @@ def objects(image: str = IMAGE, args: Sequence[str] = ()) -> list[dict[str, Any]
     """The ClusterRole comes first, since it stands for the installation."""
     rules = [{"apiGroups": [group], "resources": own, "verbs": ["list", "watch"]} for group, own in _WATCHED.items()]
     rules.append({"apiGroups": [""], "resources": ["nodes"], "verbs": ["get"]})
+    rules.append({"apiGroups": [""], "resources": ["pods/status"], "verbs": ["patch"]})  # see scripts.UNREPORTED
     spec = {
         "selector": {"matchLabels": {LABEL: NAME}},
         "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": "25%"}},
-        "template": {"metadata": {"labels": {LABEL: NAME}}, "spec": _pod(image, args)},
+        "template": {"metadata": {"labels": {LABEL: NAME, "k8s-app": NAME}}, "spec": _pod(image, args)},
     }
     return [
         _object(f"{_RBAC}/v1", "ClusterRole", rules=rules),
@@ -94,15 +96,13 @@ def _object(version: str, kind: str, **fields: Any) -> dict[str, Any]:
 def _pod(image: str, args: Sequence[str]) -> dict[str, Any]:
     """kube-router refuses to run without root. Its image links iptables to the node's variant, so it is writable."""
     health = {"httpGet": {"host": _LOOPBACK, "port": HEALTH_PORT, "path": "/healthz"}}
+    node = {"name": "NODE_NAME", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}}
     controller = {
         "name": "controller",
         "image": image,
         "command": ["sh", "-c", scripts.CONTROLLER, "kube-router"],
         "args": list(args),
-        "env": [
-            {"name": "NODE_NAME", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}},
-            *_env(RUN=MARKER, RESTORE=scripts.RESTORE, SPLIT=scripts.SPLIT),
-        ],
+        "env": [node, *_env(RUN=MARKER, HOLD=_HOLD, RESTORE=scripts.RESTORE, SPLIT=scripts.SPLIT)],
         "resources": {"requests": {"cpu": "25m", "memory": "64Mi"}},
         "securityContext": _security("NET_ADMIN", "NET_RAW"),
         "readinessProbe": {**health, "periodSeconds": 2, "timeoutSeconds": 5, "failureThreshold": 10},
@@ -114,8 +114,9 @@ def _pod(image: str, args: Sequence[str]) -> dict[str, Any]:
         "image": image,
         "command": ["sh", "-c", scripts.GUARD],
         "env": [
-            *_env(RUN=MARKER, STATE=STATE, CNI=_CNI, HOLD="KUBE-ROUTER-HOLD", BRIDGES=f"cni0 {bridge.INTERFACE}"),
-            *_env(OWNERS=scripts.OWNERS, COMMENT_LENGTH=str(scripts.COMMENT_LENGTH)),
+            node,
+            *_env(RUN=MARKER, STATE=STATE, CNI=_CNI, HOLD=_HOLD, BRIDGES=f"cni0 {bridge.INTERFACE}"),
+            *_env(OWNERS=scripts.OWNERS, UNREPORTED=scripts.UNREPORTED, COMMENT_LENGTH=str(scripts.COMMENT_LENGTH)),
         ],
         "resources": {"requests": {"cpu": "10m", "memory": "16Mi"}},
         "securityContext": _security("NET_ADMIN", "NET_RAW"),

@@ -44,13 +44,27 @@ END {
 }
 """
 
-# Precedes iptables-restore and ip6tables-restore in kube-router's PATH.
+# Precedes iptables-restore and ip6tables-restore in kube-router's PATH. A pod is held again before it loses its rules.
+# An update of the guard that has already begun would release it, so this waits for that. The image has no flock.
 RESTORE = r"""#!/bin/sh
 set -e -o pipefail
 PATH=${PATH#*:} program=${0##*/}
 [ "$1" != --help ] || exec "$program" "$@"
-awk -v judged="$RUN/$program.new" "$SPLIT" | "$program" "$@"
-mv "$RUN/$program.new" "$RUN/$program.judged"
+rules=$(awk -v judged="$RUN/$program.new" "$SPLIT")
+judged=$RUN/$program.judged
+lost=$(awk 'FILENAME ~ /new$/ { kept[$0] } $1 == "pod" && !($0 in kept)' "$RUN/$program.new" "$judged" 2>/dev/null) || :
+if [ "$lost" ]; then
+  grep -vxF "$lost" "$judged" > "$judged.kept" || :
+  mv "$judged.kept" "$judged"
+  tries=0
+  while [ -e "$RUN/updating" ] && [ $((tries += 1)) -le 50 ]; do sleep 0.1; done
+  echo "$lost" | while read -r _ address _; do
+    ${program%-*} --wait -t mangle -D $HOLD-FROM -s $address -j RETURN 2>/dev/null || :
+    ${program%-*} --wait -t mangle -D $HOLD-TO -d $address -j RETURN 2>/dev/null || :
+  done
+fi
+printf '%s\n' "$rules" | "$program" "$@"
+mv "$RUN/$program.new" "$judged"
 touch "$RUN/changed"
 """
 
@@ -58,16 +72,16 @@ _API = r"""set -e
 account=/var/run/secrets/kubernetes.io/serviceaccount server=$KUBERNETES_SERVICE_HOST
 case $server in *:*) server="[$server]" ;; esac
 
-get() {
+request() {
   echo "Authorization: Bearer $(cat $account/token)" |
     curl -gsS --connect-timeout 1 --max-time 3 --cacert $account/ca.crt -H @- \
-      "https://$server:$KUBERNETES_SERVICE_PORT$1"
+      "https://$server:$KUBERNETES_SERVICE_PORT$@"
 }
 """
 
 # A connection that begins before kube-proxy's rules exist would hang for 30 seconds, while flannel waits.
 _CONTROLLER = r"""trap exit TERM
-until get /version > /dev/null; do sleep 0.2; done
+until request /version > /dev/null; do sleep 0.2; done
 mkdir -p /kubeops
 for program in iptables-restore ip6tables-restore; do
   printf %s "$RESTORE" > /kubeops/$program
@@ -77,27 +91,51 @@ PATH=/kubeops:$PATH exec /usr/local/bin/kube-router "$@"
 """
 CONTROLLER = _API + _CONTROLLER
 
-# Prints the pods' subnets, "ADDRESS" for each pod that has its rules, and "ADDRESS NAMESPACE" for the others. The
-# runtime's record of a sandbox (cachedInfo in libcni) names an address's owner before the API does. The newest counts.
-OWNERS = r"""
+# The runtime's record of a sandbox (cachedInfo in libcni) names an address's owner before the API does. The newest
+# counts.
+_RECORDS = r"""
 function argument(name) {
   match($0, "\\[\"" name "\",\"[^\"]*")
   return substr($0, RSTART + length(name) + 5, RLENGTH - length(name) - 5)
 }
-$1 == "pod" { judged[$2] = $3 }
 /"K8S_POD_NAMESPACE"/ && match($0, /"result":[{].*/) {
   count = split(substr($0, RSTART), addresses, /"address":"/)
+  pod = argument("K8S_POD_NAMESPACE") "/" argument("K8S_POD_NAME"); assigned[pod] = ""
   for (number = 2; number <= count; number++) {
-    address = addresses[number]; sub(/".*/, "", address); print address; sub(/\/.*/, "", address)
-    namespace[address] = argument("K8S_POD_NAMESPACE")
-    owner[address] = substr(namespace[address] "/" argument("K8S_POD_NAME"), 1, ENVIRON["COMMENT_LENGTH"] + 0)
+    address = addresses[number]; sub(/".*/, "", address); subnets[address] = 1; sub(/\/.*/, "", address)
+    namespace[address] = argument("K8S_POD_NAMESPACE"); owner[address] = pod; assigned[pod] = assigned[pod] " " address
   }
 }
+"""
+
+# Prints the pods' subnets, "ADDRESS" for each pod that has its rules, and "ADDRESS NAMESPACE" for the others.
+_OWNERS = r"""
+$1 == "pod" { judged[$2] = $3 }
 END {
+  for (subnet in subnets) print subnet
+  for (address in owner) owner[address] = substr(owner[address], 1, ENVIRON["COMMENT_LENGTH"] + 0)
   for (address in judged) if (!(address in owner)) print address
   for (address in owner) print address, (judged[address] == owner[address] ? "" : namespace[address])
 }
 """
+OWNERS = _RECORDS + _OWNERS
+
+# The kubelet reports an address only after SyncPod (pkg/kubelet/kubelet.go), which waits for postStart hooks. A hook
+# that needs the network would never end, and a shorter hold would not help: its peers' rules need the address too.
+# This prints a path and a patch for each such pod. needsReconcile in pkg/kubelet/status takes the address out again
+# every ten seconds. kube-router then syncs, so the report is repeated.
+_UNREPORTED = r"""
+$1 == "hooked" && match($0, /"namespace":"[^"]*/) {
+  space = substr($0, RSTART + 13, RLENGTH - 13); pod = space "/" $2; list = ""
+  if (!(count = split(assigned[pod], addresses, " ")) || index($0, "{\"ip\":\"" addresses[1] "\"}")) next
+  for (number = 1; number <= count; number++) {
+    if (owner[addresses[number]] != pod) next
+    list = list (list ? "," : "") "{\"ip\":\"" addresses[number] "\"}"
+  }
+  print space "/pods/" $2, "{\"status\":{\"podIP\":\"" addresses[1] "\",\"podIPs\":[" list "]}}"
+}
+"""
+UNREPORTED = _RECORDS + _UNREPORTED
 
 # kube-router learns a pod's address only after its containers have started. While the cluster has policies, this
 # drops a pod's new connections until it has rules, unless its namespace has no policy. TCP and DNS try again.
@@ -107,12 +145,25 @@ _GUARD = r"""trap exit TERM
 cd "$RUN"
 
 has_no_policy() {
-  get "/apis/networking.k8s.io/v1/namespaces/$1/networkpolicies?limit=1&pretty=false" | grep -q '"items":\[\]}$'
+  request "/apis/networking.k8s.io/v1/namespaces/$1/networkpolicies?limit=1&pretty=false" | grep -q '"items":\[\]}$'
+}
+
+records() { grep -sh '' ./*.judged $(ls -tr "$@" 2>/dev/null) || :; }
+
+report() {
+  [ ! -e "$STATE/no-policies" ] && records "$@" | awk "$OWNERS" | grep -q ' .' || return 0
+  running=spec.nodeName=$NODE_NAME,status.phase!=Succeeded,status.phase!=Failed
+  pods=$(request "/api/v1/pods?pretty=false&fieldSelector=$running" -f) || return
+  pods=$(printf %s "$pods" | sed 's/{"metadata":{"name":"\([^"]*\)"/\nhooked \1 /g' | grep -F '"postStart":{') || :
+  { records "$@"; printf '%s\n' "$pods"; } | awk "$UNREPORTED" | while read -r pod patch; do
+    request "/api/v1/namespaces/$pod/status" -f -o /dev/null -X PATCH -d "$patch" \
+      -H 'Content-Type: application/merge-patch+json' || touch changed
+  done
 }
 
 pod_rules() {
   asked= answer=
-  grep -sh '' ./*.judged $(ls -tr "$@" 2>/dev/null) | awk "$OWNERS" | sort -k 2 | while read -r address namespace; do
+  records "$@" | awk "$OWNERS" | sort -k 2 | while read -r address namespace; do
     [ "$namespace" = "$asked" ] || { asked=$namespace answer=; has_no_policy "$namespace" || answer=wait; }
     case $answer$address in
       wait*) ;;
@@ -135,6 +186,7 @@ mangle() {
 
 update() {
   bridges= rules=
+  touch updating
   if grep -q ^policy ./*.judged; then
     rm -f "$STATE/no-policies"
     bridges=$BRIDGES rules=$(pod_rules "$@")
@@ -150,7 +202,7 @@ update() {
       $iptables --wait -t mangle -C $jump 2>/dev/null || $iptables --wait -t mangle -I $jump
     done
   done
-  touch ready
+  mv updating ready
 }
 
 # The first call only links iptables to the node's variant, and does not pass its input on.
@@ -160,7 +212,10 @@ while :; do
   if [ -e changed ] || [ "$*" != "$sandboxes" ]; then
     sandboxes=$*
     rm -f changed
-    [ ! -e iptables-restore.judged ] && [ ! -e ip6tables-restore.judged ] || update "$@"
+    if [ -e iptables-restore.judged ] || [ -e ip6tables-restore.judged ]; then
+      update "$@"
+      report "$@" || { touch changed; sleep 1; }
+    fi
   fi
   sleep 0.2
 done

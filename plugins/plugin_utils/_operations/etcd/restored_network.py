@@ -5,7 +5,8 @@
 
 A step is repeated afterwards only if it had nothing to do before. So a restore never rolls out a pending change of the
 inventory, or takes over a network that another tool manages: those need create_cluster's preflight and approval.
-A DNS cache that the kubelets already use is always applied, because pods ask it first.
+A DNS cache that the kubelets already use is always applied, because pods ask it first. So is a NetworkPolicy
+controller that has run on the nodes.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ display = Display()
 def _policies(host: Host) -> Result | None:
     """The snapshot may be older than the controller, whose rules would keep new pods waiting for it."""
     options = network_policies.controller(host) or {}
-    return options if options.get("state") == "present" else None
+    return {**options, "state": "present"} if options.get("state") in ("present", "auto") else None
 
 
 def _corefile(host: Host) -> Result | None:
@@ -69,9 +70,10 @@ def compare(nodes: ControlPlanes, host: Host, _options: Result, *, seen: PerHost
     responding = any(seen[name]["before"]["nodes"] for name in host.group(GROUP))
     unfinished = migration.of_records(seen[name].get("installed", {}).get("migration") for name in host.group(GROUP))
     migrating = (NETWORK,) if unfinished and unfinished.network else ()
+    unnamed = (POLICIES,) if host.get(network_policies.VARIABLE) is None else ()
     for part, (module, options_of) in PARTS.items() if responding else ():
         try:
-            if part in (*hashes, *migrating) or (options := options_of(host)) is None:
+            if part in (*hashes, *migrating, *unnamed) or (options := options_of(host)) is None:
                 continue
             if _run(nodes, module, options, patience=0).get("changed"):
                 raise KubeopsError("it differed from the inventory before the restore")
@@ -82,15 +84,15 @@ def compare(nodes: ControlPlanes, host: Host, _options: Result, *, seen: PerHost
 
 
 def _known(host: Host, seen: PerHost) -> dict[str, str]:
-    """The parts that need no comparison: an interrupted restore has compared them, or the kubelets depend on them."""
+    """The parts that need no comparison: an interrupted restore has compared them, or the nodes depend on them."""
     nodes = [seen[name].get("before", {}) for name in host.group(GROUP)]
-    found = {}
+    found, used = {}, {CACHE: "dns_cache", POLICIES: "network_policies"}
     for part, (_module, options_of) in PARTS.items():
         saved = {node["network"][part] for node in nodes if part in node.get("network", ())}
-        in_use = part == CACHE and any(node.get("dns_cache") for node in nodes)
+        in_use = part in used and any(node.get(used[part]) for node in nodes)
         with suppress(Exception):  # compare reports it
             options = options_of(host) if saved or in_use else None
-            if options and (_hash(options) in saved or (in_use and dns.only_cache(host))):
+            if options and (_hash(options) in saved or (in_use and (part == POLICIES or dns.only_cache(host)))):
                 found[part] = _hash(options)
     return found
 

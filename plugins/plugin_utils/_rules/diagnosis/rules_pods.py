@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator
 
 from ....module_utils._health.verify.pods import NAMESPACE as TEST_NAMESPACE
+from ....module_utils._network.cni.policy_manifest import NAME as POLICY_CONTROLLER
 from . import known_errors
 from .model import (
     CERTAIN,
@@ -80,8 +81,12 @@ def _plugin_traffic(seen: Evidence) -> str:
 
 
 def agent(seen: Evidence) -> Iterator[Cause]:
-    """The CNI plugin's pod is not ready on a node."""
+    """The CNI plugin's pod, or the NetworkPolicy controller that it and new pods wait for, is not ready on a node."""
     for node in (node for node in seen.reachable if not seen.status_unknown(node.name)):
+        for pod in (pod for pod in seen.pods_on(node, POLICY_CONTROLLER) if not pod["ready"]):
+            what = f"the NetworkPolicy controller ({POLICY_CONTROLLER}) is not ready, so new pods may have no network"
+            fix = Fix("fix the error in the pod's log or events", query(f"-n kube-system describe pod {pod['name']}"))
+            yield Cause("pods.agent", (node.host,), what, (quote_pod(pod), node.pod_error(pod)), fix)
         for pod in seen.pods_on(node):
             if pod["app"] in AGENTS and not pod["ready"]:
                 line = node.pod_error(pod, AGENTS[pod["app"]][0])

@@ -21,6 +21,7 @@ from ansible_collections.kubeops.cluster.plugins.plugin_utils._operations.etcd.r
     COREFILE,
     NETWORK,
     PARTS,
+    POLICIES,
     compare,
 )
 
@@ -148,3 +149,14 @@ def test_a_repeated_restore_keeps_what_matched_unless_the_inventory_changed(addr
 @pytest.mark.parametrize(("used", "wanted", "kept"), [(True, True, [CACHE]), (False, True, []), (True, False, [])])
 def test_a_dns_cache_in_use_is_kept(nodes: list[str], used: bool, wanted: bool, kept: list[str]) -> None:
     assert compared({"failed": True}, {"nodes": nodes, "dns_cache": used}, kubeops_dns_cache=wanted)["kept"] == kept
+
+
+@pytest.mark.parametrize(
+    ("used", "wanted", "kept"), [(True, None, True), (True, True, True), (True, False, False), (False, None, False)]
+)
+def test_a_policy_controller_in_use_is_kept(used: bool, wanted: bool | None, kept: bool) -> None:
+    nodes: Any = SimpleNamespace(run=lambda *_arguments, **_options: ("cp1", {"changed": True}))
+    seen = {name: {"before": {"nodes": ["cp1"], "network_policies": used}} for name in ("cp1", "cp2")}
+    given = host("cni", ansible_play_hosts=["cp1"], kubeops_cni="flannel", kubeops_network_policies=wanted)
+    found = compare(nodes, given, {}, seen=seen)
+    assert (POLICIES in found["kept"]) == kept and POLICIES not in found["left"]

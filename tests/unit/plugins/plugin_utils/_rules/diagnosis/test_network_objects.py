@@ -71,6 +71,13 @@ def test_the_object_comes_before_the_agent_that_fails():
     assert [one["rule"] for one in others] == ["pods.agent"] and "effect of finding 1" in others[0]["fix"]
 
 
+@pytest.mark.parametrize("others", [[], [{**CRASHING, "reason": "PodInitializing"}]], ids=["alone", "flannel waits"])
+def test_a_policy_controller_that_is_down_comes_first(others):
+    controller = {**CRASHING, "app": "kubeops-network-policies", "name": "kubeops-network-policies-x"}
+    first = rank.ranked(evidence([*others, controller]))[0]
+    assert first.rule == "pods.agent" and "kubeops-network-policies" in first.what
+
+
 def test_a_difference_in_a_healthy_network_is_drift():
     assert rank.ranked(evidence([], differences=[EDITED])) == []
 
