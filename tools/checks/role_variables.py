@@ -90,6 +90,14 @@ def read_in_python(name: str, prefix: str) -> bool:
     return any(f"{quote}{text}{quote}" in decisions() for text in (name, name.removeprefix(prefix)) for quote in "\"'")
 
 
+def used_by_included(role: roles.Role) -> set[str]:
+    """The variables that the roles in tasks/main.yml use. They see this role's defaults."""
+    main = role.directory / "tasks/main.yml"
+    names = re.findall(r"name: kubeops\.cluster\.(\w+)", main.read_text()) if main.exists() else []
+    included = (roles.Role(name, role.directory.with_name(name)) for name in names)
+    return {name for other in included for name in roles.names_used_by(other)}
+
+
 def name_findings(role: roles.Role) -> Iterator[str]:
     """Variables with the role's prefix that are used and not declared, declared and not used, or badly named."""
     used, declared = roles.names_used_by(role), roles.names_declared_by(role)
@@ -100,7 +108,7 @@ def name_findings(role: roles.Role) -> Iterator[str]:
     for name in role.defaults:
         if not name.startswith(public):
             yield f"roles/{role.name}: {name} does not start with {public}"
-        if name not in used and not read_in_python(name, public):
+        if name not in used and not read_in_python(name, public) and name not in used_by_included(role):
             yield f"roles/{role.name}: {name} is used nowhere in the role"
 
 

@@ -4,7 +4,7 @@
   ansible.builtin.ping:
   ignore_unreachable: true
   register: __plan_upgrade_reply
-  when: __plan_upgrade_tries_down | default(false)
+  when: __plan_upgrade_tries_down
 
 - name: Go on without this worker
   ansible.builtin.meta: end_host

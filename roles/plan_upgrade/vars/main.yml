@@ -13,3 +13,6 @@ __plan_upgrade_drain: "{{ upgrade_cluster_drain | default(true) }}"
 __plan_upgrade_delete_empty_dir: "{{ upgrade_cluster_delete_empty_dir | default(false) }}"
 __plan_upgrade_evict_unmanaged: "{{ upgrade_cluster_evict_unmanaged | default(false) }}"
 __plan_upgrade_etcd: "{{ upgrade_cluster_etcd | default(true) }}"
+# patch_nodes and migrate_cluster override these.
+__plan_upgrade_work: {}
+__plan_upgrade_tries_down: false

@@ -11,7 +11,7 @@
   block:
     - name: Finish the nodes that are half changed, one at a time
       ansible.builtin.include_tasks: node.yml
-      loop: "{{ __rolling_update_unfinished | default([]) | batch(1) | select('contains', inventory_hostname) | list }}"
+      loop: "{{ __rolling_update_unfinished | batch(1) | select('contains', inventory_hostname) | list }}"
       loop_control:
         loop_var: __rolling_update_batch
       vars:

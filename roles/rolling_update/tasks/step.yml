@@ -65,7 +65,7 @@
   ansible.builtin.include_tasks: snapshot_etcd.yml
   when:
     - upgrade_cluster_snapshot | bool
-    - upgrade_cluster_hop.control_planes | length > 0 or __rolling_update_begins | default(false)
+    - upgrade_cluster_hop.control_planes | length > 0 or __rolling_update_begins
 
 - name: Make the changes that precede the first node
   ansible.builtin.include_role: {name: "{{ __rolling_update_role }}", tasks_from: begin}
@@ -87,7 +87,7 @@
 
     - name: Replace static pods, one control plane at a time
       ansible.builtin.include_tasks: turns.yml
-      loop: "{{ __rolling_update_static_pods | default([]) }}"
+      loop: "{{ __rolling_update_static_pods }}"
       loop_control:
         loop_var: __rolling_update_work
       vars:
@@ -140,7 +140,7 @@
     cluster_verify_version: "{{ __rolling_update_done.version }}"
     # kube-proxy, CoreDNS and the kubelets have changed, so earlier pod tests do not count.
     cluster_verify_depth: "{{ upgrade_cluster_verify_depth }}"
-  when: __rolling_update_verifies | default(true)
+  when: __rolling_update_verifies
 
 - name: Remove downloads
   ansible.builtin.include_role: {name: "{{ __rolling_update_role }}", tasks_from: clean_up}

@@ -1,7 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# The operation's role passes __rolling_update_operation, _stages, _os_packages, _runtime, _reboot and _reboot_if_required.
-# It may pass _static_pods (stages for each control plane node), _unfinished (hosts), _begins and _verifies (conditions).
 ---
+# The operation's role overrides these: its name, its stages, and those that replace a control plane's static pods.
+__rolling_update_operation: upgrade_cluster
+__rolling_update_stages: []
+__rolling_update_static_pods: []
+# What a drained node gets beside the stage change_node.
+__rolling_update_os_packages: false
+__rolling_update_runtime: false
+__rolling_update_reboot: false
+__rolling_update_reboot_if_required: false
+# Hosts that an interrupted run has left half changed, and whether the stage begin and the verification are due.
+__rolling_update_unfinished: []
+__rolling_update_begins: false
+__rolling_update_verifies: true
+
 __rolling_update_role: "kubeops.cluster.{{ __rolling_update_operation }}"
 __rolling_update_trial: "{{ __rolling_update_operation == 'upgrade_cluster' and upgrade_cluster_mode == 'trial' }}"
 # Without an upgrade, a node keeps the version that it has.
