@@ -42,7 +42,7 @@ RUNTIME = """\
     - include_role: {name: kubeops.cluster.container_runtime, tasks_from: install}
 """
 
-UPDATE = single_task.play("upgrade_cluster", "newest_packages", upgrade_cluster_os_packages=True)
+UPDATE = single_task.play("rolling_update", "newest_packages", "upgrade_cluster", __rolling_update_os_packages=True)
 
 # Beside the one that is installed.
 NEXT = """\

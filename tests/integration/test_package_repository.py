@@ -29,7 +29,7 @@ LAB = "packages"
 # Where Kubernetes, CRI-O and cri-dockerd come from. For the node, these names are this machine.
 PROJECTS = ("pkgs.k8s.io", "download.opensuse.org", "github.com", "download.docker.com", "apt.kubernetes.io")
 PLAY = "- hosts: all\n  gather_facts: false\n  roles: [kubeops.cluster.kubernetes_packages]\n"
-UPDATE = single_task.play("upgrade_cluster", "newest_packages", upgrade_cluster_os_packages=True)
+UPDATE = single_task.play("rolling_update", "newest_packages", "upgrade_cluster", __rolling_update_os_packages=True)
 PACKAGES = ("kubeadm", "kubelet", "kubectl", "cri-tools", "kubernetes-cni")
 UNIT = "[Unit]\nDescription=kubelet\n[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
 

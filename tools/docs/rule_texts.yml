@@ -78,6 +78,7 @@ kubeadm.audit_policy: the audit policy is invalid
 kubeadm.pod_security: the Pod Security configuration is invalid
 kubelet.runtime: the container runtime is down, hangs, or does not serve the CRI
 kubelet_serving.off: kubelets do not request serving certificates, so there is nothing to approve
+kubespray.untranslated: variables of Kubespray differ from its defaults, and have no effect here
 leader: etcd's leadership cannot be transferred
 load_balancer.not_running: haproxy is not running
 login.token: the token has expired, or expires soon

@@ -52,7 +52,7 @@ def test_a_refused_plan_is_printed_once_and_keeps_its_result(tmp_path: Path) -> 
     role = tmp_path / "roles/part"
     (role / "tasks").mkdir(parents=True)
     (role / "tasks/main.yml").write_text(text)
-    for name in ("defaults", "tasks/refuse.yml"):
+    for name in ("defaults", "vars", "tasks/refuse.yml"):
         (role / name).symlink_to(paths.ROOT / "roles/plan_upgrade" / name)
     save = {"copy": {"content": "{{ plan_upgrade_result | to_json }}", "dest": str(tmp_path / "result")}}
     printed = output(

@@ -12,6 +12,8 @@ import hashlib
 import re
 from collections.abc import Collection, Iterator
 
+from ....module_utils._core import paths
+
 _FEATURE = re.compile(r"_enabled$|^(enable|deploy)_")
 _OFF = """
 allow_unsupported_distribution_setup auto_renew_certificates cilium_l2announcements docker_container_storage_setup
@@ -29,7 +31,7 @@ _VALUES: dict[str, object] = {
     "coredns_k8s_external_zone": "k8s_external.local", "dns_mode": "coredns", "docker_bin_dir": "/usr/bin",
     "docker_daemon_graph": "/var/lib/docker", "docker_log_opts": "--log-opt max-size=50m --log-opt max-file=5",
     "docker_rpm_keepcache": 1, "flannel_backend_type": "vxlan", "k8s_image_pull_policy": "IfNotPresent",
-    "kube_cert_group": "kube-cert", "kube_config_dir": "/etc/kubernetes", "kube_log_level": 2, "kube_owner": "kube",
+    "kube_cert_group": "kube-cert", "kube_config_dir": paths.KUBERNETES, "kube_log_level": 2, "kube_owner": "kube",
     "loadbalancer_apiserver_healthcheck_port": 8081, "loadbalancer_apiserver_port": 6443,
     "local_release_dir": "/tmp/releases",
     "metallb_namespace": "metallb-system", "ndots": 2, "nodelocaldns_health_port": 9254,

@@ -140,7 +140,7 @@ def test_a_certificate_that_a_kubelet_is_told_of_is_not_looked_at(
     certificate.write_bytes(serving(-1))
     (tmp_path / "config.yaml").write_text(config.format(certificate))
     monkeypatch.setattr(kubelet_repair.paths, "KUBELET_CONFIG", str(tmp_path / "config.yaml"))
-    monkeypatch.setattr(kubelet_repair.layouts, "_kubelet_flags", lambda: f"kubelet --cert-dir={tmp_path}")
+    monkeypatch.setattr(kubelet_repair.layouts, "_kubelet_flags", lambda: [f"--cert-dir={tmp_path}"])
     observed = kubelet_repair.observe()
     assert (observed.serving_path, observed.serving is not None) == ((str(certificate), True) if read else ("", False))
 

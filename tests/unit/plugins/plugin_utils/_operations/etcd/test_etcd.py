@@ -108,7 +108,7 @@ def test_a_ca_is_made_only_where_no_host_has_one(exists: tuple[bool | None, ...]
 
 @pytest.mark.parametrize(
     ("source", "needed", "version"),
-    [("repository", [], "3.6.8"), ("bundle", ["tools/etcd/v3.5.26/amd64/etcd"], "3.5.26"), ("bundle", [], None)],
+    [("repository", [], "3.6.18"), ("bundle", ["tools/etcd/v3.5.26/amd64/etcd"], "3.5.26"), ("bundle", [], None)],
 )
 def test_the_version_that_would_be_installed(source: str, needed: list[str], version: str | None) -> None:
     told = etcd.version(seen_by("etcd", {"e1": {}}, etcd_source=source), needed)

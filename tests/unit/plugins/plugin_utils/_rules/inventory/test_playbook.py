@@ -30,7 +30,7 @@ def found(groups: dict[str, list[str]], **how: Any) -> dict[str, str]:
         ({"needs": []}, {}),
         ({"requires": ["control_plane"], "hosts": ["w1"], "needs": ["workers"]}, {}),
         ({"requires": ["etcd"]}, {"groups.no_control_plane": "error"}),
-        ({"variables": ["kubeops_version", "kubeops_version"]}, {"playbook.variable": "error"}),
+        ({"variables": ["kubeops_version"]}, {"playbook.variable": "error"}),
         ({"named": {"node": ["cp1"]}}, {}),
         ({"named": {"node": []}}, {"playbook.hosts": "error"}),
         ({"named": {"node": ["cp1", "all"]}}, {"playbook.hosts": "error"}),
@@ -48,7 +48,7 @@ def test_nothing_to_do(how: dict[str, Any], expected: dict[str, str]) -> None:
 
 
 def test_a_variable_by_either_name() -> None:
-    run = Run(["workers"], ["w1"], variables=["kubeops_version", "kubeops_version"])
+    run = Run(["workers"], ["w1"], variables=["kubeops_version"])
     given = Inventory(GROUPS, {"w1": {"kubeops_version": "1.36.3"}})
     assert check(given, run) == []
 
@@ -62,7 +62,7 @@ def test_a_variable_by_either_name() -> None:
     ],
 )
 def test_a_target_version_that_cannot_be_read(variables: dict[str, object], meant: list[str]) -> None:
-    run = Run(["workers"], ["w1"], variables=["kubeops_version", "kubeops_version"])
+    run = Run(["workers"], ["w1"], variables=["kubeops_version"])
     findings = check(Inventory(GROUPS, {"w1": variables}), run)
     assert [one.fix.rpartition("kubeops_version: ")[2] for one in findings if one.level == "error"] == meant
 
