@@ -27,7 +27,7 @@ from ..module_utils._core import finding as findings_of
 from ..module_utils._core.finding import ERROR, WARNING, Finding
 from ..module_utils._version.releases import AS_OF, KNOWN
 from ..plugin_utils._ansible.inline_vault import as_strings
-from ..plugin_utils._inventory import extra_vars, secret_text
+from ..plugin_utils._inventory import extra_vars, playbook_inputs, secret_text
 from ..plugin_utils._inventory import groups as other_groups
 from ..plugin_utils._inventory.groups import Joining
 from ..plugin_utils._inventory.host_networks import host_networks
@@ -349,8 +349,8 @@ def ignored_variables(
 ) -> list[Finding]:
     """Findings about variables that would have no effect on this run, or are null on a member of the cluster."""
     extra = extra_vars.current()
-    names: set[str] = set()
-    templates = set(templates_in(dict(extra)))
+    names = {name for name in variables if playbook_inputs.collection_name(name)}  # also those of import_playbook
+    templates = set(templates_in([dict(extra), [variables[name] for name in variables if name.startswith(PREFIX)]]))
     overridden: set[str] = set()
     null: dict[str, list[str]] = {}
     for host, own in raw.items():

@@ -159,6 +159,7 @@ def ordering(variables: Mapping[str, Any], given: Mapping[str, Any]) -> Order:
     pace = {"at_once": given["workers_at_once"], **{name: given[name] for name in PACE}}
     pace["capacity"] = given.get("cluster", {}).get("capacity")
     pace["down"] = len(down(variables, given))
+    pace["single"] = {host for group in ("load_balancers", "etcd") for host in variables["groups"].get(group, ())}
     workers = variables["groups"].get("windows_workers") or ()
     windows = [node["host"] for node in nodes if node["host"] in workers]
     if windows:  # they follow all others, whose kube-proxy and DNS they use

@@ -272,7 +272,7 @@ def _remarks(seen: Values, live: LiveCluster) -> Iterator[str]:
     if seen.get("renewal_timer"):
         yield (
             f"{seen['renewal_timer']} restarts the control plane without checking etcd's quorum. Disable it on all "
-            "control plane nodes once you schedule renew_certificates."
+            "control plane nodes after create_cluster, which installs a renewal timer."
         )
     yield from (f"Not written: {paths}, because {reason}." for paths, reason in live_settings.left_out(live))
     if config.ADMISSION in live_settings.as_stored(live):

@@ -206,13 +206,14 @@ def of_plugin(action: ActionBase, variables: Mapping[str, Any], search: Callable
 
 
 def _refuse_ignored_names(host: Host) -> None:
-    """A role in a user's playbook runs without preflight's check of the variables."""
-    if host.get("ansible_collection_name") != "kubeops.cluster" or observed.INVENTORY in host.variables:
+    """For roles in a user's playbook. Preflight, if it has run, has judged only the inventory and extra variables."""
+    if host.get("ansible_collection_name") != "kubeops.cluster":
         return
     prefix = f"{Path(host.get('role_path', '')).name}_"
     for name in (name for name in host.variables if name.startswith(prefix)):
         meant = playbook_inputs.collection_name(name)
-        if meant and host[name] != host.get(meant):
+        is_judged = meant and observed.INVENTORY in host.variables and host.in_inventory(name)
+        if meant and not is_judged and host[name] != host.get(meant):
             raise AnsibleError(f"{name}: the collection has no such variable. Fix: rename it to {meant}.")
 
 

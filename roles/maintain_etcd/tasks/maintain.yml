@@ -36,5 +36,5 @@
   run_once: true
 
 - name: Release the cluster lock
-  kubeops.cluster.node_step: {function: "nodes/maintenance.py:unlock"}
+  kubeops.cluster.node_step: {function: "nodes/maintenance.py:unlock", options: {result: succeeded}}
   run_once: true

@@ -116,6 +116,11 @@
         - name: Report what clients saw
           ansible.builtin.import_tasks: report_availability.yml
 
+    - name: Update the image of the DNS cache, if workers that were down have been removed
+      kubeops.cluster.node_step: {function: "create/dns.py:only_cache"}
+      run_once: true
+      when: __rolling_update_operation == 'upgrade_cluster' and not (__rolling_update_run.stops or __rolling_update_run.down)
+
     # An earlier run may have ended after its last node, before it verified the cluster.
     - name: Verify the cluster if nothing is left to do
       ansible.builtin.include_role:
@@ -125,7 +130,8 @@
       when: plan_upgrade_result.road.hops | length == 0
 
     - name: Note the success, unless a worker has failed
-      ansible.builtin.set_fact: {__rolling_update_result: succeeded}
+      ansible.builtin.set_fact:
+        __rolling_update_result: "{{ 'succeeded' if __migrate_cluster_outcome.finishes | default(true) else 'paused' }}"
       run_once: true
       when: __rolling_update_done.all | default(true)
   always:

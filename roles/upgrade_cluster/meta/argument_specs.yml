@@ -138,8 +138,8 @@ argument_specs:
         type: raw
         default: 0
         description: >-
-          Upper bound for every batch, together with workers that failed or are not Ready, a number or a percentage of the
-          workers to upgrade in this step. 0 means no limit.
+          Upper bound for every batch, together with workers that failed or are not Ready, a number or a percentage of all
+          workers. 0 means no limit.
       upgrade_cluster_canary:
         type: int
         default: 0

@@ -63,4 +63,4 @@
 # (rollingUpdate in pkg/controller/daemon/update.go).
 - name: Replace the node's outdated kube-proxy
   kubeops.cluster.node_step: {function: "upgrade/upgrade_steps.py:kube_proxy"}
-  when: __rolling_update_run.down | length > 0 and not __upgrade_cluster_windows
+  when: __plan_upgrade_found.down | default([]) | length > 0 and not __upgrade_cluster_windows

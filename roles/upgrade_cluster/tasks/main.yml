@@ -42,6 +42,9 @@
       ansible.builtin.include_tasks: roll_back.yml
 
     # Only now, because the API may have been down.
+    - name: Leave out workers that are down
+      ansible.builtin.include_role: {name: kubeops.cluster.plan_upgrade, tasks_from: skip_down}
+
     - name: Read settings that the inventory does not have
       ansible.builtin.include_role:
         name: kubeops.cluster.preflight

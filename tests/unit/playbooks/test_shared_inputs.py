@@ -99,3 +99,8 @@ def test_a_plan_covers_the_content_of_key_files(tmp_path: Path, monkeypatch: pyt
     signed = fingerprint("a", "keys")
     assert signed == fingerprint("b", "keys")
     assert signed not in (fingerprint("a", "other keys"), fingerprint("a", "keys", "before:2026-11-21"))
+
+
+def test_a_role_s_name_for_a_setting_is_refused_in_the_variables_of_an_import(tmp_path: Path) -> None:
+    done = stage(tmp_path).run_plays([playbook("restore_objects", cni_plugin="calico")])
+    assert done.returncode and "rename it to kubeops_cni" in done.stdout, done.stdout

@@ -18,7 +18,7 @@ ZONE = "topology.kubernetes.io/zone"
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 CORDON_TAINT = model.CORDON_TAINT["key"]
 LONGHORN = "Longhorn's volumes"
-STATELESS = ("ReplicaSet/", "ReplicationController/")
+STATELESS = ("ReplicaSet/", "ReplicationController/", "DaemonSet/")
 POD_FIELDS = (*model.POD_FIELDS, "spec.nodeSelector", "spec.topologySpreadConstraints")
 
 
@@ -27,6 +27,7 @@ def summary(nodes: Sequence[Item], pods: Iterable[Item], budgets: Iterable[Item]
 
     zones, free: by node. allowed: disruptions by budget. pods: those that a drain evicts. places: lists of nodes; each
     pod has the index of the one where it may run. spare: by workload, how many replicas may be evicted together.
+    daemons: by node, the DaemonSets that are ready there. No drain evicts them, but a reboot stops them.
     """
     free = {_name(node): amounts(node.get("status", {}).get("allocatable")) for node in nodes}
     found = [(pod, item["spec"]) for item in pods if (pod := model.pod(item)).node in free and not pod.finished]
@@ -35,6 +36,10 @@ def summary(nodes: Sequence[Item], pods: Iterable[Item], budgets: Iterable[Item]
     places = _Places(nodes, storage.local_volumes(volumes, nodes, [pod for pod, __ in found]))
     for pod, spec in found:
         free[pod.node].subtract(requests(spec))
+    resident = [pod for pod, __ in found if pod.ready and pod.owner.startswith("DaemonSet/")]
+    daemons: dict[str, list[str]] = {}
+    for pod in resident:
+        daemons.setdefault(pod.node, []).append(pod.workload)
     evicted = [
         {
             "key": pod.key,
@@ -52,7 +57,8 @@ def summary(nodes: Sequence[Item], pods: Iterable[Item], budgets: Iterable[Item]
         "zones": {_name(node): _labels(node).get(ZONE, "") for node in nodes},
         "free": {name: dict(left) for name, left in free.items()},
         "allowed": {budget.key: budget.allowed for budget in known},
-        "spare": _spare([pod for pod, __ in found if not (pod.stays or pod.deleting)], index),
+        "spare": _spare([*resident, *(pod for pod, __ in found if not (pod.stays or pod.deleting))], index),
+        "daemons": daemons,
         "pods": evicted,
         "places": [sorted(names) for names in places.indexes],
     }

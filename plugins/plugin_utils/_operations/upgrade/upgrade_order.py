@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Union
 
 from ....module_utils._core.finding import some
@@ -31,27 +31,31 @@ def upgrade_order(
     groups: Iterable[Mapping[str, Any]] = (),
     capacity: Mapping[str, Any] | None = None,
     down: int = 0,
+    single: Collection[str] = (),
 ) -> dict[str, Any]:
     """The hosts of one step of the upgrade path: control plane nodes one at a time, and workers in batches.
 
     A batch never mixes groups, or canaries with other workers. Raises ValueError for an invalid size or group.
     capacity: without it, GRADUAL means one at a time. down: workers that count as unavailable all the time.
+    single: workers that get a batch of their own.
     """
     hosts = {str(node["name"]): str(node["host"]) for node in nodes}
     kubelets = [hosts[name] for name in hop["kubelets"] if name in hosts]
     workers = [host for host in kubelets if host not in control_planes]
     due = [hosts[name] for name in hop["control_planes"] if name in hosts]
     alone = [host for host in kubelets if host in control_planes]
-    most = bound(max_unavailable, len(workers))
+    total = sum(host not in control_planes for host in hosts.values())
+    most = bound(max_unavailable, total + down)
     if workers and 0 < most <= down:
         raise ValueError(f"upgrade_cluster_max_unavailable is {max_unavailable}, and {down} worker(s) are down already")
     room = most - down if most else len(workers)
-    share = sum(host not in control_planes for host in hosts.values()) // SHARE if capacity else 1
+    share = total // SHARE if capacity else 1
     names = {host: name for name, host in hosts.items()}
     simulation = Simulation(capacity) if capacity else None
 
     def cut(members: Sequence[str], length: Size) -> list[list[str]]:
-        found = _batches([names[host] for host in members], length, room, share, simulation)
+        found = _batches([names[host] for host in members if host not in single], length, room, share, simulation)
+        found += _batches([names[host] for host in members if host in single], 1, room, share, simulation)
         return [[hosts[name] for name in batch] for batch in found]
 
     chosen = paced(groups)

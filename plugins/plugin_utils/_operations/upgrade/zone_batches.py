@@ -25,6 +25,7 @@ class Simulation:
         self._zones: Mapping[str, str] = capacity["zones"]
         self._allowed: Mapping[str, int] = capacity["allowed"]
         self._spare: Mapping[str, int] = capacity["spare"]
+        self._daemons: Mapping[str, Sequence[str]] = capacity["daemons"]
         self._places: Sequence[Sequence[str]] = capacity["places"]
         self._free: dict[str, Counter[str]] = {name: Counter(free) for name, free in capacity["free"].items()}
         self._pods: dict[str, dict[str, Pod]] = {name: {} for name in self._free}
@@ -70,7 +71,8 @@ class Simulation:
 
     def _counted(self, node: str) -> Counter[str]:
         """The node's pods by budget and by workload."""
-        return Counter(key for pod in self._pods[node].values() for key in (*pod["budgets"], pod["workload"]) if key)
+        keys = (key for pod in self._pods[node].values() for key in (*pod["budgets"], pod["workload"]) if key)
+        return Counter([*keys, *self._daemons.get(node, ())])
 
     def _exceeded(self, evicted: Counter[str], more: Counter[str]) -> str:
         """The budget or workload that the batch and one more node would exceed together.

@@ -72,7 +72,9 @@ CASES: dict[str, tuple[list[Item], Item, str]] = {
     "moved pods count": (pods("a1 b1"), {"allowed": 1}, "a1 a2 a3, b1, b2"),
     "no room for the third": (pods("a1 a2 a3", "2500m"), {}, SPLIT),
     "full": (pods(" ".join(NAMES), "3"), {}, "a1, a2, a3, b1, b2"),
-    "DaemonSets use room": ([*pods("a1", "2"), *pods("b1 b2", "3", "DaemonSet")], {}, SPLIT),
+    "DaemonSets use room": ([*pods("a1", "2"), *pods("b1 b2", "3", "DaemonSet")], {}, "a1 a2, a3, b1, b2"),
+    "all pods of a DaemonSet": (pods("a1 a2 a3", "0", "DaemonSet"), {}, SPLIT),
+    "load balancers": ([], {"single": {"A1", "A2"}}, "b1 b2, a3, a1, a2"),
     "taints": (pods("a1"), TAINTED, SPLIT),
     "tolerations": (pods("a1", tolerations=[{"operator": "Exists"}]), TAINTED, WHOLE_ZONES),
     "cordoned": (pods("a1"), {"zone_b": {"unschedulable": True}}, SPLIT),
@@ -166,3 +168,9 @@ def test_quantities(text: str, amount: int) -> None:
 )
 def test_requests(spec: Item, amount: int) -> None:
     assert quantities.requests({"containers": [cpu("1"), cpu("1"), {}], **spec}) == {"cpu": amount, "pods": 1000}
+
+
+def test_a_percentage_of_unavailable_workers_allows_the_last_one() -> None:
+    hosts = [{"name": f"w{number}", "host": f"w{number}"} for number in range(197)]
+    found = upgrade_order({"control_planes": [], "kubelets": ["w0"]}, hosts, [], max_unavailable="10%", down=3)
+    assert (found["batches"], found["most"]) == ([["w0"]], 20)
