@@ -15,7 +15,7 @@ from .._core.finding import ERROR, WARNING, WIDTHS, Finding, abridged, counted, 
 from . import floors, given, skew, upgrade_path
 from .model import APISERVER, COREDNS, ETCD, Observation, observation_from_mapping
 from .releases import KNOWN, Catalogue
-from .verdict import Verdict, status_of, verdict
+from .verdict import OK, Verdict, status_of, verdict
 from .version import KubeVersion
 
 STAGE_WIDTH = 14
@@ -123,8 +123,9 @@ def as_table(judgement: Judgement) -> str:
 
 
 def rule_lines(entry: Verdict) -> Iterable[str]:
-    """A verdict with its findings."""
-    yield columns.padded((entry.status, entry.rule, entry.title), WIDTHS)
+    """A verdict with its findings. A title says what the rule wants."""
+    prefix = "" if entry.status == OK else "not met: " if entry.status in (ERROR, WARNING) else "not checked: "
+    yield columns.padded((entry.status, entry.rule, prefix + entry.title), WIDTHS)
     if entry.reason:
         yield f"         Reason: {entry.reason}"
     if entry.findings:

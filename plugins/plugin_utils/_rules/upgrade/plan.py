@@ -261,8 +261,8 @@ def table(upgrade: UpgradePlan, batches: Sequence[str] = ()) -> str:
 
 
 def _rule_lines(upgrade: UpgradePlan) -> Iterator[str]:
-    """A line for each rule; a plan with more to say only names those that are ok. Findings come later, by step."""
-    short = len(upgrade.intended) > judge.DETAILED_HOPS or is_blocked(upgrade.verdicts)
+    """A line for each rule; a long or empty plan only names those that are ok. Findings come later, by step."""
+    short = len(upgrade.intended) > judge.DETAILED_HOPS or is_blocked(upgrade.verdicts) or not upgrade.path.hops
     if short:
         names = ", ".join(entry.rule for entry in upgrade.verdicts if entry.status == OK)
         head = columns.padded((OK, names), WIDTHS[:1])
