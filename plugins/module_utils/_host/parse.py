@@ -144,6 +144,7 @@ def _address(hexadecimal: str) -> str:
 
 # One pattern for each program, on what its version option prints.
 VERSION_PATTERNS: Mapping[str, str] = {
+    "iptables": r"^iptables v(\S+)",
     "kubeadm": r"v?(\d+\.\d+\.\d+\S*)",
     "kubelet": r"Kubernetes v?(\S+)",
     "kubectl": r"Client Version: v?(\S+)",
