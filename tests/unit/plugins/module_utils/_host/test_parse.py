@@ -6,6 +6,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from ansible_collections.kubeops.cluster.plugins.module_utils._health import node_facts
 from ansible_collections.kubeops.cluster.plugins.module_utils._host import parse
 
 FIXTURES = Path(__file__).parents[3] / "fixtures"
@@ -131,3 +132,8 @@ def test_runtime_endpoint(config: str, flags: str, expected: str | None) -> None
 )
 def test_architecture(machine: str, name: str) -> None:
     assert parse.architecture(machine) == name
+
+
+def test_every_program_that_is_asked_for_its_version_has_a_pattern() -> None:
+    assert node_facts.VERSION_OPTIONS.keys() <= parse.VERSION_PATTERNS.keys()
+    assert parse.program_version("iptables", "iptables v1.8.9 (nf_tables)\n") == "1.8.9"
