@@ -76,7 +76,7 @@ def present(minor: Minor, hosts: Sequence[Installed]) -> Choice | None:
 def begun(minor: Minor, hosts: Sequence[Installed], kubelets: Sequence[KubeVersion] | None) -> Choice | None:
     """The target of an unfinished upgrade or a trial.
 
-    hosts: the control plane nodes, which get kubeadm first. kubelets: of all nodes; None if they could not be read.
+    hosts: the control plane nodes, which get kubeadm first. kubelets: of those to upgrade; None if unknown.
     """
     running = [host.version for host in hosts if host.state != "absent" and host.version]
     started = [*running, *(host.kubeadm for host in hosts if host.state != "absent" and host.kubeadm)]

@@ -41,6 +41,7 @@ class Machines:
 
     def __init__(self, facts: list[dict[str, Any]], offered: list[str], has_api: bool = True) -> None:
         self.facts, self.offered, self.has_api = dict(zip(("cp1", "cp2", "w1"), facts)), offered, has_api
+        self.worker: dict[str, Any] = {}
 
     def run_on(self, host: str, module: str, _options: object) -> dict[str, Any]:
         return self.facts[host] if module.endswith("node_facts") else {"versions": self.offered, "complaint": ""}
@@ -48,8 +49,12 @@ class Machines:
     def run(self, _module: str, _options: object) -> tuple[str, dict[str, Any]]:
         if not self.has_api:
             return "", {"failed": True}
-        binaries = [facts["ansible_facts"]["kubeops_node"]["binaries"] for facts in self.facts.values()]
-        nodes = [{"version": own["kubelet"]["version"]} for own in binaries]
+        binaries = {name: facts["ansible_facts"]["kubeops_node"]["binaries"] for name, facts in self.facts.items()}
+        nodes = [
+            {"name": name, "version": own["kubelet"]["version"], "ready": True, "roles": [], "addresses": []}
+            for name, own in binaries.items()
+        ]
+        nodes[-1].update(self.worker)
         return "cp1", {"ansible_facts": {"kubeops_cluster": {"nodes": nodes}}}
 
 
@@ -81,6 +86,21 @@ CASES = {
 @pytest.mark.parametrize(("name", "facts", "version"), CASES.values(), ids=CASES)
 def test_the_release(name: str, facts: list[dict[str, Any]], version: str) -> None:
     assert resolved(name, Machines(facts, OFFERED)) == version
+
+
+@pytest.mark.parametrize(
+    ("worker", "version"),
+    [
+        ({"name": "stranger"}, "1.37.10"),
+        ({"ready": False}, "1.37.10"),
+        ({"ready": False, "roles": ["control-plane"]}, "1.37.9"),
+        ({"name": "renamed", "addresses": [{"type": "InternalIP", "address": "10.0.0.3"}]}, "1.37.9"),
+    ],
+)
+def test_a_node_that_no_run_can_upgrade_does_not_hold_the_release(worker: dict[str, Any], version: str) -> None:
+    machines = Machines([*at("1.37.9")[:2], node("1.37.0")], OFFERED)
+    machines.worker = worker
+    assert resolved(UPGRADE, machines, ansible_host="10.0.0.3") == version
 
 
 def test_an_api_outage_does_not_change_the_target() -> None:

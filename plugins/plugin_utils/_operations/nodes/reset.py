@@ -209,9 +209,9 @@ def _flaw(host: Host, path: str, manifest: Mapping[str, Any]) -> str:
 def _way_back(host: Host, path: str, manifest: Mapping[str, Any]) -> list[str]:
     """Where the backup and its key are, and the command that rebuilds the cluster from them."""
     variables = {"kubeops_confirm": cluster_name(host), "kubeops_snapshot": path}
+    # The inventory may have only the minor version, which then means the newest release.
     for version in manifest["rebuild"].get("traits", {}).get("version", ()):
-        if version.removeprefix("v") != str(host.get("kubeops_version") or "").removeprefix("v"):
-            variables["kubeops_version"] = version.removeprefix("v")
+        variables["kubeops_version"] = version.removeprefix("v")
     if manifest.get("cluster_key"):
         key = f"Keep it together with its key in {backup_key.directory(host)}."
     else:

@@ -118,11 +118,12 @@ def _in_two_steps(backup: Result, later: Result, otherwise: str) -> str:
     )
 
 
-def _use_old_settings(host: Host, differing: Iterable[str]) -> str:
+def _use_old_settings(host: Host, differing: Mapping[str, tuple[Any, Any]]) -> str:
     limit = f"!workers:!{WINDOWS}" if host.group(WINDOWS) else "!workers"
+    __, version = differing.get("kubeops_version", ("", ""))
     advice = {
-        "kubeops_version": f"If the workers were upgraded since, add --limit '{limit}', and run upgrade_cluster "
-        "afterwards",
+        "kubeops_version": f"Run with -e kubeops_version={version}. If the workers were upgraded since, add --limit "
+        f"'{limit}', and run upgrade_cluster afterwards",
         "kubeops_endpoint": "Without kubeops_endpoint, the new machine needs the address of the old one. If the "
         f"endpoint was moved since, add --limit '{limit}', and run move_endpoint afterwards",
         ENCRYPTED: "Run encrypt_secrets afterwards",

@@ -19,6 +19,7 @@ from ....module_utils._core import saved_text
 from ....module_utils._core.errors import Refusal
 from ....module_utils._core.finding import some
 from ....module_utils._version.version import KubeVersion, Minor
+from ..._inventory.cluster_nodes import cluster_nodes
 from ..._inventory.playbooks import BY_NAME
 from ..._inventory.proxy_environment import proxy_environment
 from ..._plan import document
@@ -34,6 +35,7 @@ from ..._run.step import COLLECTION, Steps, procedure
 from ..create import bundle_files
 
 VERSION = "kubeops_version"
+NODE_GROUPS = (GROUP, "workers", "windows_workers")
 # Without a control plane, so many workers are asked what the cluster ran.
 WORKERS_ASKED = 3
 
@@ -71,7 +73,7 @@ def _of_cluster(host: Host) -> Host:
 
 def _require_same(host: Host, minor: Minor) -> None:
     """The release replaces every host's value, so preflight could no longer see a difference."""
-    names = unique(*map(host.group, (GROUP, "workers", "windows_workers")))
+    names = unique(*map(host.group, NODE_GROUPS))
     given = {name: str(host.hostvars[name].get(VERSION, minor)).strip().removeprefix("v") for name in names}
     if others := [f"{name}: {version}" for name, version in given.items() if version != str(minor)]:
         fix = "set it once, for all hosts"
@@ -82,11 +84,23 @@ def _for_upgrade(nodes: ControlPlanes, host: Host, minor: Minor) -> Choice:
     hosts = list(_installed(nodes, host.group(GROUP)))
     __, answer = nodes.run(f"{COLLECTION}cluster_facts", {})
     cluster = answer.get("ansible_facts", {}).get("kubeops_cluster")
-    kubelets = patch_release.parsed(node["version"] for node in cluster["nodes"]) if cluster else None
+    kubelets = (
+        patch_release.parsed(node["version"] for node in _upgradable(host, cluster["nodes"])) if cluster else None
+    )
     if fixed := _approved(host, minor) or patch_release.begun(minor, hosts, kubelets):
         return fixed
     offered, running = _offered(nodes, host, minor, hosts), patch_release.present(minor, hosts)
     return running if running and running.version.line == minor and running.version > offered.version else offered
+
+
+def _upgradable(host: Host, registered: Sequence[Result]) -> Iterator[Result]:
+    """The Nodes that a run can upgrade. Any other could lag for good, and hold the cluster at its release."""
+    listed = cluster_nodes(unique(*map(host.group, NODE_GROUPS)), host.hostvars)
+    known = {name for node in listed for name in (node["name"], *node["addresses"])}
+    for node in registered:
+        names = (node["name"], *(entry["address"] for entry in node["addresses"] if entry["type"] == "InternalIP"))
+        if not known.isdisjoint(names) and (node["ready"] or "control-plane" in node["roles"]):
+            yield node
 
 
 def _for_others(nodes: ControlPlanes, host: Host, minor: Minor, playbook: str) -> Choice | None:

@@ -185,7 +185,8 @@ def test_nothing_is_deleted_without_a_backup_that_rebuilds(
 def test_a_half_reset_cluster_keeps_the_backup_of_the_first_run(saved: Callable[..., list[str]]) -> None:
     first = saved(FINAL, hours=1, taken=True)
     assert saved({**FINAL, "rebuild": {**KEYS, "missing": ["it lacks /pki/sa.key"]}}, taken=True) == first
-    assert re.search(r"rebuild_cluster -e kubeops_confirm=prod -e kubeops_snapshot=/\S+\.db\.age$", first[-1])
+    command = r"rebuild_cluster -e kubeops_confirm=prod -e kubeops_snapshot=/\S+\.db\.age -e kubeops_version=1\.36\.3$"
+    assert re.search(command, first[-1])
 
 
 def test_the_command_has_what_the_inventory_lacks(saved: Callable[..., list[str]]) -> None:

@@ -105,6 +105,7 @@ def test_refused_hosts(seen: dict[str, Any], message: str) -> None:
         ({"ansible_play_hosts": ["cp1"]}, "cp2 failed"),
         ({"kubeops_cluster_name": "test", "kubeops_confirm": "test"}, "it is from prod"),
         ({"kubeops_version": "v1.35.0"}, "Seen: kubeops_version is 1.35.0, but the backup has 1.34.3. Fix"),
+        ({"kubeops_version": "1.34.9"}, "Run with -e kubeops_version=1.34.3"),
         ({"kubeops_endpoint": ""}, "is 10.0.0.1:6443, but the backup has api:6443"),
         ({"kubeops_pod_subnet": "10.1.0.0/16"}, "kubeops_pod_subnet is.*Reinstall the workers"),
         ({"kubeops_cni": "calico"}, "kubeops_cni is calico, but the backup has flannel.*run migrate_cluster again"),
