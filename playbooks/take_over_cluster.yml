@@ -101,6 +101,9 @@
         bin_dir: "{{ __take_over_options.bin_dir }}"
         cluster: "{{ __take_over_options.cluster | default(omit) }}"
         node: "{{ __take_over_options.node | default(omit) }}"
+        manual: "{{ __take_over_options.manual | default(omit) }}"
+        accept_losses: "{{ __take_over_options.accept_losses | default(omit) }}"
+        patch_files: "{{ __take_over_options.patch_files | default(omit) }}"
       vars:
         __take_over_options: >-
           {{ lookup('kubeops.cluster.module_options', 'adopt/take_over.py:everything',
@@ -388,7 +391,7 @@
     - name: Start the DNS cache before kubelets use it
       kubeops.cluster.node_step: {function: "create/dns.py:before_kubelets"}
 
-    # The manual edits that the start of the run saw were only the previous etcd flags.
+    # The manual edits that the start of the run saw were the previous etcd flags, or are in the patches.
     - name: Store the cluster's new configuration
       kubeops.cluster.node_step: {function: "create/control_plane.py:settings", options: {manual: {}}}
 

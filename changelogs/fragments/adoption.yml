@@ -2,12 +2,12 @@
 ---
 breaking_changes:
   - >-
-    ``create_cluster`` refuses to remove a sidecar, variable, security context or other volume that was added manually to
-    a static pod manifest. Put it into ``kubeops_patches``, or set ``kubeops_manual_settings`` to ``drop``.
+    ``create_cluster`` refuses to remove a sidecar, variable, security context or other volume that was added manually
+    to a static pod manifest. Put it into ``kubeops_patches``, or set ``kubeops_manual_settings`` to ``drop``.
   - >-
-    The first change to a node that was adopted, or was created by an earlier release, is refused if it removes a flag or
-    field that protects something, such as ``--anonymous-auth=false``. So is ``container_runtime_adopt``. To accept the
-    loss, run once with ``-e kubeops_manual_settings=drop``.
+    The first change to a node that was adopted, or was created by an earlier release, is refused if it removes a flag
+    or field that protects something, such as ``--anonymous-auth=false``. So are ``container_runtime_adopt`` and
+    ``take_over_cluster``. To accept the loss, run once with ``-e kubeops_accept_losses=HOSTS``.
 bugfixes:
   - The plan names every setting that an adopted node loses.
   - A change of kube-proxy's settings keeps manual edits of its DaemonSet.

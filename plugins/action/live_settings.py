@@ -21,7 +21,7 @@ from ..module_utils._core.errors import KubeopsError
 from ..module_utils._core.finding import some
 from ..module_utils._core.module_call import failure
 from ..module_utils._health.system_objects import config_maps
-from ..module_utils._kubeadm import by_hand, cluster_configuration
+from ..module_utils._kubeadm import by_hand, cluster_configuration, first_change
 from ..module_utils._kubeadm.identity import Identity
 from ..plugin_utils._inventory import etcd_pin, extra_vars, live_settings
 from ..plugin_utils._inventory.secret_text import HIDDEN
@@ -114,6 +114,7 @@ class ActionModule(ActionBase):
             "manual": found.manual,
             "as_stored": found.as_stored,
             "kubelet_config_lost": bool(config_maps.defect("kubelet", answer["live"]["kubelet"])),
+            "shared_kubelet": first_change.digests(answer["live"]["kubelet"]),
             "encrypted": encrypted,
             **live_facts,
         }

@@ -101,6 +101,12 @@ options:
       - Whether the first change to a node that someone else configured may remove settings that protect something.
     type: bool
     default: false
+  shared_kubelet:
+    description:
+      - Workers only. Digests of the cluster's kubelet settings at the start of the run, from
+        M(kubeops.cluster.live_settings). A change of a setting that the node shared with the cluster is no loss.
+    type: dict
+    default: {}
 """
 
 EXAMPLES = r"""

@@ -68,6 +68,24 @@ options:
     description: The cluster's Service CIDR. If it is set, RV(found) also describes the cluster and this node's etcd.
     type: str
     default: ''
+  manual:
+    description:
+      - Manual edits of the static pod manifests, as found by M(kubeops.cluster.live_settings). It needs O(cluster).
+      - If it is set, the module first refuses to lose an edit that the patches lack, or a setting that protects
+        something.
+    type: dict
+    version_added: 1.3.0
+  accept_losses:
+    description: Whether the node may lose settings that protect something.
+    type: bool
+    default: false
+    version_added: 1.3.0
+  patch_files:
+    description: The kubeadm patches, each with C(path) and C(content). They are read instead of O(node.patches).
+    type: list
+    elements: dict
+    default: []
+    version_added: 1.3.0
 """
 
 EXAMPLES = r"""
@@ -102,10 +120,10 @@ from ..module_utils._core.module_call import run_module
 from ..module_utils._core.plan import Plan, refuse
 from ..module_utils._core.private_module import PrivateModule
 from ..module_utils._core.runner import Runner
-from ..module_utils._kubeadm import argspec, config, journal
+from ..module_utils._kubeadm import argspec, by_hand, config, journal, staged_patches
 from ..module_utils._modules.kubeadm_reconfigure import with_own_socket
 from ..module_utils._operations.endpoint.plan import Wanted
-from ..module_utils._operations.take_over import cluster, etcd, node
+from ..module_utils._operations.take_over import cluster, etcd, node, settings
 from ..module_utils._operations.take_over.model import BIN_DIR, Part, Request
 
 PARTS = {**node.PARTS, **etcd.PARTS, **cluster.PARTS}
@@ -124,9 +142,13 @@ def main() -> None:
             "unit_files": {"type": "dict", "default": {}},
             "bin_dir": {"type": "path", "default": BIN_DIR},
             "service_subnet": {"type": "str", "default": ""},
+            "manual": {"type": "dict"},
+            "accept_losses": {"type": "bool", "default": False},
+            "patch_files": staged_patches.OPTION,
             "lock_timeout": journal.LOCK_TIMEOUT,
         },
         required_together=[("cluster", "node")],
+        required_by={"manual": "cluster"},
         supports_check_mode=True,
     )
     run_module(module, run)
@@ -135,10 +157,13 @@ def main() -> None:
 def run(module: AnsibleModule) -> dict[str, Any]:
     """Under this node's lock, which the module of a killed run may still hold."""
     params, runner = module.params, Runner(module)
-    with journal.exclusive(params["lock_timeout"]):
+    with journal.exclusive(params["lock_timeout"]), staged_patches.directory("", params["patch_files"]) as staged:
         if not params["parts"]:
             return {"changed": False, "found": _found(runner, params["service_subnet"])}
-        request = _request(runner, params)
+        request = _request(runner, params, staged)
+        if params["manual"] is not None:
+            addons, manual = argspec.cluster(params["cluster"]).addons, by_hand.read(params["manual"])
+            settings.require_kept(request, addons, manual, accepted=params["accept_losses"])
         plans = [ensure(PARTS[name], request, module.check_mode) for name in params["parts"]]
     steps, diffs = (step for one in plans for step in one.steps), (diff for one in plans for diff in one.diffs)
     return Plan(tuple(steps), diffs=tuple(diffs)).as_result()
@@ -152,7 +177,7 @@ def _found(runner: Runner, service_subnet: str) -> dict[str, Any]:
     return found
 
 
-def _request(runner: Runner, params: Mapping[str, Any]) -> Request:
+def _request(runner: Runner, params: Mapping[str, Any], staged: str) -> Request:
     endpoint = Wanted(params["endpoint"], tuple(params["old_endpoints"]))
     request = Request(runner, endpoint, params["api_port"], unit_files=params["unit_files"], bin_dir=params["bin_dir"])
     if not params["cluster"]:
@@ -160,8 +185,7 @@ def _request(runner: Runner, params: Mapping[str, Any]) -> Request:
             raise KubeopsError("the parts of a control plane node need the options cluster and node")
         return request
     own = with_own_socket(argspec.node(params["node"]))
-    # While the run is planned, the patches have not been written yet.
-    own = own if Path(own.patches).is_dir() else replace(own, patches="")
+    own = replace(own, patches=staged or own.patches)
     documents = config.init_documents(argspec.cluster(params["cluster"]), own)
     return replace(request, documents=tuple(documents), address=own.address)
 

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from .errors import Refusal
 
 RULE = "settings.lost"
-ACCEPT = "To accept the loss, run once with -e kubeops_manual_settings=drop"
+ACCEPT = "To accept the loss, run once with -e kubeops_accept_losses=HOSTS, the hosts that report it"
 # By the names that Kubernetes, etcd and container runtimes use.
 _PROTECTS = re.compile(
     # A volume protects nothing without a flag, and kubeadm mounts whichever CA directories the host has.

@@ -8,7 +8,7 @@ They are in the running pods, but not in what kubeadm generates from the cluster
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
@@ -27,6 +27,8 @@ PER_NODE = (
     "listen-client-urls",
     "listen-peer-urls",
 )
+# Fields of a pod or a container that are compared as a whole.
+_WHOLE_FIELDS = ("hostAliases", "dnsConfig", "lifecycle", "envFrom")
 
 
 @dataclass(frozen=True)
@@ -80,11 +82,7 @@ def _others(spec: Mapping[str, Any]) -> list[str]:
         *(f"container {sidecar['name']}" for sidecar in (*sidecars, *(spec.get("initContainers") or ()))),
         *(f"env {name}" for name in variables if not name.lower().endswith("_proxy")),
         *(f"volume {volume['name']}" for volume in spec.get("volumes") or () if not volume.get("hostPath")),
-        *(
-            name
-            for name in ("hostAliases", "dnsConfig", "lifecycle", "envFrom")
-            if spec.get(name) or container.get(name)
-        ),
+        *(name for name in _WHOLE_FIELDS if spec.get(name) or container.get(name)),
         *losses.settings(spec.get("securityContext") or {}, "spec.securityContext"),
         *losses.settings(container.get("securityContext") or {}, "securityContext"),
     ]
@@ -122,7 +120,15 @@ def added(live: Settings, generated: Iterable[Settings]) -> Settings:
 def same(live: str, wanted: str, manual: Settings) -> bool:
     """Tell whether two manifests are equal apart from these settings, ignoring the order of flags and volumes."""
     try:
-        return live == wanted or _without(live, manual) == _without(wanted, manual)
+        if live == wanted:
+            return True
+        old, new = _without(live, manual), _without(wanted, manual)
+        if manual.others:
+            # What a patch sets is compared, because its value may be new.
+            unpatched = {*manual.others} - {*_others(new["spec"])}
+            for pod in (old, new):
+                _remove_others(pod["spec"], unpatched)
+        return bool(old == new)
     except (simple_yaml.NotRead, LookupError, TypeError):
         return False
 
@@ -141,6 +147,30 @@ def _without(manifest: str, manual: Settings) -> Any:
         items = [item for item in owner.get(key, []) if item["name"] not in manual.volumes]
         owner[key] = sorted(items, key=lambda item: str(item["name"]))
     return pod
+
+
+def _remove_others(spec: dict[str, Any], names: Collection[str]) -> None:
+    """Remove what _others has named, and the volumes that only those containers mount."""
+
+    def remove(owner: dict[str, Any], key: str, kind: str, unwanted: Collection[str] = names) -> None:
+        owner[key] = [item for item in owner.get(key) or () if f"{kind} {item['name']}" not in unwanted]
+
+    def mounted() -> set[str]:
+        containers = (*spec["containers"], *(spec.get("initContainers") or ()))
+        return {f"volume {mount['name']}" for container in containers for mount in container.get("volumeMounts") or ()}
+
+    main, mounted_before = spec["containers"][0], mounted()
+    remove(spec, "containers", "container")
+    remove(spec, "initContainers", "container")
+    remove(main, "env", "env")
+    remove(main, "volumeMounts", "volume")
+    remove(spec, "volumes", "volume", {*names, *(mounted_before - mounted())})
+    for owner, path in ((spec, "spec.securityContext"), (main, "securityContext")):
+        for name in {*_WHOLE_FIELDS}.intersection(names):
+            owner.pop(name, None)
+        if any(name.startswith(path) for name in names):
+            context = losses.settings(owner.get("securityContext") or {}, path)
+            owner["securityContext"] = {name: value for name, value in context.items() if name not in names}
 
 
 def lines(manual: Manual) -> list[str]:

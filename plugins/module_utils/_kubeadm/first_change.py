@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+import hashlib
+from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any
@@ -24,13 +25,20 @@ PLUGINS = "--enable-admission-plugins"
 _COMPONENT_CONFIGS = ("ConfigMap kubelet-config/kubelet", "ConfigMap kube-proxy/config.conf")
 
 
-def accounted(planned: Plan, skipped: Collection[str] = (), *, accepted: bool = False) -> Plan:
+def accounted(
+    planned: Plan, skipped: Collection[str] = (), *, accepted: bool = False, shared: Mapping[str, str] | None = None
+) -> Plan:
     """The plan with what each step loses. Raises Refusal if that protects something, unless it is accepted.
 
     skipped: files whose settings have no effect, or have been accounted for.
+    shared: digests of the cluster's kubelet configuration before this run. The control plane accounts for that.
     """
     texts = {diff["before_header"]: (diff["before"], diff["after"]) for diff in planned.diffs}
     lost = {step.target: _of_step(step, *texts[step.target]) for step in planned.steps if step.target in texts}
+    if shared and paths.KUBELET_CONFIG in lost:
+        own = {name for name, __ in digests(texts[paths.KUBELET_CONFIG][0]).items() ^ shared.items()}
+        own.add(losses.UNREADABLE.name)
+        lost[paths.KUBELET_CONFIG] = [loss for loss in lost[paths.KUBELET_CONFIG] if loss.name in own]
     lost = {target: found for target, found in lost.items() if found and target not in skipped}
     if not accepted:
         losses.require_none(lost, VARIABLES)
@@ -39,6 +47,14 @@ def accounted(planned: Plan, skipped: Collection[str] = (), *, accepted: bool = 
         for step in planned.steps
     )
     return replace(planned, steps=tuple(steps))
+
+
+def digests(text: str) -> dict[str, str]:
+    """The settings of a YAML file, with digests for their values, which may be secret. Empty if it cannot be read."""
+    with suppress(simple_yaml.NotRead):
+        found = losses.settings(simple_yaml.parse(text))
+        return {name: hashlib.sha256(value.encode()).hexdigest()[:16] for name, value in found.items() if name}
+    return {}
 
 
 def _of_step(step: Step, old: str, new: str) -> list[losses.Loss]:

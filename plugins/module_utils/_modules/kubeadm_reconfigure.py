@@ -52,6 +52,7 @@ OPTIONS: dict[str, Any] = {
     "recreate_addons": {"type": "bool", "default": False},
     "manual": {"type": "dict", "default": {}},
     "accept_losses": {"type": "bool", "default": False},
+    "shared_kubelet": {"type": "dict", "default": {}},
     "patch_files": staged_patches.OPTION,
     "drain": {"type": "str", "choices": ["refuse", "request", "done"], "default": "refuse"},
     "lock_timeout": journal.LOCK_TIMEOUT,
@@ -105,7 +106,8 @@ def _accounted(module: Call, planned: Plan) -> Plan:
         *installation.observe(Runner(module))["unread"],
         *([paths.KUBELET_CONFIG] if Path(KEPT).is_dir() else []),
     ]
-    return first_change.accounted(planned, skipped, accepted=module.params["accept_losses"])
+    accepted, shared = module.params["accept_losses"], module.params["shared_kubelet"]
+    return first_change.accounted(planned, skipped, accepted=accepted, shared=shared)
 
 
 def _with_kubelet_checked(module: Call, planned: Plan) -> Plan:

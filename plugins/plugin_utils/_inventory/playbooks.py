@@ -123,7 +123,7 @@ ONLY_UPGRADES = (
 LIMIT = "use --limit HOST instead"
 TO_FETCH = ("etcd_fetch_directory", "etcd_fetch_key_file", "etcd_fetch_ca_file")
 TO_RESTART_ETCD = ("etcd_restore_timeout", "etcd_aftermath_clear")
-TO_JOIN = ("kubeops_on_partial", CONFIRM, "kubeops_kubelet_drain", "kubeops_manual_settings")
+TO_JOIN = ("kubeops_on_partial", CONFIRM, "kubeops_kubelet_drain", "kubeops_manual_settings", "kubeops_accept_losses")
 TO_OVERRIDE = ("preflight_ignore", "kubeops_ignore_preflight", "cni_force_conflicts")
 TO_REMOVE = (
     "remove_node_single_control_plane", "remove_node_abandon_local_volumes", "remove_node_delete_empty_dir",

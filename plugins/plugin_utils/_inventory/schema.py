@@ -494,9 +494,15 @@ VARIABLES: tuple[Variable, ...] = (
         "refuse",
         "How to handle manual changes to static pod manifests. C(keep) adds flags and hostPath volumes to the cluster "
         "configuration. With C(refuse) they stay, and a run that would change the same component stops and lists them. "
-        "C(drop) removes them, and accepts that an adopted node loses settings that protect something.",
+        "C(drop) removes them.",
         choices=("refuse", "keep", "drop"),
         same=True,
+    ),
+    Variable(
+        "kubeops_accept_losses",
+        "list",
+        [],
+        "Adopted hosts that may lose the protective settings that a run has refused to remove. Give it for one run.",
     ),
     Variable("kubeops_ignore_preflight", "list", [], "Names of kubeadm preflight checks whose errors are ignored."),
     Variable(

@@ -138,6 +138,11 @@ class Host:
         found = self.get("kubeops_joining")
         return None if found is None else list(found)
 
+    @property
+    def accepts_losses(self) -> bool:
+        """Whether it may lose protective settings that someone else has made."""
+        return self.get("inventory_hostname") in named(self.get("kubeops_accept_losses"))
+
     def in_inventory(self, name: str) -> bool:
         """Whether the variable is set in the inventory, and not only by a role default."""
         return name in self.hostvars[self.name]

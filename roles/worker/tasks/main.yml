@@ -32,6 +32,7 @@
     extra: "{{ __worker_options.extra }}"
     keep_kubelet_flags: "{{ __worker_options.keep_kubelet_flags }}"
     accept_losses: "{{ __worker_options.accept_losses }}"
+    shared_kubelet: "{{ __worker_options.shared_kubelet }}"
     kubelet_config_pending: "{{ __worker_options.kubelet_config_pending }}"
     patch_files: "{{ __worker_options.patch_files }}"
     drain: "{{ __worker_options.drain }}"

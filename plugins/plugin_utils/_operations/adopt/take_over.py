@@ -104,7 +104,7 @@ def _cluster_problems(host: Host, found: Mapping[str, Mapping[str, Any]]) -> Ite
 
 
 def manual_settings(manual: Mapping[str, Mapping[str, Mapping[str, Any]]], *, patched: bool = False) -> list[str]:
-    """Manual edits, apart from the API servers' way to etcd. patched: create_cluster checks what the patches keep."""
+    """Manual edits, apart from the API servers' way to etcd. patched: the plan checks what the patches keep."""
 
     def others(found: by_hand.Settings) -> by_hand.Settings:
         flags = {name: values for name, values in found.flags.items() if name not in ETCD_CLIENT}
@@ -247,7 +247,15 @@ def everything(host: Host, *, old_endpoints: Sequence[str]) -> dict[str, Any]:
     control_planes = host.group(CONTROL_PLANE)
     own = CONTROL_PLANE_PARTS if host.name in control_planes else ()
     shared = CLUSTER_PARTS if host.name == control_planes[0] else ()
-    return part_options(host, (*NODE_PARTS, *own, *shared), old_endpoints)
+    options = part_options(host, (*NODE_PARTS, *own, *shared), old_endpoints)
+    if not own:
+        return options
+    return {
+        **options,
+        "manual": host.live.get("manual") or {},
+        "accept_losses": host.accepts_losses,
+        "patch_files": control_plane.patches(host),
+    }
 
 
 def due(host: Host, *, decided: Result, read: PerHost, parts: PerHost) -> dict[str, Any]:

@@ -214,7 +214,7 @@ def _adoption(host: Host) -> dict[str, str]:
     """A take-over has turned the old file into variables."""
     if not _is_of_others(host) or host.get("__container_runtime_carried"):
         return {}
-    return {"adoption": "accept" if host.setting("kubeops_manual_settings") == "drop" else "refuse"}
+    return {"adoption": "accept" if host.accepts_losses else "refuse"}
 
 
 def files(host: Host) -> dict[str, Any] | None:

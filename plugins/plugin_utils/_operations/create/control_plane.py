@@ -377,7 +377,7 @@ def settings(host: Host) -> dict[str, Any]:
         "drain": drain(host),
         "recreate_addons": _lists_addons(host),
         "manual": host.live.get("manual") or {},
-        "accept_losses": host.setting("kubeops_manual_settings") == "drop",
+        "accept_losses": host.accepts_losses,
     }
 
 

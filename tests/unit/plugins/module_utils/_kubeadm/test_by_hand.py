@@ -178,3 +178,29 @@ def test_edits_that_only_a_patch_can_keep(old: str, new: str, others: list[str])
     assert ["kubeops_patches" in refused.fix for refused in refusals] == [True] * len(others)
     patched = Generated({"kube-apiserver": manifest("v=2").replace(old, new)})
     assert not drift.refuse_losing(drift.plan(patched, live), kept)
+
+
+KMS = "  - image: kms:1\n    name: kms\n    volumeMounts:\n" + MOUNT + "  hostNetwork: true\n  volumes:\n" + VOLUME
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("    image:", ENV.format("GODEBUG")),
+        ("  hostNetwork: true\n  volumes:\n", KMS),
+        ("  volumes:\n", "  volumes:\n  - emptyDir: {}\n    name: socket\n"),
+        ("    image:", "    securityContext:\n      runAsUser: 9\n    image:"),
+        ("  hostNetwork:", "  hostAliases:\n  - ip: 10.0.0.9\n  hostNetwork:"),
+    ],
+)
+@pytest.mark.parametrize("flags", [(), ("v=2",)])
+def test_such_edits_stop_only_a_run_that_changes_the_component(old: str, new: str, flags: tuple[str, ...]) -> None:
+    edited = manifest().replace(old, new)
+    manual, live = by_hand.read(found(edited)), Live({"kube-apiserver": edited})
+    planned = drift.plan(drift.leave_manual(Generated({"kube-apiserver": manifest(*flags)}), live, manual, "cp1"), live)
+    assert len(planned.steps) == len(drift.refuse_losing(planned, manual)) == len(flags)
+
+
+def test_a_patch_changes_the_value_of_a_manual_variable() -> None:
+    edited = manifest().replace("    image:", ENV.format("GODEBUG"))
+    assert not by_hand.same(edited, edited.replace("secret", "other"), Settings(others=["env GODEBUG"]))

@@ -9,6 +9,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._core.errors impor
 from ansible_collections.kubeops.cluster.plugins.module_utils._core.plan import Plan
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm import drift, first_change
 from ansible_collections.kubeops.cluster.plugins.module_utils._kubeadm.generate import Generated
+from ansible_collections.kubeops.cluster.plugins.plugin_utils._run.host import Host
 
 
 def pod(*flags: str, more: str = "") -> dict[str, dict[str, str]]:
@@ -59,7 +60,7 @@ ANONYMOUS = "authentication:\n  anonymous:\n    enabled: {}\n"
     ],
 )
 def test_a_protection_is_refused_until_its_loss_is_accepted(old, new, named):
-    with pytest.raises(Refusal, match="kubeops_manual_settings=drop") as refusal:
+    with pytest.raises(Refusal, match="kubeops_accept_losses=HOSTS") as refusal:
         first_change.accounted(planned(old, new))
     assert refusal.value.seen.endswith(f"it {named}") and "hunter2" not in str(refusal.value)
     (step,) = first_change.accounted(planned(old, new), accepted=True).steps
@@ -86,3 +87,33 @@ def test_other_losses_are_named(old, new, named):
 def test_a_file_that_the_kubelet_does_not_read_loses_nothing():
     plan = planned(kubelet("tlsCertFile: /k.crt\n"), kubelet("a: 1\n"))
     assert first_change.accounted(plan, [paths.KUBELET_CONFIG]) == plan
+
+
+RESERVED = "a: 1\nsystemReserved:\n  memory: {}\n"
+
+
+def test_a_worker_follows_a_change_of_the_clusters_configuration():
+    old = RESERVED.format("1Gi")
+    plan = planned(kubelet(old), kubelet("a: 1\nreadOnlyPort: 10255\n"))
+    assert first_change.accounted(plan, shared=first_change.digests(old)) == plan
+    assert "1Gi" not in str(first_change.digests(old))
+
+
+@pytest.mark.parametrize("shared", [RESERVED.format("1Gi"), "a: 1\n", ""])
+@pytest.mark.parametrize("own", [RESERVED.format("2Gi"), "a: &anchor 1\n"])
+def test_a_workers_own_setting_is_still_refused(own, shared):
+    with pytest.raises(Refusal, match="it removes"):
+        first_change.accounted(planned(kubelet(own), kubelet("a: 1\n")), shared=first_change.digests(shared))
+
+
+@pytest.mark.parametrize(
+    ("given", "accepts"),
+    [
+        ({"kubeops_accept_losses": ["w1"]}, True),
+        ({"kubeops_accept_losses": "cp1,w1"}, True),
+        ({"kubeops_accept_losses": "w10"}, False),
+        ({"kubeops_manual_settings": "drop"}, False),
+    ],
+)
+def test_only_the_named_hosts_accept_losses(given, accepts):
+    assert Host({"inventory_hostname": "w1", **given}).accepts_losses is accepts
