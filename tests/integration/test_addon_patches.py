@@ -54,7 +54,7 @@ def on_node(source: Path, patch: str, *, marked: bool = True) -> tuple[Any, Any]
         (source / "corednsdeployment.yaml").write_text(patch)
     peers = {"cp1": {}, "cp2": {} if marked else {"kubeops_patches": "/other"}}
     given = {"inventory_hostname": "cp1", "groups": {"control_plane": list(peers)}, "hostvars": peers}
-    files = control_plane.patches(Host({**given, "kubeops_patches": source}), "control_plane", str(source))
+    files = control_plane.patches(Host({**given, "kubeops_patches": source}), str(source))
     for one in files:
         Path(one["path"]).parent.mkdir(exist_ok=True)
         Path(one["path"]).write_text(one["content"])

@@ -253,6 +253,7 @@ def test_kube_proxy_keeps_a_server_on_loopback(tmp_path: Path, monkeypatch: pyte
     monkeypatch.setattr(paths, "RUN", str(tmp_path))
     monkeypatch.setattr(command, "run", dry_run)
     monkeypatch.setattr(reconfigure, "_restart_kube_proxy", lambda: None)
+    monkeypatch.setattr(reconfigure, "_update_edited_kube_proxy", lambda _steps: False)
     changed = drift.plan(wanted, Live(config_maps={"kube-proxy": {**live, "config.conf": "mode: ipvs"}}))
     reconfigure.act(Mock(), changed, documents, "")
     assert written == [live]

@@ -136,9 +136,9 @@ WRONG: dict[str, tuple[Callable[[Inventory], None], tuple[str, ...]]] = {
         ("hosts.duplicate_name", "kubeops_node_name = w2", "its own kubeops_node_name"),
     ),
     "no version": (without("kubeops_version"), ("version.missing", "kubeops_version", "write kubeops_version: 1.")),
-    "version without patch": (
-        variable("kubeops_version", 1.36),
-        ("version.malformed", "kubeops_version = 1.36", "kubeops_version: '1.36.0'"),
+    "version with a wildcard": (
+        variable("kubeops_version", "1.36.x"),
+        ("version.malformed", "kubeops_version = 1.36.x", "write the version"),
     ),
     "version of long ago": (
         variable("kubeops_version", "1.27.4"),
@@ -277,7 +277,7 @@ TOGETHER = {
         "mirror without scheme",
         "node name with an underscore",
         "duplicate address",
-        "version without patch",
+        "version with a wildcard",
         "subnet with host bits",
         "endpoint is a URL",
         "no bundle",

@@ -75,7 +75,7 @@ def test_limits(node, given, wanted):
 
 @pytest.mark.parametrize(("node", "reserved"), [(NEW, {"memory": None}), (OURS, {"memory": None}), (OLD, None)])
 def test_the_sum_of_a_pool_with_the_memory_manager_stays_right(node, reserved):
-    (patch,) = control_plane.patches(here(node, {POOL: STATIC}), "control_plane")
+    (patch,) = control_plane.patches(here(node, {POOL: STATIC}))
     assert json.loads(patch["content"]).get("systemReserved") == reserved
 
 
