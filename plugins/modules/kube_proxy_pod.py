@@ -38,8 +38,10 @@ from ..module_utils._core.module_call import run_module
 from ..module_utils._kube import api_object, workload
 from ..module_utils._kube.api import ApiClient, admin, object_path
 
-NAME, NAMESPACE = "kube-proxy", "kube-system"
-TIMEOUT, POLL_SECONDS = 180.0, 1.0
+NAME = "kube-proxy"
+NAMESPACE = "kube-system"
+TIMEOUT = 180.0
+POLL_SECONDS = 1.0
 
 
 def _image(spec: Mapping[str, Any]) -> str:
