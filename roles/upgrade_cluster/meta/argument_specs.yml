@@ -258,4 +258,5 @@ argument_specs:
           runs after the new kubelet and the OS packages are installed.
   variables:
     short_description: Validate the settings that patch_nodes and migrate_cluster share with an upgrade
+    description: They are the same as those of the entry point main.
     options: *options
