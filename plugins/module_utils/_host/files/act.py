@@ -75,7 +75,9 @@ def apply_units(runner: Runner, steps: Sequence[Step]) -> None:
     boot = [step for step in steps if step.action in (ENABLE, DISABLE)]
     if not boot and any(step.action == DAEMON_RELOAD for step in steps):
         runner.run(["systemctl", "daemon-reload"])
-    for step in [*boot, *(step for step in steps if step.action in (RESTART, RELOAD, START))]:
+    for action in dict.fromkeys(step.action for step in boot):
+        runner.run(["systemctl", action, *(step.target for step in boot if step.action == action)])
+    for step in (step for step in steps if step.action in (RESTART, RELOAD, START)):
         _apply_unit(runner, step)
     _require_active(runner, [step.target for step in steps if step.action in (RESTART, START)])
 
