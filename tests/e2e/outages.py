@@ -442,6 +442,14 @@ def corefile_answers_nxdomain(cluster: Cluster) -> Iterator[float]:
     yield 10
 
 
+@outage("dns.policy", names="kube-system/deny", by_hand={"cp1": f"{KUBECTL} -n kube-system delete networkpolicy deny"})
+def flannel_with_a_policy_that_isolates_coredns(cluster: Cluster) -> Iterator[float]:
+    metadata = {"name": "deny", "namespace": "kube-system"}
+    policy = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata}
+    create(cluster, {**policy, "spec": {"podSelector": {}}})
+    yield 5
+
+
 @outage("node.limit", names="default/leak", by_hand={"cp1": f"{KUBECTL} delete pod leak --now"})
 def pod_leaks_processes(cluster: Cluster) -> Iterator[float]:
     """Its limit is lowered, because the lab's nodes share their memory."""

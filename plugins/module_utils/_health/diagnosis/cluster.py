@@ -15,6 +15,7 @@ from ..._core.errors import KubeopsError
 from ..._kube import api_object
 from ..._kube.api import API_SERVER_MANIFEST, ApiClient, config_map_data, object_path
 from ..._kube.drain import extended
+from ..._kube.drain.model import selected
 from ..._kubeadm import addons, cluster_configuration, config, logs
 from ..._kubeadm.privileged import privileged
 from ..._kubeadm.probe import READY_SECONDS, own_node_name
@@ -195,8 +196,23 @@ def targets(api: ApiClient) -> Targets:
         "dns_address": probe.dns_address(api),
         "api_address": str(service.get("spec", {}).get("clusterIP", "")),
         "dns_pods": [_place(pod) for pod in pods if _serves_dns(pod)],
+        "dns_policies": isolating(policies, [pod for pod in pods if _serves_dns(pod)]),
         "sources": sources(pods, {policy["metadata"]["namespace"] for policy in policies}),
     }
+
+
+def isolating(policies: Iterable[Mapping[str, Any]], pods: Sequence[Mapping[str, Any]]) -> list[str]:
+    """The NetworkPolicies that limit who may connect to one of these pods, as NAMESPACE/NAME."""
+    return [
+        f"{policy['metadata']['namespace']}/{policy['metadata']['name']}"
+        for policy in policies
+        if "Ingress" in policy["spec"]["policyTypes"]
+        and any(
+            pod["metadata"]["namespace"] == policy["metadata"]["namespace"]
+            and selected(policy["spec"].get("podSelector") or {}, pod["metadata"]["labels"])
+            for pod in pods
+        )
+    ]
 
 
 def _serves_dns(pod: Mapping[str, Any]) -> bool:

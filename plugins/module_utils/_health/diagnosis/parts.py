@@ -253,6 +253,7 @@ class Targets(TypedDict, total=False):
     dns_address: str
     api_address: str
     dns_pods: list[Place]
+    dns_policies: list[str]
     sources: dict[str, Place]
 
 

@@ -86,6 +86,7 @@ RULES: tuple[Callable[[Evidence], Iterator[Cause]], ...] = (
     rules_dns.failing,
     rules_dns.missing,
     rules_dns.wrong_answers,
+    rules_dns.isolated,
     rules_pods.service_proxy,
     rules_extensions.aggregated_apis,
     rules_pods.lacking,

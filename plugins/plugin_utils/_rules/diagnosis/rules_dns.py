@@ -128,6 +128,17 @@ def wrong_answers(seen: Evidence) -> Iterator[Cause]:
     yield Cause("dns.answers", (CLUSTER,), what, lines, fix, LIKELY)
 
 
+def isolated(seen: Evidence) -> Iterator[Cause]:
+    """Pods reach each other, but not CoreDNS, which a NetworkPolicy selects."""
+    policies = (seen.cluster.get("targets") or {}).get("dns_policies")
+    lost = [(host, path) for host, path in seen.unanswered_paths("dns_pod") if path["source"].startswith("pod ")]
+    if policies and lost and not seen.failed_paths("test_pod"):
+        text = "add a NetworkPolicy that lets all namespaces reach the CoreDNS pods at UDP and TCP port 53"
+        fix = Fix(text, query(f"-n {policies[0].partition('/')[0]} describe networkpolicies"))
+        lines = (f"NetworkPolicies that select CoreDNS: {', '.join(policies)}", quote_path(*lost[0]))
+        yield Cause("dns.policy", (CLUSTER,), "a NetworkPolicy keeps pods from reaching CoreDNS", lines, fix, LIKELY)
+
+
 def missing(seen: Evidence) -> Iterator[Cause]:
     """The DNS Service exists, but has no pods."""
     targets = seen.cluster.get("targets") or {}
