@@ -19,7 +19,6 @@ import yaml
 
 from .plain_kubeadm import PlainCluster
 
-MEMBERS = {"etcd1": "cp1", "etcd2": "cp2", "etcd3": "w1"}
 PKI = "/etc/ssl/etcd/ssl"
 PORT = 8443
 ENVIRONMENT = """\
@@ -115,9 +114,17 @@ DNS_ADDRESS = "172.20.0.3"
 
 @dataclass
 class ForeignCluster(PlainCluster):
-    """Two control planes and a worker."""
+    """Control planes and a worker. The first three nodes run etcd."""
 
     names: tuple[str, ...] = ("cp1", "cp2", "w1")
+
+    @property
+    def control_planes(self) -> list[str]:
+        return [name for name in self.names if name.startswith("cp")]
+
+    @property
+    def members(self) -> dict[str, str]:
+        return {f"etcd{number}": host for number, host in enumerate(self.names[:3], 1)}
 
     @property
     def endpoint(self) -> str:
@@ -129,7 +136,7 @@ class ForeignCluster(PlainCluster):
         return f"*:{PORT}"
 
     def make(self) -> None:
-        """etcd and the balancer first; the second control plane joins by kubeadm, too."""
+        """etcd and the balancer first; the other control planes join by kubeadm, too."""
         self.install()
         self.install(kinds=["tool"], tools=["etcd", "etcdctl", "etcdutl"], bin_dir="/usr/local/bin")
         self._etcd()
@@ -139,12 +146,13 @@ class ForeignCluster(PlainCluster):
         self._init()
         key = self.sh("cp1", "kubeadm init phase upload-certs --upload-certs --config /root/kubeadm.json").split()[-1]
         join = self.sh("cp1", "kubeadm token create --print-join-command").strip() + " --ignore-preflight-errors all"
-        self.sh("cp2", f"{join} --control-plane --certificate-key {key}")
+        for node in self.control_planes[1:]:
+            self.sh(node, f"{join} --control-plane --certificate-key {key}")
         self.sh("w1", join)
         self._networks()
 
     def _etcd(self) -> None:
-        members = {name: host for name, host in MEMBERS.items() if host in self.names}
+        members = self.members
         peers = ",".join(f"{name}=https://{self.address(host)}:2380" for name, host in members.items())
         with tempfile.TemporaryDirectory() as scratch:
             authority = Path(scratch, "ca")
@@ -171,14 +179,14 @@ class ForeignCluster(PlainCluster):
 
     def _link_client(self, node: str) -> None:
         """The cluster's configuration names one node's client certificate, so every control plane has all names."""
-        for other in {"cp1", "cp2"} - {node} if node.startswith("cp") else ():
+        for other in {*self.control_planes} - {node} if node.startswith("cp") else ():
             for suffix in (".pem", "-key.pem"):
                 self.sh(node, f"ln -sf {PKI}/node-{node}{suffix} {PKI}/node-{other}{suffix}")
 
     def _balancer(self) -> None:
-        servers = "\n".join(f"  server {host} {self.address(host)}:6443" for host in ("cp1", "cp2"))
-        self._write("w1", "/etc/haproxy/haproxy.cfg", HAPROXY.format(bind=self.listens, servers=servers))
-        self.sh("w1", "systemctl enable -q haproxy; systemctl restart haproxy")
+        servers = "\n".join(f"  server {host} {self.address(host)}:6443" for host in self.control_planes)
+        self._write("w1", "/root/proxy.cfg", HAPROXY.format(bind=self.listens, servers=servers))
+        self.sh("w1", "systemd-run --unit=proxy haproxy -db -f /root/proxy.cfg")
 
     def _documents(self) -> list[dict[str, Any]]:
         init, cluster, *others = super()._documents()
@@ -188,7 +196,7 @@ class ForeignCluster(PlainCluster):
             "networking": {**cluster["networking"], "serviceSubnet": "172.20.0.0/16", "dnsDomain": "corp.local"},
             "etcd": {
                 "external": {
-                    "endpoints": [f"https://{self.address(host)}:2379" for host in MEMBERS.values()],
+                    "endpoints": [f"https://{self.address(host)}:2379" for host in self.members.values()],
                     "caFile": f"{PKI}/ca.pem", "certFile": f"{client}.pem", "keyFile": f"{client}-key.pem",
                 }
             },
@@ -238,7 +246,7 @@ class KubesprayCluster(ForeignCluster):
         self.kubectl("cp1", "-n kube-system delete pods -l k8s-app=kube-proxy")
         self._own_dns()
         self._proxy_pod()
-        for node in ("cp1", "cp2"):
+        for node in self.control_planes:
             for kind, text in RENEWAL.items():
                 self._write(node, f"/etc/systemd/system/k8s-certs-renew.{kind}", text)
             self.sh(node, "systemctl daemon-reload; systemctl enable -q --now k8s-certs-renew.timer")
@@ -271,7 +279,7 @@ class KubesprayCluster(ForeignCluster):
 
     def _documents(self) -> list[dict[str, Any]]:
         init, cluster, kubelet, proxy = super()._documents()
-        names = ["localhost", "127.0.0.1", *map(self.address, ("cp1", "cp2"))]
+        names = ["localhost", "127.0.0.1", *map(self.address, self.control_planes)]
         cluster |= {"certificatesDir": CERTIFICATES, "apiServer": {**cluster["apiServer"], "certSANs": names}}
         return [init, cluster, {**kubelet, "clusterDNS": [DNS_ADDRESS]}, proxy]
 
@@ -283,7 +291,7 @@ class KubesprayCluster(ForeignCluster):
             "kube_service_addresses": "172.20.0.0/16",
             "etcd_data_dir": "/var/lib/etcd",
         }
-        groups = {"kube_control_plane": ("cp1", "cp2"), "kube_node": ("w1",), "etcd": self.names}
+        groups = {"kube_control_plane": self.control_planes, "kube_node": ("w1",), "etcd": self.names[:3]}
         content = {
             "vars": {**login, **settings},
             "hosts": {node: {"ansible_host": self.address(node), "ip": self.address(node)} for node in self.names},

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The read-only playbooks and adoption, on an imitation of a Kubespray cluster with Kubespray's own inventory."""
+"""The read-only playbooks, adoption and a take-over, on an imitation of a Kubespray cluster with its own inventory."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from .cluster import BUNDLE, FULL_ONLY, Cluster
 from .conftest import own_lab
 from .foreign_cluster import KubesprayCluster
 from .test_adoption import CHANGED, version_before
+from .test_take_over import FROM_LAB, TAKE_OVER, edit, members, passed
 
 pytestmark = FULL_ONLY
 
@@ -85,3 +86,27 @@ def test_adoption_describes_the_cluster(theirs: KubesprayCluster, tmp_path: Path
 
 def test_none_of_them_has_changed_a_node(theirs: KubesprayCluster) -> None:
     assert [path for node in theirs.names for path in theirs.sh(node, CHANGED).split()] == []
+
+
+def test_three_control_planes_are_taken_over(make_cluster: Callable[[str, str, str], Cluster], version: str) -> None:
+    nodes = "cp1:control_plane,cp2:control_plane,cp3:control_plane,w1:workers"
+    lab = make_cluster(own_lab("sprayed"), version, nodes)
+    cluster = KubesprayCluster(lab.lab_id, lab.version, names=("cp1", "cp2", "cp3", "w1"))
+    cluster.write_inventory(lab.inventory.with_name("theirs.json"))
+    if not cluster.sh("cp1", "ls /etc/kubernetes/admin.conf", check=False):
+        cluster.make()
+    adopted = lab.inventory.with_name("adopted")
+    if not adopted.exists():
+        passed(cluster, "adopt_cluster", adopt_cluster_dest=str(adopted))
+    cluster.own_inventory = adopted
+    edit(cluster, {name: value for name, value in cluster.inventory_vars().items() if name in FROM_LAB})
+    ids = {*members(cluster).values()}
+
+    assert "replace etcd.service" in passed(cluster, TAKE_OVER, "--check", "--diff").output
+    passed(cluster, TAKE_OVER)
+    assert sorted(members(cluster)) == cluster.control_planes and {*members(cluster).values()} == ids
+    assert passed(cluster, TAKE_OVER).changed_tasks == set()
+    report = lab.inventory.with_name("check.json")
+    passed(cluster, "check_cluster", check_cluster_dest=str(report), check_cluster_fail_on="never")
+    status = {check["name"]: check["status"] for check in json.loads(report.read_text())["checks"]}
+    assert {status[name] for name in ("nodes", "certificates", "backups")} == {"ok"}, status
