@@ -90,7 +90,7 @@ def test_none_of_them_has_changed_a_node(theirs: KubesprayCluster) -> None:
 
 def test_three_control_planes_are_taken_over(make_cluster: Callable[[str, str, str], Cluster], version: str) -> None:
     nodes = "cp1:control_plane,cp2:control_plane,cp3:control_plane,w1:workers"
-    lab = make_cluster(own_lab("sprayed"), version, nodes)
+    lab = make_cluster(own_lab("sprayed"), version_before(version), nodes)
     cluster = KubesprayCluster(lab.lab_id, lab.version, names=("cp1", "cp2", "cp3", "w1"))
     cluster.write_inventory(lab.inventory.with_name("theirs.json"))
     if not cluster.sh("cp1", "ls /etc/kubernetes/admin.conf", check=False):

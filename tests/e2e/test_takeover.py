@@ -69,6 +69,20 @@ def test_nobody_notices(plain: PlainCluster) -> None:
     assert (again.rc, again.changed_hosts) == (0, {}), again.changed_tasks
 
 
+def test_a_protection_that_the_inventory_lacks_is_lost_only_with_consent(plain: PlainCluster) -> None:
+    settings = "/var/lib/kubelet/config.yaml"
+    plain.sh("w1", f"echo 'seccompDefault: true' >> {settings}; systemctl restart kubelet")
+    change = {"kubeops_node_kubelet_config": {"maxPods": 98}}
+    refused = plain.run(extra=change)
+    assert refused.rc != 0 and refused.changed_hosts == {}, refused.tail()
+    assert "seccompDefault" in refused.refusals and "kubeops_accept_losses" in refused.refusals, refused.tail()
+
+    kept = plain.run("--check", extra={"kubeops_node_kubelet_config": {"maxPods": 98, "seccompDefault": True}})
+    assert kept.rc == 0, kept.tail()
+    plain.created(**change, kubeops_accept_losses="w1")
+    assert "seccompDefault" not in plain.sh("w1", f"cat {settings}")
+
+
 def test_a_flag_set_by_hand_is_asked_about_and_kept(plain: PlainCluster) -> None:
     change = {"kubeops_api_server_extra_args": {"max-requests-inflight": "500", "v": "1"}}
     refused = plain.run(extra=change)
