@@ -160,6 +160,7 @@ class ForeignCluster(PlainCluster):
             for name, host in members.items():
                 self.sh(host, "id etcd || useradd --system etcd")
                 self._file(host, f"{PKI}/ca.pem", authority.with_suffix(".pem"))
+                self._file(host, f"{PKI}/ca-key.pem", authority.with_suffix(".key"))
                 for kind in ("member", "admin", "node"):
                     pair = Path(scratch, f"{kind}-{host}")
                     _openssl(pair, pair.name, authority, self.address(host))
