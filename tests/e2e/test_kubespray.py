@@ -12,7 +12,7 @@ import yaml
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.releases import floors
 from ansible_collections.kubeops.cluster.plugins.module_utils._version.version import KubeVersion, numbers
 
-from .cluster import BUNDLE, FULL_ONLY, KUBEADM_EXTRA, Cluster
+from .cluster import BUNDLE, FULL_ONLY, Cluster
 from .conftest import own_lab
 from .foreign_cluster import KubesprayCluster
 from .test_adoption import CHANGED, version_before
@@ -99,8 +99,7 @@ def test_three_control_planes_are_taken_over(make_cluster: Callable[[str, str, s
     if not adopted.exists():
         passed(cluster, "adopt_cluster", adopt_cluster_dest=str(adopted))
     cluster.own_inventory = adopted
-    wanted = {*FROM_LAB} - {KUBEADM_EXTRA}  # the package bundle sets it for a stacked etcd
-    edit(cluster, {name: value for name, value in cluster.inventory_vars().items() if name in wanted})
+    edit(cluster, {name: value for name, value in cluster.inventory_vars().items() if name in FROM_LAB})
     ids = {*members(cluster).values()}
 
     assert "replace etcd.service" in passed(cluster, TAKE_OVER, "--check", "--diff").output

@@ -79,7 +79,9 @@ def local_etcd(inventory: Inventory, __: Surroundings) -> Iterator[Finding]:
     path, given = ("ClusterConfiguration", "etcd", "local"), inventory.value(EXTRA)
     for key in path:
         given = given.get(key) if isinstance(given, Mapping) else None
-    if given and inventory.external_etcd:
+    # A take-over turns the members on the nodes into a stacked etcd, and gets its image from here.
+    on_nodes = isinstance(external := inventory.value("kubeops_external_etcd"), Mapping) and external.get("on_nodes")
+    if given and inventory.external_etcd and not on_nodes:
         message = "applies only to stacked etcd, but the cluster uses an external etcd"
         fix = "remove it; etcd_version and etcd_settings configure the hosts of the group etcd"
         yield Finding(RULE, ERROR, message, fix, variable=EXTRA, value=".".join(path))
