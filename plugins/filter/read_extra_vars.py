@@ -24,7 +24,6 @@ options:
     description: Whether the inventory has Windows workers. Only for the collection's own playbooks.
     type: bool
     default: false
-    version_added: 1.2.0
 """
 
 from typing import Any, Callable

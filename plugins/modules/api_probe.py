@@ -45,14 +45,12 @@ options:
     type: list
     elements: str
     default: []
-    version_added: 1.2.0
   url_budget:
     description:
       - How many requests to each URL may fail. A negative number accepts any count.
       - While a URL fails, O(state=asked) waits until it recovers or exceeds this number.
     type: int
     default: -1
-    version_added: 1.2.0
   hours:
     description: Hours after which the client stops.
     type: int

@@ -86,7 +86,6 @@ options:
       the root of the repository. Prompts that could override it are switched off.
     type: str
     default: ''
-    version_added: 1.1.0
   pattern:
     description: Content of C(meta/pattern.json).
     type: dict

@@ -84,12 +84,10 @@ options:
       Empty means neither.
     type: str
     default: ''
-    version_added: 1.3.0
   nvidia_url:
     description: Base URL of the releases of NVIDIA's container toolkit.
     type: str
     default: https://github.com/NVIDIA/nvidia-container-toolkit/releases/download
-    version_added: 1.3.0
   flannel_url:
     description: Base URL of flannel's repositories, with its binaries for Windows nodes.
     type: str
@@ -123,22 +121,18 @@ options:
     type: str
     choices: [require, warn, "off"]
     default: warn
-    version_added: 1.1.0
   signature_key:
     description: A cosign public key to trust instead of Kubernetes' release process.
     type: path
     default: ''
-    version_added: 1.1.0
   signing_key:
     description: SSH key with which the manifest is signed. For a key in C(ssh-agent), its public key file.
     type: path
     default: ''
-    version_added: 1.1.0
   image_digests:
     description: The digest to pull for an image, by its reference with a tag. Such an image needs no signature.
     type: dict
     default: {}
-    version_added: 1.1.0
   images:
     description: Whether images are pulled. Windows workers get theirs from a registry.
     type: bool

@@ -20,7 +20,7 @@ description:
   - During a CA rotation, it triggers one rolling restart of Deployments, DaemonSets and StatefulSets with a pod
     template annotation, because applications read the CA only at startup. O(at_once) workloads restart at the same
     time, those in kube-system first. A workload that was not ready before, and is not ready within a minute, is
-    restarted too, but neither this run nor later runs of the rotation wait for it (RV(unready)). A warning lists the
+    restarted too, but neither this run nor later runs of the rotation wait for it. A warning lists the
     owners of other old pods with a service account token, such as Jobs, bare pods, and workloads with the strategy
     C(OnDelete).
   - Long-running pods of operators are evicted, one of each owner at a time. If a PodDisruptionBudget protects the
@@ -55,7 +55,6 @@ options:
     elements: str
     choices: [ca, sa]
     default: []
-    version_added: 1.3.0
   at_once:
     description: Number of workloads that restart at the same time, at least 1.
     type: int
@@ -70,43 +69,10 @@ options:
         it is negative, or if the probe does not run on the same node.
     type: int
     default: -1
-    version_added: 1.2.0
 """
 
 EXAMPLES = r"""
-- name: Pods trust both CAs
-  kubeops.cluster.ca_publish:
-    stage: published
-    restart_workloads: all
-  run_once: true
-"""
-
-RETURN = r"""
-plan:
-  description: The steps, each with its reason. Empty where everything is published and read.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "publish", "target": "ConfigMap kube-public/cluster-info", "reason": "joining nodes read it"}]
-unready:
-  description:
-    - Workloads that were not ready before the restart, and are still not ready. Their pods may still trust only the old
-      CAs.
-  returned: success
-  type: list
-  elements: str
-  sample: [/apis/apps/v1/namespaces/shop/deployments/import]
-legacy_tokens:
-  description: Legacy token Secrets that the old service account key signed.
-  returned: in the stages observed and dropped
-  type: list
-  elements: str
-  sample: [ci/deployer-token]
-  version_added: 1.2.0
-control_plane:
-  description: The control plane node that ran the module.
-  returned: success
-  type: str
+# Internal: see the roles and playbooks of this collection.
 """
 
 import time

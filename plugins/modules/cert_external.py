@@ -84,27 +84,6 @@ named:
   returned: with O(state=requested)
   type: dict
   sample: {"super-admin.conf": true}
-plan:
-  description: The steps, each with its reason.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "request", "target": "apiserver", "reason": "expires in 12 days"}]
-written:
-  description: Requests on the controller.
-  returned: success
-  type: list
-  elements: str
-  sample: [/home/ops/requests/cp1/apiserver.csr]
-backup:
-  description: Archive of the PKI as it was before. Empty where nothing was installed.
-  returned: success
-  type: str
-served:
-  description: What each port serves now, C(name), C(endpoint), C(serial). Empty where nothing was installed.
-  returned: success
-  type: list
-  elements: dict
 """
 
 from typing import Any

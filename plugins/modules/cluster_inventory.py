@@ -31,7 +31,6 @@ options:
     type: str
     choices: [cluster, inventory]
     default: cluster
-    version_added: 1.1.0
 attributes:
   bypass_host_loop:
     description: Runs once for all hosts of the play.

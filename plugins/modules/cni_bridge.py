@@ -57,7 +57,6 @@ options:
     description: Whether the CNI configuration is left as it is.
     type: bool
     default: false
-    version_added: 1.3.0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
 """

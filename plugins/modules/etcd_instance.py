@@ -147,12 +147,6 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-plan:
-  description: The steps, each with its reason. Empty if the member is in the desired state.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "announce", "target": "etcd2", "reason": "it is not yet in the 1-member cluster"}]
 condition:
   description:
     - The host's state before any change. V(settled) means that the member is in the desired state, and V(due) that it
@@ -162,26 +156,6 @@ condition:
       the same time, because none becomes ready without quorum.
   returned: success
   type: str
-has_data:
-  description: Whether the data directory held a member when the module began.
-  returned: success
-  type: bool
-members:
-  description: The members with their health, from a member with quorum. Empty if there is no such member.
-  returned: success
-  type: list
-  elements: dict
-findings:
-  description: Binaries of etcd, etcdctl and etcdutl that must be installed again, each with a C(message).
-  returned: in check mode, for a systemd unit
-  type: list
-  elements: dict
-  version_added: 1.1.0
-kept:
-  description: Paths to which replaced data was moved.
-  returned: success
-  type: list
-  elements: str
 """
 
 from ..module_utils._core.module_call import run_module

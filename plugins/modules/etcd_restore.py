@@ -84,39 +84,12 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-plan:
-  description: The steps, each with its reason. Empty if the data directory is already restored.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - action: restore
-      reason: the snapshot has not been restored on this member
-      target: /var/lib/etcd/restored
-kept:
-  description: Path to which the old data was, or would be, moved. Empty if there was none.
-  returned: success
-  type: str
-  sample: /var/lib/etcd/member.20261121T014501Z
-verification:
-  description: What was read from the snapshot itself, as RV(kubeops.cluster.etcd_snapshot#module:verification).
-  returned: success
-  type: dict
-revision:
-  description: Revision of the restored data. An etcd started on it reports this revision or a higher one.
-  returned: success
-  type: int
-  sample: 1000001304
 cluster_id:
   description: ID of the restored cluster, a decimal number. An etcd with another cluster ID is running on different
     data.
   returned: success
   type: str
   sample: "6012025715201963436"
-seconds:
-  description: How long the steps took.
-  returned: success
-  type: float
 """
 
 from typing import Any

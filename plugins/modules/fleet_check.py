@@ -89,10 +89,6 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-status:
-  description: The worst status of all clusters.
-  returned: success
-  type: str
 due:
   description: Names of the clusters that reach O(fail_on).
   returned: success

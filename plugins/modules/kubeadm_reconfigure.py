@@ -72,14 +72,12 @@ options:
         Other deleted objects of an add-on that still runs are always recreated.
     type: bool
     default: false
-    version_added: 1.2.0
   patch_files:
     description:
       - The kubeadm patches, each with C(path) and C(content). Check mode reads these instead of O(node.patches).
     type: list
     elements: dict
     default: []
-    version_added: 1.2.0
   drain:
     description:
       - What to do if the kubelet's CPU or memory manager needs a drained node, and the node is not drained.
@@ -88,7 +86,6 @@ options:
     type: str
     choices: [refuse, request, done]
     default: refuse
-    version_added: 1.2.0
   manual:
     description:
       - Control plane nodes only. Settings that were added manually to the static pod manifests, as found by
@@ -114,13 +111,6 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-plan:
-  description: The steps, each with its reason. Empty if the node is up to date.
-  returned: success
-  type: list
-  elements: dict
-  sample: [{"action": "certificate", "target": "/etc/kubernetes/pki/apiserver.crt",
-            "reason": "the API server's certificate lacks api.example.com"}]
 kubelet_config_changed:
   description: Whether the cluster-wide kubelet configuration changed, or would change.
   returned: success
@@ -129,18 +119,10 @@ needs_drain:
   description: Whether the caller must drain the node, and then run the module with O(drain=done).
   returned: if the node was compared
   type: bool
-  version_added: 1.2.0
 needs_uncordon:
   description: Whether the caller must uncordon the node after that drain, or after one of an interrupted run.
   returned: if the node was compared
   type: bool
-  version_added: 1.2.0
-recent_log:
-  description: The errors and warnings that a component logged with the new settings. C(msg) starts with its reason.
-  returned: if a component fails, with C(-v)
-  type: list
-  elements: str
-  version_added: 1.2.0
 """
 
 from ..module_utils._core.module_call import run_module

@@ -32,7 +32,7 @@ options:
     description:
       - V(running) does everything.
       - V(rebooted) is for after a reboot. It restarts nothing, but waits and checks like V(running).
-      - V(pulled) only pulls those of O(images) that the node does not have. Added in 1.1.0.
+      - V(pulled) only pulls those of O(images) that the node does not have.
     type: str
     choices: [pulled, rebooted, running]
     default: running
@@ -41,7 +41,6 @@ options:
     type: list
     elements: str
     default: []
-    version_added: 1.1.0
   timeout:
     description: Seconds to wait until the node is Ready.
     type: int

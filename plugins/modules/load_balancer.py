@@ -70,7 +70,6 @@ options:
     description: Keep the VRRP priority of an existing configuration. O(position) then applies only to a new one.
     type: bool
     default: false
-    version_added: 1.1.0
   virtual_router_id:
     description: VRRP router id, 1 to 255. 0 takes the last byte of O(vip).
     type: int
@@ -127,14 +126,12 @@ options:
       - The module refuses to change this setting in an existing configuration.
     type: bool
     default: false
-    version_added: 1.1.0
   kubelet:
     description:
       - If the node has joined, point its kubelet at O(port) on C(127.0.0.1). The change is rolled back if the kubelet
         does not work with that address.
     type: bool
     default: false
-    version_added: 1.1.0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
 """

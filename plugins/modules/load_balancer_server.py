@@ -29,7 +29,7 @@ options:
     description:
       - With C(drain), new connections go to the others.
       - With C(ready), it gets connections as soon as its health checks pass.
-      - C(observed) changes nothing, and returns RV(drained). Added in 1.1.0.
+      - C(observed) changes nothing, and returns RV(drained).
     type: str
     choices: [drain, ready, observed]
     required: true
@@ -53,24 +53,11 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-plan:
-  description: The step, with its reason. Empty where the server has the state.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - {action: drain, target: cp1, reason: it is about to stop}
-sessions:
-  description: Number of connections to the API server that are still open.
-  returned: state is drain, except in check mode
-  type: int
-  version_added: 1.1.0
 drained:
   description: Names of the API servers that are drained.
   returned: state is observed
   type: list
   elements: str
-  version_added: 1.1.0
 """
 
 import time

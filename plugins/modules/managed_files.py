@@ -47,13 +47,11 @@ options:
         type: str
         choices: [text, json, toml]
         default: text
-        version_added: 1.2.0
       unordered_lists:
         description: Top-level keys of lists whose order is ignored too. Only for the formats V(json) and V(toml).
         type: list
         elements: str
         default: []
-        version_added: 1.2.0
       mode:
         description: Permissions, as octal digits in a string.
         type: str
@@ -119,7 +117,7 @@ options:
           - V(reported) restarts nothing. If the unit must be started or restarted, also because its binary was
             replaced, RV(restarts_due) lists it. A later task can then restart it, such as
             M(kubeops.cluster.runtime_restart) with C(throttle).
-          - V(untouched) neither starts nor restarts the unit, and does not list it. It was added in 1.3.0.
+          - V(untouched) neither starts nor restarts the unit, and does not list it.
         type: str
         choices: [restarted, reloaded, reported, untouched]
         default: restarted
@@ -150,7 +148,6 @@ options:
         in check mode too. For containerd, a second instance with private directories must load CRI.
       - Removing a runtime handler that pods on the node use is refused.
     type: dict
-    version_added: 1.3.0
     suboptions:
       name:
         description: The runtime.
@@ -175,27 +172,8 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-plan:
-  description: The steps, in order.
-  returned: success
-  type: list
-  elements: dict
-  sample:
-    - action: write
-      target: /etc/haproxy/haproxy.cfg
-      reason: content differs
-changed_files:
-  description: Paths of the files that changed, or would change in check mode.
-  returned: success
-  type: list
-  elements: str
 restarts_due:
   description: Units with the state V(reported) that are stopped, or run with outdated files.
-  returned: success
-  type: list
-  elements: str
-backups:
-  description: Paths of the backups of replaced and removed files.
   returned: success
   type: list
   elements: str

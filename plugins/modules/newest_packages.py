@@ -27,7 +27,6 @@ options:
     type: list
     elements: str
     default: []
-    version_added: 1.1.0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
   - kubeops.cluster.repositories

@@ -70,19 +70,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Would the kernel's settings or haproxy change?
-  kubeops.cluster.node_compare:
-    parts:
-      - name: kernel
-        module: node_settings
-        options:
-          sysctls: {net.ipv4.ip_forward: 1}
-      - name: haproxy
-        module: managed_files
-        options:
-          files:
-            - path: /etc/haproxy/haproxy.cfg
-              content: "{{ lookup('ansible.builtin.template', 'haproxy.cfg.j2') }}"
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

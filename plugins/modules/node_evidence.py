@@ -48,18 +48,15 @@ options:
     description: The node's inventory group, which says what files it should have. Without it, they are not checked.
     type: str
     choices: [control_plane, workers]
-    version_added: 1.2.0
   endpoint:
     description: The control plane endpoint, as C(HOST:PORT).
     type: str
     default: ""
-    version_added: 1.2.0
   earlier:
     description: URLs of other API servers. If one of them works, the checks of the whole cluster are left to its node.
     type: list
     elements: str
     default: []
-    version_added: 1.2.0
   read:
     description:
       - What to read. The action plugin of M(kubeops.cluster.node_repair) uses all values but V(evidence).
@@ -69,12 +66,10 @@ options:
     type: str
     choices: [evidence, live, reference, runtime, differences]
     default: evidence
-    version_added: 1.2.0
   content:
     description: What to compare, and with which settings. The action plugin sets it.
     type: dict
     default: {}
-    version_added: 1.2.0
 """
 
 EXAMPLES = r"""

@@ -52,7 +52,6 @@ options:
         newest backup is read. If empty, no backup target is contacted.
     type: dict
     default: {}
-    version_added: 1.2.0
   paths:
     description: Options of M(kubeops.cluster.node_paths). If empty, no network paths are tested.
     type: dict
@@ -60,9 +59,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Read the state of the node
-  kubeops.cluster.node_health:
-  register: seen
+# Internal: see the roles and playbooks of this collection.
 """
 
 RETURN = r"""

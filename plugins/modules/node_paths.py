@@ -61,36 +61,30 @@ options:
     description: Whether DNS is probed only from O(pod), because a NetworkPolicy may reject nodes.
     type: bool
     default: false
-    version_added: 1.3.0
   api_servers:
     description: The endpoints of the Service C(kubernetes), as C(address:port).
     type: list
     elements: str
     default: []
-    version_added: 1.3.0
   test_pods:
     description: Test pods to probe. With these, large packets go to them instead of to O(dns_pods).
     type: list
     elements: dict
     default: []
     suboptions: *pod
-    version_added: 1.3.0
   services:
     description: The Service of the test pods, as C(address:port).
     type: list
     elements: str
     default: []
-    version_added: 1.3.0
   patience:
     description: Seconds during which a failed probe is repeated.
     type: int
     default: 5
-    version_added: 1.3.0
   service_name:
     description: A Service in the namespace of O(pod), which that pod must resolve with its own C(resolv.conf).
     type: str
     default: ''
-    version_added: 1.3.0
 """
 
 EXAMPLES = r"""

@@ -41,7 +41,6 @@ options:
     type: list
     elements: str
     default: []
-    version_added: 1.1.0
   sysctls:
     description: Keys and values, as sysctl(8) writes them.
     type: dict

@@ -23,7 +23,6 @@ options:
       - The file's table C(STEPS) gives its module, and says where that runs.
     type: str
     required: true
-    version_added: 1.2.0
   options:
     description: Additional options for the module.
     type: dict
@@ -32,12 +31,10 @@ options:
     description: Keyword arguments for the step's functions, such as results of earlier tasks.
     type: dict
     default: {}
-    version_added: 1.2.0
   per_host:
     description: Like O(inputs), but each value is the name of a registered variable, which is read for all hosts.
     type: dict
     default: {}
-    version_added: 1.2.0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
 """

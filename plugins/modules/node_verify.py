@@ -49,14 +49,12 @@ options:
     description: Whether this node's pod in O(pods) must reach the other pods, too.
     type: bool
     default: false
-    version_added: 1.1.0
   egress:
     description: TCP endpoints on other hosts, as C(address:port). This node's pod in O(pods) must reach one of
       them, unless the node itself reaches none.
     type: list
     elements: str
     default: []
-    version_added: 1.1.0
   dns_address:
     description: Address of the cluster's DNS Service. Empty skips the DNS check.
     type: str
@@ -69,7 +67,6 @@ options:
     description: Options of M(kubeops.cluster.node_paths). They replace those that follow from the other options.
     type: dict
     default: {}
-    version_added: 1.3.0
   timeout:
     description: Seconds to wait for errors to go away. Service addresses take a moment to be routed.
     type: int

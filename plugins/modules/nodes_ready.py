@@ -32,13 +32,11 @@ options:
     type: list
     elements: str
     default: []
-    version_added: 1.3.0
   workloads:
     description: Workloads whose rollout must also be complete.
     type: list
     elements: dict
     default: []
-    version_added: 1.1.0
     suboptions:
       kind:
         description: Kind of the workload.

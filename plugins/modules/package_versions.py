@@ -34,7 +34,6 @@ options:
     description: Environment variables for the package manager, such as C(https_proxy).
     type: dict
     default: {}
-    version_added: 1.3.0
 """
 
 EXAMPLES = r"""

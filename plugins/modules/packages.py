@@ -49,7 +49,6 @@ options:
           upgraded along with it, to the newest release in the repositories. O(replace) must allow that.
         type: bool
         default: false
-        version_added: 1.1.0
       state:
         description: V(downloaded) only downloads the package, so that it can be installed later without its repository.
           This does not count as a change.

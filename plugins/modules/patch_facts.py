@@ -33,7 +33,6 @@ options:
     type: list
     elements: str
     default: []
-    version_added: 1.1.0
   proxies:
     description: Environment variables for the package manager, such as C(https_proxy).
     type: dict

@@ -55,14 +55,12 @@ options:
     description: Change nothing, and return RV(differences).
     type: bool
     default: false
-    version_added: 1.3.0
   restore:
     description:
       - Apply only these objects, named as in RV(differences), whoever owns their fields. Their previous state is saved.
       - Then restart the pods of the manifest's DaemonSets, those that are ready one at a time.
     type: list
     elements: str
-    version_added: 1.3.0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
 """
@@ -72,18 +70,12 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-plan:
-  description: One entry for each object that changes, and one for the rollout.
-  returned: unless O(finish), O(compare) or O(restore) is set
-  type: list
-  elements: dict
 differences:
   description: Each C(object) that is C(missing) or differs, with the C(fields), their other C(managers), their C(age)
     in seconds, and whether the difference is a C(pending) change of the manifest.
   returned: if O(compare) is set
   type: list
   elements: dict
-  version_added: 1.3.0
 rollout:
   description: The DaemonSet's C(namespace) and C(name), the C(nodes) to update in order, the nodes that are C(skipped)
     because they are not Ready, and the node that an unfinished rollout updated C(last).

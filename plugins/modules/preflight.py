@@ -48,7 +48,6 @@ options:
     description: In the phase V(playbook), the playbook whose inputs are checked for two names with different values.
     type: str
     default: ""
-    version_added: 1.2.0
   drill:
     description: >-
       In the phase V(playbook), whether the playbook causes a failure on purpose. This is refused in production.

@@ -62,14 +62,12 @@ options:
         root.
     type: str
     default: ""
-    version_added: 1.1.0
   election_timeout:
     description:
       - Seconds to wait until this host is the only holder of O(virtual_address), or receives a VRRP advertisement for
         it. V(0) does not wait.
     type: float
     default: 0.0
-    version_added: 1.1.0
   timeout:
     description: Seconds that one attempt may take.
     type: float

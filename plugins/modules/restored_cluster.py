@@ -81,7 +81,6 @@ installed:
   description: This node's pod network, pod subnet and runtime socket, and the record of an unfinished migration.
   returned: with V(observed) and V(saved)
   type: dict
-  version_added: 1.3.0
 before:
   description:
     - The names of the cluster's C(nodes), hashes of its C(settings), and whether they are C(saved).
@@ -93,11 +92,6 @@ before:
     - C(uid) is that of the namespace C(kube-system).
   returned: with V(observed) and V(saved)
   type: dict
-plan:
-  description: The steps, each with its reason.
-  returned: with V(updated) and V(ready)
-  type: list
-  elements: dict
 unregistered:
   description: Nodes whose kubelets must restart, because their Node objects are new or missing.
   returned: with V(updated)

@@ -23,17 +23,14 @@ options:
       - It returns the values for the role, or raises a refusal.
     type: str
     required: true
-    version_added: 1.2.0
   inputs:
     description: Keyword arguments for the decision's function, such as results of earlier tasks.
     type: dict
     default: {}
-    version_added: 1.2.0
   per_host:
     description: Like O(inputs), but each value is the name of a registered variable, which is read for all hosts.
     type: dict
     default: {}
-    version_added: 1.2.0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.reads
 """

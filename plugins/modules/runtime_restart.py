@@ -43,7 +43,6 @@ options:
       - Options of M(kubeops.cluster.managed_files), whose files are written before the restart. If the node does not
         work afterwards, the previous files are restored, and the units are restarted again.
     type: dict
-    version_added: 1.3.0
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
 """

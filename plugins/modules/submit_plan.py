@@ -27,7 +27,6 @@ options:
     description: Whether this run destroys data, although its playbook does not always. Production then needs approval.
     type: bool
     default: false
-    version_added: 1.2.0
   changes:
     description:
       - Each has C(stage), C(host), C(change), C(reason), and optionally C(seconds), an estimate.

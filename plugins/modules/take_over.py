@@ -74,18 +74,15 @@ options:
       - If it is set, the module first refuses to lose an edit that the patches lack, or a setting that protects
         something.
     type: dict
-    version_added: 1.3.0
   accept_losses:
     description: Whether the node may lose settings that protect something.
     type: bool
     default: false
-    version_added: 1.3.0
   patch_files:
     description: The kubeadm patches, each with C(path) and C(content). They are read instead of O(node.patches).
     type: list
     elements: dict
     default: []
-    version_added: 1.3.0
 """
 
 EXAMPLES = r"""
@@ -93,12 +90,6 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
-plan:
-  description: The steps, each with its reason. Empty if these parts have been taken over.
-  returned: O(parts) is not empty
-  type: list
-  elements: dict
-  sample: [{"action": "replace", "target": "etcd.service", "reason": "the member continues as kubeadm's static pod"}]
 found:
   description:
     - Kubespray's settings of the C(kubelet), the container C(runtime) and C(etcd), without registry credentials. Each

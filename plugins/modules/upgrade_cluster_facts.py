@@ -31,12 +31,10 @@ options:
     description: Whether to also read the nodes' zones and free resources, and the pods' requests.
     type: bool
     default: false
-    version_added: 1.2.0
   only_down:
     description: Return only C(down), the workers that are not waited for. It is empty unless most workers are up.
     type: bool
     default: false
-    version_added: 2.0.0
 """
 
 EXAMPLES = r"""
@@ -62,10 +60,6 @@ cluster:
     - C(capacity), with O(capacity).
   returned: success
   type: dict
-control_plane:
-  description: The control plane node that ran the module.
-  returned: success
-  type: str
 """
 
 from functools import partial

@@ -31,7 +31,6 @@ options:
     type: list
     elements: dict
     default: []
-    version_added: 1.2.0
   disk_paths:
     description: Additional absolute paths whose free space is measured.
     type: list
@@ -41,7 +40,6 @@ options:
     description: The C(source) and C(bin_dir) of the binaries that the upgrade installs. It is added to the facts.
     type: dict
     default: {}
-    version_added: 1.1.0
   repository:
     description:
       - With apt, checks that the upgrade will find a valid signing key. The key is downloaded, but not installed.
@@ -49,7 +47,6 @@ options:
         as in M(kubeops.cluster.packages).
     type: dict
     default: {}
-    version_added: 1.3.0
   settle_timeout:
     description: Seconds to retry while the node's kubelet or API server is not healthy.
     type: int

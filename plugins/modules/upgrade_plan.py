@@ -50,7 +50,6 @@ options:
     type: list
     elements: str
     default: []
-    version_added: 2.0.0
   workers:
     description: Whether workers are upgraded at every step, or as late as the version skew policy allows.
     type: str
@@ -96,12 +95,10 @@ options:
     description: Whether the upgrade removes etcd's image tag from the cluster's configuration.
     type: bool
     default: false
-    version_added: 1.1.0
   trial:
     description: Plan a trial of O(target), which changes only API servers, controller managers and schedulers.
     type: bool
     default: false
-    version_added: 1.1.0
   skip:
     description:
       - Rules to skip (V(gate.webhooks)), or families of them (V(gate)), each with the reason.
@@ -147,7 +144,6 @@ obstacles:
   returned: without O(work)
   type: list
   elements: dict
-  version_added: 1.3.0
 road:
   description: As RV(kubeops.cluster.version_skew#module:road).
   returned: always
@@ -166,7 +162,7 @@ disruption:
     - C(api_server_restarts), C(nodes_drained), C(pods_evicted), C(workloads_interrupted) (the only pods of theirs, on
       nodes that are drained), C(seconds) (an estimate), C(api_stops) and C(apis_removed).
     - For an upgrade also C(drains_saved_by_last_hop), how many drains fewer O(workers=last_hop) needs, and
-      C(static_pods_restarted), the unmanaged ones that mount a renewed file. Both were added in 1.3.0.
+      C(static_pods_restarted), the unmanaged ones that mount a renewed file.
   returned: always
   type: dict
 changes:

@@ -16,7 +16,6 @@ description:
     server's proxy. What an earlier run has left behind is removed first.
   - With O(state=started), creates the same in a new namespace, and returns why pods do not start instead of failing.
     If nobody deletes that namespace, a timer on the node or a later call does so after ten minutes or more.
-    This state was added in 1.3.0.
   - With O(state=absent), deletes the namespace, without waiting until it is gone.
   - With O(state=verified), notes O(network) in the annotation C(kubeops.io/verified-network) of the Nodes, where
     M(kubeops.cluster.cluster_verify) finds it. So if a verification fails or is killed, the next run repeats it.
@@ -36,14 +35,12 @@ options:
     description: For O(state=absent), the namespace that O(state=started) has returned.
     type: str
     default: ''
-    version_added: 1.3.0
   unrouted:
     description: For O(state=verified), nodes that have no routes to the pods of O(nodes). While one of them is Ready,
       new nodes keep their taint.
     type: list
     elements: str
     default: []
-    version_added: 1.3.0
   nodes:
     default: []
   image:
@@ -61,12 +58,10 @@ options:
       route is added for the time of the request. For the pod network C(bridge), when O(through_api) is not possible.
     type: bool
     default: false
-    version_added: 1.1.0
   kubelets:
     description: Whether this control plane must be able to connect to port 10250 of each node.
     type: bool
     default: false
-    version_added: 1.1.0
   whole:
     description: Whether every node of the cluster gets a pod. With V(false), only O(nodes) do.
     type: bool
