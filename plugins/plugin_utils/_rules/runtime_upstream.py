@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 from typing import Any
 
 from ...module_utils._version.pins import pin
@@ -28,29 +27,6 @@ DOCKER = "https://download.docker.com/linux"
 DOCKER_DEB = ("debian", "ubuntu")
 # ID in os-release to Docker's name.
 DOCKER_RPM = {"fedora": "fedora", "rhel": "rhel", **dict.fromkeys(("almalinux", "centos", "ol", "rocky"), "centos")}
-
-
-@dataclass(frozen=True)
-class Source:
-    """repository: as the variable container_runtime_repository. package: URL of a single one."""
-
-    repository: Mapping[str, str] = field(default_factory=dict)
-    package: str = ""
-
-
-def source(runtime: str, manager: str, listed: str, version: str, system: str, arch: str) -> Source:
-    """The source to add to a node's repositories; empty if they have the package.
-
-    listed: the output of `apt-cache policy` or `dnf repoquery` for it. version: the CRI-O or Kubernetes version.
-    system: ID in os-release.
-    """
-    if runtime not in RARE or (_has(listed) and CRIO not in listed):
-        return Source()
-    if runtime == "crio":
-        kind, key = ("deb", "Release.key") if manager == "apt" else ("rpm", "repodata/repomd.xml.key")
-        url = crio(version).replace("{format}", kind)
-        return Source({"url": url, "suite": "/", "key": f"{url}{key}"})
-    return Source(package=cri_dockerd(system, arch)) if manager == "apt" else Source()
 
 
 def crio(version: str) -> str:
@@ -84,8 +60,3 @@ def preferred(live: str) -> list[str]:
     """
     found = re.match(r"containerd://v?((\d+\.\d+)\.\d+)", live)
     return list(found.groups()) if found else []
-
-
-def _has(listed: str) -> bool:
-    """apt prints "Candidate: (none)" for a known name without a package. dnf prints "cri-o-0:1.36.1-1.x86_64"."""
-    return bool(re.search(r"^\s*Candidate: [^(]|^cri-\S+:\S", listed, re.MULTILINE))
