@@ -18,27 +18,8 @@ description:
     repositories, with apt or dnf.
   - The key of an unmanaged apt source of Kubernetes is replaced only by the same key with a later expiry date. Sources
     of the retired repositories C(apt.kubernetes.io) and C(yum.kubernetes.io) are disabled, with a backup.
-  - A key that cannot be renewed and a list that cannot be read are warnings, unless the repository is in O(needed).
+  - A key that cannot be renewed and a list that cannot be read are warnings.
   - Keys are read over https or from a file. With dnf, rpm's imported copy of a republished key is removed too.
-options:
-  keys:
-    description:
-      - Signing keys by repository name, each as a URL or a file on the controller. The default is the key that the
-        repository publishes.
-    type: dict
-    default: {}
-  read:
-    description: >-
-      Whether to refresh the package lists. If not, a published key is fetched only if the current one has expired or
-      expires within 30 days.
-    type: bool
-    default: true
-  needed:
-    description: Names of repositories that packages will be installed from. The module fails where their lists
-      cannot be read.
-    type: list
-    elements: str
-    default: []
 extends_documentation_fragment:
   - kubeops.cluster.attributes.changes
   - kubeops.cluster.repositories
@@ -57,24 +38,18 @@ from ..module_utils._core.runner import Runner
 from ..module_utils._host.packages import refresh
 from ..module_utils._host.packages.fetch import through
 
-OPTIONS: dict[str, Any] = {
-    **refresh.OPTIONS,
-    "read": {"type": "bool", "default": True},
-    "needed": {"type": "list", "elements": "str", "default": []},
-}
-
 
 def run(module: AnsibleModule) -> dict[str, Any]:
     """Observe, plan, replace keys, read lists."""
     params = module.params
     with through(params["proxies"]):
         lists = refresh.Refresh.from_params(Runner(module), params, module.check_mode)
-        return lists.run(params["needed"], params["read"])
+        return lists.run([], read=True)
 
 
 def main() -> None:
     """Entry point."""
-    run_module(AnsibleModule(OPTIONS, supports_check_mode=True), run)
+    run_module(AnsibleModule(refresh.OPTIONS, supports_check_mode=True), run)
 
 
 if __name__ == "__main__":
