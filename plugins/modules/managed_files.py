@@ -56,12 +56,6 @@ options:
         description: Permissions, as octal digits in a string.
         type: str
         default: '0644'
-      owner:
-        description: Owner, name or numeric id. Left as it is when not given.
-        type: str
-      group:
-        description: Group, name or numeric id. Left as it is when not given.
-        type: str
       state:
         description: Whether the file must exist with this content or must not exist.
         type: str
@@ -126,10 +120,6 @@ options:
         type: list
         elements: path
         default: []
-      daemon_reload:
-        description: Whether systemd is reloaded first when it asks for it or when a unit file changed.
-        type: bool
-        default: true
       enabled:
         description: Whether the unit starts at boot. Left as it is when not given.
         type: bool

@@ -48,9 +48,7 @@ def _write_file(step: Step, request: FileRequest) -> str | None:
     if step.action == REMOVE:
         return remove(request.path, backup=request.backup)
     Path(request.path).parent.mkdir(mode=0o755, parents=True, exist_ok=True)
-    return write_atomic(
-        request.path, request.content, request.mode, owner=request.owner, group=request.group, backup=request.backup
-    )
+    return write_atomic(request.path, request.content, request.mode, backup=request.backup)
 
 
 def put_back(steps: Sequence[Step], observed: Mapping[str, FileState]) -> None:

@@ -20,16 +20,13 @@ SHORT_LINE = 8
 class FileRequest:
     """One wanted file.
 
-    `mode` is the numeric permission; `owner` and `group` are names or ids as
-    text, None leaves them (root for a new file). `validate` is a command line
-    in which ``%s`` stands for a temporary copy of the new content.
+    `mode` is the numeric permission. An existing file keeps its owner and group. `validate` is a command line in which
+    ``%s`` stands for a temporary copy of the new content.
     """
 
     path: str
     content: str = ""
     mode: int = 0o644
-    owner: str | None = None
-    group: str | None = None
     present: bool = True
     secret: bool = False
     validate: str = ""
@@ -48,9 +45,6 @@ class FileState:
     gid: int = 0
     mtime: float = 0.0
 
-    def owned_by(self, owner: str | None, group: str | None) -> bool:
-        return owner in (None, self.owner, str(self.uid)) and group in (None, self.group, str(self.gid))
-
 
 ABSENT = FileState(content=None)
 
@@ -62,7 +56,6 @@ class ServiceRequest:
     name: str
     state: str = "restarted"
     when_changed: tuple[str, ...] = ()
-    daemon_reload: bool = True
     enabled: bool | None = None
     start: bool = True
     optional: bool = False
@@ -106,8 +99,6 @@ def file_request(entry: Mapping[str, Any]) -> FileRequest:
         path=entry["path"],
         content=entry["content"] or "",
         mode=mode,
-        owner=entry["owner"],
-        group=entry["group"],
         present=entry["state"] == "present",
         secret=entry["secret"],
         validate=validate,

@@ -40,8 +40,6 @@ def plan_file(wanted: FileRequest, seen: FileState) -> Step | None:
         return Step(WRITE, wanted.path, "content differs")
     if seen.mode != wanted.mode:
         return Step(ATTRIBUTES, wanted.path, f"mode is {seen.mode:04o}, wanted {wanted.mode:04o}")
-    if not seen.owned_by(wanted.owner, wanted.group):
-        return Step(ATTRIBUTES, wanted.path, f"owner is {seen.owner}:{seen.group}")
     return None
 
 
@@ -65,7 +63,7 @@ def plan_service(
         return ()
     touched, newer = _touched(service, changed, mtimes), _newer(service, unit, mtimes)
     steps: list[Step] = []
-    if service.daemon_reload and (unit.need_daemon_reload or any(_is_unit_file(path) for path in touched)):
+    if unit.need_daemon_reload or any(_is_unit_file(path) for path in touched):
         steps.append(Step(DAEMON_RELOAD, service.name, "unit files changed"))
     if service.enabled is not None and unit.enabled is not None and unit.enabled != service.enabled:
         steps.append(Step(ENABLE if service.enabled else DISABLE, service.name, f"unit is {unit.unit_file_state}"))
@@ -141,4 +139,4 @@ def _attributes(seen: FileState) -> str:
 
 
 def _wanted_attributes(request: FileRequest, seen: FileState) -> str:
-    return f"mode={request.mode:04o} owner={request.owner or seen.owner} group={request.group or seen.group}\n"
+    return f"mode={request.mode:04o} owner={seen.owner} group={seen.group}\n"

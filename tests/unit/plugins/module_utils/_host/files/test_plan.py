@@ -24,7 +24,7 @@ from ansible_collections.kubeops.cluster.plugins.module_utils._host.files.plan i
 )
 from ansible_collections.kubeops.cluster.plugins.module_utils._host.systemd.unit import UnitState
 
-WANTED = FileRequest(path="/etc/x", content="new\n", mode=0o600, owner="root", group="0", secret=True)
+WANTED = FileRequest(path="/etc/x", content="new\n", mode=0o600, secret=True)
 SAME = FileState(content=b"new\n", mode=0o600, owner="root", group="root", mtime=50.0)
 RUNNING = UnitState("x", True, "active", unit_file_state="enabled", started_at=100.0, changed_at=200.0)
 
@@ -32,8 +32,6 @@ ENTRY = {
     "path": "/etc/x",
     "content": "a",
     "mode": "0640",
-    "owner": None,
-    "group": None,
     "state": "present",
     "secret": False,
     "validate": "",
@@ -48,8 +46,7 @@ ENTRY = {
         (WANTED, ABSENT, "write", "missing"),
         (WANTED, replace(SAME, content=b"old\n"), "write", "content differs"),
         (WANTED, replace(SAME, mode=0o644), "set attributes", "mode is 0644, wanted 0600"),
-        (WANTED, replace(SAME, owner="etcd", uid=5), "set attributes", "owner is etcd:root"),
-        (replace(WANTED, owner=None), replace(SAME, owner="etcd", uid=5), None, None),
+        (WANTED, replace(SAME, owner="etcd", uid=5), None, None),
         (replace(WANTED, present=False), SAME, "remove", "no longer needed"),
         (replace(WANTED, present=False), ABSENT, None, None),
     ],
