@@ -153,7 +153,7 @@ def ensure(module: AnsibleModule) -> dict[str, Any]:
         unready = publish.unready(client, params["restart_workloads"])
     named.append((WAS_UNREADY if publish.new_ca() else UNREADY_TOKEN, unready))
     warnings = tuple(f"{what}: {', '.join(targets)}" for what, targets in named if targets)
-    return {**Plan(tuple(steps), warnings=warnings).as_result(), "unready": unready}
+    return Plan(tuple(steps), warnings=warnings).as_result()
 
 
 def _check_restarts(params: dict[str, Any]) -> dict[str, Any]:
@@ -220,8 +220,7 @@ def _check_tokens(module: AnsibleModule) -> dict[str, Any]:
         + f". Fix: after the stage switched, get a new token with: {one.renewal}"
         for one in secrets
     ]
-    names = [f"{one.namespace}/{one.name}" for one in secrets]
-    return {**Plan(warnings=tuple(warnings)).as_result(), "legacy_tokens": names}
+    return Plan(warnings=tuple(warnings)).as_result()
 
 
 if __name__ == "__main__":
