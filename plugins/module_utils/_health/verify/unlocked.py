@@ -18,7 +18,6 @@ from ..._core import clock, paths
 from ..._core.errors import KubeopsError
 from ..._core.runner import Runner
 from ..._kube.api import ApiClient, object_path
-from ..._kubeadm import logs
 from ..job import sample
 from . import pods, probe, targets
 from .model import pod_condition
@@ -83,7 +82,7 @@ def start(api: ApiClient, runner: Runner, image: str, names: Collection[str], ti
         _wait(api, found, wanted, timeout + pods.creation_seconds(len(wanted)))
         found["targets"] = targets.read(api, ROLLOUT_SECONDS)
     except KubeopsError as error:
-        untested.update(dict.fromkeys(wanted, _short(f"the test pods cannot be created: {error.seen}")))
+        untested.update(dict.fromkeys(wanted, sample.short(f"the test pods cannot be created: {error.seen}")))
     return found
 
 
@@ -121,7 +120,7 @@ def _wait(api: ApiClient, found: Started, wanted: Sequence[str], timeout: float)
     verdicts: dict[str, Verdict] = {}
     clock.until(settled, timeout, pods.POLL_SECONDS * (1 + len(wanted) // 100))
     for name, verdict in verdicts.items():
-        found["without_pods"]["failed" if verdict["fault"] else "untested"][name] = _short(verdict["reason"])
+        found["without_pods"]["failed" if verdict["fault"] else "untested"][name] = sample.short(verdict["reason"])
 
 
 class Verdict(TypedDict):
@@ -178,10 +177,6 @@ def _node_of(pod: Item) -> str:
     terms = pod["spec"].get("affinity", {}).get("nodeAffinity", {}).get(pods.REQUIRED, {}).get("nodeSelectorTerms", ())
     named = (field["values"][0] for term in terms for field in term.get("matchFields", ()))
     return str(pod["spec"].get("nodeName") or next(named, ""))
-
-
-def _short(text: str) -> str:
-    return str(logs.entry(0, " ".join(text.split()))["text"])
 
 
 def _remove_later(runner: Runner, namespace: str, seconds: int) -> None:
