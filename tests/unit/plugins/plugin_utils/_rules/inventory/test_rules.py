@@ -233,6 +233,8 @@ def test_an_image_tag_of_an_etcd_that_is_not_there() -> None:
     given, refused = inventory(3, 1, kubeops_kubeadm_extra=pin), ("variables.overlay", "error")
     assert refused not in found(given)
     assert refused in found(Inventory({**given.groups, "etcd": ["e1"]}, given.variables))
+    taken_over = inventory(3, 1, kubeops_kubeadm_extra=pin, kubeops_external_etcd={"on_nodes": True})
+    assert refused not in found(taken_over)
 
 
 def test_external_etcd_written_as_text_is_named_by_its_type() -> None:
